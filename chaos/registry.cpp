@@ -2,7 +2,7 @@
 #include "chaos/experiment/registry.h"
 
 #include "chaos/cluster/faults/token_failure.h"
-#include "chaos/cluster/judge/checkers.h"
+#include "chaos/cluster/plug_in.h"
 #include "chaos/fault/kinds/built_in.h"
 #include "chaos/targets/container/plug_in.h"
 #include "chaos/targets/host/plug_in.h"
@@ -33,7 +33,7 @@ void register_faults(Registry& out) {
 Registry built_in_plug_ins() {
   Registry out;
   register_faults(out);
-  cluster::register_cluster_judge(out);
+  cluster::register_cluster(out);
   workload::payments::register_payments(out);
   workload::signing::register_signing(out);
   // Messages list the kinds of target in this order, and places are checked and opened in it.

@@ -6,9 +6,3 @@ chaos_module(COMMANDS agent.cpp bundle.cpp canary.cpp clean.cpp command.cpp comp
   version.cpp)
 set_source_files_properties(doctor.cpp PROPERTIES
   COMPILE_DEFINITIONS ROULETTE_SECP256K1_VERSION="${SECP256K1_VERSION}")
-
-# One run to its verdict, which tools/run builds before the commands.
-add_executable(roulette-first-run first_run.cpp)
-target_link_libraries(roulette-first-run PRIVATE roulette_chaos chaos_settings
-  ${ROULETTE_ALLOCATOR})
-target_link_libraries(chaos_cli PRIVATE roulette_etcd)

@@ -1,16 +1,18 @@
 // `roulette bundle`: a finished run, or an exploration, as one signed file.
 #include <filesystem>
 #include <iostream>
+#include <map>
 
 #include "chaos/base/attestation/operator_key.h"
 #include "chaos/cli/command.h"
 #include "chaos/cli/report.h"
-#include "chaos/cluster/ceremony/ceremony_bundle.h"
 #include "chaos/evidence/bundle.h"
+#include "chaos/evidence/bundle_kind.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
 #include "chaos/evidence/govern/audit_log.h"
 #include "chaos/evidence/govern/governed.h"
 #include "chaos/evidence/govern/time_authority.h"
+#include "chaos/experiment/registry.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/base/strings.h"
 #include "common/crypto/hash.h"
@@ -23,7 +25,8 @@ namespace fs = std::filesystem;
 
 struct BundleOptions {
   std::string run_dir, key, out_file, time_stamp, web_dir, tsa_url, govern;
-  bool ceremonies = false, compress = false;
+  std::map<std::string, bool> kinds;  // by the name of each evidence::BundleKind: its flag
+  bool compress = false;
 };
 
 constexpr std::size_t kMaxTimeStamp = 1 << 20;
@@ -39,11 +42,20 @@ Result<int> bundle_exploration(const std::string& folder, const std::string& out
   return kExitPass;
 }
 
-Result<int> bundle_ceremonies(const std::string& folder, const std::string& out,
-                              const OperatorKey& key, const evidence::Packing& packing) {
-  const auto made = cluster::make_ceremony_bundle(folder, out, key, packing);
-  if (!made) return made.error();
-  std::cerr << joined(made->lines, "\n") << "\nsigned by " << fingerprint(key.public_key()) << "\n";
+// The kind whose flag was given; empty for a run or an exploration.
+std::string chosen_kind(const BundleOptions& options) {
+  for (const auto& [name, given] : options.kinds) {
+    if (given) return name;
+  }
+  return "";
+}
+
+Result<int> bundle_of_kind(const evidence::BundleKind& kind, const std::string& folder,
+                           const std::string& out, const OperatorKey& key,
+                           const evidence::Packing& packing) {
+  const Result<std::string> lines = kind.make(folder, out, key, packing);
+  if (!lines) return lines.error();
+  std::cerr << *lines << "signed by " << fingerprint(key.public_key()) << "\n";
   std::cout << out << "\n";
   return kExitPass;
 }
@@ -63,7 +75,8 @@ Result<int> sign_and_pack(const BundleOptions& options, const std::string& out,
       return std::string(stamp->begin(), stamp->end());
     };
   }
-  if (options.ceremonies) return bundle_ceremonies(options.run_dir, out, *key, packing);
+  if (const auto* kind = experiment::registry().find<evidence::BundleKind>(chosen_kind(options)))
+    return bundle_of_kind(*kind, options.run_dir, out, *key, packing);
   if (explore::is_exploration(options.run_dir))
     return bundle_exploration(options.run_dir, out, *key, packing);
   // The page is for the reader, not part of the proof: a bundle can do without it, and says why.
@@ -108,8 +121,9 @@ Result<int> bundle_command(const BundleOptions& options) {
   const auto configured = authority_to_ask(options);
   if (!configured) return configured.error();
   const std::optional<evidence::govern::TimeAuthority>& authority = *configured;
-  const std::string suffix = std::string(options.ceremonies ? "-ceremonies" : "") +
-                             (options.compress ? ".tar.gz" : ".tar");
+  const std::string kind = chosen_kind(options);
+  const std::string suffix =
+      (kind.empty() ? "" : "-" + kind) + (options.compress ? ".tar.gz" : ".tar");
   const std::string out = options.out_file.empty()
                               ? (fs::path(options.run_dir) / "").parent_path().string() + suffix
                               : options.out_file;
@@ -135,8 +149,8 @@ const Registration kBundleCommand(Task::Evidence, "bundle", [](Command& c) {
   c.example = "roulette bundle runs/RUN --out evidence.tar";
   auto& o = c.runs(bundle_command);
   c.text("RUN", o.run_dir, "Folder of a finished run, or of an exploration").required();
-  c.toggle("--ceremonies", o.ceremonies,
-           "Pack the key ceremonies of the cluster in folder RUN, into RUN-ceremonies.tar");
+  for (const auto& [name, kind] : experiment::registry().all<evidence::BundleKind>())
+    c.toggle("--" + name, o.kinds[name], kind->flag_help);
   c.toggle("--compress", o.compress, "Compress the bundle with gzip, into RUN.tar.gz");
   c.text("--out FILE", o.out_file, "Write the bundle here").by_default("RUN.tar");
   c.text("--time-stamp FILE", o.time_stamp,

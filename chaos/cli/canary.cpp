@@ -6,6 +6,7 @@
 #include "chaos/cli/command.h"
 #include "chaos/engine/strategy/one_run.h"
 #include "chaos/evidence/govern/governed.h"
+#include "chaos/experiment/registry.h"
 
 namespace roulette::chaos::cli {
 namespace {
@@ -24,13 +25,8 @@ std::vector<std::string> run_arguments(const CanaryOptions& options) {
   const engine::RunOptions& run = options.run;
   if (run.duration_s) add("--duration", std::to_string(*run.duration_s));
   for (const std::string& variable : run.variables) add("--var", variable);
-  add("--bitcoind", run.binaries.bitcoind);
-  add("--pkcs11", run.binaries.pkcs11);
-  add("--etcd", run.binaries.etcd);
-  add("--etcd-ca", run.binaries.etcd_ca);
-  add("--etcd-cert", run.binaries.etcd_cert);
-  add("--etcd-key", run.binaries.etcd_key);
-  add("--signer", run.binaries.guest_signer);
+  for (const auto& [name, flag] : experiment::registry().all<engine::SubjectFlag>())
+    add(name, engine::flag_value(run.subject_flags, name));
   return words;
 }
 
@@ -76,8 +72,7 @@ const Registration kCanaryCommand(Task::Run, "canary", [](Command& c) {
   c.text("--webhook-file FILE", o.plan.webhook_file,
          "Post alarms and failures to the URL in this file; further lines are headers");
   add_seat(c, o.plan.govern, o.plan.key);
-  add_binaries_or_remote_etcd(c, o.run.binaries);
-  add_guest_signer(c, o.run.binaries);
+  add_subject_flags(c, o.run.subject_flags, engine::FlagLevel::Implementations);
 });
 
 }  // namespace

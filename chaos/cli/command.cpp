@@ -7,8 +7,7 @@
 #include <cmath>
 #include <utility>
 
-#include "chaos/cluster/target/cluster.h"
-#include "common/crypto/schemes.h"
+#include "chaos/experiment/registry.h"
 
 namespace roulette::chaos::cli {
 namespace {
@@ -73,39 +72,13 @@ void add_runs_folder(Command& command, std::string& folder, const std::string& h
   command.text("--runs FOLDER", folder, help).or_environment("ROULETTE_RUNS");
 }
 
-void add_binaries(Command& command, cluster::BinaryOptions& binaries) {
-  const std::string found = "found automatically";
-  command.text("--bitcoind PATH", binaries.bitcoind, "Use this bitcoind").by_default(found);
-  command.text("--pkcs11 PATH", binaries.pkcs11, "Use this PKCS#11 module").by_default("SoftHSM");
-  command.text("--etcd PATH", binaries.etcd, "Use this etcd 3.5 program").by_default(found);
-}
-
-void add_binaries_or_remote_etcd(Command& command, cluster::BinaryOptions& binaries) {
-  add_binaries(command, binaries);
-  command.flags.back().help += ", or the members of your own etcd: https://HOST:PORT,...";
-  command.text("--etcd-ca FILE", binaries.etcd_ca, "Trust this CA certificate for your own etcd");
-  command.text("--etcd-cert FILE", binaries.etcd_cert, "Send this client certificate to your etcd");
-  command.text("--etcd-key FILE", binaries.etcd_key, "Use this private key with --etcd-cert");
-}
-
-void add_guest_signer(Command& command, cluster::BinaryOptions& binaries) {
-  command.text("--signer COMMAND", binaries.guest_signer,
-               "Run your own implementation as the last signer (docs/PROTOCOL.md)");
-}
-
-void add_cluster_shape(Command& c, experiment::ClusterPlan& plan,
-                       std::optional<std::uint16_t>& signers,
-                       std::optional<std::uint16_t>& threshold) {
-  c.text("--scheme NAME", plan.scheme, "Sign with one of " + crypto::scheme_names());
-  c.text(
-      "--keys HOW", plan.keys,
-      "Generate the key in this tool (dealt), or among the signers so that nobody knows it (dkg)");
-  c.number("--signers N", signers, "Use this many signers")
-      .by_default("5; musig2: 3; single and hsm: 1");
-  c.number("--threshold N", threshold, "Require this many signers, more than half")
-      .by_default("3; musig2, single and hsm: all");
-  c.number("--coordinators N", plan.coordinators, "Use this many coordinators");
-  c.number("--nodes N", plan.nodes, "Use 1 Bitcoin node, or 2 for a fallback", 1, 2);
+void add_subject_flags(Command& command, engine::FlagValues& values, engine::FlagLevel level) {
+  for (const auto& [name, flag] : experiment::registry().all<engine::SubjectFlag>()) {
+    if (flag->level > level) continue;
+    const std::string more = level >= engine::FlagLevel::Services ? flag->services_help : "";
+    command.text(name + " " + flag->value_name, values[name], flag->help + more)
+        .by_default(flag->default_text);
+  }
 }
 
 void add_operator_key(Command& command, std::string& key) {

@@ -19,16 +19,9 @@
 #include <vector>
 
 #include "chaos/base/text/exit_code.h"
+#include "chaos/engine/subject_flags.h"
 #include "common/base/result.h"
 #include "common/base/whole_number.h"
-
-namespace roulette::chaos::cluster {
-struct BinaryOptions;
-}  // namespace roulette::chaos::cluster
-
-namespace roulette::chaos::experiment {
-struct ClusterPlan;
-}  // namespace roulette::chaos::experiment
 
 namespace roulette::chaos::cli {
 
@@ -166,16 +159,10 @@ struct Registration {
 // Flags that several commands share.
 void add_runs_folder(Command& command, std::string& folder,
                      const std::string& help = "Create run folders here");
-void add_binaries(Command& command,
-                  cluster::BinaryOptions& binaries);  // --etcd, --bitcoind, --pkcs11
-// The same, where --etcd may also be the URLs of an etcd that the user runs.
-void add_binaries_or_remote_etcd(Command& command, cluster::BinaryOptions& binaries);
-void add_cluster_shape(Command& c, experiment::ClusterPlan& plan,
-                       std::optional<std::uint16_t>& signers,
-                       std::optional<std::uint16_t>& threshold);
-void add_guest_signer(Command& command, cluster::BinaryOptions& binaries);  // --signer
-void add_operator_key(Command& command, std::string& key);                  // --key
-void add_governance_folder(Command& command, std::string& folder);          // --govern
-void add_seat(Command& command, std::string& folder, std::string& key);     // --govern, --key
+// Those that plug-ins have registered, up to this level.
+void add_subject_flags(Command& command, engine::FlagValues& values, engine::FlagLevel level);
+void add_operator_key(Command& command, std::string& key);               // --key
+void add_governance_folder(Command& command, std::string& folder);       // --govern
+void add_seat(Command& command, std::string& folder, std::string& key);  // --govern, --key
 
 }  // namespace roulette::chaos::cli

@@ -32,7 +32,7 @@ const Registration kCompareCommand(Task::Run, "compare", [](Command& c) {
   c.text("--out FOLDER", o.out_dir, "Write compare.json, compare.csv and compare.txt here")
       .by_default("a new folder in --runs");
   add_runs_folder(c, o.runs_dir);
-  add_binaries(c, o.binaries);
+  add_subject_flags(c, o.subject_flags, engine::FlagLevel::Programs);
 });
 
 }  // namespace

@@ -25,7 +25,7 @@ const Registration kEscalateCommand(Task::Run, "escalate", [](Command& c) {
   c.toggle("--json", o.json, "Print steps, trials and result as JSON");
   add_operator_key(c, o.key);
   add_runs_folder(c, o.runs_dir);
-  add_binaries(c, o.binaries);
+  add_subject_flags(c, o.subject_flags, engine::FlagLevel::Programs);
 });
 
 }  // namespace

@@ -35,8 +35,7 @@ const Registration kRunCommand(Task::Run, "run", [](Command& c) {
          "Accept only baselines signed by this key: a fingerprint or a file");
   add_runs_folder(c, o.runs_dir);
   add_seat(c, o.govern, o.key);
-  add_binaries_or_remote_etcd(c, o.binaries);
-  add_guest_signer(c, o.binaries);
+  add_subject_flags(c, o.subject_flags, engine::FlagLevel::Implementations);
 });
 
 }  // namespace

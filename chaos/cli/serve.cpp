@@ -5,7 +5,7 @@
 
 #include "chaos/base/process/own_files.h"
 #include "chaos/cli/command.h"
-#include "chaos/cluster/target/environment.h"
+#include "chaos/engine/folder/run_folder.h"
 #include "chaos/engine/strategy/one_run.h"
 #include "chaos/engine/strategy/planned.h"
 #include "chaos/evidence/govern/governed.h"

@@ -8,25 +8,21 @@
 #include "chaos/base/process/own_files.h"
 #include "chaos/base/process/spawner.h"
 #include "chaos/cli/command.h"
-#include "chaos/cluster/target/cluster.h"
-#include "chaos/cluster/target/environment.h"
-#include "chaos/cluster/target/node_version.h"
+#include "chaos/cli/installation.h"
+#include "chaos/experiment/registry.h"
 
 namespace roulette::chaos::cli {
 namespace {
 
-// Somebody else's, in a version that will do: empty where there is anything to fetch or to check.
+// Empty where a plug-in has anything to fetch or to check.
 std::string programs_of_the_machine(const std::filesystem::path& fetched) {
-  const Result<cluster::Binaries> found = cluster::find_binaries({}, true);
-  if (!found) return "";
-  std::string words;
-  for (const auto& argv : {std::vector{found->etcd}, found->bitcoind}) {
-    const std::string version = cluster::version_line(argv);
-    if (version.empty() || argv.back().starts_with(fetched.string() + "/")) return "";
-    words += "  " + version + " (" + argv.back() + ")\n";
+  std::string all;
+  for (const auto& [name, plug_in] : experiment::registry().all<Installation>()) {
+    const std::string lines = plug_in->programs_of_the_machine(fetched);
+    if (lines.empty()) return "";
+    all += lines;
   }
-  const auto node = cluster::read_node_version(cluster::version_line(found->bitcoind));
-  return node && *node >= cluster::kOldestNode ? words : "";
+  return all;
 }
 
 Result<int> setup_command() {

@@ -8,12 +8,13 @@
 
 #include "chaos/base/attestation/operator_key.h"
 #include "chaos/cli/command.h"
-#include "chaos/cluster/ceremony/ceremony_bundle.h"
 #include "chaos/evidence/bundle.h"
+#include "chaos/evidence/bundle_kind.h"
 #include "chaos/evidence/canary/verify_chain.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
+#include "chaos/experiment/registry.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/base/strings.h"
 #include "common/runtime/durable_file.h"
@@ -206,27 +207,24 @@ Result<int> verify_exploration(const VerifyOptions& options,
   return verify_code(bundle);
 }
 
-Result<int> verify_ceremonies(const VerifyOptions& options,
-                              const evidence::UnpackedRecords& unpacked,
-                              const evidence::Requirements& required) {
-  const auto found = cluster::verify_ceremony_bundle(unpacked, required);
+Result<int> verify_of_kind(const VerifyOptions& options, const std::string& name,
+                           const evidence::UnpackedRecords& unpacked,
+                           const evidence::Requirements& required) {
+  const auto& kind = experiment::registry().at<evidence::BundleKind>(name);
+  const auto found = kind.verify(unpacked, required);
   if (!found) return found.error().with_context(options.bundle);
-  const auto& [bundle, history] = *found;
+  const evidence::Verification& bundle = found->bundle;
   if (options.json) {
     json out = as_json(bundle);
-    out["ceremonies"] = !history ? json(nullptr)
-                                 : json{{"proven", history->results.passed},
-                                        {"missing", history->results.warned},
-                                        {"lines", history->lines}};
+    out[name] = json::parse(found->json);
     std::cout << out.dump(2) << "\n";
     return verify_code(bundle);
   }
   print_findings(bundle);
-  if (history)
-    std::cout << bundle.run << ": key ceremonies, " << signer_words(bundle)
+  if (bundle.consistent())
+    std::cout << bundle.run << ": " << kind.noun << ", " << signer_words(bundle)
               << "\ntime stamp: " << time_stamp_words(bundle) << "\n"
-              << joined(history->lines, "\n")
-              << "\nshare epochs without a ceremony: " << history->results.warned.size() << "\n";
+              << found->lines;
   return verify_code(bundle);
 }
 
@@ -275,8 +273,10 @@ Result<int> verify_command(const VerifyOptions& options) {
   const auto unpacked = evidence::UnpackedRecords::of_file(options.bundle);
   if (unpacked && evidence::is_exploration_bundle(*unpacked))
     return verify_exploration(options, *unpacked, required);
-  if (unpacked && cluster::is_ceremony_bundle(*unpacked))
-    return verify_ceremonies(options, *unpacked, required);
+  for (const auto& [name, kind] : experiment::registry().all<evidence::BundleKind>()) {
+    if (unpacked && kind->recognises(*unpacked))
+      return verify_of_kind(options, name, *unpacked, required);
+  }
   const auto found = evidence::verify_unpacked(unpacked, required);
   if (!found) return found.error().with_context(options.bundle);
   const int code = verify_code(*found);

@@ -4,28 +4,21 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/cli/command.h"
-#include "common/base/mutants.h"
-#include "common/crypto/schemes.h"
+#include "chaos/cli/installation.h"
+#include "chaos/experiment/registry.h"
 
 namespace roulette::chaos::cli {
 namespace {
 
 int version_command(const bool& as_json) {
-#ifdef ROULETTE_MUTANTS
-  const std::size_t bugs = mutants::all().size();
-#else
-  const std::size_t bugs = 0;
-#endif
-  const auto frost = crypto::frost_scheme().facts().version;
-  nlohmann::json out{{"roulette", ROULETTE_VERSION}, {"scheme", frost}, {"mutants", bugs}};
-  for (const crypto::SchemeKind& kind : crypto::all_schemes())
-    out["schemes"][std::string(kind.facts().name)] = kind.facts().version;
-  if (as_json)
-    std::cout << out.dump() << std::endl;
-  else
-    std::cout << "roulette " ROULETTE_VERSION "\nschemes: " << crypto::scheme_names()
-              << " (frost: " << frost
-              << ")\nmutants: " << (bugs == 0 ? "none" : std::to_string(bugs)) << std::endl;
+  nlohmann::json out{{"roulette", ROULETTE_VERSION}};
+  std::string lines = "roulette " ROULETTE_VERSION "\n";
+  for (const auto& [name, plug_in] : experiment::registry().all<Installation>()) {
+    const PlugInVersions versions = plug_in->versions();
+    out.update(nlohmann::json::parse(versions.json));
+    lines += versions.lines;
+  }
+  std::cout << (as_json ? out.dump() + "\n" : lines) << std::flush;
   return kExitPass;
 }
 

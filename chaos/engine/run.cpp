@@ -32,7 +32,7 @@ Result<RunEnd> Run::execute() {
   const Result<MakeUnderTest> make =
       settings_.script != nullptr
           ? MakeUnderTest([this](RunFolder& folder) { return settings_.script->make(folder); })
-          : find_subject(e_, settings_.binaries, settings_.keep);
+          : find_subject(e_, settings_.subject_flags, settings_.keep);
   if (!make) return make.error();
   if (const Status ready = prepare(); !ready) return ready.error();
   if (settings_.seat) {
@@ -92,7 +92,7 @@ Status Run::set_up(const MakeUnderTest& make) {
 }
 
 Status Run::try_first_operation() {
-  const Result<MakeUnderTest> make = find_subject(e_, settings_.binaries, false);
+  const Result<MakeUnderTest> make = find_subject(e_, settings_.subject_flags, false);
   if (!make) return make.error();
   if (Status ready = set_up(*make); !ready) return ready;
   load_->close();

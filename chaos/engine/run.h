@@ -57,7 +57,7 @@ struct RunSettings {
   std::optional<std::uint32_t> heal_s;  // for operations to complete; nothing: the usual
   // The load goes on for at most this much longer while a fault has not fired or not recovered.
   std::uint32_t overtime_s = 0;
-  cluster::BinaryOptions binaries;
+  FlagValues subject_flags;
   std::optional<evidence::govern::Seat> seat;  // nothing: no rules but the experiment's own
   RunScript* script = nullptr;                 // null: the experiment's load and schedule
 };

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "chaos/engine/workload_runner.h"
+#include "chaos/engine/subjects.h"
 #include "chaos/record/event_lines.h"
 #include "common/runtime/durable_file.h"
 
@@ -24,16 +24,11 @@ RunAlarms::RunAlarms(const experiment::Experiment& experiment, RunFolder& folder
       watcher_(watcher),
       timer_(folder.loop(), [this] { look(); }) {
   const std::filesystem::path run = folder.path();
+  AlarmSource source = alarm_source(experiment, subject.victims());
   std::vector files{run / "history.ndjson"};
-  if (!experiment.system) {
-    for (const targets::Victim& process : subject.victims().all())
-      files.push_back(run / "work" / process.name / "events.ndjson");
-    records_.emplace(files, record::cluster_check());
-  } else if (const WorkloadRunner& runner = runner_of(*experiment.system); runner.history_check) {
-    records_.emplace(files, runner.history_check(*experiment.system));
-  } else {
-    violation_kind_ = runner.violation_alarm;
-  }
+  for (const std::filesystem::path& log : source.logs) files.push_back(run / log);
+  if (source.check) records_.emplace(files, std::move(source.check));
+  violation_kind_ = source.violation_kind;
   timer_.arm(folder.loop().now() + kAlarmInterval);
 }
 

@@ -5,9 +5,6 @@
 #include <memory>
 #include <utility>
 
-#include "chaos/cluster/target/cluster_payments.h"
-#include "chaos/cluster/target/cluster_subject.h"
-#include "chaos/cluster/target/environment.h"
 #include "chaos/engine/workload_runner.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/system_plan.h"
@@ -26,6 +23,37 @@ targets::Checked check_plan_client(runtime::EventLoop& /*loop*/,
   if (open || targets::unless_started(plan, open.error()))
     return experiment::client_in_words(client);
   return open.error();
+}
+
+Result<MakeUnderTest> find_own_system(const experiment::Experiment& experiment,
+                                      const FlagValues& flags, bool /*keep*/) {
+  for (const auto& [name, flag] : experiment::registry().all<SubjectFlag>()) {
+    if (!flag->only_for.empty() && !flag_value(flags, name).empty())
+      return Error{ErrorKind::Usage,
+                   name + " applies only to " + flag->only_for + ", and this file has `system:`"};
+  }
+  return MakeUnderTest([experiment](RunFolder& folder) {
+    return make_own_system(folder.loop(), experiment, folder.path());
+  });
+}
+
+Status dry_check_own_system(const experiment::Experiment& experiment, const FlagValues& /*flags*/,
+                            const targets::Say& say) {
+  return describe_subject(experiment, say);
+}
+
+AlarmSource own_system_alarms(const experiment::Experiment& experiment,
+                              const targets::Victims& /*victims*/) {
+  const WorkloadRunner& runner = runner_of(*experiment.system);
+  if (runner.history_check == nullptr) return {.violation_kind = runner.violation_alarm};
+  return {.check = runner.history_check(*experiment.system)};
+}
+
+const SubjectRunner& subject_runner(const experiment::Experiment& experiment) {
+  static constexpr SubjectRunner kOwnSystem{find_own_system, dry_check_own_system,
+                                            own_system_alarms};
+  if (experiment.system) return kOwnSystem;
+  return experiment::registry().at<SubjectRunner>(experiment::subject_of(experiment).key());
 }
 
 }  // namespace
@@ -48,24 +76,12 @@ Result<workload::UnderTest> make_own_system(runtime::EventLoop& loop,
 }
 
 Result<MakeUnderTest> find_subject(const experiment::Experiment& experiment,
-                                   const cluster::BinaryOptions& binaries, bool keep) {
-  if (experiment.system) {
-    if (!binaries.guest_signer.empty())
-      return Error{ErrorKind::Usage,
-                   "--signer applies only to the built-in cluster, and this file has `system:`"};
-    return MakeUnderTest([experiment](RunFolder& folder) {
-      return make_own_system(folder.loop(), experiment, folder.path());
-    });
-  }
-  const Result<cluster::Binaries> found = cluster::ClusterSubject::preflight(experiment, binaries);
-  if (!found) return found.error();
-  return MakeUnderTest([experiment, found = *found, keep](RunFolder& folder) {
-    return cluster::make_payment_cluster(folder, experiment, found, keep);
-  });
+                                   const FlagValues& flags, bool keep) {
+  return subject_runner(experiment).find(experiment, flags, keep);
 }
 
 Status describe_subject(const experiment::Experiment& experiment, const targets::Say& say) {
-  if (!experiment.system) return {};  // the run creates every process of its own cluster
+  if (!experiment.system) return {};  // the run creates every process of the built-in one
   const experiment::SystemPlan plan = experiment::with_part_signals(experiment);
   std::vector<targets::WorkloadCheck> checks = runner_of(plan).checks;
   if (checks.empty()) checks.push_back({plan.workload->key.c_str(), check_plan_client});
@@ -77,12 +93,15 @@ const char* first_operation_of(const experiment::Experiment& experiment) {
   return experiment.system->workload->kind.operation.c_str();
 }
 
-Status dry_check_subject(const experiment::Experiment& experiment,
-                         const cluster::BinaryOptions& binaries, const targets::Say& say) {
-  if (const auto found = find_subject(experiment, binaries, false); !found) return found.error();
-  if (experiment.system) return describe_subject(experiment, say);
-  return experiment.cluster.chain == "bitcoind" ? cluster::check_node_version(binaries.bitcoind)
-                                                : Status{};
+Status dry_check_subject(const experiment::Experiment& experiment, const FlagValues& flags,
+                         const targets::Say& say) {
+  if (const auto found = find_subject(experiment, flags, false); !found) return found.error();
+  return subject_runner(experiment).dry_check(experiment, flags, say);
+}
+
+AlarmSource alarm_source(const experiment::Experiment& experiment,
+                         const targets::Victims& victims) {
+  return subject_runner(experiment).alarms(experiment, victims);
 }
 
 }  // namespace roulette::chaos::engine

@@ -35,7 +35,7 @@ Json parsed(std::string_view text) {
 
 Json plan_json(const experiment::Experiment& e, const judge::Labels& labels) {
   Json radius = Json::object(), hypothesis = Json::array();
-  for (const auto& [role, count] : e.blast_radius) radius[role_name(role)] = count;
+  for (const auto& [group, count] : e.blast_radius) radius[group] = count;
   for (const experiment::SteadyProbe& probe : e.steady_state)
     hypothesis.push_back({{"name", probe.name},
                           {"metric", probe.metric},

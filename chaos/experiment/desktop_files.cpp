@@ -5,7 +5,7 @@
 #include <array>
 #include <string>
 
-#include "chaos/experiment/cluster_shape.h"
+#include "chaos/base/text/words.h"
 
 namespace roulette::chaos::experiment {
 namespace {

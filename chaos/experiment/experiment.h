@@ -3,7 +3,7 @@
 // Invariant: an Experiment that load_experiment() returned is complete and consistent (2t > n,
 // victims exist, points exist, shares within 0..1); whatever is wrong was refused with file and
 // line (ErrorKind::Usage). It is parsed and checked here; drawing victims is schedule.h's business,
-// running it chaos/cluster/target's.
+// running it chaos/engine's.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -24,35 +25,8 @@
 
 namespace roulette::chaos::experiment {
 
+struct SubjectPlan;
 struct SystemPlan;
-
-// Blocks on a payment, its own among them, until it is settled: what Genesis of our clusters says.
-inline constexpr std::uint32_t kSettleDepth = 3;
-
-[[nodiscard]] std::uint64_t default_snapshot_interval();
-
-struct ClusterPlan {
-  std::string scheme = "frost";
-  bool client_signatures = true;  // coordinators and signers check who asked
-  std::string keys = "dealt";  // by the tool; or "dkg": by the signers, and nobody knows the key
-  std::string vault = "file";  // what each signer's share is sealed under: "file" or "token"
-  std::uint16_t signers = 5;
-  std::uint16_t threshold = 3;
-  std::uint16_t coordinators = 2;
-  std::uint16_t ledgers = 3;
-  std::uint16_t etcd = 3;
-  std::string log = "etcd";  // or "remote-etcd" (the user's own; `etcd` is 0), or "sqlite"
-  std::string chain = "bitcoind";
-  std::uint16_t nodes = 1;  // Bitcoin nodes: with two, coordinators fall back to the second
-  std::uint32_t block_interval_ms = 1000;  // steady mining
-  std::uint64_t snapshot_interval = default_snapshot_interval();  // entries; 0: no snapshot
-  std::uint32_t commit_delay_ms = 0;  // of journals and tables; no file sets it (`roulette bench`)
-  std::uint32_t token_patience_ms = 5000;  // a token silent for longer ends its signer
-  bool faulty_tokens = false;  // some fault is a token's: the module that can have it is loaded
-  std::set<ProcessName> lose_power;  // whom some fault can strike so: these are watched for it
-  SitePlan sites;
-  bool relayed = false;  // its processes talk through a relay, for network faults or distances
-};
 
 struct WorkloadPlan {
   std::uint32_t clients = 8;  // closed loop: each sends, waits for the answer, thinks, sends
@@ -159,10 +133,12 @@ struct Experiment {
   std::string description;
   std::vector<std::string> tags;
   std::uint64_t seed = 1;
-  std::shared_ptr<const SystemPlan> system;  // the user's own, in place of a cluster
-  ClusterPlan cluster;
+  // What is under test: exactly one of the two. subject_of() of subject_plan.h returns either.
+  std::shared_ptr<const SystemPlan> system;     // the user's own
+  std::shared_ptr<const SubjectPlan> built_in;  // one that a plug-in creates for the run
   WorkloadPlan workload;
-  std::map<Role, std::uint32_t> blast_radius;
+  // By group of victims, in the order of a report.
+  std::vector<std::pair<std::string, std::uint32_t>> blast_radius;
   std::vector<FaultRule> faults;
   std::optional<SequencePlan> sequence;
   std::vector<SteadyProbe> steady_state;
@@ -170,8 +146,6 @@ struct Experiment {
   Floor floor;
   std::vector<std::string> require;  // invariant ids; every one when the file has none
   Expectation expect = Expectation::Progress;
-  bool requires_unmined_payment = false;  // `floor: {unmined_payments: 1}`: inconclusive unless a
-                                          // block holding a payment was un-mined
   std::string path;
   std::string text;  // the file's bytes
 };
@@ -186,8 +160,5 @@ using Variables = std::map<std::string, std::string>;
                                                  const Variables& variables = {});
 [[nodiscard]] Result<Experiment> parse_experiment(const std::string& text, const std::string& name,
                                                   const Variables& variables = {});
-// The same experiment on an etcd that the user runs, with the text that says so. Usage, with the
-// line, where it strikes etcd: what the tool did not start it does not kill.
-[[nodiscard]] Result<Experiment> on_remote_etcd(const Experiment& experiment);
 
 }  // namespace roulette::chaos::experiment

@@ -38,11 +38,14 @@ std::optional<PlanDefect> names_defect(const json& object, const char* key, cons
 // The user leaves out what cannot be tried, so that the exploration lists it as not planned.
 std::optional<PlanDefect> unpausable_part_defect(const ExploreScope& scope,
                                                  const SystemPlan& system) {
-  for (const PartPlan& part : system.parts) {
-    if (part.target.pausable || !scope.hits(part.name) || !scope.allows("SIGSTOP")) continue;
-    return PlanDefect{"/skip", part.name +
-                                   " is of a kind that cannot be paused: list SIGSTOP under "
-                                   "`skip`, or leave that part out of `parts`"};
+  for (const fault::FaultKind* kind : fault::fault_table()) {
+    if (kind->effect != fault::FaultEffect::Pauses || !scope.allows(kind->name)) continue;
+    for (const PartPlan& part : system.parts) {
+      if (part.target.pausable || !scope.hits(part.name)) continue;
+      return PlanDefect{"/skip", part.name + " is of a kind that cannot be paused: list " +
+                                     kind->name +
+                                     " under `skip`, or leave that part out of `parts`"};
+    }
   }
   return std::nullopt;
 }

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <set>
 
-#include "chaos/experiment/cluster_shape.h"
 #include "chaos/experiment/part_network_rules.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/experiment/system_plan.h"
@@ -20,17 +19,8 @@ using Names = std::vector<std::string>;
 
 constexpr char kClientsWord[] = "clients";
 
-std::vector<ProcessName> processes_of(const ClusterPlan& cluster) {
-  std::vector<ProcessName> out;
-  for (const Role role :
-       {Role::Signer, Role::Coordinator, Role::Ledger, Role::Etcd, Role::Bitcoind}) {
-    for (std::uint16_t i = 0; i < instances_of(cluster, role); ++i) out.push_back({role, i});
-  }
-  return out;
-}
-
 const SitePlan& sites_of(const Experiment& e) {
-  return e.system ? e.system->sites : e.cluster.sites;
+  return subject_of(e).site_plan();
 }
 
 Names at_site(const Experiment& e, const std::string& site) {
@@ -51,10 +41,9 @@ Names named_by(const Experiment& e, const std::string& word) {
   if (std::ranges::count(member_names(e), word) > 0) return {word};
   if (word == kClientsWord) return {kClient};
   if (Names site = at_site(e, word); !site.empty()) return site;
-  if (e.system) return on_host(e, word);
-  Names out;
-  for (const ProcessName& process : processes_of(e.cluster)) {
-    if (word == role_name(process.role)) out.push_back(process.text());
+  Names out = on_host(e, word);
+  for (const targets::Victim& member : subject_of(e).members()) {
+    if (word == member.group) out.push_back(member.name);
   }
   return out;
 }
@@ -81,11 +70,7 @@ Found sites_defect(const json& object, const Experiment& e) {
         pair.first == pair.second)
       return PlanDefect{"/round_trip_ms", "`between` must name two different sites of `sites`"};
   }
-  for (const std::string& member : e.system || placed.empty() ? Names{} : known) {
-    if (!placed.contains(member))
-      return PlanDefect{"/sites", member + " is at no site: list every process once"};
-  }
-  return e.system ? part_sites_defect(*e.system) : std::nullopt;
+  return subject_of(e).sites_defect();
 }
 
 Found group_defect(const json& target, const Experiment& e) {
@@ -100,11 +85,7 @@ Found group_defect(const json& target, const Experiment& e) {
 
 Found network_rule_defect(const json& object, const Experiment& e, const FaultRule& rule) {
   const json target = object.value("target", json::object());
-  if (!e.system && !target.contains("role") && !target.contains("site"))
-    return PlanDefect{"/target", "missing key 'role'"};
-  if (!e.system && object.contains("signal") == object.contains("do"))
-    return PlanDefect{"", object.contains("do") ? "write only one of `signal` and `do`"
-                                                : "missing key 'signal', or 'do' for the network"};
+  if (Found defect = subject_of(e).rule_keys_defect(object)) return defect;
   if (Found defect = group_defect(target, e)) return defect;
   const std::string& name = rule.fault->name;
   const bool has_peers = rule.fault->network && rule.target.tap.empty() &&
@@ -117,7 +98,7 @@ Found network_rule_defect(const json& object, const Experiment& e, const FaultRu
   for (const std::string& word : object.value("from", Names{})) {
     if (named_by(e, word).empty())
       return PlanDefect{"/from", "there is no '" + word + "': write `clients`, a site, a " +
-                                     (e.system ? "host" : "role") + ", or one of " +
+                                     subject_of(e).group_noun() + ", or one of " +
                                      joined(member_names(e), ", ")};
   }
   return e.system ? part_network_defect(*e.system, rule) : std::nullopt;
@@ -144,14 +125,9 @@ std::uint32_t SitePlan::longest_round_trip_ms() const {
   return longest;
 }
 
-SitePlan read_sites(const json& object, const ClusterPlan* cluster) {
+SitePlan read_sites(const json& object) {
   SitePlan out;
-  const json sites = object.value("sites", json::object());
-  if (sites.is_object()) read_key(object, "sites", out.members);
-  if (sites.is_array() && cluster != nullptr) {  // as `roulette deploy` spreads them over hosts
-    for (const ProcessName& process : processes_of(*cluster))
-      out.members[sites.at(process.index % sites.size())].push_back(process.text());
-  }
+  read_key(object, "sites", out.members);
   const json distances = object.value("round_trip_ms", json::array());
   for (const json& one : distances.is_array() ? distances : json::array()) {
     const Names pair = one.at("between");
@@ -169,14 +145,8 @@ SitePlan read_sites(const json& object, const ClusterPlan* cluster) {
 void read_network_keys(const json& object, const Experiment& experiment, FaultRule& rule) {
   const json target = object.value("target", json::object());
   if (target.contains("host")) rule.target.parts = on_host(experiment, target.at("host"));
-  if (target.contains("site")) {
-    const Names members = at_site(experiment, target.at("site"));
-    if (experiment.system) rule.target.parts = members;
-    for (const ProcessName& process : processes_of(experiment.cluster)) {
-      if (!experiment.system && std::ranges::count(members, process.text()) > 0)
-        rule.target.processes.push_back(process);
-    }
-  }
+  if (target.contains("site") && experiment.system)
+    rule.target.parts = at_site(experiment, target.at("site"));
   if (!rule.fault->network) return;
   std::set<std::string> peers;
   for (const std::string& word : object.value("from", Names{})) {
@@ -187,7 +157,7 @@ void read_network_keys(const json& object, const Experiment& experiment, FaultRu
 }
 
 Found network_defect(const json& extension, const Experiment& experiment) {
-  const std::string key = experiment.system ? "system" : "cluster";
+  const std::string key = subject_of(experiment).key();
   if (const Found defect = sites_defect(extension.at(key), experiment))
     return PlanDefect{"/" + key + defect->pointer, defect->what};
   for (std::size_t i = 0; i < experiment.faults.size(); ++i) {
@@ -200,11 +170,7 @@ Found network_defect(const json& extension, const Experiment& experiment) {
 
 Names member_names(const Experiment& experiment) {
   Names out;
-  if (experiment.system) {
-    for (const PartPlan& part : experiment.system->parts) out.push_back(part.name);
-    return out;
-  }
-  for (const ProcessName& process : processes_of(experiment.cluster)) out.push_back(process.text());
+  for (const targets::Victim& member : subject_of(experiment).members()) out.push_back(member.name);
   return out;
 }
 

@@ -12,8 +12,8 @@
 
 namespace roulette::chaos::experiment {
 
-// `object`: the `cluster` or `system` of a file. `cluster` is null for a system.
-[[nodiscard]] SitePlan read_sites(const nlohmann::json& object, const ClusterPlan* cluster);
+// `object`: the `cluster` or `system` of a file, whose `sites` list their members.
+[[nodiscard]] SitePlan read_sites(const nlohmann::json& object);
 // Completes a rule whose kind and other targets are read. `experiment` has its cluster or system.
 void read_network_keys(const nlohmann::json& object, const Experiment& experiment, FaultRule& rule);
 // What is wrong with those keys. The pointer starts at the extension.

@@ -34,27 +34,14 @@ Outline outline_of_system(const SystemPlan& plan) {
   return out;
 }
 
-Outline outline_of_cluster(const ClusterPlan& plan) {
-  Outline out;
-  out.operation = "payment";
-  out.operations = "payments";
-  out.steps = {"asked", "accepted", "signed", "sent", "confirmed"};
-  out.periodic_events = {"usage", "health"};
-  out.groups = {{"signer", "signers", plan.signers, plan.threshold},
-                {"ledger", "ledger replicas", plan.ledgers, std::nullopt},
-                {"etcd", "etcd members", plan.etcd, std::nullopt},
-                {"coordinator", "coordinators", plan.coordinators, 1},
-                {"bitcoind", "Bitcoin nodes", plan.nodes, 1}};
-  out.sites = plan.sites.members;
-  out.approval_scope = "cluster";
-  return out;
-}
-
 }  // namespace
 
 Outline outline_of(const Experiment& experiment) {
-  if (!experiment.system) return outline_of_cluster(experiment.cluster);
-  Outline out = outline_of_system(*experiment.system);
+  return subject_of(experiment).outline(experiment);
+}
+
+Outline SystemPlan::outline(const Experiment& experiment) const {
+  Outline out = outline_of_system(*this);
   if (const MemberLimit limit = member_limit(experiment); !limit.members.empty())
     out.shared_limits["the quorum's members"] = limit.most;
   return out;

@@ -29,6 +29,7 @@ struct Outline {
   std::string operation = "operation", operations = "operations";
   std::vector<std::string> steps;            // of an operation that are recorded during the run
   std::vector<std::string> periodic_events;  // that the tool writes with or without load
+  std::uint32_t settle_depth = 0;  // blocks until a payment is settled, if its events show blocks
   std::vector<TargetGroup> groups;
   std::map<std::string, std::string> locations;        // target -> "unit payout.service"
   std::map<std::string, std::uint32_t> shared_limits;  // blast radii that span several groups

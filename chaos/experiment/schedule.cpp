@@ -4,14 +4,13 @@
 #include <algorithm>
 #include <map>
 
-#include "chaos/experiment/cluster_shape.h"
+#include "chaos/base/text/words.h"
 #include "chaos/experiment/prng.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/base/assert.h"
 #include "common/crypto/hash.h"
-#include "common/runtime/kill_point_table.h"
 
 namespace roulette::chaos::experiment {
 namespace {
@@ -30,16 +29,6 @@ std::vector<std::uint16_t> drawn_order(std::uint16_t count, Prng& prng) {
   return order;
 }
 
-// Who can be struck, and where: all that a schedule is drawn from. What an experiment's `cluster:`
-// does not have (another kind of subject) gets its victims and points here.
-struct Cast {
-  struct Point {
-    std::string name, group;  // of who passes it
-  };
-  std::map<std::string, std::vector<targets::Victim>> groups;  // by number
-  std::vector<Point> points;                          // where a pass can be waited for
-};
-
 std::string group_of(const Target& target) {
   if (!target.workload.empty()) return target.workload;
   if (!target.tap.empty()) return target.tap;
@@ -49,6 +38,8 @@ std::string group_of(const Target& target) {
 // Parts and taps; of the many messages that a tap can see those that the file waits for.
 Cast cast_of(const SystemPlan& system, const std::vector<FaultRule>& faults) {
   Cast cast;
+  // A user's system gets a full period to show that it has recovered from the last fault.
+  cast.rests_after_repeats = true;
   for (const PartPlan& part : system.parts) cast.groups[part.name] = {{part.name, part.name}};
   for (const TapPlan& tap : system.taps) cast.groups[tap.name] = {{tap.name, tap.name}};
   for (const char* name : {kSender, kReceiver, kLeader}) cast.groups[name] = {{name, name}};
@@ -57,22 +48,6 @@ Cast cast_of(const SystemPlan& system, const std::vector<FaultRule>& faults) {
       cast.groups[own] = {{own, own}};
     if (const auto* trigger = std::get_if<PointTrigger>(&rule.trigger))  // "TAP..." or "PART..."
       cast.points.push_back({trigger->point, trigger->point.substr(0, trigger->point.find('.'))});
-  }
-  return cast;
-}
-
-Cast cast_of(const Experiment& experiment) {
-  if (experiment.system) return cast_of(*experiment.system, experiment.faults);
-  Cast cast;
-  for (const Role role :
-       {Role::Signer, Role::Coordinator, Role::Ledger, Role::Etcd, Role::Bitcoind}) {
-    std::vector<targets::Victim>& members = cast.groups[role_name(role)];
-    for (std::uint16_t i = 0; i < instances_of(experiment.cluster, role); ++i)
-      members.emplace_back(ProcessName{role, i});
-  }
-  for (const auto& known : runtime::list_kill_points(facts_of(experiment.cluster).interactive)) {
-    if (known.when != runtime::PointWhen::AtTime)
-      cast.points.push_back({known.point, role_name(known.role)});
   }
   return cast;
 }
@@ -111,7 +86,7 @@ std::vector<targets::Victim> draw_victims(const Target& target,
 class Drawer {
  public:
   explicit Drawer(const Experiment& experiment)
-      : e_(experiment), cast_(cast_of(experiment)), prng_(experiment.seed) {}
+      : e_(experiment), cast_(subject_of(experiment).cast(experiment)), prng_(experiment.seed) {}
 
   Schedule draw() {
     for (std::size_t i = 0; i < e_.faults.size(); ++i) draw_rule(i, e_.faults[i]);
@@ -179,8 +154,7 @@ class Drawer {
     } else if (const auto* at = std::get_if<AtTrigger>(&rule.trigger)) {
       add_timed(index, rule, at->at_ms);
     } else if (const auto* every = std::get_if<EveryTrigger>(&rule.trigger)) {
-      // A user's system gets a full period to show that it has recovered from the last fault.
-      const std::uint32_t rest = e_.system ? every->every_ms : 0;
+      const std::uint32_t rest = cast_.rests_after_repeats ? every->every_ms : 0;
       for (const std::uint32_t at_ms : ticks(every->every_ms, every->jitter_ms, rest))
         add_timed(index, rule, at_ms);
     } else if (const auto* roulette = std::get_if<RouletteTrigger>(&rule.trigger)) {
@@ -265,6 +239,10 @@ class Drawer {
 };
 
 }  // namespace
+
+Cast SystemPlan::cast(const Experiment& experiment) const {
+  return cast_of(*this, experiment.faults);
+}
 
 Schedule draw_schedule(const Experiment& experiment) {
   return Drawer(experiment).draw();

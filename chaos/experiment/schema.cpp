@@ -12,10 +12,8 @@
 
 #include "chaos/base/text/nearest.h"
 #include "chaos/base/text/words.h"
-#include "chaos/experiment/experiment.schema.json.h"
-#include "chaos/experiment/fault_keys.h"
+#include "chaos/experiment/subject_plan.h"
 #include "chaos/experiment/variables.h"
-#include "chaos/experiment/workload_kind.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "common/base/assert.h"
 #include "common/base/strings.h"
@@ -246,9 +244,7 @@ SchemaViolation in_plain_words(const std::string& pointer, const std::string& de
 }  // namespace
 
 std::optional<SchemaViolation> check_experiment_schema(const json& document) {
-  const bool system = document.contains(json::json_pointer("/extensions/0/system"));
-  json schema_document = system ? system_schema() : json::parse(embedded::kExperimentSchema);
-  if (!system) set_cluster_fault_keys(schema_document);
+  const json schema_document = subject_kind_of(document).schema();
   valijson::Schema schema;
   valijson::SchemaParser parser;
   parser.populateSchema(valijson::adapters::NlohmannJsonAdapter(schema_document), schema);

@@ -63,7 +63,7 @@ SystemPlan read_system(const json& object) {
     out.parts.push_back(read_part(name, part, out.places));
   const json taps = object.value("taps", json::object());
   for (const auto& [name, tap] : taps.items()) out.taps.push_back(read_tap(name, tap));
-  out.sites = read_sites(object, nullptr);
+  out.sites = read_sites(object);
   if (object.contains("leader")) out.leader = read_leader(object.at("leader"));
   out.workload = read_workload_plan(object);
   return out;

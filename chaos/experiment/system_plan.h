@@ -18,6 +18,7 @@
 
 #include "chaos/experiment/part_plan.h"
 #include "chaos/experiment/site_plan.h"
+#include "chaos/experiment/subject_plan.h"
 #include "chaos/experiment/tap_plan.h"
 #include "chaos/experiment/workload_kind.h"
 #include "common/base/assert.h"
@@ -38,7 +39,7 @@ struct SequenceTerms {
   std::vector<std::size_t> during_recovery;  // indices of rules
 };
 
-struct SystemPlan {
+struct SystemPlan final : SubjectPlan {
   std::vector<PartPlan> parts;
   std::vector<TapPlan> taps;
   PlacePlans places;
@@ -51,6 +52,19 @@ struct SystemPlan {
   bool cuts_taps = false;       // some network fault has a tap as its target
   bool observed = false;        // `observe`: every sender and system call is recorded
   std::optional<SequenceTerms> sequence;
+
+  // See system_kind.h.
+  [[nodiscard]] std::string key() const override { return "system"; }
+  [[nodiscard]] std::string judge_key() const override { return workload->key; }
+  [[nodiscard]] std::vector<targets::Victim> members() const override;
+  [[nodiscard]] std::string group_noun() const override { return "host"; }
+  [[nodiscard]] const SitePlan& site_plan() const override { return sites; }
+  [[nodiscard]] std::optional<PlanDefect> sites_defect() const override;
+  [[nodiscard]] std::optional<PlanDefect> defect(const Experiment& experiment) const override;
+  [[nodiscard]] Cast cast(const Experiment& experiment) const override;
+  [[nodiscard]] Outline outline(const Experiment& experiment) const override;
+  [[nodiscard]] nlohmann::json step_rule(const Experiment& experiment, const std::string& group,
+                                         std::uint32_t victims) const override;
 };
 
 // For a workload's own code: its plan, as the type that it has read.

@@ -10,7 +10,7 @@
 #include "chaos/base/files/record_file.h"
 #include "chaos/experiment/desktop_files.h"
 #include "chaos/experiment/registry.h"
-#include "chaos/experiment/system_plan.h"
+#include "chaos/experiment/subject_plan.h"
 #include "chaos/judge/checker.h"
 #include "chaos/judge/record_reader.h"
 #include "chaos/judge/run_judge.h"
@@ -203,7 +203,7 @@ Verdict assess(const std::string& run_dir, const CheckerList& list, const RunFac
 }  // namespace
 
 CheckerList checkers_for(const experiment::Experiment& experiment) {
-  const std::string name = experiment.system ? experiment.system->workload->key : kClusterJudge;
+  const std::string name = experiment::subject_of(experiment).judge_key();
   return experiment::registry().at<RunJudge>(name).checkers(experiment);
 }
 

@@ -11,9 +11,7 @@
 
 namespace roulette::chaos::judge {
 
-// The name for files without `system`. Any other entry has the key of its workload.
-inline constexpr char kClusterJudge[] = "cluster";
-
+// Registered under SubjectPlan::judge_key().
 struct RunJudge {
   CheckerList (*checkers)(const experiment::Experiment&) = nullptr;  // a new list for each call
   std::span<const Wording> wording = {};  // of the findings that only these checkers make

@@ -19,7 +19,4 @@ struct Alarm {
 using Raise = std::function<void(Alarm)>;
 using LineCheck = std::function<void(std::string_view line, const Raise&)>;
 
-// Takes the client history and the daemons' event logs.
-[[nodiscard]] LineCheck cluster_check();
-
 }  // namespace roulette::chaos::record

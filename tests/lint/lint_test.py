@@ -35,6 +35,11 @@ def cpp(*lines):
     return HEADER + "".join(line + "\n" for line in lines)
 
 
+def namespace(name, *lines):
+    full = "roulette::chaos::" + name
+    return cpp(f"namespace {full} {{", *lines, f"}}  // namespace {full}")
+
+
 def cmake(*lines):
     return "".join(line + "\n" for line in lines)
 
@@ -47,8 +52,6 @@ PLANTS = [
      {"signer/core/planted.cpp": cpp('#include "ledger/core/ledger.h"')}),
     ("include-area", "chaos/cluster/target/planted.cpp",
      {"chaos/cluster/target/planted.cpp": cpp('#include "coordinator/core/coordinator.h"')}),
-    ("include-area", "chaos/engine/planted.cpp",
-     {"chaos/engine/planted.cpp": cpp('#include "chaos/cli/command.h"')}),
     ("include-area", "chaos/judge/planted.cpp",
      {"chaos/judge/planted.cpp": cpp('#include "ledger/core/state.h"')}),
     ("include-area", "common/base/planted.cpp",
@@ -136,13 +139,29 @@ PLANTS = [
      {"chaos/cluster/target/planted.cpp": cpp("auto folder = fs::temp_directory_path();")}),
     *[("kind-of-system", f"chaos/{name}", {f"chaos/{name}": cpp(line)}) for name, line in (
         ("evidence/planted.cpp", "if (run.experiment.system) return;"),
-        ("programme/planted.cpp", "const bool ours = experiment->cluster.signers > 0;"),
-        ("govern/planted.cpp", 'if (outline.approval_scope == "system") return;'),
-        ("serve/planted.cpp", 'if (document.contains("system")) return;'),
-        ("serve/renamed.cpp", "if (verdict.is_own_system) return;"),
-        ("evidence/header.cpp", '#include "chaos/cluster/judge/history.h"'),
-        ("serve/web/planted.js", "if (run?.system) hide();"),
+        ("evidence/programme/planted.cpp", "const bool ours = experiment->built_in != nullptr;"),
+        ("evidence/govern/planted.cpp", 'if (outline.approval_scope == "system") return;'),
+        ("view/serve/planted.cpp", 'if (document.contains("system")) return;'),
+        ("view/serve/renamed.cpp", "if (verdict.is_own_system) return;"),
+        ("evidence/header.cpp", '#include "chaos/judge/payments/payment_history.h"'),
+        ("view/serve/web/planted.js", "if (run?.system) hide();"),
         ("evidence/web/planted.js", "const lanes = data.ofOwnSystem ? parts : signers;"))],
+    *[("plug-in", f"chaos/{name}", {f"chaos/{name}": cpp(line)}) for name, line in (
+        ("evidence/planted.cpp", '#include "chaos/cluster/judge/history.h"'),
+        ("engine/planted.cpp", '#include "../cluster/target/cluster.h"'),
+        ("cli/planted.cpp", "cluster::BinaryOptions binaries;"),
+        ("cli/planted.cpp", "namespace roulette::chaos::cluster {"),
+        ("explore/planted.cpp", "using namespace workload::signing;"),
+        ("workload/signing/planted.cpp", '#include "chaos/workload/payments/node_rpc.h"'))],
+    *[("namespace", f"chaos/{name}", {f"chaos/{name}": namespace(opened, *lines)})
+      for name, opened, lines in (
+        ("engine/planted.cpp", "judge", ["int answer() { return 1; }"]),
+        ("engine/planted.cpp", "engineering", ["struct Verdict {};"]),
+        ("engine/planted.cpp", "judge", ["struct Verdict;", "void to_json(J& j, V v) {", "}",
+                                         "void other() {", "}"]),
+        ("workload/signing/planted.cpp", "workload", ["struct Plan {};"]))],
+    ("module-cycle", "chaos/engine/planted.cpp",
+     {"chaos/engine/planted.cpp": cpp('#include "chaos/cli/command.h"')}),
     *[("one-way", f"chaos/engine/{name}", {f"chaos/engine/{name}": cpp(line)}) for name, line in (
         ("starts.cpp", "const int status = std::system(command);"),
         ("forks.cpp", "const pid_t child = ::fork();"),
@@ -181,7 +200,13 @@ INNOCENT = {
                               '#include "common/wire/messages.h"\n// never throws std::shuffle\n',
     "signer/core/innocent.cpp": cpp('#include "signer/core/innocent.h"',
                                     "/* <chrono> in words only: std::random_device */"),
-    "chaos/experiment/innocent.cpp": cpp('#include "common/runtime/kill_point_table.h"'),
+    "chaos/experiment/innocent.cpp": cpp('#include "common/runtime/kill_point_table.h"',
+                                         "// cluster::Node in words only") +
+                                     namespace("judge", "struct Verdict;",
+                                               "NLOHMANN_DEFINE_TYPE(At, file,", "    line)",
+                                               "void to_json(J& j, const V& v) {", "  j = {v};",
+                                               "}") +
+                                     namespace("experiment::inner", "int my_cluster::size;"),
     # A fragment's paths start at the folder of the list that includes it.
     "chaos/innocent/CMakeLists.txt": cmake("include(parts/list.cmake)"),
     "chaos/innocent/parts/part.cpp": cpp(),

@@ -290,8 +290,8 @@ class Cli(unittest.TestCase):
                 self.assertIn(f"{words[0]} ", done.stdout)
         self.assertEqual([f.name for f in tree.iterdir()], ["tools"])
 
-    def test_first_run_of_a_checkout(self):
-        """It has its verdict before the other commands are built, and leaves with its exit code."""
+    def test_run_script(self):
+        """In a new checkout it builds once, runs the default file, and returns its exit code."""
         tree = fresh_runs("checkout")
         (tree / "tools").mkdir()
         for name in ("run", "usage.sh"):
@@ -309,10 +309,10 @@ class Cli(unittest.TestCase):
                               stdin=subprocess.DEVNULL)
         self.assertEqual(done.returncode, 64, done.stderr)
         told = [line for line in done.stderr.splitlines() if "built" in line or "error" in line]
-        self.assertEqual(len(told), 3, done.stderr)
-        self.assertIn("built roulette-first-run roulette-signer", told[0])
+        self.assertEqual(len(told), 2, done.stderr)
+        self.assertEqual(told[0],
+                         "built roulette roulette-signer roulette-coordinator roulette-ledger")
         self.assertIn("mid-round-kills.yaml", told[1])
-        self.assertEqual(told[2], "built roulette")
 
     def test_programs_from_elsewhere(self):
         """--bitcoind takes a node of any set-up, by path or by name; a wrong one is named."""

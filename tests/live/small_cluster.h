@@ -14,7 +14,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cluster/target/node.h"
+#include "chaos/base/regtest/node.h"
+#include "chaos/cluster/target/cluster.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/script.h"
 #include "common/runtime/process.h"
@@ -66,7 +67,7 @@ class Small {
     hooks.on_ready = [](ProcessName, bool, const std::string&) {};
     hooks.on_stop_continue = [](ProcessName, bool) {};
     supervisor = std::make_unique<cluster::Supervisor>(loop, *log_, std::move(hooks));
-    experiment::ClusterPlan plan;
+    cluster::ClusterPlan plan;
     plan.signers = 3;
     plan.threshold = 2;
     plan.ledgers = 1;
@@ -87,7 +88,8 @@ class Small {
     const std::string rpc = up["bitcoind"]["rpc"].get<std::string>();
     cluster::Endpoint at;
     at.port = static_cast<std::uint16_t>(std::stoi(rpc.substr(rpc.rfind(':') + 1)));
-    node = std::make_unique<cluster::Node>(loop, at, up["bitcoind"]["cookie"].get<std::string>());
+    node = std::make_unique<regtest::Node>(loop, at.host, at.port,
+                                           up["bitcoind"]["cookie"].get<std::string>());
   }
 
   Answer ask(std::size_t coordinator, runtime::HttpCall call) {
@@ -166,7 +168,7 @@ class Small {
   runtime::EventLoop loop;
   std::unique_ptr<cluster::Supervisor> supervisor;
   std::unique_ptr<cluster::Cluster> cluster;
-  std::unique_ptr<cluster::Node> node;
+  std::unique_ptr<regtest::Node> node;
   std::vector<std::string> hits;
   std::function<void(ProcessName, const targets::Hit&)> on_hit;
 

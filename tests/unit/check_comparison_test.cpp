@@ -3,6 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/cluster/comparison/cluster_figures.h"
 #include "chaos/engine/comparison/comparison.h"
 
 namespace roulette::chaos::engine {
@@ -57,7 +58,7 @@ cluster::History a_run() {
 
 RunFigures measured(const cluster::History& history) {
   RunFigures out;
-  measure_figures(history, 1000, out);
+  cluster::measure_figures(history, 1000, out);
   return out;
 }
 
@@ -97,6 +98,8 @@ Comparison comparison(const std::vector<RunFigures>& frost, const std::vector<Ru
   Comparison out;
   out.reference = "frost";
   out.late_ms = 1000;
+  out.operations = "withdrawals";
+  out.completion = "signature";
   out.machine_json = "{}";
   out.variants = {{"frost", "frost", "3 of 5", {}, frost},
                   {"single", "single", "1 of 1", {}, single}};
@@ -271,7 +274,7 @@ TEST_CASE("a comparison's table names its baseline and what the HSM is, and fits
   for (VariantFigures& variant : all.variants)
     variant.repeats[0].stall_by_blow = {{"coordinator rolled-back", {100, true}},
                                         {"signer restart", {123'456, false}}};
-  all.token = "SoftHSM";
+  all.variants[3].caveat = cluster::token_caveat("/usr/lib/softhsm/libsofthsm2.so");
   all.not_run = {{"other", std::string(300, 'x') + " " + std::string(60, 'y')}};
   all.not_run[0].why.replace(50, 1, " ").replace(120, 1, " ").replace(210, 1, " ");
   const std::string table = comparison_table(all);
@@ -283,7 +286,7 @@ TEST_CASE("a comparison's table names its baseline and what the HSM is, and fits
     INFO(table.substr(begin, end - begin));
     CHECK(end - begin <= 100);
   }
-  all.token = "";
+  all.variants[3].caveat = "";
   CHECK_FALSE(says(comparison_table(all), "its key is in"));
 }
 

@@ -46,7 +46,7 @@ History cut_cluster(const std::string& kind, const std::vector<std::string>& vic
 }
 
 bool is_always_quorate(const History& history) {
-  const auto times = Timelines(history).quorate(history.experiment.cluster, {0, kRunEndUs});
+  const auto times = Timelines(history).quorate(history.plan(), {0, kRunEndUs});
   return times.size() == 1 && times.front().contains(0, kRunEndUs);
 }
 
@@ -112,7 +112,8 @@ TEST_CASE("a delay makes no process unreachable") {
 
 TEST_CASE("the distance between sites does not excuse a cluster that stalls during a partition") {
   History history = cut_cluster("partition", {"signer-0"}, {});
-  history.experiment.cluster.sites.round_trips_ms[{"east", "west"}] = 80;
+  roulette::chaos::cluster::editable_plan(history.experiment)
+      .sites.round_trips_ms[{"east", "west"}] = 80;
   CHECK(continuity_of(history, 700, 3000) == InvariantStatus::Pass);
   CHECK(continuity_of(history, 700, 10'000) == InvariantStatus::Fail);
 }

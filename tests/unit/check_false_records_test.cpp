@@ -4,6 +4,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "common/base/json_text.h"
 #include "common/wire/limits.h"
 #include "tests/unit/check_run.h"
@@ -144,7 +145,7 @@ Verdict judged_with_environment(const char* changes) {
       "sites": {"round_trips": [{"between": ["east", "west"], "least_us": 80000}]}})");
   environment.merge_patch(fields(changes));
   Run run;
-  run.experiment.cluster.sites.round_trips_ms[{"east", "west"}] = 80;
+  cluster::editable_plan(run.experiment).sites.round_trips_ms[{"east", "west"}] = 80;
   run.facts.damage.emplace();
   const std::string folder = run.write();
   std::ofstream(folder + "/environment.json") << json_document(environment);

@@ -132,7 +132,8 @@ TEST_CASE("a cluster's verdict states its points, the time that it watched and i
   CHECK(coverage.points_tested == verdict.faults_by_point);
   CHECK(coverage.points_observed.at("signer.persist.signing_record.after") == 1);
   CHECK(coverage.watched_ms.value_or(0) > 0);
-  CHECK(coverage.chain.block_interval_ms == run.experiment.cluster.block_interval_ms);
+  CHECK(coverage.chain.block_interval_ms ==
+        cluster::cluster_plan(run.experiment).block_interval_ms);
   CHECK(coverage.limits.empty());
   CHECK(coverage_lines(verdict).size() == 3);
   Run with_quorum;

@@ -18,7 +18,7 @@ struct Lost {
   History history;
 
   Lost() {
-    history.experiment.cluster.signers = history.experiment.cluster.threshold = 2;
+    editable_plan(history.experiment).signers = editable_plan(history.experiment).threshold = 2;
     for (const char* file : {"events.ndjson", "state/ledger-0.ndjson", "state/signer-0.ndjson",
                              "state/signer-1.ndjson"})
       history.sources.push_back({file, true, {}, 0});

@@ -274,8 +274,9 @@ TEST_CASE("a run that never lost its quorum does not exercise refusal") {
 
 TEST_CASE("a signer without its key is gone from the first call recorded to have met the fault") {
   cluster::History history;
-  history.experiment.cluster.scheme = "hsm";
-  history.experiment.cluster.signers = history.experiment.cluster.threshold = 1;
+  cluster::editable_plan(history.experiment).scheme = "hsm";
+  cluster::editable_plan(history.experiment).signers =
+      cluster::editable_plan(history.experiment).threshold = 1;
   FaultRecord fault;
   fault.victim = "signer-0";
   fault.signal = "token-refusing";
@@ -283,7 +284,7 @@ TEST_CASE("a signer without its key is gone from the first call recorded to have
   fault.token_back_us = 13'000'000;
   const auto lost = [&] {
     history.faults = {fault};
-    return cluster::Timelines(history).quorum_lost(history.experiment.cluster, {0, 60'000'000});
+    return cluster::Timelines(history).quorum_lost(history.plan(), {0, 60'000'000});
   };
   CHECK(lost().empty());  // nothing but the tool's word
   std::vector<cluster::TokenAnswer>& answers = history.tokens["signer-0"];
@@ -293,10 +294,11 @@ TEST_CASE("a signer without its key is gone from the first call recorded to have
   REQUIRE(lost().size() == 1);
   CHECK(lost().front().from == 11'000'000);
   CHECK(lost().front().to == 12'750'000);  // it may answer before the tool notes its return
-  history.experiment.cluster.scheme = "frost";  // the share is in memory: it signs on
-  history.experiment.cluster.vault = "token";
+  cluster::editable_plan(history.experiment).scheme =
+      "frost";  // the share is in memory: it signs on
+  cluster::editable_plan(history.experiment).vault = "token";
   CHECK(lost().empty());
-  history.experiment.cluster.scheme = "hsm";
+  cluster::editable_plan(history.experiment).scheme = "hsm";
   fault.token_back_us.reset();
   CHECK(lost().empty());
   fault.token_back_us = 13'000'000;
@@ -308,9 +310,10 @@ TEST_CASE("a signer without its key is gone from the first call recorded to have
 // A signer with its key in a token that hung from 11 s (sent at 10 s) to `back_ms`; patience 2 s.
 cluster::History hung_token(std::int64_t back_ms) {
   cluster::History history;
-  history.experiment.cluster.scheme = "hsm";
-  history.experiment.cluster.signers = history.experiment.cluster.threshold = 1;
-  history.experiment.cluster.token_patience_ms = 2000;
+  cluster::editable_plan(history.experiment).scheme = "hsm";
+  cluster::editable_plan(history.experiment).signers =
+      cluster::editable_plan(history.experiment).threshold = 1;
+  cluster::editable_plan(history.experiment).token_patience_ms = 2000;
   FaultRecord fault;
   fault.victim = "signer-0";
   fault.signal = "token-hangs";
@@ -357,7 +360,7 @@ TEST_CASE("a token that hangs excuses the end of its own signer, by patience and
 TEST_CASE("a signer that a hung token ended is gone until it is started again") {
   cluster::History history = hung_token(16'000);
   const auto lost = [&] {
-    return cluster::Timelines(history).quorum_lost(history.experiment.cluster, {0, 60'000'000});
+    return cluster::Timelines(history).quorum_lost(history.plan(), {0, 60'000'000});
   };
   REQUIRE(lost().size() == 1);
   CHECK(lost().front().from == 11'000'000);

@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "chaos/cluster/judge/checkers.h"
-#include "chaos/cluster/judge/requirements.h"
+#include "chaos/experiment/subject_plan.h"
 
 namespace roulette::chaos::cluster {
 namespace {
@@ -36,7 +36,7 @@ experiment::Experiment parsed(const std::string& text) {
 }
 
 bool requires_it(const std::string& text, const std::string& id) {
-  const auto complete = with_requirements(parsed(text));
+  const auto complete = experiment::with_defaults(parsed(text));
   REQUIRE(complete);
   // What the run's folder keeps says the same as what ran.
   CHECK(parsed(complete->text).require == complete->require);
@@ -49,7 +49,7 @@ const std::string kRefusal = "safe-refusal";
 }  // namespace
 
 TEST_CASE("a file whose faults leave a quorum need not show a refusal, and all the rest") {
-  const auto complete = with_requirements(parsed(file(kOne)));
+  const auto complete = experiment::with_defaults(parsed(file(kOne)));
   REQUIRE(complete);
   CHECK(complete->require.size() == all_checkers().size() - 1);
   CHECK_FALSE(requires_it(file(kOne), kRefusal));
@@ -96,7 +96,7 @@ TEST_CASE("a list that somebody wrote stays as it is") {
   for (const char* list : {"[safe-refusal]", "[no-duplicate-payment, safe-refusal]"}) {
     const auto own =
         parsed(file(kOne, "signers: 5, threshold: 3", std::string("    require: ") + list + "\n"));
-    const auto complete = with_requirements(own);
+    const auto complete = experiment::with_defaults(own);
     REQUIRE(complete);
     CHECK(complete->text == own.text);
     CHECK(complete->require == own.require);
@@ -109,20 +109,34 @@ TEST_CASE("a file in JSON gets its list too, and what no file says survives") {
     "extensions": [{"name": "quorum-roulette", "version": 1,
     "cluster": {}, "workload": {"duration_s": 60}}]})");
   own.seed = 77;
-  own.cluster.commit_delay_ms = 5;
-  const auto complete = with_requirements(own);
+  editable_plan(own).commit_delay_ms = 5;
+  const auto complete = experiment::with_defaults(own);
   REQUIRE(complete);
   CHECK(complete->seed == 77);
-  CHECK(complete->cluster.commit_delay_ms == 5);
+  CHECK(cluster_plan(*complete).commit_delay_ms == 5);
   CHECK(complete->require.size() == all_checkers().size() - 1);
   CHECK(parsed(complete->text).require == complete->require);
+}
+
+TEST_CASE("a file requires by default exactly the invariants that the judge checks") {
+  std::vector<std::string> checked;
+  for (const NamedChecker& checker : all_checkers()) checked.emplace_back(checker.id);
+  CHECK(parsed(file(kOne)).require == checked);
+}
+
+TEST_CASE("a list that was written out is kept, and the experiment that it came from has none") {
+  const auto own = parsed(file(kOne));
+  const auto complete = experiment::with_defaults(own);
+  REQUIRE(complete);
+  CHECK(cluster_plan(*complete).names_requirements);
+  CHECK_FALSE(cluster_plan(own).names_requirements);
 }
 
 TEST_CASE("a signing experiment gets no list of requirements") {
   const auto experiment =
       experiment::load_experiment(ROULETTE_EXPERIMENTS "/signing/keeps-key.yaml");
   REQUIRE(experiment);
-  const auto complete = with_requirements(*experiment);
+  const auto complete = experiment::with_defaults(*experiment);
   REQUIRE(complete);
   CHECK(complete->text == experiment->text);
 }
@@ -134,10 +148,10 @@ TEST_CASE("the shipped experiments without a list must show all fifteen, in the 
     const auto experiment = experiment::load_experiment(entry.path().string());
     INFO(entry.path());
     REQUIRE(experiment);
-    const auto complete = with_requirements(*experiment);
+    const auto complete = experiment::with_defaults(*experiment);
     REQUIRE(complete);
     CHECK(complete->text == experiment->text);
-    if (names_requirements(*experiment)) continue;
+    if (cluster_plan(*experiment).names_requirements) continue;
     ++without;
     CHECK(complete->require.size() == all_checkers().size());
   }

@@ -21,8 +21,8 @@ struct Drilled {
   History history;
 
   Drilled() {
-    history.experiment.cluster.signers = 3;
-    history.experiment.cluster.threshold = 2;
+    editable_plan(history.experiment).signers = 3;
+    editable_plan(history.experiment).threshold = 2;
     for (const char* file : {"events.ndjson", "state/ledger-0.ndjson", "state/signer-0.ndjson",
                              "state/signer-1.ndjson", "state/signer-2.ndjson"})
       history.sources.push_back({file, true, {}, 0});

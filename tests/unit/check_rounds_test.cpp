@@ -24,7 +24,7 @@ EventHead logged_by(std::size_t signer, std::uint32_t line) {
 struct Session : cluster::History {
   Session() {
     sources.push_back({"events.ndjson", true, {}, 0});
-    experiment.cluster.threshold = 2;
+    cluster::editable_plan(experiment).threshold = 2;
     for (const std::uint32_t signer : {0U, 1U}) {
       events.seeds_made.push_back({logged_by(signer, 1 + signer), kSigners[1 - signer], "seed"});
       for (const std::uint32_t number : {1U, 2U, 3U}) {

@@ -197,20 +197,21 @@ std::string Run::struck() const {
 
 std::vector<std::string> Run::daemons() const {
   std::vector<std::string> out{"coordinator-0", "coordinator-1", "ledger-0", "ledger-1"};
-  for (int i = 0; i < experiment.cluster.signers; ++i) out.push_back("signer-" + std::to_string(i));
+  for (int i = 0; i < cluster::cluster_plan(experiment).signers; ++i)
+    out.push_back("signer-" + std::to_string(i));
   return out;
 }
 
 void Run::make_experiment() {
   experiment.title = "a small run";
   experiment.seed = 7;
-  experiment.cluster.scheme = options_.scheme;
-  experiment.cluster.signers = in_token() ? 1 : 3;
-  experiment.cluster.threshold = in_token() ? 1 : 2;
-  experiment.cluster.faulty_tokens = in_token();
-  experiment.cluster.coordinators = 2;
-  experiment.cluster.ledgers = 2;
-  experiment.cluster.etcd = 3;
+  cluster::editable_plan(experiment).scheme = options_.scheme;
+  cluster::editable_plan(experiment).signers = in_token() ? 1 : 3;
+  cluster::editable_plan(experiment).threshold = in_token() ? 1 : 2;
+  cluster::editable_plan(experiment).faulty_tokens = in_token();
+  cluster::editable_plan(experiment).coordinators = 2;
+  cluster::editable_plan(experiment).ledgers = 2;
+  cluster::editable_plan(experiment).etcd = 3;
   experiment.workload.duration_s = 10;
   experiment.workload.undisturbed_s = 2;
   experiment::FaultRule kill;
@@ -626,7 +627,7 @@ void Run::make_faults() {
 // ---- what was exported ----
 
 void Run::make_journals() {
-  for (int i = 0; i < experiment.cluster.signers; ++i) {
+  for (int i = 0; i < cluster::cluster_plan(experiment).signers; ++i) {
     const std::string name = "signer-" + std::to_string(i);
     auto& out = files["state/" + name + ".ndjson"];
     out.insert(out.begin(), json{{"sequence", 1},
@@ -1132,9 +1133,9 @@ void Run::keep_judged(const std::string& folder, const Verdict& verdict) const {
   std::filesystem::copy(folder, to, std::filesystem::copy_options::recursive);
   std::ofstream(to / "verdict.json") << verdict_json(verdict);
   std::ofstream(to / "test") << Catch::getResultCapture().getCurrentTestName();
-  const json cluster{{"scheme", experiment.cluster.scheme},
-                     {"token_patience_ms", experiment.cluster.token_patience_ms},
-                     {"threshold", experiment.cluster.threshold}};
+  const json cluster{{"scheme", cluster::cluster_plan(experiment).scheme},
+                     {"token_patience_ms", cluster::cluster_plan(experiment).token_patience_ms},
+                     {"threshold", cluster::cluster_plan(experiment).threshold}};
   const json extension{
       {"cluster", cluster},
       {"workload", {{"idempotency", experiment.workload.idempotency ? "keys" : "off"}}},

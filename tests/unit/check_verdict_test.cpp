@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/latency.h"
 #include "chaos/judge/run_journal.h"
@@ -280,12 +281,12 @@ TEST_CASE("what the tool says it struck besides the schedule must be recorded as
 
 TEST_CASE("a run that must un-mine a payment and did not is inconclusive") {
   Run steady;
-  steady.experiment.requires_unmined_payment = true;
+  cluster::editable_plan(steady.experiment).requires_unmined_payment = true;
   expect_spoiled(steady, VerdictKind::Inconclusive, "no-payment-unmined");
   Run::Options options;
   options.unmine = true;
   Run unmined(options);
-  unmined.experiment.requires_unmined_payment = true;
+  cluster::editable_plan(unmined.experiment).requires_unmined_payment = true;
   const Verdict verdict = unmined.judged();
   INFO(all_of(verdict));
   CHECK(verdict.verdict == VerdictKind::Pass);

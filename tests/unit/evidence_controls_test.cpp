@@ -1,6 +1,7 @@
 // The control mapping says of a run only what that run showed.
 #include <catch2/catch.hpp>
 
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/evidence/controls.h"
 #include "common/base/strings.h"
 
@@ -17,6 +18,7 @@ struct MappedRun : judge::RunRecords {
     verdict.verdict = VerdictKind::Pass;
     for (const char* id : {"no-duplicate-payment", "no-lost-withdrawal"})
       verdict.invariants.push_back({id, InvariantStatus::Pass, 9, {}, ""});
+    experiment = cluster::experiment_on({});
     experiment.faults.emplace_back();
     judge::FaultRecord& fault = faults.emplace_back();
     fault.fired = true;
@@ -97,7 +99,8 @@ TEST_CASE("a run that paid twice counts against continuity, and is still a test"
 
 TEST_CASE("a backup or a lost site is claimed only by a run that had one") {
   MappedRun run;
-  run.experiment.cluster.sites.members = {{"a", {"signer-0", "signer-1"}}, {"b", {"signer-2"}}};
+  cluster::editable_plan(run.experiment).sites.members = {{"a", {"signer-0", "signer-1"}},
+                                                          {"b", {"signer-2"}}};
   CHECK_THAT(run.continuity(), !Contains("backups") && !Contains("site"));
   run.faults[0].recover = "restored";
   run.faults.push_back(run.faults[0]);

@@ -16,11 +16,11 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/base/attestation/run_identity.h"
+#include "chaos/base/text/words.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/bundle_files.h"
 #include "chaos/evidence/statement.h"
 #include "chaos/evidence/views.h"
-#include "chaos/experiment/cluster_shape.h"
 #include "chaos/experiment/prng.h"
 #include "chaos/judge/run_journal.h"
 #include "common/base/whole_number.h"
@@ -209,7 +209,7 @@ bool passes(const std::string& folder) {
 
 const char* excuse(const std::string& what) {
   for (const Harmless& known : kHarmless) {
-    if (experiment::glob_match(known.what, what)) return known.why;
+    if (chaos::glob_match(known.what, what)) return known.why;
   }
   return nullptr;
 }

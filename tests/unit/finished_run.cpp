@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "chaos/base/attestation/run_identity.h"
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/judge/run_journal.h"
 #include "common/base/assert.h"
 #include "common/crypto/hash.h"
@@ -84,7 +85,7 @@ std::string experiment_file(const experiment::Experiment& plan) {
     for (const std::string& id : plan.require)
       text += id + (id == plan.require.back() ? "]\n" : ", ");
   }
-  if (plan.cluster.scheme != "hsm") return text;
+  if (cluster::cluster_plan(plan).scheme != "hsm") return text;
   replace(text, "signers: 3, threshold: 2", "scheme: hsm");
   replace(text, "index: [1]", "index: [0]");
   replace(text, "process: signer-1", "process: signer-0");
@@ -131,7 +132,8 @@ void Finished::close() const {
 
 // The wallet of the hand-made run is one key, so that this is a plain BIP 340 signature.
 void Finished::sign_as_cluster() const {
-  if (run.experiment.cluster.scheme == "hsm") return;  // a key in a token signs payments only
+  if (cluster::cluster_plan(run.experiment).scheme == "hsm")
+    return;  // a key in a token signs payments only
   const std::string statement = identity_statement(text_of(folder + "/journal.json"),
                                                              text_of(folder + "/verdict.json"));
   const std::string message = identity_message(statement);

@@ -11,6 +11,7 @@
 #include <tuple>
 #include <vector>
 
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/engine/strategy/one_run.h"
 #include "chaos/engine/strategy/planned.h"
 #include "chaos/evidence/govern/acts.h"
@@ -246,6 +247,7 @@ TEST_CASE("a cluster of the tool's own needs no approval, unless the people say 
   Experiment cluster = payout;  // what a schedule is drawn from stays
   const experiment::Schedule schedule = experiment::draw_schedule(payout);
   cluster.system.reset();
+  cluster.built_in = roulette::chaos::cluster::experiment_on({}).built_in;
   const GovernedFolder usual, strict(true);
   CHECK(GovernedRun::begin(usual.seat("ada"), cluster, schedule).ok());
   CHECK_FALSE(GovernedRun::begin(strict.seat("ada"), cluster, schedule).ok());

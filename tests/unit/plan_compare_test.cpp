@@ -2,8 +2,8 @@
 // a `compare:` section that is refused with its line.
 #include <catch2/catch.hpp>
 
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/engine/comparison/compare.h"
-#include "chaos/experiment/cluster_shape.h"
 #include "chaos/experiment/schedule.h"
 #include "common/crypto/schemes.h"
 
@@ -85,11 +85,11 @@ TEST_CASE("every scheme of the build is a variant, the file's own first, each in
   CHECK(plan.variants.size() == crypto::all_schemes().size());
   CHECK(plan.reference == "frost");
   CHECK(plan.variants.front().name == "frost");
-  CHECK(named(plan, "frost-tr").experiment.cluster.signers == 5);
-  CHECK(named(plan, "frost-tr").experiment.cluster.threshold == 3);
-  CHECK(named(plan, "musig2").experiment.cluster.signers == 5);
-  CHECK(named(plan, "musig2").experiment.cluster.threshold == 5);
-  CHECK(named(plan, "single").experiment.cluster.signers == 1);
+  CHECK(chaos::cluster::cluster_plan(named(plan, "frost-tr").experiment).signers == 5);
+  CHECK(chaos::cluster::cluster_plan(named(plan, "frost-tr").experiment).threshold == 3);
+  CHECK(chaos::cluster::cluster_plan(named(plan, "musig2").experiment).signers == 5);
+  CHECK(chaos::cluster::cluster_plan(named(plan, "musig2").experiment).threshold == 5);
+  CHECK(chaos::cluster::cluster_plan(named(plan, "single").experiment).signers == 1);
 }
 
 TEST_CASE("all variants are struck at the moments that the file's own schedule draws") {
@@ -114,8 +114,8 @@ TEST_CASE("all variants are struck at the moments that the file's own schedule d
 TEST_CASE("a variant bears the file's blows and asks only for what its scheme can show") {
   const ComparePlan plan = plan_of(kFile);
   const Experiment& single = named(plan, "single").experiment;
-  CHECK(single.blast_radius.at(Role::Signer) == 1);
-  CHECK(named(plan, "musig2").experiment.blast_radius.at(Role::Signer) == 2);
+  CHECK(single.blast_radius.at(0) == std::pair<std::string, std::uint32_t>("signer", 1));
+  CHECK(most_down(named(plan, "musig2").experiment, "signer") == 2);
   CHECK(named(plan, "frost").experiment.floor.settled == 50);
   CHECK(single.floor.settled == 1);
   CHECK(single.floor.kills == 15);
@@ -151,8 +151,8 @@ TEST_CASE("a file may name its variants, and one without etcd leaves etcd's faul
   CHECK(plan.late_ms == 500);
   CHECK(plan.reference == "redundant");
   const Variant& alone = named(plan, "alone");
-  CHECK(alone.experiment.cluster.log == "sqlite");
-  CHECK(alone.experiment.cluster.etcd == 0);
+  CHECK(chaos::cluster::cluster_plan(alone.experiment).log == "sqlite");
+  CHECK(chaos::cluster::cluster_plan(alone.experiment).etcd == 0);
   CHECK(alone.experiment.faults.size() == 14);
   REQUIRE(alone.notes.size() == 1);
   CHECK(alone.notes[0].find("no etcd") != std::string::npos);
@@ -208,9 +208,9 @@ TEST_CASE("a log of sqlite is one ledger without etcd, and anything else is refu
   const auto good = parsed("log: sqlite, ledgers: 1");
   INFO((good.ok() ? "" : good.error().message));
   REQUIRE(good.ok());
-  CHECK(good->cluster.etcd == 0);
-  CHECK(good->cluster.ledgers == 1);
-  CHECK(good->blast_radius.at(Role::Etcd) == 0);
+  CHECK(chaos::cluster::cluster_plan(*good).etcd == 0);
+  CHECK(chaos::cluster::cluster_plan(*good).ledgers == 1);
+  CHECK(most_down(*good, "etcd") == 0);
   CHECK(parsed("log: sqlite").ok());
   const auto three = parsed("log: sqlite, ledgers: 3");
   REQUIRE_FALSE(three.ok());

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/cluster/faults/token_failure.h"
-#include "chaos/experiment/cluster_shape.h"
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/experiment/experiment.h"
 #include "chaos/experiment/prng.h"
 #include "chaos/experiment/schedule.h"
@@ -66,15 +66,16 @@ void check_refusal(const std::string& text, const std::string& place, const std:
 TEST_CASE("the example of the design parses into values", "[plan]") {
   const auto e = parse_experiment(kGood, "file.yaml");
   REQUIRE(e.ok());
-  CHECK(e->cluster.signers == 5);
-  CHECK(e->cluster.threshold == 3);
+  CHECK(chaos::cluster::cluster_plan(*e).signers == 5);
+  CHECK(chaos::cluster::cluster_plan(*e).threshold == 3);
   CHECK(e->faults.size() == 2);
   CHECK(e->faults[0].line == 12);
   CHECK(std::get<PointTrigger>(e->faults[0].trigger).occurrence == 5);
   CHECK(e->floor.settled == 300);
   CHECK(e->require.size() == 15);
-  CHECK(e->blast_radius.at(Role::Signer) == 2);
-  CHECK(e->blast_radius.at(Role::Ledger) == 1);
+  CHECK(e->blast_radius ==
+        decltype(e->blast_radius){
+            {"signer", 2}, {"coordinator", 1}, {"ledger", 1}, {"etcd", 1}, {"bitcoind", 1}});
 }
 
 TEST_CASE("plain scalars resolve by YAML 1.2's core schema", "[plan]") {
@@ -400,12 +401,12 @@ TEST_CASE("a token fails only where a signer has one, and its signer goes on", "
     REQUIRE(fits.ok());
     CHECK(fits->faults[0].fault->name == name);
     CHECK(fits->faults[0].recover.how == chaos::targets::RecoverHow::Continue);
-    CHECK(fits->cluster.faulty_tokens);
-    CHECK(fits->cluster.token_patience_ms == 5000);
+    CHECK(chaos::cluster::cluster_plan(*fits).faulty_tokens);
+    CHECK(chaos::cluster::cluster_plan(*fits).token_patience_ms == 5000);
     const auto patient = parse_experiment(
         with(sealed + ", token_patience_ms: 700", "recover: {how: continue}"), "f.yaml");
     REQUIRE(patient.ok());
-    CHECK(patient->cluster.token_patience_ms == 700);
+    CHECK(chaos::cluster::cluster_plan(*patient).token_patience_ms == 700);
     REQUIRE(chaos::cluster::token_fault(name) != nullptr);
     CHECK_FALSE(std::string(chaos::cluster::token_fault(name)->answer).empty());
     check_refusal(with("signers: 5, threshold: 3", "recover: {how: continue}"), "14",
@@ -414,7 +415,7 @@ TEST_CASE("a token fails only where a signer has one, and its signer goes on", "
   }
   const auto plain = parse_experiment(kGood, "f.yaml");
   REQUIRE(plain.ok());
-  CHECK_FALSE(plain->cluster.faulty_tokens);
+  CHECK_FALSE(chaos::cluster::cluster_plan(*plain).faulty_tokens);
   check_refusal(replaced("threshold: 3,", "threshold: 3, token_patience_ms: 700,"), "9",
                 "no signer of this cluster has a token");
 }
@@ -429,13 +430,13 @@ TEST_CASE("whoever a power loss can strike is watched, and nobody else", "[plan]
     INFO((parsed.ok() ? "" : parsed.error().message));
     REQUIRE(parsed.ok());
     CHECK(parsed->faults[0].fault.text() == "power-loss");
-    return parsed->cluster.lose_power;
+    return chaos::cluster::cluster_plan(*parsed).lose_power;
   };
   CHECK(read("role: signer, index: [2]") == std::set<ProcessName>{{Role::Signer, 2}});
   CHECK(read("role: signer").size() == 5);  // the seed draws one of them
   const auto plain = parse_experiment(kGood, "f.yaml");
   REQUIRE(plain.ok());
-  CHECK(plain->cluster.lose_power.empty());
+  CHECK(chaos::cluster::cluster_plan(*plain).lose_power.empty());
   std::string paused = replaced("SIGKILL", "power-loss");
   check_refusal(paused.replace(paused.find("how: restart"), 12, "how: continue"), "15",
                 "is not recovered by `continue`");
@@ -499,7 +500,7 @@ TEST_CASE("a bounded draw covers its range and nothing else", "[plan]") {
 }
 
 TEST_CASE("shares are sealed in files or in tokens, and a key in a token has no share") {
-  ClusterPlan plan;
+  chaos::cluster::ClusterPlan plan;
   CHECK(check_shape(plan).ok());
   plan.vault = "token";
   CHECK(check_shape(plan).ok());

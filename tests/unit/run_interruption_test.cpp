@@ -14,6 +14,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/engine/run.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/injection.h"
@@ -180,7 +181,7 @@ class InterruptedRun final : RunScript, RunWatcher {
     plan_.fault = Fault(kind.name);
     plan_.recover = {kind.recoveries.front(), kAnHourMs};
     for (const FaultParameter& one : kind.parameters) plan_.fault.parameters[one.name] = one.most;
-    chaos::experiment::Experiment experiment;
+    chaos::experiment::Experiment experiment = chaos::cluster::experiment_on({});
     experiment.path = "interrupted";
     RunSettings settings;
     settings.runs_dir = folder_.path().string();

@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/engine/run.h"
 #include "tests/unit/runtime_fixture.h"
 
@@ -113,7 +114,7 @@ constexpr std::uint64_t kSquares = 20;
 class SquaresRun final : public RunScript, public RunWatcher {
  public:
   Result<RunEnd> execute() {
-    chaos::experiment::Experiment experiment;
+    chaos::experiment::Experiment experiment = chaos::cluster::experiment_on({});
     experiment.path = "squares";
     experiment.workload.clients = 2;
     experiment.workload.think_ms = 2;

@@ -13,6 +13,7 @@
 #include "chaos/base/scratch/index.h"
 #include "chaos/base/scratch/json_line.h"
 #include "chaos/base/scratch/parallel.h"
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/judge/checker.h"
 #include "chaos/judge/time_search.h"
 
@@ -63,7 +64,7 @@ TEST_CASE("scratch: values leave memory, come back intact, and go with the last 
 
 TEST_CASE("scratch: without a temporary folder the judge gives an error and no verdict") {
   ::setenv("TMPDIR", "/dev/null/absent", 1);
-  judge::CheckerList list = judge::checkers_for({});
+  judge::CheckerList list = judge::checkers_for(cluster::experiment_on({}));
   list.checkers.front().read = [](const std::string&) { (void)allocate(kInMemoryBytes + 1); };
   const auto judged = judge::judge(".", std::move(list), {});
   ::unsetenv("TMPDIR");

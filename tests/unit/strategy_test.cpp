@@ -8,7 +8,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "chaos/engine/strategy/cell_grid.h"
+#include "chaos/cluster/matrix/strategy/cell_grid.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
@@ -143,7 +143,7 @@ TEST_CASE("a cell stays exercised only if its run passed, and a violation always
     const runtime::test::TemporaryFolder folder;
     chaos::cluster::MatrixReport planned;
     planned.cells.resize(tried.size() + 1);
-    CellGrid grid(planned, folder.path(), false);
+    chaos::cluster::CellGrid grid(planned, folder.path(), false);
     for (std::size_t i = 0; i < tried.size(); ++i) {
       chaos::record::CellResult cell;
       cell.status = tried[i];

@@ -99,6 +99,16 @@ TEST_CASE("a probe pauses members that something else could restart") {
   CHECK_THAT(parsed(file).error().message, Catch::Contains("cannot prove that it stays dead"));
 }
 
+TEST_CASE("a file with a system has the limits and the list that released reports show") {
+  json file = group(3, 2, probe(kThresholdProbe));
+  using Limits = decltype(Experiment::blast_radius);
+  CHECK(valid(file).blast_radius ==
+        Limits{{"signer", 2}, {"coordinator", 1}, {"ledger", 1}, {"etcd", 1}, {"bitcoind", 1}});
+  CHECK(valid(file).require.size() == 15);
+  file["blast_radius"] = {{"signers", 3}};
+  CHECK(most_down(valid(file), "signer") == 3);
+}
+
 TEST_CASE("the blast radius and an approval bind a probe") {
   json file = group(3, 2, probe(kThresholdProbe));
   const Experiment probed = valid(file);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/engine/run.h"
 #include "tests/unit/governed_folder.h"
 #include "tests/unit/runtime_fixture.h"
@@ -72,7 +73,7 @@ class EmptySubject final : public Subject, Victims, Points {
 class AuditedRun final : RunScript, RunWatcher {
  public:
   explicit AuditedRun(bool damages_log) : damages_log_(damages_log) {
-    chaos::experiment::Experiment experiment;
+    chaos::experiment::Experiment experiment = chaos::cluster::experiment_on({});
     experiment.path = "audited";
     RunSettings settings;
     settings.runs_dir = runs_.path().string();

@@ -11,6 +11,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/engine/run.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/network_control.h"
@@ -151,7 +152,7 @@ class ModelSubject final : public Subject, Victims, Points, chaos::fault::Networ
 class EndedRun final : RunScript, RunWatcher {
  public:
   explicit EndedRun(const Scenario& scenario) : scene_{scenario} {
-    Experiment experiment;
+    Experiment experiment = chaos::cluster::experiment_on({});
     experiment.path = "ended";
     experiment.expect = scenario.expect;
     RunSettings settings;

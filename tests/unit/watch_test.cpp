@@ -1,6 +1,7 @@
 // Alarms during a run: each violation raises its alarm, and its harmless neighbour raises none.
 #include <catch2/catch.hpp>
 
+#include "chaos/cluster/target/cluster_watch.h"
 #include "chaos/record/line_check.h"
 #include "chaos/record/recent_values.h"
 #include "chaos/workload/signing/signing_watch.h"
@@ -51,7 +52,7 @@ Fields broadcast(const char* id, std::uint32_t coin, std::uint8_t payee, bool is
 
 // NOLINTBEGIN(readability-container-size-empty): a failed comparison shows the value
 TEST_CASE("a share raises an alarm for a used nonce or a second transaction, not for a retry") {
-  const LineCheck check = cluster_check();
+  const LineCheck check = cluster::cluster_check();
   CHECK(alarms_of(check, share("w1", "t1", "s1", R"(["a1","a2"])")) == "");
   CHECK(alarms_of(check, share("w1", "t1", "s1", R"(["a1","a2"])")) == "");
   CHECK(alarms_of(check, share("w1", "t1", "s2", "[]")) == "");
@@ -61,7 +62,7 @@ TEST_CASE("a share raises an alarm for a used nonce or a second transaction, not
 }
 
 TEST_CASE("a broadcast raises an alarm for a second payment, not for change or a repetition") {
-  const LineCheck check = cluster_check();
+  const LineCheck check = cluster::cluster_check();
   const std::string address = bitcoin::address_from_script(payee_script(1)).value();
   CHECK(alarms_of(check, Fields().add("type", "key").add("address", address)) == "");
   CHECK(alarms_of(check, broadcast("a", 1, 1)) == "");
@@ -73,7 +74,7 @@ TEST_CASE("a broadcast raises an alarm for a second payment, not for change or a
 }
 
 TEST_CASE("a blamed signer raises an alarm, and a signer that refuses raises none") {
-  const LineCheck check = cluster_check();
+  const LineCheck check = cluster::cluster_check();
   const auto logged = [&](const char* event) {
     return alarms_of(check, Fields().add("event", event).add("signer", "signer-1"));
   };
@@ -82,7 +83,7 @@ TEST_CASE("a blamed signer raises an alarm, and a signer that refuses raises non
 }
 
 TEST_CASE("two digests at one log index raise an alarm") {
-  const LineCheck check = cluster_check();
+  const LineCheck check = cluster::cluster_check();
   const auto logged = [&](const char* event, int index, const char* hash) {
     return alarms_of(check, Fields().add("event", event).add("index", index).add("digest", hash));
   };

@@ -29,6 +29,18 @@ namespace roulette::chaos::inline base {
   return out;
 }
 
+// `*` stands for any text, everything else for itself.
+[[nodiscard]] inline bool glob_match(std::string_view pattern, std::string_view text) {
+  if (pattern.empty()) return text.empty();
+  if (pattern[0] == '*') {
+    for (std::size_t skip = 0; skip <= text.size(); ++skip) {
+      if (glob_match(pattern.substr(1), text.substr(skip))) return true;
+    }
+    return false;
+  }
+  return !text.empty() && pattern[0] == text[0] && glob_match(pattern.substr(1), text.substr(1));
+}
+
 // A separator at the very end begins no further piece.
 [[nodiscard]] inline std::vector<std::string> split_at(std::string_view text, char separator) {
   std::vector<std::string> out;

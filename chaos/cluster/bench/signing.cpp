@@ -312,7 +312,7 @@ SignerFleet::~SignerFleet() {
 
 Status SignerFleet::start(const std::string& runs_dir, const SigningSetup& setup,
                           const BinaryOptions& options) {
-  experiment::ClusterPlan plan;
+  ClusterPlan plan;
   plan.scheme = setup.scheme;
   plan.threshold = setup.t;
   plan.signers = setup.n;

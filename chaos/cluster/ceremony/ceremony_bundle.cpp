@@ -1,8 +1,12 @@
 // See ceremony_bundle.h.
 #include "chaos/cluster/ceremony/ceremony_bundle.h"
 
+#include <nlohmann/json.hpp>
+
+#include "chaos/cluster/ceremony/key_history.h"
 #include "chaos/evidence/bundle_writer.h"
 #include "chaos/evidence/seal.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos::cluster {
 namespace {
@@ -13,12 +17,9 @@ Result<ProvenHistory> prove_file(const evidence::RunFiles& files) {
   return prove_history(*history);
 }
 
-}  // namespace
-
-Result<ProvenHistory> make_ceremony_bundle(const std::string& folder,
-                                           const std::filesystem::path& file,
-                                           const OperatorKey& key,
-                                           const evidence::Packing& packing) {
+Result<std::string> make_ceremony_bundle(const std::string& folder,
+                                         const std::filesystem::path& file, const OperatorKey& key,
+                                         const evidence::Packing& packing) {
   const Result<KeyHistory> history = collect_ceremonies(folder);
   if (!history) return history.error();
   evidence::RunFiles files(evidence::bundle_folder(folder, sizeof evidence::kEnvelopeFile), {});
@@ -32,16 +33,16 @@ Result<ProvenHistory> make_ceremony_bundle(const std::string& folder,
     return sealed.error();
   if (const Status saved = evidence::save_archive(files, file, packing.compress); !saved)
     return saved.error();
-  return *proven;
+  return joined(proven->lines, "\n") + "\n";
 }
 
 bool is_ceremony_bundle(const evidence::UnpackedRecords& bundle) {
   return bundle.files().has(evidence::kCeremoniesFile);
 }
 
-Result<CeremonyVerification> verify_ceremony_bundle(const evidence::UnpackedRecords& unpacked,
-                                                    const evidence::Requirements& required) {
-  CeremonyVerification out;
+Result<evidence::CheckedBundle> verify_ceremony_bundle(const evidence::UnpackedRecords& unpacked,
+                                                       const evidence::Requirements& required) {
+  evidence::CheckedBundle out;
   evidence::Verification& bundle = out.bundle;
   const evidence::RunFiles& files = unpacked.files();
   evidence::check_manifest(unpacked, bundle);
@@ -56,8 +57,25 @@ Result<CeremonyVerification> verify_ceremony_bundle(const evidence::UnpackedReco
   if (!proven && proven.error().kind == ErrorKind::Preflight && bundle.consistent())
     return proven.error();
   if (!proven) bundle.find(std::string(evidence::kCeremoniesFile) + ": " + proven.error().message);
-  if (bundle.consistent()) out.history = *proven;
+  if (!bundle.consistent()) return out;
+  out.lines = joined(proven->lines, "\n") + "\nshare epochs without a ceremony: " +
+              std::to_string(proven->results.warned.size()) + "\n";
+  out.json = nlohmann::json{{"proven", proven->results.passed},
+                            {"missing", proven->results.warned},
+                            {"lines", proven->lines}}
+                 .dump();
   return out;
+}
+
+}  // namespace
+
+evidence::BundleKind ceremony_bundle_kind() {
+  return {
+      .noun = "key ceremonies",
+      .flag_help = "Pack the key ceremonies of the cluster in folder RUN, into RUN-ceremonies.tar",
+      .make = make_ceremony_bundle,
+      .recognises = is_ceremony_bundle,
+      .verify = verify_ceremony_bundle};
 }
 
 }  // namespace roulette::chaos::cluster

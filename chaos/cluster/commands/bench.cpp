@@ -60,7 +60,7 @@ const cli::Registration kBenchCommand(cli::Task::Test, "bench", [](cli::Command&
   c.toggle("--json", o.json, "Print JSON on stdout, and the tables on stderr");
   c.text("--out FILE", o.out_file, "Also write the JSON here");
   cli::add_runs_folder(c, o.runs_dir);
-  cli::add_binaries(c, o.binaries);
+  cli::add_subject_flags(c, o.subject_flags, engine::FlagLevel::Programs);
 });
 
 }  // namespace

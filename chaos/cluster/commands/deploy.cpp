@@ -6,12 +6,13 @@
 #include <set>
 
 #include "chaos/cli/command.h"
+#include "chaos/cluster/commands/shape_flags.h"
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/cluster/provision/deployed_key.h"
 #include "chaos/cluster/provision/deployment.h"
 #include "chaos/cluster/provision/kubernetes_deployment.h"
 #include "chaos/evidence/govern/acts.h"
 #include "chaos/evidence/govern/governed.h"
-#include "chaos/experiment/cluster_shape.h"
 #include "common/etcd/version.h"
 #include "common/runtime/process.h"
 #include "common/runtime/round_trip.h"
@@ -20,7 +21,7 @@ namespace roulette::chaos::cluster {
 namespace {
 
 struct DeployOptions {
-  experiment::ClusterPlan plan;
+  ClusterPlan plan;
   std::optional<std::uint16_t> signers, threshold;
   std::vector<std::string> hosts, host_keys;
   std::string out, operator_address, key_proof, state_dir = "/var/lib/roulette";
@@ -51,17 +52,17 @@ Status check_host_list(const DeployOptions& options) {
   return {};
 }
 
-Status check(const DeployOptions& options, const experiment::ClusterPlan& plan) {
+Status check(const DeployOptions& options, const ClusterPlan& plan) {
   const auto refuse = [](const std::string& what) { return Error{ErrorKind::Usage, what}; };
   const Status place =
       options.kubernetes ? check_kubernetes(plan, options.manifests) : check_host_list(options);
   if (!place) return place;
   if (!options.operator_address.empty() && !numeric(options.operator_address))
     return refuse("--operator: '" + options.operator_address + "' is not a numeric IPv4 address");
-  if (experiment::key_in_token(plan))
+  if (key_in_token(plan))
     return refuse("the key of " + plan.scheme +
                   " is generated in its token, on its own machine: see docs/CONFIG.md");
-  if (const Status shape = experiment::check_shape(plan); !shape) return shape.error();
+  if (const Status shape = check_shape(plan); !shape) return shape.error();
   if (plan.signers > 128 || plan.coordinators < 1 || plan.coordinators > 8)
     return refuse("--signers must be at most 128, and --coordinators 1 to 8");
   if (options.first_port < 1024 || options.first_port + kPortsAtMost > 65535)
@@ -77,7 +78,7 @@ Status check(const DeployOptions& options, const experiment::ClusterPlan& plan) 
 }
 
 Result<runtime::SignerPassphrases> read_passphrases(const DeployOptions& options,
-                                                    const experiment::ClusterPlan& plan) {
+                                                    const ClusterPlan& plan) {
   std::set<std::uint16_t> wanted;
   for (std::uint16_t i = 0; options.passphrase_fd && i < plan.signers; ++i) wanted.insert(i);
   return runtime::read_signer_passphrases(options.passphrase_fd, plan.signers, wanted,
@@ -105,7 +106,7 @@ int say_address(const DeployOptions& options) {
   return kExitPass;
 }
 
-int write_for_kubernetes(const DeployOptions& options, const experiment::ClusterPlan& plan) {
+int write_for_kubernetes(const DeployOptions& options, const ClusterPlan& plan) {
   const auto addresses = service_addresses(plan, options.service_address);
   if (!addresses) return report_error(addresses.error());
   const Hosts hosts{*addresses, options.first_port, options.operator_address, kPodStateFolder};
@@ -130,8 +131,8 @@ int write_for_kubernetes(const DeployOptions& options, const experiment::Cluster
 }
 
 int write_files(const DeployOptions& options) {
-  experiment::ClusterPlan plan = options.plan;
-  experiment::set_shape(plan, options.signers, options.threshold);
+  ClusterPlan plan = options.plan;
+  set_shape(plan, options.signers, options.threshold);
   if (options.round_trip_ms > 0) plan.sites.round_trips_ms[{"near", "far"}] = options.round_trip_ms;
   if (const Status sense = check(options, plan); !sense) return report_error(sense.error());
   if (options.kubernetes) return write_for_kubernetes(options, plan);
@@ -179,7 +180,7 @@ const cli::Registration kDeployCommand(cli::Task::Operate, "deploy", [](cli::Com
   o.plan.nodes = 2;
   c.text("OUT", o.out, "Folder to create").required();
   c.text("--hosts ADDRESS", o.hosts, "Spread the cluster over these IPv4 hosts").comma_separated();
-  cli::add_cluster_shape(c, o.plan, o.signers, o.threshold);
+  add_cluster_shape(c, o.plan, o.signers, o.threshold);
   c.number("--passphrase-fd FD", o.passphrase_fd,
            "Read the shares' passphrases from this file descriptor: one line, or one per signer")
       .needs("--hosts");

@@ -41,7 +41,7 @@ const cli::Registration kMatrixCommand(cli::Task::Test, "matrix", [](cli::Comman
   c.text("--out FOLDER", o.out_dir, "Write the report and the records here")
       .by_default("a new folder in --runs");
   cli::add_runs_folder(c, o.runs_dir);
-  cli::add_binaries(c, o.binaries);
+  cli::add_subject_flags(c, o.subject_flags, engine::FlagLevel::Programs);
 });
 
 }  // namespace

@@ -80,7 +80,7 @@ const cli::Registration kMutantsCommand(cli::Task::Test, "mutants", [](cli::Comm
   c.text("--cells FOLDER", o.cells_dir, "Read the experiments for --live from here");
   c.text("--runs FOLDER", o.runs_dir, "Keep the smallest failing schedule of each bug here");
   c.toggle("--json", o.json, "Print the result as JSON");
-  cli::add_binaries(c, o.binaries);
+  cli::add_subject_flags(c, o.subject_flags, engine::FlagLevel::Programs);
 });
 
 }  // namespace

@@ -4,23 +4,25 @@
 
 #include "chaos/base/text/shell_word.h"
 #include "chaos/cli/command.h"
+#include "chaos/cluster/commands/shape_flags.h"
 #include "chaos/cluster/operate/running_cluster.h"
 #include "chaos/cluster/operate/up_status.h"
+#include "chaos/cluster/plan/cluster_shape.h"
+#include "chaos/cluster/target/binary_flags.h"
 #include "chaos/cluster/target/remote_etcd.h"
 #include "chaos/cluster/target/session.h"
-#include "chaos/experiment/cluster_shape.h"
 #include "ledger/core/limits.h"
 
 namespace roulette::chaos::cluster {
 namespace {
 
 struct UpOptions {
-  experiment::ClusterPlan plan;
+  ClusterPlan plan;
   std::optional<std::uint16_t> signers, threshold;
   std::string runs_dir = "runs";
   std::uint32_t coins = 400;
   bool json = false, keep = false, no_restart = false, no_client_signatures = false;
-  BinaryOptions binaries;
+  engine::FlagValues subject_flags;
 };
 
 constexpr Duration kStartLimit = seconds(60);
@@ -29,12 +31,12 @@ constexpr Duration kRestartDelay = milliseconds(500);
 constexpr Duration kOrderlyRestart = milliseconds(20);  // of one that ended as it was told to
 
 // The bounds of the experiment file (docs/schemas/), for flags.
-Status check_plan(const UpOptions& options, const experiment::ClusterPlan& plan) {
+Status check_plan(const UpOptions& options, const ClusterPlan& plan) {
   const auto refuse = [](const std::string& what) { return Error{ErrorKind::Usage, what}; };
   if (plan.signers < 1 || plan.signers > 128) return refuse("--signers must be 1 to 128");
   if (plan.threshold < 1) return refuse("--threshold must be at least 1");
-  if (const Status shape = experiment::check_shape(plan); !shape) return shape.error();
-  if (const Status log = experiment::check_log(plan); !log) return log.error();
+  if (const Status shape = check_shape(plan); !shape) return shape.error();
+  if (const Status log = check_log(plan); !log) return log.error();
   if (plan.coordinators < 1 || plan.coordinators > 8)
     return refuse("--coordinators must be 1 to 8");
   if (plan.block_interval_ms < 50) return refuse("--block-interval-ms must be at least 50");
@@ -54,19 +56,20 @@ std::string first_payment(const std::string& program, const std::string& run_dir
 }
 
 Result<int> up_command(const UpOptions& options) {
-  experiment::ClusterPlan plan = options.plan;
+  ClusterPlan plan = options.plan;
   plan.client_signatures = !options.no_client_signatures;
-  if (names_members(options.binaries)) {
+  const BinaryOptions programs = binary_options(options.subject_flags);
+  if (names_members(programs)) {
     if (plan.log != "etcd")
       return Error{ErrorKind::Usage, "--log sqlite does not use etcd: remove --etcd"};
-    plan.log = experiment::kRemoteEtcd;
+    plan.log = kRemoteEtcd;
   }
-  experiment::set_shape(plan, options.signers, options.threshold);
-  if (plan.log != "etcd" && plan.log != experiment::kRemoteEtcd && plan.log != "sqlite")
+  set_shape(plan, options.signers, options.threshold);
+  if (plan.log != "etcd" && plan.log != kRemoteEtcd && plan.log != "sqlite")
     return Error{ErrorKind::Usage, "--log must be etcd or sqlite"};
-  experiment::set_log(plan);
+  set_log(plan);
   if (const Status sense = check_plan(options, plan); !sense) return sense.error();
-  const Result<Binaries> binaries = Session::preflight(plan, options.binaries);
+  const Result<Binaries> binaries = Session::preflight(plan, programs);
   if (!binaries) return binaries.error();
   auto created = Session::create(options.runs_dir, "up");
   if (!created) return created.error();
@@ -143,7 +146,7 @@ const cli::Registration kUpCommand(cli::Task::Operate, "up", [](cli::Command& c)
   c.example = "roulette up --signers 3 --threshold 2";
   c.reads_planted_bug = true;
   auto& o = c.runs(up_command);
-  cli::add_cluster_shape(c, o.plan, o.signers, o.threshold);
+  add_cluster_shape(c, o.plan, o.signers, o.threshold);
   c.text("--vault KIND", o.plan.vault, "Seal each share with a file, or with a SoftHSM token");
   c.text("--log KIND", o.plan.log, "Keep the ledger's log in etcd, or in sqlite with one replica");
   c.number("--coins N", o.coins, "Fund the wallet with this many coins");
@@ -155,8 +158,7 @@ const cli::Registration kUpCommand(cli::Task::Operate, "up", [](cli::Command& c)
   c.toggle("--keep", o.keep, "Leave the cluster's keys in your own etcd at the end");
   c.toggle("--json", o.json, "Print one line of JSON when the cluster is ready");
   cli::add_runs_folder(c, o.runs_dir);
-  cli::add_binaries_or_remote_etcd(c, o.binaries);
-  cli::add_guest_signer(c, o.binaries);
+  cli::add_subject_flags(c, o.subject_flags, engine::FlagLevel::Implementations);
 });
 
 }  // namespace

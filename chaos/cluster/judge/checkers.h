@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "chaos/cluster/judge/history.h"
-#include "chaos/experiment/registry.h"
 #include "chaos/judge/checker.h"
 #include "chaos/judge/wording.h"
 
@@ -74,10 +73,9 @@ struct Payment {
 
 // The built-in cluster's list: these invariants, its load, its objectives and its labels.
 [[nodiscard]] judge::CheckerList cluster_checkers(const experiment::Experiment& experiment);
-[[nodiscard]] judge::Labels cluster_labels(const experiment::ClusterPlan& plan);
+[[nodiscard]] judge::Labels cluster_labels(const ClusterPlan& plan);
 void describe_cluster(const History& history, judge::Details& details);
 
 [[nodiscard]] std::span<const judge::Wording> cluster_wording();
-void register_cluster_judge(experiment::Registry& registry);
 
 }  // namespace roulette::chaos::cluster

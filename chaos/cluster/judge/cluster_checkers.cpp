@@ -14,9 +14,8 @@
 #include "chaos/cluster/judge/timelines.h"
 #include "chaos/cluster/judge/token_faults.h"
 #include "chaos/cluster/judge/told.h"
-#include "chaos/experiment/cluster_shape.h"
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/judge/record_reader.h"
-#include "chaos/judge/run_judge.h"
 #include "chaos/judge/wording.h"
 #include "common/base/strings.h"
 
@@ -195,7 +194,7 @@ void check_steady_state(const History& history, const scratch::Index<scratch::Te
 void check_objectives(const History& history, judge::Assessment& out) {
   const auto fates = fates_of(history);
   count_load(fates, out.verdict);
-  if (history.experiment.requires_unmined_payment) {
+  if (history.plan().requires_unmined_payment) {
     const Replica* replica = history.reference();
     if (replica == nullptr || replay(*replica, history.settle_depth()).unmined_payment_blocks == 0)
       out.doubt(judge::Topic::Objectives, {"no-payment-unmined"});
@@ -255,7 +254,7 @@ void check_exports(const History& history, judge::Assessment& out) {
               {"second-tables-digest", {{"at", history.ref(replica.tables[1].at)}}});
   }
   if (!out.facts.damage) return;  // a matrix's cluster has neither a journal nor an environment
-  if (const auto defect = environment_defect(out.run_dir, history.experiment.cluster.sites))
+  if (const auto defect = environment_defect(out.run_dir, history.plan().sites))
     out.doubt(judge::Topic::Folder, *defect);
 }
 
@@ -336,7 +335,7 @@ void sum_up(const History& history, judge::Assessment& out) {
       ++coverage.points_observed[fault.point];
   }
   coverage.chain.used = true;
-  coverage.chain.block_interval_ms = history.experiment.cluster.block_interval_ms;
+  coverage.chain.block_interval_ms = history.plan().block_interval_ms;
   coverage.chain.confirmations = history.settle_depth();
   out.watched_until_us = judge::phases_of(history.events).settle;
 }
@@ -346,8 +345,8 @@ std::vector<std::string> required_by(const experiment::Experiment& experiment) {
   if (out.empty()) {
     for (const NamedChecker& named : all_checkers()) out.emplace_back(named.id);
   }
-  if (experiment::facts_of(experiment.cluster).interactive)
-    for (const char* id : experiment::kInteractiveInvariants) out.emplace_back(id);
+  if (facts_of(cluster_plan(experiment)).interactive)
+    for (const char* id : kInteractiveInvariants) out.emplace_back(id);
   if (experiment.expect == experiment::Expectation::Refusal) out.emplace_back("safe-refusal");
   if (experiment.expect == experiment::Expectation::Duplicate)
     out.emplace_back("no-duplicate-payment");
@@ -373,12 +372,8 @@ judge::CheckerList cluster_checkers(const experiment::Experiment& experiment) {
     return judge::has_effect(fault, fault::FaultEffect::Kills) ? "kill" : "other fault";
   };
   list.required = required_by(experiment);
-  list.labels = cluster_labels(experiment.cluster);
+  list.labels = cluster_labels(cluster_plan(experiment));
   return list;
-}
-
-void register_cluster_judge(experiment::Registry& registry) {
-  registry.add(judge::kClusterJudge, judge::RunJudge{cluster_checkers, cluster_wording()});
 }
 
 }  // namespace roulette::chaos::cluster

@@ -9,7 +9,7 @@
 
 #include "chaos/cluster/judge/checkers.h"
 #include "chaos/cluster/judge/timelines.h"
-#include "chaos/experiment/cluster_shape.h"
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
 #include "common/base/strings.h"
@@ -93,7 +93,7 @@ void describe_outage(const History& history, judge::Details& details) {
   }
 }
 
-Json cluster_words(const experiment::ClusterPlan& plan) {
+Json cluster_words(const ClusterPlan& plan) {
   const std::string shape =
       std::to_string(plan.threshold) + " of " + counted(plan.signers, "signer") + " (" +
       plan.scheme + "), " + counted(plan.coordinators, "coordinator") + ", " +
@@ -141,7 +141,7 @@ Json cluster_words(const experiment::ClusterPlan& plan) {
       {"books-balance", "Postings sum to zero, and the wallet's balance matches the chain."},
       {"chain-matches-ledger", "Every payment on the chain is in the ledger, and the reverse."},
       {"limits-respected", "Every queue and counter stayed within its bound."}};
-  if (!experiment::facts_of(plan).interactive) return out;
+  if (!facts_of(plan).interactive) return out;
   out["invariants"].update(
       Json{{"signature-nonce-unique", "No two sessions signed with the same r."},
            {"session-id-unique", "No session id was used twice."},
@@ -293,14 +293,14 @@ std::vector<judge::PaymentStory> cluster_stories(const History& history,
   return out;
 }
 
-judge::Labels cluster_labels(const experiment::ClusterPlan& plan) {
+judge::Labels cluster_labels(const ClusterPlan& plan) {
   judge::Labels out;
   out.operation = "payment";
   out.operation_latency = "request to broadcast";
   out.signing_latency = "request to signature";
   out.record_folders = "state/, logs/";
   out.signature_file = "identity.dsse.json";
-  out.signature_optional = experiment::key_in_token(plan);
+  out.signature_optional = key_in_token(plan);
   for (const std::string role : {"signer", "coordinator", "ledger", "etcd", "bitcoind"}) {
     out.components.push_back({role, "systemctl restart 'roulette-" + role + "@*' on its host",
                               "/readyz returns 200, or its own probe passes"});

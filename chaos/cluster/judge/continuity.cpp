@@ -43,8 +43,8 @@ class Continuity {
       : history_(history),
         out_(out),
         lines_(history),
-        quorate_(lines_.quorate(history.experiment.cluster, within)),
-        with_node_(lines_.quorate_with_node(history.experiment.cluster, within)),
+        quorate_(lines_.quorate(history.plan(), within)),
+        with_node_(lines_.quorate_with_node(history.plan(), within)),
         signed_(first_signed(history)),
         ids_(ids_by_key(history)) {
     const auto p99 = undisturbed_signed_p99_ms(history);
@@ -91,7 +91,7 @@ class Continuity {
     for (const Aggregated& e : history_.events.aggregated) {
       const auto bytes = held.find(e.withdrawal_id);
       const bool nodes_up = lines_.steady("bitcoind", e.t_us, e.t_us) ==
-                            history_.experiment.cluster.nodes;
+                            history_.plan().nodes;
       if (bytes == held.end() || nodes_up) continue;
       const bool same = std::all_of(
           e.signatures.begin(), e.signatures.end(),
@@ -101,7 +101,7 @@ class Continuity {
   }
 
   Duration round_trip() const {
-    return milliseconds(history_.experiment.cluster.sites.longest_round_trip_ms());
+    return milliseconds(history_.plan().sites.longest_round_trip_ms());
   }
 
   // A slow baseline can make the bound longer than a cut. A cluster that only waits for the network
@@ -148,7 +148,7 @@ class Continuity {
     }
     const auto is_signer = [](const std::string& name) { return name.starts_with("signer-"); };
     if (slow.empty() || !std::ranges::all_of(slow, is_signer)) return allowed_us;
-    const std::size_t enough = history_.experiment.cluster.threshold + slow.size();
+    const std::size_t enough = history_.plan().threshold + slow.size();
     return lines_.steady("signer", from, to) >= enough ? 0 : allowed_us;
   }
 
@@ -277,7 +277,7 @@ class Continuity {
     // A coordinator hears of a return no faster than the machine lets anything happen.
     const std::int64_t from = op.invoked_us - bound_us_;
     if (lines_.steady_for(op.coordinator, from, op.answered_us) <
-        history_.experiment.cluster.threshold)
+        history_.plan().threshold)
       return;
     if (!lines_.up_throughout(op.coordinator, from, op.answered_us)) return;
     // On a busy machine signers fall silent for a moment: its clients ask again.
@@ -285,7 +285,7 @@ class Continuity {
     out_.violation(op.answer_at, {"quorum-lost-with-quorum",
                                   {{"coordinator", op.coordinator},
                                    {"key", op.key},
-                                   {"signers", history_.experiment.cluster.threshold},
+                                   {"signers", history_.plan().threshold},
                                    {"up_ms", bound_us_ / 1000}}});
   }
 

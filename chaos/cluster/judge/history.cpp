@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "chaos/experiment/cluster_shape.h"
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/judge/record_reader.h"
 #include "common/bitcoin/spend.h"
 #include "common/crypto/taproot.h"
@@ -21,7 +21,7 @@ bool is_of_0_2_or_earlier(const std::string& run_dir) {
 }
 
 void read_tokens(const std::string& run_dir, History& history) {
-  const experiment::ClusterPlan& plan = history.experiment.cluster;
+  const ClusterPlan& plan = history.plan();
   for (std::uint16_t i = 0; plan.faulty_tokens && i < plan.signers; ++i) {
     const std::string name = ProcessName{Role::Signer, i}.text();
     std::vector<TokenAnswer>& answers = history.tokens[name];
@@ -47,7 +47,7 @@ const ChainOutput* Chain::output(scratch::Text txid, std::uint32_t vout) const {
 }
 
 const crypto::SchemeFacts& History::scheme() const {
-  return experiment::facts_of(experiment.cluster);
+  return facts_of(cluster_plan(experiment));
 }
 
 bool History::lasting_quorum_loss() const {
@@ -60,7 +60,7 @@ bool History::lasting_quorum_loss() const {
       gone.insert(fault.victim);
   }
   for (const std::string& name : gone) declared += name.starts_with("signer-") ? 1 : 0;
-  return declared + experiment.cluster.threshold > experiment.cluster.signers;
+  return declared + cluster_plan(experiment).threshold > cluster_plan(experiment).signers;
 }
 
 const Replica* History::reference() const {
@@ -83,7 +83,7 @@ std::uint32_t History::settle_depth() const {
       break;  // Genesis is the first entry of every log
     }
   }
-  return experiment::kSettleDepth;
+  return kSettleDepth;
 }
 
 std::optional<crypto::WalletKey> History::wallet_key() const {
@@ -110,13 +110,14 @@ std::optional<Bytes> History::wallet_script() const {
 
 void load::client(const std::string& run_dir, History& history) {
   std::set<std::string> coordinators;
-  for (std::uint16_t i = 0; i < history.experiment.cluster.coordinators; ++i)
+  for (std::uint16_t i = 0; i < history.plan().coordinators; ++i)
     coordinators.insert(ProcessName{Role::Coordinator, i}.text());
+  history.clients_sign = history.plan().client_signatures;
   judge::read_client(run_dir, coordinators, history);
 }
 
 void load::all(const std::string& run_dir, History& history) {
-  const experiment::ClusterPlan& plan = history.experiment.cluster;
+  const ClusterPlan& plan = history.plan();
   client(run_dir, history);
   judge::read_faults(run_dir, history);
   read_tokens(run_dir, history);

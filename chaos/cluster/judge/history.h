@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/judge/payments/payment_history.h"
 #include "common/base/result.h"
 #include "common/bitcoin/transaction.h"
@@ -306,6 +307,8 @@ struct Replica {
 };
 
 struct History : judge::PaymentHistory {
+  History() { experiment = experiment_on({}); }
+
   std::uint16_t chain_file = 0, transactions_file = 0;
   std::map<std::string, std::vector<TokenAnswer>> tokens;  // by signer, where tokens may fail
   ClusterEvents events;
@@ -318,6 +321,7 @@ struct History : judge::PaymentHistory {
   bool made_by_0_2_or_earlier = false;
 
   [[nodiscard]] const judge::Events& log() const override { return events; }
+  [[nodiscard]] const ClusterPlan& plan() const { return cluster_plan(experiment); }
   // What the cluster signed with. Sizes, and which rules there are to check (SignerForm).
   [[nodiscard]] const crypto::SchemeFacts& scheme() const;
   // The plan declares that fewer than t signers stay until the end, and it came true.

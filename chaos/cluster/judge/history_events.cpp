@@ -3,7 +3,7 @@
 #include <set>
 
 #include "chaos/cluster/judge/history.h"
-#include "chaos/experiment/cluster_shape.h"
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/judge/record_reader.h"
 #include "common/crypto/limits.h"
 
@@ -177,7 +177,7 @@ class ClusterEventReader {
 void events(const std::string& run_dir, History& history) {
   std::vector<std::string> daemons;
   for (const Role role : {Role::Signer, Role::Coordinator, Role::Ledger}) {
-    for (std::uint16_t i = 0; i < experiment::instances_of(history.experiment.cluster, role); ++i)
+    for (std::uint16_t i = 0; i < instances_of(history.plan(), role); ++i)
       daemons.push_back(ProcessName{role, i}.text());
   }
   judge::read_events(run_dir, history, history.events, daemons,

@@ -7,7 +7,7 @@
 #include "chaos/cluster/judge/checkers.h"
 #include "chaos/cluster/judge/ledger_model.h"
 #include "chaos/cluster/judge/told.h"
-#include "chaos/experiment/cluster_shape.h"
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/time_search.h"
 #include "common/wire/limits.h"
@@ -254,7 +254,7 @@ void check_limits(const History& history, judge::Findings& out) {
     }
   }
   for (const Role role : {Role::Signer, Role::Coordinator, Role::Ledger}) {
-    for (std::uint16_t i = 0; i < experiment::instances_of(history.experiment.cluster, role); ++i) {
+    for (std::uint16_t i = 0; i < instances_of(history.plan(), role); ++i) {
       const std::string name = ProcessName{role, i}.text();
       if (!reported.contains(name)) out.inconclusive({"limits-not-reported", {{"process", name}}});
     }

@@ -189,7 +189,7 @@ class Refusal {
 void check_safe_refusal(const History& history, judge::Findings& out) {
   const auto within = judge::phases_of(history.events).load_and_drain();
   if (!within) return out.inconclusive({"load-start-unknown"});
-  const auto losses = Timelines(history).quorum_lost(history.experiment.cluster, *within);
+  const auto losses = Timelines(history).quorum_lost(history.plan(), *within);
   Refusal refusal(history, losses, out);
   refusal.check();
   std::size_t long_enough = 0;

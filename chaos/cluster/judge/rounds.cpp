@@ -182,7 +182,7 @@ void trace_rounds(
       const auto origin = made.find({e.process, seed});
       peers.insert(origin == made.end() ? seed : origin->second->peer);
     }
-    if (peers.size() + 1 >= history.experiment.cluster.threshold)
+    if (peers.size() + 1 >= history.plan().threshold)
       logged.at(e.round - 1).insert({e.boot, e.session_digest});
   }
   for (const ShareEvent& e : history.events.released) {

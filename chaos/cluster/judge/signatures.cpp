@@ -267,7 +267,7 @@ void check_nothing_untold(const History& history, judge::Findings& out) {
                            {{"process", e.process},
                             {"session", e.session_digest},
                             {"withdrawal", e.withdrawal_id}}});
-    if (shares >= history.experiment.cluster.threshold) continue;
+    if (shares >= history.plan().threshold) continue;
     out.violation(e.at,
                   {"aggregated-too-few-shares",
                    {{"process", e.process}, {"session", e.session_digest}, {"shares", shares}}});
@@ -382,7 +382,7 @@ void check_share_record(const History& history, judge::Findings& out) {
     std::size_t signers = 0;
     for (const Journal& journal : history.journals)
       signers += records.has(journal.signer, e.session_digest) ? 1 : 0;
-    if (signers < history.experiment.cluster.threshold) {
+    if (signers < history.plan().threshold) {
       out.violation(
           e.at, {"aggregated-too-few-records",
                  {{"process", e.process}, {"session", e.session_digest}, {"journals", signers}}});

@@ -6,7 +6,7 @@
 #include "chaos/cluster/judge/checkers.h"
 #include "chaos/cluster/judge/restores.h"
 #include "chaos/cluster/judge/token_faults.h"
-#include "chaos/experiment/cluster_shape.h"
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/network_cuts.h"
 #include "chaos/judge/time_search.h"
@@ -41,7 +41,7 @@ void in_order(std::vector<Turn>& turns) {
 std::optional<judge::Interval> without_key(const History& history,
                                            const judge::FaultRecord& fault) {
   const TokenFault* kind = token_fault(fault.signal);
-  if (!experiment::key_in_token(history.experiment.cluster) || kind == nullptr ||
+  if (!key_in_token(history.plan()) || kind == nullptr ||
       kind->effect == fault::FaultEffect::Slows)
     return std::nullopt;
   const auto calls = calls_met(history, fault);
@@ -141,7 +141,7 @@ std::vector<judge::Interval> sweep(const std::map<std::string, std::vector<judge
 }
 
 // Signers and coordinators that went over to another share epoch sign with each other alone.
-bool can_sign(const experiment::ClusterPlan& plan, std::map<std::string, int>& up) {
+bool can_sign(const ClusterPlan& plan, std::map<std::string, int>& up) {
   const bool log = plan.log != "etcd" || up["etcd"] >= plan.etcd / 2 + 1;
   if (!log || up["ledger"] < 1) return false;
   return std::any_of(up.begin(), up.end(), [&](const auto& kind) {
@@ -151,7 +151,7 @@ bool can_sign(const experiment::ClusterPlan& plan, std::map<std::string, int>& u
   });
 }
 
-bool can_pay_without(const experiment::ClusterPlan& plan, const judge::NameSet& names) {
+bool can_pay_without(const ClusterPlan& plan, const judge::NameSet& names) {
   std::map<std::string, int> up{{"signer", plan.signers},
                                 {"coordinator", plan.coordinators},
                                 {"ledger", plan.ledgers},
@@ -206,7 +206,7 @@ void Timelines::build_up(const History& history) {
   in_order(turns);
   up_ = intervals(turns);
   const auto works_without = [&](const judge::NameSet& names) {
-    return can_pay_without(history.experiment.cluster, names);
+    return can_pay_without(history.plan(), names);
   };
   for (judge::NetworkCut cut : judge::network_cuts(history, works_without)) {
     if (cut.time.to != judge::kForever) cut.time.to += kReconnectUs;
@@ -275,13 +275,13 @@ std::size_t Timelines::steady(const std::string& role, std::int64_t from, std::i
   return count;
 }
 
-std::vector<judge::Interval> Timelines::quorate(const experiment::ClusterPlan& plan,
+std::vector<judge::Interval> Timelines::quorate(const ClusterPlan& plan,
                                                 judge::Interval within) const {
   return sweep(up_, within, [this](const auto& name, auto from) { return kind(name, from); },
                [&](std::map<std::string, int>& up) { return can_sign(plan, up); });
 }
 
-std::vector<judge::Interval> Timelines::quorate_with_node(const experiment::ClusterPlan& plan,
+std::vector<judge::Interval> Timelines::quorate_with_node(const ClusterPlan& plan,
                                                    judge::Interval within) const {
   return sweep(up_, within, [this](const auto& name, auto from) { return kind(name, from); },
                [&](std::map<std::string, int>& up) {
@@ -289,7 +289,7 @@ std::vector<judge::Interval> Timelines::quorate_with_node(const experiment::Clus
                });
 }
 
-std::vector<judge::Interval> Timelines::quorum_lost(const experiment::ClusterPlan& plan,
+std::vector<judge::Interval> Timelines::quorum_lost(const ClusterPlan& plan,
                                              judge::Interval within) const {
   return sweep(gone_, within, [](const auto& name, auto) { return role_of(name); },
                [&](std::map<std::string, int>& gone) {

@@ -30,13 +30,13 @@ class Timelines {
                                        std::int64_t to) const;
   // Maximal intervals inside [from, to) with t signers and a coordinator of one share epoch, a
   // replica and an etcd majority up at every moment; of those, the ones with a node.
-  [[nodiscard]] std::vector<judge::Interval> quorate(const experiment::ClusterPlan& plan,
+  [[nodiscard]] std::vector<judge::Interval> quorate(const ClusterPlan& plan,
                                               judge::Interval within) const;
-  [[nodiscard]] std::vector<judge::Interval> quorate_with_node(const experiment::ClusterPlan& plan,
+  [[nodiscard]] std::vector<judge::Interval> quorate_with_node(const ClusterPlan& plan,
                                                         judge::Interval within) const;
   // Maximal intervals inside [from, to) in which so many signers were provably dead, stopped or
   // without their key that fewer than t remained.
-  [[nodiscard]] std::vector<judge::Interval> quorum_lost(const experiment::ClusterPlan& plan,
+  [[nodiscard]] std::vector<judge::Interval> quorum_lost(const ClusterPlan& plan,
                                                   judge::Interval within) const;
   // Moments at which an etcd member went down.
   [[nodiscard]] const std::vector<std::int64_t>& etcd_losses() const { return etcd_losses_; }

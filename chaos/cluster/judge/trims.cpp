@@ -55,7 +55,7 @@ void check_ordered(const History& history, judge::Findings& out) {
 
 void check_trims(const History& history, judge::Findings& out) {
   const Voices voices = voices_of(*history.reference());
-  const std::size_t replicas = history.experiment.cluster.ledgers;
+  const std::size_t replicas = history.plan().ledgers;
   check_ordered(history, out);
   for (const DigestEvent& e : history.events.digests) {
     if (e.event != "snapshot_ordered") continue;

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <array>
 
-#include "chaos/experiment/cluster_shape.h"
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/experiment/prng.h"
 #include "common/base/strings.h"
 
@@ -190,8 +190,8 @@ std::optional<Provocation> provocation_of(Role role, PointEffect effect,
   return std::nullopt;
 }
 
-MatrixScheme matrix_scheme(const experiment::ClusterPlan& plan) {
-  return {plan.signers > plan.threshold, experiment::facts_of(plan).recorded_nonce_size() > 0};
+MatrixScheme matrix_scheme(const ClusterPlan& plan) {
+  return {plan.signers > plan.threshold, facts_of(plan).recorded_nonce_size() > 0};
 }
 
 // Every other set of victims can be spared. So can the node: signing does not need it, and
@@ -244,17 +244,17 @@ Result<std::vector<CellBlow>> blows_of(const MatrixSelection& selection) {
 
 }  // namespace
 
-Result<experiment::ClusterPlan> plan_of(const MatrixSelection& selection) {
-  experiment::ClusterPlan plan;
+Result<ClusterPlan> plan_of(const MatrixSelection& selection) {
+  ClusterPlan plan;
   plan.scheme = selection.scheme;
-  experiment::set_shape(plan, {}, {});
-  if (const Status fits = experiment::check_shape(plan); !fits) return fits.error();
+  set_shape(plan, {}, {});
+  if (const Status fits = check_shape(plan); !fits) return fits.error();
   const auto blows = blows_of(selection);
   if (!blows) return blows.error();
   if (blows->front() != CellBlow::PowerLoss) return plan;
   for (const Role role :
        {Role::Signer, Role::Coordinator, Role::Ledger, Role::Etcd, Role::Bitcoind})
-    for (std::uint16_t i = 0; i < experiment::instances_of(plan, role); ++i)
+    for (std::uint16_t i = 0; i < instances_of(plan, role); ++i)
       plan.lose_power.insert({role, i});
   return plan;
 }
@@ -267,7 +267,7 @@ Result<std::vector<Cell>> select_cells(const MatrixSelection& selection) {
   const CellBlow of_slice = selection.blow.empty() ? CellBlow::Kill : blows.front();
   std::vector<Cell> cells, later;
   for (const runtime::KillPoint& point :
-       runtime::list_kill_points(experiment::facts_of(*plan).interactive)) {
+       runtime::list_kill_points(facts_of(*plan).interactive)) {
     if (!scheme.nonces && std::ranges::count(runtime::kNonceSubjects, point.subject) > 0) continue;
     const auto provocation = provocation_of(point.role, point.effect, point.subject);
     if (!provocation)

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "chaos/experiment/experiment.h"
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "common/base/result.h"
 #include "common/runtime/kill_point_table.h"
 
@@ -45,7 +45,7 @@ struct MatrixScheme {
                        // quorum: the sets "outside" and "n-t" are empty, "n-t+1" is any one
   bool nonces = true;  // without, nobody asks for any: their points are never passed
 };
-[[nodiscard]] MatrixScheme matrix_scheme(const experiment::ClusterPlan& plan);
+[[nodiscard]] MatrixScheme matrix_scheme(const ClusterPlan& plan);
 
 enum class CellOccurrence : std::uint8_t { First, Middle, Last };
 
@@ -109,7 +109,7 @@ struct MatrixSelection {
   std::string scheme = "frost";  // in the shape that an experiment has it by default
 };
 // Usage for a scheme that nobody knows, or a blow.
-[[nodiscard]] Result<experiment::ClusterPlan> plan_of(const MatrixSelection& selection);
+[[nodiscard]] Result<ClusterPlan> plan_of(const MatrixSelection& selection);
 // In the order of the table. A row without a provocation is an error that names it.
 [[nodiscard]] Result<std::vector<Cell>> select_cells(const MatrixSelection& selection);
 

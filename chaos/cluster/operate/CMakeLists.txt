@@ -1,2 +1,2 @@
-# Tools for what keeps running outside an experiment: a cluster of `roulette up`, a regtest node.
-chaos_module(payment.cpp regtest_node.cpp running_cluster.cpp up_status.cpp)
+# Tools for a cluster of `roulette up`, which keeps running outside an experiment.
+chaos_module(payment.cpp running_cluster.cpp up_status.cpp)

@@ -108,7 +108,7 @@ Result<crypto::KeyPlan> plan_of(const Wish& wish, HostKeys keys) {
 
 }  // namespace
 
-Status write_key_wish(const fs::path& deployment, const experiment::ClusterPlan& plan) {
+Status write_key_wish(const fs::path& deployment, const ClusterPlan& plan) {
   if (const Status made = runtime::create_folder_durably(key_folder(deployment)); !made)
     return made;
   return write_json(key_folder(deployment) / "wanted.json", {{"format", kFormat},

@@ -14,14 +14,14 @@
 #include <string>
 #include <vector>
 
-#include "chaos/experiment/experiment.h"
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "common/base/bytes.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::cluster {
 
 [[nodiscard]] Status write_key_wish(const std::filesystem::path& deployment,
-                                    const experiment::ClusterPlan& plan);
+                                    const ClusterPlan& plan);
 
 // `files`: what each signer's `make-host-key` printed, in any order. The members file goes to every
 // signer and coordinator. Gives the hash by which its readers know it.

@@ -78,7 +78,7 @@ ProcessSpec behind_service(ProcessSpec spec, const std::string& address) {
 
 class Carrier {
  public:
-  Carrier(const experiment::ClusterPlan& plan, const ClusterFiles& files, const Hosts& hosts,
+  Carrier(const ClusterPlan& plan, const ClusterFiles& files, const Hosts& hosts,
           fs::path out, const runtime::SignerPassphrases& passphrases, EntropySource& entropy,
           Reached reached)
       : dealt_(plan.keys == "dealt"),
@@ -242,7 +242,7 @@ class Carrier {
 
 }  // namespace
 
-Status write_deployment(const experiment::ClusterPlan& plan, const Hosts& hosts,
+Status write_deployment(const ClusterPlan& plan, const Hosts& hosts,
                         const runtime::SignerPassphrases& passphrases, const std::string& out,
                         EntropySource& entropy, Reached reached) {
   std::error_code failed;

@@ -22,7 +22,7 @@ inline constexpr std::uint16_t kEtcdProbePort = 2381;
 
 // Makes `out`, which must not exist. Errors leave what was written. The dealt share of a signer in
 // `passphrases` is sealed with its passphrase, and has no key file.
-[[nodiscard]] Status write_deployment(const experiment::ClusterPlan& plan, const Hosts& hosts,
+[[nodiscard]] Status write_deployment(const ClusterPlan& plan, const Hosts& hosts,
                                       const runtime::SignerPassphrases& passphrases,
                                       const std::string& out, EntropySource& entropy,
                                       Reached reached = Reached::Directly);

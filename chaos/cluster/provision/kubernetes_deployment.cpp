@@ -36,8 +36,7 @@ bool is_kubernetes_name(const std::string& name, const std::string& characters, 
 }
 
 // The cluster's files number the ports in this order: docs/DEPLOY.md, "Firewall".
-std::vector<ProcessPorts> ports_of_processes(const experiment::ClusterPlan& plan,
-                                             std::uint16_t first_port) {
+std::vector<ProcessPorts> ports_of_processes(const ClusterPlan& plan, std::uint16_t first_port) {
   const std::vector<RoleQuorum> quorums = role_quorums(plan);
   std::vector<ProcessPorts> out;
   int next = first_port;
@@ -159,7 +158,7 @@ Result<Bytes> shipped_cluster_driver() {
 
 }  // namespace
 
-Result<std::vector<std::string>> service_addresses(const experiment::ClusterPlan& plan,
+Result<std::vector<std::string>> service_addresses(const ClusterPlan& plan,
                                                    const std::string& first) {
   if (first.empty())
     return Error{ErrorKind::Usage,
@@ -184,7 +183,7 @@ Result<std::vector<std::string>> service_addresses(const experiment::ClusterPlan
   return out;
 }
 
-Status check_kubernetes(const experiment::ClusterPlan& plan, const KubernetesOptions& options) {
+Status check_kubernetes(const ClusterPlan& plan, const KubernetesOptions& options) {
   const auto refuse = [](const std::string& what) { return Error{ErrorKind::Usage, what}; };
   const std::string& name = options.name_space;
   if (!is_kubernetes_name(name, kDnsLabelCharacters, kMostNamespaceLength))
@@ -205,7 +204,7 @@ Status check_kubernetes(const experiment::ClusterPlan& plan, const KubernetesOpt
   return {};
 }
 
-Status write_kubernetes_deployment(const experiment::ClusterPlan& plan, const Hosts& hosts,
+Status write_kubernetes_deployment(const ClusterPlan& plan, const Hosts& hosts,
                                    const KubernetesOptions& options, const std::string& out,
                                    EntropySource& entropy) {
   const auto driver = shipped_cluster_driver();

@@ -12,16 +12,14 @@
 namespace roulette::chaos::cluster {
 
 // One address for each process index, upwards from `first`. Errors are of kind Usage.
-[[nodiscard]] Result<std::vector<std::string>> service_addresses(
-    const experiment::ClusterPlan& plan, const std::string& first);
+[[nodiscard]] Result<std::vector<std::string>> service_addresses(const ClusterPlan& plan,
+                                                                 const std::string& first);
 
 // Errors are of kind Usage.
-[[nodiscard]] Status check_kubernetes(const experiment::ClusterPlan& plan,
-                                      const KubernetesOptions& options);
+[[nodiscard]] Status check_kubernetes(const ClusterPlan& plan, const KubernetesOptions& options);
 
 // Makes `out`, which must not exist. `hosts` has the addresses of service_addresses().
-[[nodiscard]] Status write_kubernetes_deployment(const experiment::ClusterPlan& plan,
-                                                 const Hosts& hosts,
+[[nodiscard]] Status write_kubernetes_deployment(const ClusterPlan& plan, const Hosts& hosts,
                                                  const KubernetesOptions& options,
                                                  const std::string& out, EntropySource& entropy);
 

@@ -340,7 +340,7 @@ json object_list(const json& items) {
 
 }  // namespace
 
-std::vector<RoleQuorum> role_quorums(const experiment::ClusterPlan& plan) {
+std::vector<RoleQuorum> role_quorums(const ClusterPlan& plan) {
   const auto majority = [](std::uint16_t count) {
     return static_cast<std::uint16_t>(count / 2 + 1);
   };

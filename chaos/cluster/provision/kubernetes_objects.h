@@ -33,7 +33,7 @@ struct ProcessPorts {
 };
 
 struct KubernetesCluster {
-  experiment::ClusterPlan plan;
+  ClusterPlan plan;
   Hosts hosts;
   KubernetesOptions options;
   std::vector<ProcessPorts> processes;
@@ -45,7 +45,7 @@ struct RoleQuorum {
   std::uint16_t count = 0;
   std::uint16_t needed = 0;
 };
-[[nodiscard]] std::vector<RoleQuorum> role_quorums(const experiment::ClusterPlan& plan);
+[[nodiscard]] std::vector<RoleQuorum> role_quorums(const ClusterPlan& plan);
 
 // Lists of objects without secrets, by file name. The names sort in the order of creation.
 [[nodiscard]] std::map<std::string, nlohmann::json> manifests_of(const KubernetesCluster& cluster);

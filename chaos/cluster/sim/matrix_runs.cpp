@@ -6,7 +6,7 @@
 #include <optional>
 #include <set>
 
-#include "chaos/experiment/cluster_shape.h"
+#include "chaos/cluster/plan/cluster_shape.h"
 
 namespace roulette::chaos::cluster::sim {
 namespace {
@@ -33,9 +33,9 @@ Schedule short_story(const MatrixStory& story) {
   schedule.world.seed = story.seed;
   schedule.world.scheme = story.scheme;
   if (story.scheme != SimScheme::StandIn) {
-    experiment::ClusterPlan plan;
+    ClusterPlan plan;
     plan.scheme = scheme_name(story.scheme);
-    experiment::set_shape(plan, {}, {});
+    set_shape(plan, {}, {});
     schedule.world.shape.signers = plan.signers;
     schedule.world.shape.threshold = plan.threshold;
   }

@@ -293,14 +293,14 @@ Result<CarriedSchedule> schedule_of_run(const std::string& run_dir) {
   CarriedSchedule out;
   sim::Schedule& schedule = out.file.schedule;
   schedule.world.seed = experiment->seed;
-  schedule.world.scheme = sim::scheme_named(experiment->cluster.scheme).value();
-  out.file.scheme = experiment->cluster.scheme;
+  schedule.world.scheme = sim::scheme_named(cluster_plan(*experiment).scheme).value();
+  out.file.scheme = cluster_plan(*experiment).scheme;
   sim::Shape& shape = schedule.world.shape;
-  shape.signers = experiment->cluster.signers;
-  shape.threshold = experiment->cluster.threshold;
-  shape.coordinators = experiment->cluster.coordinators;
-  shape.ledgers = experiment->cluster.ledgers;
-  schedule.world.block_interval = milliseconds(experiment->cluster.block_interval_ms);
+  shape.signers = cluster_plan(*experiment).signers;
+  shape.threshold = cluster_plan(*experiment).threshold;
+  shape.coordinators = cluster_plan(*experiment).coordinators;
+  shape.ledgers = cluster_plan(*experiment).ledgers;
+  schedule.world.block_interval = milliseconds(cluster_plan(*experiment).block_interval_ms);
   schedule.payments = std::clamp<std::size_t>(history.keys.size(), 3, kMostPayments);
   Duration last{};
   for (const Fired& one : fired) {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "chaos/cluster/sweep/sweep.h"
-#include "chaos/cluster/target/cluster.h"
+#include "chaos/engine/subject_flags.h"
 #include "common/base/mutants.h"
 
 namespace roulette::chaos::cluster {
@@ -15,7 +15,7 @@ namespace roulette::chaos::cluster {
 struct MutantOptions : SweepOptions {
   std::string runs_dir = "runs/mutants";
   std::string cells_dir = "chaos/cluster/mutants";  // experiments of the live hunt
-  BinaryOptions binaries;
+  engine::FlagValues subject_flags;
 };
 
 #ifdef ROULETTE_MUTANTS

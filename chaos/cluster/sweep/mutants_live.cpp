@@ -79,7 +79,7 @@ std::string run_with_bug(const Mutant& mutant, const MutantOptions& options) {
     return json{{"broke", "this bug cannot be enabled in a live run"}}.dump();
   engine::RunOptions run;
   run.runs_dir = (fs::path(options.runs_dir) / mutant.name).string();
-  run.binaries = options.binaries;
+  run.subject_flags = options.subject_flags;
   if (!mutant.control()) run.heal_s = kHealSeconds;
   run.overtime_s = mutant.control() ? kControlOvertimeSeconds : kBugOvertimeSeconds;
   const fs::path cell = fs::path(options.cells_dir) / (std::string(mutant.live_cell) + ".yaml");

@@ -11,17 +11,18 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/base/process/software.h"
+#include "chaos/base/regtest/node.h"
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/cluster/target/cluster_files.h"
 #include "chaos/cluster/target/cluster_folder.h"
 #include "chaos/cluster/target/environment.h"
 #include "chaos/cluster/target/export.h"
+#include "chaos/cluster/target/funding.h"
 #include "chaos/cluster/target/guest_signer.h"
-#include "chaos/cluster/target/node.h"
 #include "chaos/cluster/target/reconciliation.h"
 #include "chaos/cluster/target/relay.h"
 #include "chaos/cluster/target/remote_etcd.h"
 #include "chaos/cluster/target/soft_token.h"
-#include "chaos/experiment/cluster_shape.h"
 #include "chaos/record/event_lines.h"
 #include "common/base/strings.h"
 #include "common/etcd/client.h"
@@ -49,7 +50,7 @@ constexpr int kFinalBlocks = 6;  // beyond settle depth, so that nothing hangs o
 }  // namespace
 
 struct Cluster::State {
-  experiment::ClusterPlan plan;
+  ClusterPlan plan;
   std::uint64_t coins;
   runtime::EventLoop& loop;
   runtime::EventLog& log;
@@ -57,7 +58,7 @@ struct Cluster::State {
   Binaries binaries;
   ClusterFiles files;
   std::unique_ptr<Relay> relay;
-  std::vector<std::unique_ptr<Node>> nodes;
+  std::vector<std::unique_ptr<regtest::Node>> nodes;
   std::vector<std::unique_ptr<runtime::HttpClient>> coordinator_http;
   std::vector<std::unique_ptr<runtime::HttpClient>> etcd_http;
   std::map<ProcessName, std::unique_ptr<runtime::Timer>> probes;
@@ -73,7 +74,7 @@ struct Cluster::State {
   std::set<ProcessName> end_of_run_applied;
   std::size_t next_coordinator = 0;
 
-  State(const experiment::ClusterPlan& p, std::uint64_t c, const Binaries& b, ClusterFiles f,
+  State(const ClusterPlan& p, std::uint64_t c, const Binaries& b, ClusterFiles f,
         runtime::EventLoop& l, runtime::EventLog& g, Supervisor& s)
       : plan(p), coins(c), loop(l), log(g), supervisor(s), binaries(b), files(std::move(f)) {}
 
@@ -272,7 +273,7 @@ struct Cluster::State {
   }
 
   // The first that serves, or the first.
-  Node& node() const {
+  regtest::Node& node() const {
     for (std::size_t i = 0; i < nodes.size(); ++i) {
       if (serving(i)) return *nodes[i];
     }
@@ -423,7 +424,7 @@ struct Cluster::State {
 Cluster::Cluster(std::unique_ptr<State> state) : state_(std::move(state)), files_(state_->files) {}
 Cluster::~Cluster() = default;
 
-Result<std::unique_ptr<Cluster>> Cluster::prepare(const experiment::ClusterPlan& plan,
+Result<std::unique_ptr<Cluster>> Cluster::prepare(const ClusterPlan& plan,
                                                   std::uint64_t coins, const std::string& run_dir,
                                                   const Binaries& binaries,
                                                   runtime::EventLoop& loop, runtime::EventLog& log,
@@ -446,7 +447,8 @@ Result<std::unique_ptr<Cluster>> Cluster::prepare(const experiment::ClusterPlan&
   state->relay = std::move(relay);
   for (ProcessSpec& spec : state->files.specs) supervisor.define(spec);
   for (const auto& [rpc, cookie] : state->files.nodes)
-    state->nodes.push_back(std::make_unique<Node>(loop, rpc, cookie.string()));
+    state->nodes.push_back(
+        std::make_unique<regtest::Node>(loop, rpc.host, rpc.port, cookie.string()));
   const auto client = [&loop](const Endpoint& endpoint) {
     return std::make_unique<runtime::HttpClient>(
         loop, runtime::HttpClient::Options{
@@ -475,7 +477,7 @@ Status Cluster::start(Duration limit,
   on_progress("funding the wallet with " + counted(s.coins, "coin"));
   runtime::KernelEntropy entropy;
   Result<Funding> funding =
-      fund_wallet(s.node(), s.files.wallet_script, s.coins, experiment::kSettleDepth, entropy);
+      fund_wallet(s.node(), s.files.wallet_script, s.coins, kSettleDepth, entropy);
   if (!funding) return Error{ErrorKind::Preflight, funding.error().message + s.last_words()};
   s.funding = *funding;
   if (const Status agreed = s.await_agreement(); !agreed)
@@ -504,7 +506,7 @@ Relay* Cluster::relay() {
   return state_->relay.get();
 }
 
-Node& Cluster::node() {
+regtest::Node& Cluster::node() {
   return state_->node();
 }
 
@@ -786,7 +788,7 @@ std::string Cluster::up_json() const {
 
 std::string Cluster::environment_json() const {
   const std::string text = describe_environment(
-      state_->binaries, files_.run_dir, std::string(experiment::facts_of(state_->plan).version));
+      state_->binaries, files_.run_dir, std::string(facts_of(state_->plan).version));
   const json sites = state_->relay ? state_->relay->environment() : json();
   json out = json::parse(text);
   if (!sites.is_null()) out["sites"] = sites;

@@ -13,16 +13,16 @@
 #include <string>
 #include <vector>
 
+#include "chaos/base/regtest/node.h"
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/cluster/target/request_signer.h"
 #include "chaos/cluster/target/supervisor.h"
-#include "chaos/experiment/experiment.h"
 #include "common/base/bytes.h"
 #include "common/runtime/http_client.h"
 #include "common/runtime/http_url.h"
 
 namespace roulette::chaos::cluster {
 
-class Node;
 class Relay;
 class RunIdentity;
 
@@ -47,10 +47,9 @@ struct BinaryOptions {
   std::string etcd_ca, etcd_cert, etcd_key;  // paths, with URLs
   std::string guest_signer;  // --signer: a command line for the shell
 };
-[[nodiscard]] Result<std::vector<std::string>> find_bitcoind(const std::string& configured);
 [[nodiscard]] Result<Binaries> find_binaries(const BinaryOptions& options, bool want_node);
 // Whether this machine has what the plan's scheme needs besides. Preflight, with the remedy.
-[[nodiscard]] Status can_run(const experiment::ClusterPlan& plan, const Binaries& binaries);
+[[nodiscard]] Status can_run(const ClusterPlan& plan, const Binaries& binaries);
 
 struct Endpoint {
   std::string host = "127.0.0.1";
@@ -82,7 +81,7 @@ class Cluster {
  public:
   // Makes run folder, keys and configurations; starts nothing.
   [[nodiscard]] static Result<std::unique_ptr<Cluster>> prepare(
-      const experiment::ClusterPlan& plan, std::uint64_t coins, const std::string& run_dir,
+      const ClusterPlan& plan, std::uint64_t coins, const std::string& run_dir,
       const Binaries& binaries, runtime::EventLoop& loop, runtime::EventLog& log,
       Supervisor& supervisor);
   ~Cluster();
@@ -142,7 +141,7 @@ class Cluster {
   void stop_mining();
 
   // The launcher's own line to the node, for what a run provokes there (mining, reorganisations).
-  [[nodiscard]] Node& node();
+  [[nodiscard]] regtest::Node& node();
   [[nodiscard]] const std::string& miner_address() const;
   // The etcd member that leads, as the members say; nothing when nobody answers in time.
   [[nodiscard]] std::optional<ProcessName> etcd_leader();

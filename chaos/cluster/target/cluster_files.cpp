@@ -53,7 +53,7 @@ struct Listeners {
 
 class Maker {
  public:
-  Maker(const experiment::ClusterPlan& plan, const std::string& run_dir, const Binaries& binaries,
+  Maker(const ClusterPlan& plan, const std::string& run_dir, const Binaries& binaries,
         EntropySource& entropy, const Hosts* hosts, Relay* relay)
       : plan_(plan), binaries_(binaries), entropy_(entropy), hosts_(hosts), relay_(relay) {
     out_.run_dir = run_dir;
@@ -604,7 +604,7 @@ class Maker {
                            {"withdrawal_fee_sat", kWithdrawalFeeSat},
                            {"min_amount_sat", kMinAmountSat},
                            {"max_amount_sat", kMaxAmountSat},
-                           {"settle_depth", experiment::kSettleDepth},
+                           {"settle_depth", kSettleDepth},
                            {"anchor_block", kRegtestGenesis}};
       if (!made_later()) config["genesis"]["wallet_output_key"] = to_hex(output_key_);
       if (const Status status = add_daemon(name, binaries_.ledger, config); !status) return status;
@@ -759,7 +759,7 @@ class Maker {
     return flags;
   }
 
-  const experiment::ClusterPlan& plan_;
+  const ClusterPlan& plan_;
   const Binaries& binaries_;
   EntropySource& entropy_;
   const Hosts* hosts_;  // null: all on loopback
@@ -780,7 +780,7 @@ fs::path token_control(const ClusterFiles& files, const ProcessName& signer) {
   return files.work / signer.text() / "token-control";
 }
 
-Result<ClusterFiles> make_cluster_files(const experiment::ClusterPlan& plan,
+Result<ClusterFiles> make_cluster_files(const ClusterPlan& plan,
                                         const std::string& run_dir, const Binaries& binaries,
                                         EntropySource& entropy, const Hosts* hosts, Relay* relay) {
   return Maker(plan, run_dir, binaries, entropy, hosts, relay).make();

@@ -37,7 +37,7 @@ struct Hosts {
 };
 
 // With a `relay`, each process is given the addresses of its routes there.
-[[nodiscard]] Result<ClusterFiles> make_cluster_files(const experiment::ClusterPlan& plan,
+[[nodiscard]] Result<ClusterFiles> make_cluster_files(const ClusterPlan& plan,
                                                       const std::string& run_dir,
                                                       const Binaries& binaries,
                                                       EntropySource& entropy,

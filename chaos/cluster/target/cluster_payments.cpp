@@ -27,7 +27,9 @@ class ClusterPayments final : public workload::Workload {
     generator_.emplace(experiment_.workload, seed(), session_.cluster->accounts());
     return {};
   }
-  void begin() override { session_.cluster->start_mining(experiment_.cluster.block_interval_ms); }
+  void begin() override {
+    session_.cluster->start_mining(cluster_plan(experiment_).block_interval_ms);
+  }
   workload::Generator& generator() override { return *generator_; }
   workload::Client& client() override { return *payer_; }
   std::uint64_t seed() const override { return experiment_.seed; }
@@ -37,7 +39,7 @@ class ClusterPayments final : public workload::Workload {
     session_.cluster->ask_settled(std::move(done));
   }
   Duration completion_without_quorum() const override {
-    return milliseconds(experiment_.cluster.block_interval_ms) * (experiment::kSettleDepth + 2);
+    return milliseconds(cluster_plan(experiment_).block_interval_ms) * (kSettleDepth + 2);
   }
 
  private:

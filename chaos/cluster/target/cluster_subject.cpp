@@ -6,9 +6,9 @@
 #include <filesystem>
 
 #include "chaos/base/attestation/run_identity.h"
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/cluster/target/relay.h"
 #include "chaos/cluster/target/run_identity.h"
-#include "chaos/experiment/cluster_shape.h"
 #include "common/crypto/hash.h"
 
 namespace roulette::chaos::cluster {
@@ -25,8 +25,8 @@ bool recovers_by(const experiment::Experiment& experiment, targets::RecoverHow h
 
 // These connections would go around the relay, and so pass a partition.
 Status check_relayed(const experiment::Experiment& experiment) {
-  const bool remote = experiment.cluster.log == experiment::kRemoteEtcd;
-  if (!experiment.cluster.relayed ||
+  const bool remote = cluster_plan(experiment).log == kRemoteEtcd;
+  if (!cluster_plan(experiment).relayed ||
       (!remote && !recovers_by(experiment, targets::RecoverHow::Renewed)))
     return {};
   return Error{ErrorKind::Usage,
@@ -40,15 +40,15 @@ Status check_relayed(const experiment::Experiment& experiment) {
 Result<Binaries> ClusterSubject::preflight(const experiment::Experiment& experiment,
                                            const BinaryOptions& options) {
   if (const Status relayed = check_relayed(experiment); !relayed) return relayed.error();
-  Result<Binaries> found = Session::preflight(experiment.cluster, options);
+  Result<Binaries> found = Session::preflight(cluster_plan(experiment), options);
   if (!found) return found;
   if (recovers_by(experiment, targets::RecoverHow::Renewed) && !found->guest_signer.empty())
     return Error{ErrorKind::Usage,
                  experiment.path +
                      ": a signer cannot recover as `renewed` together with --signer, because an "
                      "external signer cannot renew its share"};
-  if (const Status token = can_run(experiment.cluster, *found); !token) return token.error();
-  if (experiment.cluster.lose_power.empty()) return found;
+  if (const Status token = can_run(cluster_plan(experiment), *found); !token) return token.error();
+  if (cluster_plan(experiment).lose_power.empty()) return found;
   if (const Status kernel = Supervisor::check_power_loss(); !kernel) return kernel.error();
   return found;
 }
@@ -56,7 +56,7 @@ Result<Binaries> ClusterSubject::preflight(const experiment::Experiment& experim
 Result<std::unique_ptr<ClusterSubject>> ClusterSubject::create(
     engine::RunFolder& folder, const experiment::Experiment& experiment, const Binaries& binaries,
     std::uint64_t coins, bool keep) {
-  const experiment::ClusterPlan& plan = experiment.cluster;
+  const ClusterPlan& plan = cluster_plan(experiment);
   std::unique_ptr<ClusterSubject> subject(new ClusterSubject(folder, plan, binaries.signer));
   Session& session = subject->session_;
   if (const Status made = session.prepare(plan, coins, binaries); !made) return made.error();

@@ -47,13 +47,12 @@ class ClusterSubject final : public targets::Subject {
                                                          const std::string& verdict) const override;
 
  private:
-  ClusterSubject(engine::RunFolder& folder, const experiment::ClusterPlan& plan,
-                 std::string signer_program)
+  ClusterSubject(engine::RunFolder& folder, const ClusterPlan& plan, std::string signer_program)
       : plan_(plan), signer_program_(std::move(signer_program)), session_(folder) {}
   // The signers' own signature, where they alone have the key.
   [[nodiscard]] std::optional<Vouched> vouch_together(const std::string& message) const;
 
-  experiment::ClusterPlan plan_;
+  ClusterPlan plan_;
   std::string signer_program_;
   Session session_;
   std::unique_ptr<HealthWatch> health_;  // from begin() until finish()

@@ -159,7 +159,7 @@ Status run_to_file(const std::string& what, const std::vector<std::string>& argv
   return done ? done : Error{ErrorKind::Io, what + " failed: " + done.error().message};
 }
 
-Status export_chain(Node& node, const ClusterFiles& files) {
+Status export_chain(regtest::Node& node, const ClusterFiles& files) {
   const auto height = node.wait("getblockcount", json::array(), kCallLimit);
   if (!height) return height.error();
   auto out = begin_record(files.state / "chain.ndjson", "roulette-chain");

@@ -7,8 +7,8 @@
 
 #include <vector>
 
+#include "chaos/base/regtest/node.h"
 #include "chaos/cluster/target/cluster_files.h"
-#include "chaos/cluster/target/node.h"
 
 namespace roulette::chaos::cluster {
 
@@ -17,7 +17,7 @@ namespace roulette::chaos::cluster {
 [[nodiscard]] Status run_to_file(const std::string& what, const std::vector<std::string>& argv,
                                  const std::filesystem::path& to);
 // chain.ndjson: the active chain from genesis by getblock. The node must be up.
-[[nodiscard]] Status export_chain(Node& node, const ClusterFiles& files);
+[[nodiscard]] Status export_chain(regtest::Node& node, const ClusterFiles& files);
 // signer-*.ndjson, ledger-*.ndjson, transactions.ndjson, events.ndjson. The daemons must have
 // stopped.
 // One stopped daemon's records, while the run goes on.

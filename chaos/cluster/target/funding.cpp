@@ -1,9 +1,10 @@
-// Funding a fresh regtest wallet by a fan-out: see fund_wallet in node.h.
+// Funding a fresh regtest wallet by a fan-out: see funding.h.
+#include "chaos/cluster/target/funding.h"
+
 #include <algorithm>
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cluster/target/node.h"
 #include "common/base/secret.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/chain_facts.h"
@@ -51,7 +52,7 @@ Result<Miner> make_miner(EntropySource& entropy) {
   return miner;
 }
 
-Result<std::vector<std::string>> mine(Node& node, const std::string& address, int blocks) {
+Result<std::vector<std::string>> mine(regtest::Node& node, const std::string& address, int blocks) {
   std::vector<std::string> hashes;
   while (blocks > 0) {
     const int now = std::min(blocks, kBlocksPerCall);
@@ -65,7 +66,7 @@ Result<std::vector<std::string>> mine(Node& node, const std::string& address, in
 }
 
 // Until no transaction waits any more. How many a block takes is the node's choice; one at least.
-Status mine_all(Node& node, const std::string& address, std::size_t transactions) {
+Status mine_all(regtest::Node& node, const std::string& address, std::size_t transactions) {
   for (std::size_t block = 0; block < transactions; ++block) {
     const auto mined = mine(node, address, 1);
     if (!mined) return mined.error();
@@ -81,7 +82,7 @@ struct Coinbase {
   bitcoin::TxOut output;
 };
 
-Result<Coinbase> coinbase_of(Node& node, const std::string& block_hash) {
+Result<Coinbase> coinbase_of(regtest::Node& node, const std::string& block_hash) {
   const Result<json> hex = node.wait("getblock", json::array({block_hash, 0}), kCallLimit);
   if (!hex) return hex.error();
   const auto block = bitcoin::parse_block_hex(hex->get<std::string>());
@@ -125,7 +126,7 @@ std::vector<bitcoin::TxOut> draw_outputs(ByteSpan script, std::size_t count, Ent
 
 }  // namespace
 
-Result<Funding> fund_wallet(Node& node, ByteSpan wallet_script, std::size_t coins,
+Result<Funding> fund_wallet(regtest::Node& node, ByteSpan wallet_script, std::size_t coins,
                             std::uint32_t depth, EntropySource& entropy) {
   const Result<Miner> miner = make_miner(entropy);
   if (!miner) return miner.error();

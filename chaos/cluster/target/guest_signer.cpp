@@ -12,13 +12,12 @@ namespace roulette::chaos::cluster {
 
 namespace fs = std::filesystem;
 
-bool is_guest(const Binaries& binaries, const experiment::ClusterPlan& plan,
-              const ProcessName& name) {
+bool is_guest(const Binaries& binaries, const ClusterPlan& plan, const ProcessName& name) {
   return !binaries.guest_signer.empty() && name.role == Role::Signer &&
          name.index + 1U == plan.signers;
 }
 
-Status check_guest(const experiment::ClusterPlan& plan) {
+Status check_guest(const ClusterPlan& plan) {
   const crypto::SchemeKind* kind = crypto::scheme_by_name(plan.scheme);
   if (plan.keys == "dealt" && plan.vault == "file" && (kind == nullptr || !kind->in_token))
     return {};

@@ -11,8 +11,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/cluster/target/cluster.h"
-#include "chaos/experiment/experiment.h"
 #include "common/base/ids.h"
 #include "common/base/result.h"
 #include "common/base/secret.h"
@@ -20,10 +20,10 @@
 namespace roulette::chaos::cluster {
 
 // The last signer is, where there is one.
-[[nodiscard]] bool is_guest(const Binaries& binaries, const experiment::ClusterPlan& plan,
+[[nodiscard]] bool is_guest(const Binaries& binaries, const ClusterPlan& plan,
                             const ProcessName& name);
 // Usage: a cluster of this plan has no place for one.
-[[nodiscard]] Status check_guest(const experiment::ClusterPlan& plan);
+[[nodiscard]] Status check_guest(const ClusterPlan& plan);
 
 [[nodiscard]] std::filesystem::path guest_share_file(const std::filesystem::path& secrets,
                                                      const ProcessName& name);

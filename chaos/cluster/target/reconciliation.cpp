@@ -54,8 +54,9 @@ std::optional<WalletFacts> node_wallet(const std::string& scan) {
                      std::llround(found["total_amount"].get<double>() * kSatPerCoin)};
 }
 
-Reconciliation::Reconciliation(runtime::EventLoop& loop, Node& node, const Endpoint& replica,
-                               std::string script_hex, runtime::Metrics& metrics)
+Reconciliation::Reconciliation(runtime::EventLoop& loop, regtest::Node& node,
+                               const Endpoint& replica, std::string script_hex,
+                               runtime::Metrics& metrics)
     : loop_(loop),
       node_(node),
       replica_(loop, {.address = replica.host, .port = replica.port}),

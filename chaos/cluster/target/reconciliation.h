@@ -10,8 +10,8 @@
 #include <optional>
 #include <string>
 
+#include "chaos/base/regtest/node.h"
 #include "chaos/cluster/target/cluster.h"
-#include "chaos/cluster/target/node.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_client.h"
 #include "common/runtime/metrics.h"
@@ -31,7 +31,7 @@ enum class Comparison : std::uint8_t { Match, Mismatch, NotComparable };
 class Reconciliation {
  public:
   // One replica and the first node; all outlive this, so an answer may come when it is gone.
-  Reconciliation(runtime::EventLoop& loop, Node& node, const Endpoint& replica,
+  Reconciliation(runtime::EventLoop& loop, regtest::Node& node, const Endpoint& replica,
                  std::string script_hex, runtime::Metrics& metrics);
 
  private:
@@ -39,7 +39,7 @@ class Reconciliation {
   void done(Comparison result, std::int64_t difference_sat);
 
   runtime::EventLoop& loop_;
-  Node& node_;
+  regtest::Node& node_;
   runtime::HttpClient replica_;
   std::string script_hex_;
   runtime::Metrics& metrics_;

@@ -5,9 +5,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/cluster/target/guest_signer.h"
 #include "chaos/cluster/target/remote_etcd.h"
-#include "chaos/experiment/cluster_shape.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::cluster {
@@ -52,10 +52,9 @@ Session::Session(engine::RunFolder& in)
   supervisor = std::make_unique<Supervisor>(loop, log, std::move(hooks));
 }
 
-Result<Binaries> Session::preflight(const experiment::ClusterPlan& plan,
-                                    const BinaryOptions& options) {
+Result<Binaries> Session::preflight(const ClusterPlan& plan, const BinaryOptions& options) {
   if (const Status kernel = Supervisor::check_kernel(); !kernel) return kernel.error();
-  const bool remote = plan.log == experiment::kRemoteEtcd;
+  const bool remote = plan.log == kRemoteEtcd;
   if (remote && !names_members(options))
     return Error{
         ErrorKind::Usage,
@@ -72,8 +71,7 @@ Result<Binaries> Session::preflight(const experiment::ClusterPlan& plan,
   return found;
 }
 
-Status Session::prepare(const experiment::ClusterPlan& plan, std::uint64_t coins,
-                        const Binaries& binaries) {
+Status Session::prepare(const ClusterPlan& plan, std::uint64_t coins, const Binaries& binaries) {
   auto made = Cluster::prepare(plan, coins, run_dir, binaries, loop, log, *supervisor);
   if (!made) return made.error();
   cluster = std::move(made).value();

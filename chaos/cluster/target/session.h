@@ -21,7 +21,7 @@ class Session {
  public:
   // Everything that can be missing but the folder is found here, before anything is made or
   // started (ErrorKind::Preflight).
-  [[nodiscard]] static Result<Binaries> preflight(const experiment::ClusterPlan& plan,
+  [[nodiscard]] static Result<Binaries> preflight(const ClusterPlan& plan,
                                                   const BinaryOptions& options);
 
   // In a new folder of its own.
@@ -31,7 +31,7 @@ class Session {
   explicit Session(engine::RunFolder& in);
 
   // Writes the cluster's files; starts nothing.
-  [[nodiscard]] Status prepare(const experiment::ClusterPlan& plan, std::uint64_t coins,
+  [[nodiscard]] Status prepare(const ClusterPlan& plan, std::uint64_t coins,
                                const Binaries& binaries);
 
  private:

@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "chaos/cluster/judge/history.h"
 #include "chaos/judge/latency.h"
+#include "chaos/judge/run_records.h"
 #include "chaos/judge/verdict.h"
 
 namespace roulette::chaos::engine {
@@ -52,9 +52,13 @@ struct RunFigures {
 // Of a finished run's folder, judged already.
 [[nodiscard]] Result<RunFigures> run_figures(const std::string& run_dir,
                                              const judge::Verdict& verdict, std::uint32_t late_ms);
-// Of the records alone, for tests.
-void measure_figures(const cluster::History& history, std::uint32_t late_ms, RunFigures& out);
-// The same from what every workload has: the waits of its operations.
+// The time of the load; nothing if the records do not show it.
+[[nodiscard]] std::optional<judge::Interval> load_interval(const judge::RunRecords& records);
+// Sets the longest stall, and the longest after each kind of fault.
+using FaultName = std::string (*)(const judge::FaultRecord&);
+void note_stalls(const judge::RunRecords& records, const std::vector<judge::Interval>& stalls,
+                 judge::Interval load, FaultName name_of, RunFigures& out);
+// The figures from what every workload has: the waits of its operations.
 void measure_waits(const judge::RunRecords& records, const std::vector<judge::Wait>& waits,
                    std::uint32_t late_ms, RunFigures& out);
 
@@ -75,6 +79,7 @@ struct VariantFigures {
   std::string name, scheme, shape;
   std::vector<std::string> notes;
   std::vector<RunFigures> repeats;
+  std::string caveat = {};  // what limits its figures on this machine, for the table
 };
 struct UnrunVariant {
   std::string name, why;
@@ -84,10 +89,9 @@ struct Comparison {
   std::uint64_t seed = 0;
   std::string schedule_hash;
   std::uint32_t late_ms = 0;
-  std::string operations = "withdrawals", completion = "signature";  // for the sentences
+  std::string operations = "operations", completion = "operation";  // for the sentences
   std::string reference;  // a variant's name
   std::string machine_json;  // an object
-  std::string token;         // what the key of `hsm` lies in, for people; empty: nobody asked it
   std::vector<VariantFigures> variants;
   std::vector<UnrunVariant> not_run;
 };

@@ -525,10 +525,7 @@ std::string comparison_table(const Comparison& comparison) {
                         ? "one run each"
                         : std::to_string(reference->repeats.size()) + " runs each"));
   for (const VariantFigures& variant : comparison.variants) {
-    if (variant.scheme != "hsm" || comparison.token.empty()) continue;
-    out += wrapped(variant.name + ": its key is in " + comparison.token +
-                   ", a program on this machine that is reached over loopback; a hardware device "
-                   "would have a different latency");
+    if (!variant.caveat.empty()) out += wrapped(variant.name + ": " + variant.caveat);
   }
   TableRows rows{{"name", "verdict", "completed", "failed", "late", "outage ms", "median ms",
                   "p99 ms"}};

@@ -8,6 +8,7 @@
 
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/schedule.h"
+#include "chaos/experiment/subject_plan.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "common/base/strings.h"
 
@@ -79,40 +80,16 @@ Result<Budget> budget_of(const Experiment& experiment) {
   return out;
 }
 
-json target_of(const Experiment& experiment, const std::string& group, std::uint32_t victims) {
-  if (experiment.system) {
-    const auto rule = std::ranges::find(experiment.faults, "", &experiment::FaultRule::probe);
-    std::vector<std::string> parts = rule->target.parts;
-    if (group == experiment::kLeader) return "leader";
-    if (parts.empty()) return {{"part", group}};
-    if (rule->target.mode == experiment::TargetMode::One) return "member";
-    parts.resize(victims);
-    return {{"parts", parts}};
-  }
-  if (victims == 1) return {{"role", group}, {"mode", "one"}};
-  return {{"role", group}, {"mode", "fixed"}, {"value", victims}};
-}
-
-std::uint32_t away_ms(const Experiment& experiment) {
-  std::uint32_t longest = 0;
-  for (const experiment::FaultRule& rule : experiment.faults)
-    if (rule.probe.empty()) longest = std::max(longest, rule.recover.after_ms);
-  return longest;
-}
-
 // Evenly over the disturbed phase; the last one leaves as much time as lies between two.
 json faults_of(const Experiment& experiment, const std::string& group, const Disturbance& d) {
   const std::uint64_t begin = std::uint64_t{experiment.workload.undisturbed_s} * 1000;
   const std::uint64_t span = std::uint64_t{experiment.workload.duration_s} * 1000 - begin;
   json out = json::array();
   for (std::uint32_t i = 1; i <= d.strikes; ++i) {
-    json rule = {{"target", target_of(experiment, group, d.victims)},
-                 {"trigger", {{"at_ms", begin + span * i / (d.strikes + 1)}}},
-                 {"signal", d.level == Level::Term ? "SIGTERM" : "SIGKILL"}};
-    if (d.level == Level::Loss)
-      rule["recover"] = {{"how", "none"}};
-    else if (!experiment.system)
-      rule["recover"] = {{"how", "restart"}, {"after_ms", away_ms(experiment)}};
+    json rule = experiment::subject_of(experiment).step_rule(experiment, group, d.victims);
+    rule["trigger"] = {{"at_ms", begin + span * i / (d.strikes + 1)}};
+    rule["signal"] = d.level == Level::Term ? "SIGTERM" : "SIGKILL";
+    if (d.level == Level::Loss) rule["recover"] = {{"how", "none"}};
     out.push_back(std::move(rule));
   }
   return out;

@@ -7,12 +7,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cluster/judge/requirements.h"
-#include "chaos/cluster/target/environment.h"
-#include "chaos/cluster/target/session.h"
 #include "chaos/engine/comparison/compare.h"
 #include "chaos/engine/comparison/comparison.h"
 #include "chaos/engine/comparison/system_variants.h"
+#include "chaos/engine/comparison/variant_kind.h"
 #include "chaos/engine/strategy/dry_run.h"
 #include "chaos/engine/strategy/progress.h"
 #include "chaos/engine/strategy/strategy.h"
@@ -39,8 +37,8 @@ class Compare final : public Strategy {
   }
 
   Status prepare() {
-    if (Status found = plan_.experiment.system ? list_systems() : leave_out_what_cannot_run();
-        !found)
+    const VariantKind* kind = variant_kind_of(plan_.experiment);
+    if (Status found = kind == nullptr ? list_systems() : leave_out_what_cannot_run(*kind); !found)
       return found;
     const Result<std::string> runs = runs_folder(options_.runs_dir);
     if (!runs) return runs.error();
@@ -101,17 +99,18 @@ class Compare final : public Strategy {
   }
 
   // Named as not run; an error where nothing is left, or what was asked for by name is missing.
-  Status leave_out_what_cannot_run() {
-    const auto binaries = cluster::Session::preflight(plan_.experiment.cluster, options_.binaries);
-    if (!binaries) return binaries.error();
-    const std::string module = fs::path(binaries->pkcs11).filename().string();
-    out_.token = module.find("softhsm") != std::string::npos ? "SoftHSM" : module;
+  Status leave_out_what_cannot_run(const VariantKind& kind) {
+    const auto setups = kind.find_setups(plan_, options_.subject_flags);
+    if (!setups) return setups.error();
+    out_.operations = kind.operations;
+    out_.completion = kind.completion;
     std::vector<Variant> able;
-    for (Variant& variant : plan_.variants) {
-      const Status can = cluster::can_run(variant.experiment.cluster, *binaries);
+    for (std::size_t i = 0; i < plan_.variants.size(); ++i) {
+      Variant& variant = plan_.variants[i];
+      const auto& [can, caveat] = setups->at(i);
       if (can.ok()) {
         out_.variants.push_back(
-            {variant.name, variant.scheme, variant.shape, variant.notes, {}});
+            {variant.name, variant.scheme, variant.shape, variant.notes, {}, caveat});
         able.push_back(std::move(variant));
         continue;
       }
@@ -177,34 +176,23 @@ Result<ComparePlan> plan_systems(const CompareOptions& options) {
   return plan_system_compare(files);
 }
 
-Result<ComparePlan> plan_cluster(const CompareOptions& options) {
+Result<ComparePlan> plan_one_file(const CompareOptions& options) {
   const std::string& path = options.paths.front();
   const Result<std::string> text = experiment::read_experiment_input(path);
   if (!text) return text.error();
-  Result<ComparePlan> plan =
-      plan_compare(*text, path, {options.schemes, options.seed, options.duration_s});
-  if (!plan) return plan.error();
-  // A variant's file names what the comparison's does; where that is nothing, what its own shape
-  // lets the blows trigger.
-  for (Variant& variant : plan->variants) {
-    if (cluster::names_requirements(plan->experiment)) break;
-    Result<experiment::Experiment> complete = cluster::with_new_requirements(variant.experiment);
-    if (!complete) return complete.error();
-    variant.experiment = std::move(complete).value();
-  }
-  return plan;
+  return plan_compare(*text, path, {options.schemes, options.seed, options.duration_s});
 }
 
 }  // namespace
 
 Result<int> compare_command(const CompareOptions& options) {
   const bool systems = options.paths.size() > 1;
-  Result<ComparePlan> plan = systems ? plan_systems(options) : plan_cluster(options);
+  Result<ComparePlan> plan = systems ? plan_systems(options) : plan_one_file(options);
   if (!plan) return plan.error();
   if (options.dry_run) {
     print_plan(*plan);
     const auto check = [&](const experiment::Experiment& one) {
-      return dry_run_subject(one, options.binaries, options.runs_dir);
+      return dry_run_subject(one, options.subject_flags, options.runs_dir);
     };
     Status found = systems ? Status{} : check(plan->experiment);
     for (const Variant& variant : plan->variants) {

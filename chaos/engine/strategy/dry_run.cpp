@@ -17,8 +17,6 @@
 
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/quoted_output.h"
-#include "chaos/cluster/judge/requirements.h"
-#include "chaos/cluster/target/environment.h"
 #include "chaos/engine/kpi_watch.h"
 #include "chaos/engine/preflight.h"
 #include "chaos/engine/run.h"
@@ -29,6 +27,7 @@
 #include "chaos/evidence/govern/lever.h"
 #include "chaos/evidence/govern/plan_facts.h"
 #include "chaos/experiment/sequence_text.h"
+#include "chaos/experiment/subject_plan.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/targets/system/readiness.h"
 #include "common/base/utf8.h"
@@ -216,12 +215,12 @@ void print_schedule(const experiment::Experiment& experiment) {
 }
 
 Status dry_run(const experiment::Experiment& experiment, const RunOptions& options) {
-  const Result<experiment::Experiment> complete = cluster::with_requirements(experiment);
+  const Result<experiment::Experiment> complete = experiment::with_defaults(experiment);
   if (!complete) return complete.error();
   const Result<experiment::RunRules> rules = experiment::run_rules(*complete);
   if (!rules) return rules.error();
   Problems problems;
-  problems.add(dry_check_subject(*complete, options.binaries, print_line));
+  problems.add(dry_check_subject(*complete, options.subject_flags, print_line));
   const Result<std::string> runs = existing_runs_folder(options.runs_dir);
   if (!runs) problems.add(runs.error());
   problems.add(check_preflight(*complete, rules->preflight, runs));
@@ -231,10 +230,10 @@ Status dry_run(const experiment::Experiment& experiment, const RunOptions& optio
   return problems.status();
 }
 
-Status dry_run_subject(const experiment::Experiment& experiment,
-                       const cluster::BinaryOptions& binaries, const std::string& runs_dir) {
+Status dry_run_subject(const experiment::Experiment& experiment, const FlagValues& flags,
+                       const std::string& runs_dir) {
   Problems problems;
-  problems.add(dry_check_subject(experiment, binaries, [](const std::string&) {}));
+  problems.add(dry_check_subject(experiment, flags, [](const std::string&) {}));
   if (const auto runs = existing_runs_folder(runs_dir); !runs) problems.add(runs.error());
   return problems.status();
 }

@@ -17,7 +17,6 @@ void print_schedule(const experiment::Experiment& experiment);
 
 // Only the programs, the system under test and the runs folder; prints nothing.
 [[nodiscard]] Status dry_run_subject(const experiment::Experiment& experiment,
-                                     const cluster::BinaryOptions& binaries,
-                                     const std::string& runs_dir);
+                                     const FlagValues& flags, const std::string& runs_dir);
 
 }  // namespace roulette::chaos::engine

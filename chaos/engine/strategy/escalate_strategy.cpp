@@ -243,7 +243,7 @@ Result<int> escalate_command(const EscalateOptions& options) {
   }
   if (options.dry_run) {
     for (const Disturbance& step : stairs->steps) std::cout << describe(step) << "\n";
-    const Status found = dry_run_subject(*experiment, options.binaries, options.runs_dir);
+    const Status found = dry_run_subject(*experiment, options.subject_flags, options.runs_dir);
     return found ? Result<int>(kExitPass) : found.error();
   }
   if (const Status able = can_sign(*stairs, options); !able) return able.error();

@@ -7,12 +7,12 @@
 
 #include "chaos/base/attestation/operator_key.h"
 #include "chaos/base/process/own_files.h"
-#include "chaos/cluster/judge/requirements.h"
-#include "chaos/cluster/target/remote_etcd.h"
 #include "chaos/engine/strategy/progress.h"
 #include "chaos/evidence/govern/governed.h"
 #include "chaos/experiment/experiment_input.h"
+#include "chaos/experiment/registry.h"
 #include "chaos/experiment/request_checks.h"
+#include "chaos/experiment/subject_plan.h"
 #include "chaos/experiment/variables.h"
 #include "common/runtime/clock.h"
 
@@ -59,9 +59,11 @@ Result<experiment::Experiment> experiment_of(const std::string& path, const RunO
   if (!variables) return variables.error();
   Result<experiment::Experiment> experiment = experiment::load_experiment_input(path, *variables);
   if (!experiment) return experiment;
-  if (cluster::names_members(options.binaries))
-    experiment = experiment::on_remote_etcd(*experiment);
-  if (!experiment) return experiment;
+  for (const auto& [name, flag] : experiment::registry().all<SubjectFlag>()) {
+    const std::string value = flag_value(options.subject_flags, name);
+    if (flag->apply != nullptr && !value.empty()) experiment = flag->apply(*experiment, value);
+    if (!experiment) return experiment;
+  }
   if (const Status sendable = experiment::check_requests(*experiment); !sendable)
     return sendable.error();
   if (const std::string secret = experiment::secret_in_file(*experiment); !secret.empty())
@@ -78,7 +80,7 @@ Result<experiment::Experiment> experiment_of(const std::string& path, const RunO
 RunResult run_once(const experiment::Experiment& experiment, const RunOptions& options) {
   const double began_s = runtime::monotonic_s();
   Result<experiment::Experiment> complete =
-      experiment.text.empty() ? experiment : cluster::with_requirements(experiment);
+      experiment.text.empty() ? experiment : experiment::with_defaults(experiment);
   if (!complete) return {complete.error()};
   auto seat = seat_of(*complete, options);
   if (!seat) return {seat.error()};
@@ -107,7 +109,7 @@ Result<experiment::Experiment> complete_experiment(const std::string& path,
                                                    const RunOptions& options) {
   Result<experiment::Experiment> experiment = experiment_of(path, options);
   if (!experiment) return experiment;
-  return cluster::with_requirements(*experiment);
+  return experiment::with_defaults(*experiment);
 }
 
 }  // namespace roulette::chaos::engine

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <ctime>
 
-#include "chaos/cluster/judge/requirements.h"
 #include "chaos/engine/strategy/one_run.h"
 #include "chaos/evidence/govern/audit_log.h"
 #include "chaos/evidence/govern/chosen_plan.h"
@@ -14,6 +13,7 @@
 #include "chaos/evidence/govern/search_plan.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/sequence_text.h"
+#include "chaos/experiment/subject_plan.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 
@@ -69,9 +69,8 @@ Result<json> widest_run(const experiment::Experiment& explored) {
 Result<experiment::Experiment> search_step(const experiment::Experiment& experiment,
                                            const escalation::Disturbance& step) {
   Result<experiment::Experiment> out = disturbed(experiment, step);
-  if (!out || experiment.system) return out;
-  return cluster::names_requirements(experiment) ? cluster::with_requirements(*out)
-                                                 : cluster::with_new_requirements(*out);
+  if (!out) return out;
+  return experiment::with_defaults(*out);
 }
 
 Result<json> planned(const fs::path& folder, const experiment::Experiment& experiment,

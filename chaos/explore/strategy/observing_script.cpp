@@ -162,14 +162,15 @@ ObservingScript::ObservingScript(experiment::Experiment experiment, const Worklo
                                  const engine::RunSettings& settings)
     : experiment_(std::move(experiment)),
       cells_(cells),
-      binaries_(settings.binaries),
+      subject_flags_(settings.subject_flags),
       keep_(settings.keep) {}
 
 Result<workload::UnderTest> ObservingScript::make(engine::RunFolder& folder) {
   if (!experiment_.system || !experiment_.system->observed || !experiment_.faults.empty())
     return Error{ErrorKind::Usage,
                  "an observing run needs a file with `system`, `observe: true` and no `faults`"};
-  const Result<engine::MakeUnderTest> found = engine::find_subject(experiment_, binaries_, keep_);
+  const Result<engine::MakeUnderTest> found =
+      engine::find_subject(experiment_, subject_flags_, keep_);
   if (!found) return found.error();
   Result<workload::UnderTest> made = (*found)(folder);
   if (!made) return made;

@@ -27,7 +27,7 @@ class ObservingScript final : public engine::RunScript {
  private:
   experiment::Experiment experiment_;
   const WorkloadCells& cells_;
-  cluster::BinaryOptions binaries_;
+  engine::FlagValues subject_flags_;
   bool keep_;
   targets::SystemSubject* subject_ = nullptr;  // both belong to the run
   workload::Workload* workload_ = nullptr;

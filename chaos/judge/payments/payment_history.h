@@ -43,7 +43,8 @@ struct Operation : ClientRequest {
 };
 
 struct PaymentHistory : RunRecords {
-  std::uint16_t client = 0;  // the source
+  std::uint16_t client = 0;   // the source
+  bool clients_sign = false;  // by the experiment; set it before read_client()
   std::optional<RequestingClient> client_key;
   scratch::Stored<ClientKey> keys;
   scratch::Stored<Operation> operations;  // in the order of their invokes

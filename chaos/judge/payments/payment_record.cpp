@@ -17,7 +17,7 @@ class PaymentReader final : public ClientReader {
 
  private:
   void report_missing(Source& source) const override {
-    if (history_.experiment.cluster.client_signatures == history_.client_key.has_value()) return;
+    if (history_.clients_sign == history_.client_key.has_value()) return;
     note_defect(source, 0,
                 history_.client_key ? "a client's key, but the experiment's clients do not sign"
                                     : "no key of the client whose requests are signed");

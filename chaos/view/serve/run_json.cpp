@@ -223,7 +223,7 @@ Json WatchedRun::facts_json(Instant now) const {
           {"processes", processes_json(p)},
           {"absences_left_out", p.absences_left_out()},
           {"totals", std::move(totals)},
-          {"settled", or_null(p.knows_blocks(), p.settled_below(experiment::kSettleDepth))},
+          {"settled", or_null(p.knows_blocks(), p.settled_below(outline_.settle_depth))},
           {"height", or_null(p.knows_blocks(), p.height())},
           {"unanswered", waiting_json(p.unanswered())},
           {"unsent", waiting_json(p.unsent())},

@@ -10,6 +10,7 @@
 
 #include "chaos/base/files/record_file.h"
 #include "chaos/base/text/shallow_json.h"
+#include "chaos/experiment/subject_plan.h"
 #include "chaos/record/line_check.h"
 #include "chaos/record/run_files.h"
 #include "chaos/view/serve/limits.h"
@@ -40,7 +41,7 @@ bool somebody_holds(const fs::path& lock) {
 experiment::Outline outline_without_experiment(const json& group) {
   const bool known = group.is_object() && group.value("t", json()).is_number_unsigned() &&
                      group.value("n", json()).is_number_unsigned();
-  experiment::Outline outline = experiment::outline_of(experiment::Experiment());
+  experiment::Outline outline = experiment::built_in_kind().default_outline();
   std::erase(outline.steps, "asked");
   std::erase(outline.steps, "accepted");
   if (!known) outline.groups.clear();

@@ -10,6 +10,7 @@
 #include "chaos/cluster/bench/service.h"
 #include "chaos/cluster/bench/signing.h"
 #include "chaos/cluster/bench/steps.h"
+#include "chaos/cluster/target/binary_flags.h"
 #include "chaos/engine/strategy/one_run.h"
 #include "common/crypto/schemes.h"
 
@@ -208,11 +209,11 @@ Result<ServiceRow> measure(const ServiceSetup& setup, const BenchOptions& option
   auto experiment = experiment::parse_experiment(text, "service.json");
   if (!experiment) return experiment.error();
   experiment->path = "service.json";
-  experiment->cluster.commit_delay_ms = setup.commit_delay_ms;
+  editable_plan(*experiment).commit_delay_ms = setup.commit_delay_ms;
   CpuSample before, after;
   engine::RunOptions run;
   run.runs_dir = options.runs_dir;
-  run.binaries = options.binaries;
+  run.subject_flags = options.subject_flags;
   run.heal_s = kHealS;
   run.on_phase = [&](const std::string& phase, const targets::Victims& processes) {
     if (phase == "disturbed") before = sample_cpu(processes);
@@ -303,7 +304,7 @@ Result<json> bench_signing(const BenchOptions& options, std::FILE* to) {
   signing.setups = setups();
   signing.signatures = options.signatures;
   signing.runs_dir = options.runs_dir;
-  signing.binaries = options.binaries;
+  signing.binaries = binary_options(options.subject_flags);
   const auto rows = measure_signing(
       signing, [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); });
   if (!rows) return rows.error();

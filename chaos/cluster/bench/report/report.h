@@ -11,7 +11,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cluster/target/cluster.h"
+#include "chaos/engine/subject_flags.h"
+#include "common/base/result.h"
 
 namespace roulette::chaos::cluster::bench {
 
@@ -22,7 +23,7 @@ struct BenchOptions {
   std::vector<std::uint32_t> clients{1, 8, 64, 256};  // with 3-of-5
   std::vector<std::uint16_t> signers{3, 5, 7, 15};    // with 8 clients
   std::string runs_dir = "runs";
-  BinaryOptions binaries;
+  engine::FlagValues subject_flags;
 };
 [[nodiscard]] Result<nlohmann::json> bench_steps(const BenchOptions& options, std::FILE* to);
 [[nodiscard]] Result<nlohmann::json> bench_signing(const BenchOptions& options, std::FILE* to);

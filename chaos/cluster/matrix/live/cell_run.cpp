@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cluster/target/node.h"
+#include "chaos/base/regtest/node.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::cluster {
@@ -183,7 +183,7 @@ CellRun::Trouble CellRun::provoke() {
       return c_.mine(1) ? Trouble{} : Trouble{"no block could be mined"};
     case Provocation::Reorganisation: {
       arm_running();
-      Node& node = c_.session().cluster->node();
+      regtest::Node& node = c_.session().cluster->node();
       const auto tip = node.wait("getbestblockhash", nlohmann::json::array(), seconds(5));
       if (!tip) return "the node's tip: " + tip.error().message;
       const auto gone = node.wait("invalidateblock", nlohmann::json::array({*tip}), seconds(5));
@@ -288,7 +288,7 @@ void CellRun::draw_others(std::vector<ProcessName> from, std::size_t count) {
 CellRun::Trouble CellRun::choose_victims() {
   if (const Status read = c_.watch().read(); !read) return read.error().message;
   const std::vector<ProcessName> all = c_.alive(cell_.point.role);
-  const experiment::ClusterPlan& plan = c_.plan();
+  const ClusterPlan& plan = c_.plan();
   std::size_t wanted = 1;
   const auto first = [&] {
     if (trigger_)

@@ -5,11 +5,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/regtest/node.h"
 #include "chaos/cluster/matrix/live/cell_payments.h"
 #include "chaos/cluster/matrix/matrix.h"
 #include "chaos/cluster/target/cluster_payments.h"
 #include "chaos/cluster/target/cluster_subject.h"
-#include "chaos/cluster/target/node.h"
 #include "ledger/core/limits.h"
 
 namespace roulette::chaos::cluster {
@@ -21,7 +21,7 @@ constexpr int kBoundFactor = 20;
 constexpr std::uint64_t kCoins = 400;
 constexpr std::size_t kUndisturbedPayments = 8;
 constexpr std::uint32_t kBlocksPerSettling =
-    experiment::kSettleDepth + 1;                      // one so that nothing hangs
+    kSettleDepth + 1;                      // one so that nothing hangs
 constexpr Duration kAnswerLimit = milliseconds(500);   // then a client asks elsewhere
 constexpr Duration kLongestPause = milliseconds(100);  // between its attempts
 constexpr Duration kNextQuestion = milliseconds(20);
@@ -29,16 +29,16 @@ constexpr Duration kNextBlock = milliseconds(400);
 
 // What the checkers need to know of a life; its faults come from the cells, none from a schedule.
 experiment::Experiment experiment_of(const MatrixCluster::Options& options) {
-  experiment::Experiment e;
+  experiment::Experiment e = experiment_on(options.plan);
   e.title = "A life of the kill matrix";
   e.seed = options.seed;
-  e.cluster = options.plan;
   e.workload.clients = 0;
   e.workload.rate_per_s = 0;
   e.workload.undisturbed_s = 0;
   e.workload.min_amount_sat = 10'000;
   e.workload.max_amount_sat = 200'000;
-  e.cluster.snapshot_interval = limits::kCheckpointInterval;  // the shortest: a life is short
+  editable_plan(e).snapshot_interval =
+      limits::kCheckpointInterval;  // the shortest: a life is short
   e.floor.settled = 1;
   e.path = "life";  // names the run folder
   for (const char* id :
@@ -48,7 +48,7 @@ experiment::Experiment experiment_of(const MatrixCluster::Options& options) {
         "orderly-stop-finishes", "ledger-replicas-agree", "books-balance", "chain-matches-ledger",
         "limits-respected"})
     e.require.emplace_back(id);
-  if (matrix_scheme(e.cluster).nonces) e.require.emplace_back("nonce-never-reused");
+  if (matrix_scheme(cluster_plan(e)).nonces) e.require.emplace_back("nonce-never-reused");
   if (options.expects_refusal) e.require.emplace_back("safe-refusal");
   return e;
 }

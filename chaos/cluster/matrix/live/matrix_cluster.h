@@ -22,7 +22,7 @@ namespace roulette::chaos::cluster {
 class MatrixCluster final : public engine::RunScript {
  public:
   struct Options {
-    experiment::ClusterPlan plan;
+    ClusterPlan plan;
     Binaries binaries;
     std::uint64_t seed = 1;
     std::size_t first_starts = 0;  // signers that are not started yet
@@ -42,7 +42,7 @@ class MatrixCluster final : public engine::RunScript {
   [[nodiscard]] engine::FaultEngine& faults() { return run_->faults; }
   [[nodiscard]] SessionWatch& watch() { return *watch_; }
   [[nodiscard]] experiment::Prng& prng() { return prng_; }
-  [[nodiscard]] const experiment::ClusterPlan& plan() const { return experiment_.cluster; }
+  [[nodiscard]] const ClusterPlan& plan() const { return cluster_plan(experiment_); }
   // Made on first use; null when it cannot be.
   [[nodiscard]] Stranger* stranger();
   // quorum-continuity: max(2 s, 20 x the undisturbed p99); here of this life's beginning.

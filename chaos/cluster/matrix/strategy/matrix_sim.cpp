@@ -42,9 +42,9 @@ class SimulatedMatrix {
 
   Result<int> run() {
     if (firsts_.empty()) return no_point_matches(options_);
-    const Result<std::unique_ptr<engine::CellGrid>> made = make_matrix_grid(options_);
+    const Result<std::unique_ptr<CellGrid>> made = make_matrix_grid(options_);
     if (!made) return made.error();
-    engine::CellGrid& grid = **made;
+    CellGrid& grid = **made;
     std::cerr << firsts_.size() << " of " << counted(all_.size(), "point") << ", "
               << options_.selection.scheme << ", seed " << options_.selection.seed
               << (options_.pairs ? ", pairs" : "") << std::endl;

@@ -7,6 +7,7 @@
 
 #include "chaos/cluster/matrix/live/cell_run.h"
 #include "chaos/cluster/matrix/live/matrix_cluster.h"
+#include "chaos/cluster/target/binary_flags.h"
 #include "chaos/engine/strategy/strategy.h"
 #include "chaos/evidence/govern/governed.h"
 #include "common/base/strings.h"
@@ -23,7 +24,7 @@ constexpr std::size_t kMostLivesWithoutACell = 3;  // clusters that do not start
 class LiveMatrix final : public engine::Strategy {
  public:
   // `cluster`: what all runs have in common.
-  LiveMatrix(std::vector<Cell> cells, MatrixCluster::Options cluster, engine::CellGrid& grid)
+  LiveMatrix(std::vector<Cell> cells, MatrixCluster::Options cluster, CellGrid& grid)
       : cells_(std::move(cells)), options_(std::move(cluster)), grid_(grid) {
     for (std::size_t i = 0; i < cells_.size(); ++i) {
       grid_.report().cells.push_back(result_of(cells_[i]));
@@ -124,24 +125,24 @@ class LiveMatrix final : public engine::Strategy {
 
   std::vector<Cell> cells_;
   MatrixCluster::Options options_;
-  engine::CellGrid& grid_;
+  CellGrid& grid_;
   std::deque<std::size_t> pending_;
   std::unique_ptr<MatrixCluster> cluster_;  // of the current run
   std::size_t idle_ = 0;                    // runs begun since a cell was last tried
   std::optional<ErrorKind> first_error_;
 };
 
-Result<int> run_live_matrix(const MatrixOptions& options, const experiment::ClusterPlan& plan) {
+Result<int> run_live_matrix(const MatrixOptions& options, const ClusterPlan& plan) {
   if (const Status allowed = evidence::govern::refuse_under_rules("matrix --live"); !allowed)
     return allowed.error();
   const Result<std::vector<Cell>> cells = select_cells(options.selection);
   if (!cells) return cells.error();
   if (cells->empty()) return no_point_matches(options);
-  const Result<Binaries> binaries = Session::preflight(plan, options.binaries);
+  const Result<Binaries> binaries = Session::preflight(plan, binary_options(options.subject_flags));
   if (!binaries) return binaries.error();
-  const Result<std::unique_ptr<engine::CellGrid>> made = make_matrix_grid(options);
+  const Result<std::unique_ptr<CellGrid>> made = make_matrix_grid(options);
   if (!made) return made.error();
-  engine::CellGrid& grid = **made;
+  CellGrid& grid = **made;
   std::cerr << counted(cells->size(), "cell") << ", " << plan.scheme << ", seed "
             << options.selection.seed << ", folder " << grid.folder().string() << std::endl;
   LiveMatrix matrix(*cells, {plan, *binaries}, grid);
@@ -157,7 +158,7 @@ Error no_point_matches(const MatrixOptions& options) {
                                 " matches no kill point: `roulette killpoints` lists them"};
 }
 
-Result<std::unique_ptr<engine::CellGrid>> make_matrix_grid(const MatrixOptions& options) {
+Result<std::unique_ptr<CellGrid>> make_matrix_grid(const MatrixOptions& options) {
   runtime::KernelEntropy entropy;
   ByteArray<2> tag{};
   entropy.fill(tag);
@@ -172,11 +173,11 @@ Result<std::unique_ptr<engine::CellGrid>> make_matrix_grid(const MatrixOptions& 
   report.scheme = options.selection.scheme;
   report.seed = options.selection.seed;
   report.points = options.selection.points;
-  return std::make_unique<engine::CellGrid>(std::move(report), *folder, options.json);
+  return std::make_unique<CellGrid>(std::move(report), *folder, options.json);
 }
 
 Result<int> matrix_command(const MatrixOptions& options) {
-  const Result<experiment::ClusterPlan> plan = plan_of(options.selection);
+  const Result<ClusterPlan> plan = plan_of(options.selection);
   if (!plan) return plan.error();
   return options.simulated ? run_simulated_matrix(options) : run_live_matrix(options, *plan);
 }

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "chaos/cluster/matrix/matrix.h"
-#include "chaos/engine/strategy/cell_grid.h"
+#include "chaos/cluster/matrix/strategy/cell_grid.h"
 #include "chaos/engine/strategy/one_run.h"
 
 namespace roulette::chaos::cluster {
@@ -24,7 +24,7 @@ struct MatrixOptions : engine::RunOptions {
 
 // For both kinds. The grid's folder is made once it is known that there is something to run.
 [[nodiscard]] Error no_point_matches(const MatrixOptions& options);
-[[nodiscard]] Result<std::unique_ptr<engine::CellGrid>> make_matrix_grid(
+[[nodiscard]] Result<std::unique_ptr<CellGrid>> make_matrix_grid(
     const MatrixOptions& options);
 
 }  // namespace roulette::chaos::cluster

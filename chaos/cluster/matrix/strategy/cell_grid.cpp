@@ -1,37 +1,40 @@
 // See cell_grid.h.
-#include "chaos/engine/strategy/cell_grid.h"
+#include "chaos/cluster/matrix/strategy/cell_grid.h"
 
 #include <algorithm>
 #include <iostream>
 #include <map>
+#include <span>
 #include <utility>
 
 #include "chaos/engine/strategy/strategy.h"
 #include "common/base/strings.h"
 
-namespace roulette::chaos::engine {
+namespace roulette::chaos::cluster {
+namespace {
 
-std::string cells_progress(std::span<const record::CellResult> cells, double elapsed_s,
-                           std::string_view record::CellStatusRow::*wording) {
+// "12/80 cells  0 failed  1 unreachable  2 min 10 s left  "
+std::string cells_progress(std::span<const record::CellResult> cells, double elapsed_s) {
   const std::size_t left = record::count_cells(cells, record::CellStatus::NotRun),
                     done = cells.size() - left;
   std::string text = formatted("%zu/%zu cells  ", done, cells.size());
   for (const record::CellStatus status :
        {record::CellStatus::Failed, record::CellStatus::Unreachable})
     text += std::to_string(record::count_cells(cells, status)) + " " +
-            std::string(record::status_row(status).*wording) + "  ";
+            std::string(record::status_row(status).name) + "  ";
   if (done > 0)
     text += duration_text(elapsed_s / static_cast<double>(done) * static_cast<double>(left)) +
             " left  ";
   return text;
 }
 
-CellGrid::CellGrid(cluster::MatrixReport report, std::filesystem::path folder, bool json)
+}  // namespace
+
+CellGrid::CellGrid(MatrixReport report, std::filesystem::path folder, bool json)
     : report_(std::move(report)), folder_(std::move(folder)), json_(json) {}
 
 void CellGrid::begin_cell(std::size_t cell) {
-  line_.progress(cells_progress(report_.cells, elapsed_s(), &record::CellStatusRow::name) +
-                 report_.cells[cell].id);
+  line_.progress(cells_progress(report_.cells, elapsed_s()) + report_.cells[cell].id);
 }
 
 void CellGrid::end_cell(std::size_t cell, record::CellResult result) {
@@ -44,7 +47,7 @@ void CellGrid::end_cell(std::size_t cell, record::CellResult result) {
 }
 
 // What is wrong with a run is wrong with each of its cells: the records do not say which caused it.
-Status CellGrid::end_run(const Result<RunEnd>& end) {
+Status CellGrid::end_run(const Result<engine::RunEnd>& end) {
   const std::vector<std::size_t> cells = std::exchange(in_run_, {});
   if (cells.empty()) return {};
   const bool failed = end && end->verdict.verdict == judge::VerdictKind::Fail;
@@ -59,7 +62,7 @@ Status CellGrid::end_run(const Result<RunEnd>& end) {
         const record::CellStatus status = report_.cells[i].status;
         return status == record::CellStatus::Exercised || status == record::CellStatus::Failed;
       });
-  cluster::MatrixReport run;
+  MatrixReport run;
   for (const std::size_t i : cells) {
     record::CellResult& cell = report_.cells[i];
     if (!why.empty() && (all || cell.status == record::CellStatus::Exercised)) {
@@ -68,17 +71,16 @@ Status CellGrid::end_run(const Result<RunEnd>& end) {
     }
     run.cells.push_back(cell);
   }
-  return write_files(run.cells.front().life, {{"cells.json", cluster::matrix_json(run)}});
+  return engine::write_files(run.cells.front().life, {{"cells.json", matrix_json(run)}});
 }
 
 Result<int> CellGrid::conclude() {
   line_.clear();
   report_.took_s = elapsed_s();
-  const std::string json = cluster::matrix_json(report_),
-                    heat_map = cluster::matrix_heat_map(report_);
-  const Status written = write_files(folder_, {{"matrix.json", json},
-                                               {"junit.xml", cluster::matrix_junit(report_)},
-                                               {"heatmap.txt", heat_map}});
+  const std::string json = matrix_json(report_), heat_map = matrix_heat_map(report_);
+  const Status written = engine::write_files(
+      folder_,
+      {{"matrix.json", json}, {"junit.xml", matrix_junit(report_)}, {"heatmap.txt", heat_map}});
   if (!written) return written.error();
   if (json_) std::cout << json << std::flush;
   std::cerr << "\n" << heat_map;
@@ -110,4 +112,4 @@ void CellGrid::print_summary() const {
             << "\nrecords: " << folder_.string() << " (matrix.json, junit.xml, heatmap.txt)\n";
 }
 
-}  // namespace roulette::chaos::engine
+}  // namespace roulette::chaos::cluster

@@ -1,42 +1,34 @@
 // The cells of a series and their results: progress while they are tried, the verdict of each run
-// applied to its cells, and the report. For every strategy that tries many faults in one run.
+// applied to its cells, and the report.
 //
 // Invariant: a cell stays exercised only if the run that it was tried in passed. The files and the
 // exit code come from the report alone.
 #pragma once
 
 #include <filesystem>
-#include <span>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "chaos/cluster/matrix/matrix_report.h"
 #include "chaos/engine/strategy/progress.h"
 #include "common/runtime/clock.h"
 
-namespace roulette::chaos::engine {
-
-// "12/80 cells  0 failed  1 unreachable  2 min 10 s left  ", for a StatusLine. `wording` chooses
-// the statuses' names in a matrix or in an exploration.
-[[nodiscard]] std::string cells_progress(std::span<const record::CellResult> cells,
-                                         double elapsed_s,
-                                         std::string_view record::CellStatusRow::*wording);
+namespace roulette::chaos::cluster {
 
 class CellGrid {
  public:
   // `report` lists the cells that are planned. `folder` exists.
-  CellGrid(cluster::MatrixReport report, std::filesystem::path folder, bool json);
+  CellGrid(MatrixReport report, std::filesystem::path folder, bool json);
 
-  [[nodiscard]] cluster::MatrixReport& report() { return report_; }
+  [[nodiscard]] MatrixReport& report() { return report_; }
   [[nodiscard]] const std::filesystem::path& folder() const { return folder_; }
-  [[nodiscard]] StatusLine& line() { return line_; }
+  [[nodiscard]] engine::StatusLine& line() { return line_; }
 
   // Shows the totals so far, and the cell that is tried now.
   void begin_cell(std::size_t cell);
   void end_cell(std::size_t cell, record::CellResult result);
   // Applies a run's verdict to the cells that ended in it, and writes its cells.json.
-  [[nodiscard]] Status end_run(const Result<RunEnd>& end);
+  [[nodiscard]] Status end_run(const Result<engine::RunEnd>& end);
   // Writes matrix.json, junit.xml and heatmap.txt, prints the summary, and returns the exit code.
   [[nodiscard]] Result<int> conclude();
 
@@ -44,12 +36,12 @@ class CellGrid {
   [[nodiscard]] double elapsed_s() const { return runtime::monotonic_s() - began_s_; }
   void print_summary() const;
 
-  cluster::MatrixReport report_;
+  MatrixReport report_;
   std::filesystem::path folder_;
   bool json_;
-  StatusLine line_;
+  engine::StatusLine line_;
   std::vector<std::size_t> in_run_;
   double began_s_ = runtime::monotonic_s();
 };
 
-}  // namespace roulette::chaos::engine
+}  // namespace roulette::chaos::cluster

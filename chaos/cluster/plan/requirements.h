@@ -7,24 +7,15 @@
 // there.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "chaos/experiment/experiment.h"
 
 namespace roulette::chaos::cluster {
 
-// In the order of all_checkers(). All fifteen, but
+// The same experiment with its requirements written out, in `text` too, where the file names none
+// and not all apply. It requires all of kInvariants, except
 //   nonce-never-reused     where the scheme signs without nonces;
 //   safe-refusal           where no fault can keep more than n-t signers away at once for as long
 //                          as it takes to see a refusal (kLeastLossMs).
-[[nodiscard]] std::vector<std::string> triggered_by(const experiment::Experiment& experiment);
-
-// Whether the file has a list of its own.
-[[nodiscard]] bool names_requirements(const experiment::Experiment& experiment);
-
-// The same experiment with its requirements written out, in `text` too, where the file names none
-// and not all apply.
 [[nodiscard]] Result<experiment::Experiment> with_requirements(
     const experiment::Experiment& experiment);
 // The same for one that was derived: what its text says is replaced.

@@ -10,7 +10,7 @@
 
 #include "common/base/result.h"
 
-namespace roulette::chaos::cluster {
+namespace roulette::chaos::inline base::regtest {
 
 struct NodeOptions {
   std::string folder, bitcoind;
@@ -20,4 +20,4 @@ struct NodeOptions {
 // Returns only if no node could be started.
 [[nodiscard]] Result<int> node_command(const NodeOptions& options);
 
-}  // namespace roulette::chaos::cluster
+}  // namespace roulette::chaos::inline base::regtest

@@ -1,5 +1,5 @@
 // JSON-RPC to the node: see node.h.
-#include "chaos/cluster/target/node.h"
+#include "chaos/base/regtest/node.h"
 
 #include <fstream>
 #include <optional>
@@ -8,7 +8,7 @@
 
 #include "common/base/base64.h"
 
-namespace roulette::chaos::cluster {
+namespace roulette::chaos::inline base::regtest {
 namespace {
 
 using nlohmann::json;
@@ -32,10 +32,11 @@ Result<json> rpc_result(const Result<runtime::HttpResponse>& response, const std
 
 }  // namespace
 
-Node::Node(runtime::EventLoop& loop, Endpoint rpc, std::string cookie_path)
+Node::Node(runtime::EventLoop& loop, const std::string& host, std::uint16_t port,
+           std::string cookie_path)
     : loop_(loop),
       cookie_path_(std::move(cookie_path)),
-      http_(loop, {.address = rpc.host, .port = rpc.port, .connections = kConnections}) {}
+      http_(loop, {.address = host, .port = port, .connections = kConnections}) {}
 
 void Node::call(const std::string& method, const json& params, Callback done, Duration deadline) {
   // Read at every call: it is a small file, and it changes when the node restarts.
@@ -70,4 +71,4 @@ Status Node::flush() {
   return {};
 }
 
-}  // namespace roulette::chaos::cluster
+}  // namespace roulette::chaos::inline base::regtest

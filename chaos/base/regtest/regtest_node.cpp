@@ -1,5 +1,5 @@
 // See regtest_node.h.
-#include "chaos/cluster/operate/regtest_node.h"
+#include "chaos/base/regtest/regtest_node.h"
 
 #include <signal.h>
 #include <sys/wait.h>
@@ -13,15 +13,15 @@
 #include "chaos/base/process/own_files.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/spawner.h"
+#include "chaos/base/regtest/bitcoind.h"
+#include "chaos/base/regtest/node.h"
 #include "chaos/base/text/exit_code.h"
 #include "chaos/base/text/shell_word.h"
 #include "chaos/base/text/terminal_text.h"
-#include "chaos/cluster/target/cluster.h"
-#include "chaos/cluster/target/node.h"
 #include "common/base/strings.h"
 #include "common/runtime/ports.h"
 
-namespace roulette::chaos::cluster {
+namespace roulette::chaos::inline base::regtest {
 namespace {
 
 namespace fs = std::filesystem;
@@ -65,7 +65,7 @@ std::vector<std::string> words_of(std::vector<std::string> bitcoind, const fs::p
 
 Status fund_at(std::uint16_t port, const fs::path& cookie, pid_t process) {
   runtime::EventLoop loop;
-  Node node(loop, {"127.0.0.1", port}, cookie.string());
+  Node node(loop, "127.0.0.1", port, cookie.string());
   const auto ended = [process] { return ::waitpid(process, nullptr, WNOHANG) == process; };
   const auto pause = [&loop] {
     [[maybe_unused]] const bool early = loop.run_until([] { return false; }, kLook);
@@ -151,4 +151,4 @@ Result<int> node_command(const NodeOptions& options) {
   return become_program(words);
 }
 
-}  // namespace roulette::chaos::cluster
+}  // namespace roulette::chaos::inline base::regtest

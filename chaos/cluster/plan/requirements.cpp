@@ -1,13 +1,12 @@
 // See requirements.h.
-#include "chaos/cluster/judge/requirements.h"
+#include "chaos/cluster/plan/requirements.h"
 
 #include <algorithm>
 #include <set>
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cluster/judge/checkers.h"
-#include "chaos/experiment/cluster_shape.h"
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/fault/fault_kind.h"
@@ -24,9 +23,9 @@ constexpr std::uint32_t kLeastLossMs = 1500;
 
 // Of a signer. What is struck within the blast radius waits until the others are back.
 bool can_lose_quorum(const experiment::Experiment& experiment) {
-  const experiment::ClusterPlan& plan = experiment.cluster;
+  const ClusterPlan& plan = cluster_plan(experiment);
   const std::size_t spare = plan.signers - plan.threshold;
-  bool may_go_over = experiment.blast_radius.at(Role::Signer) > spare;
+  bool may_go_over = experiment::most_down(experiment, role_name(Role::Signer)) > spare;
   std::set<targets::Victim> away;
   for (const experiment::FaultInstance& fault : experiment::draw_schedule(experiment).instances) {
     if (fault.fault->effect == fault::FaultEffect::Slows) continue;  // it signs on
@@ -68,15 +67,31 @@ std::optional<std::string> inserted(const experiment::Experiment& experiment, co
   return std::nullopt;
 }
 
-Result<experiment::Experiment> rewritten(const experiment::Experiment& experiment, bool replace) {
-  if (experiment.system) return experiment;  // only the built-in cluster has `require`
+std::vector<std::string> triggered_by(const experiment::Experiment& experiment) {
+  std::vector<std::string> out;
+  for (const std::string id : kInvariants) {
+    const bool has_nonces = facts_of(cluster_plan(experiment)).recorded_nonce_size() > 0;
+    if (id == "nonce-never-reused" && !has_nonces) continue;
+    if (id == "safe-refusal" && !can_lose_quorum(experiment)) continue;
+    out.push_back(id);
+  }
+  return out;
+}
+
+}  // namespace
+
+Result<experiment::Experiment> with_requirements(const experiment::Experiment& experiment) {
+  if (cluster_plan(experiment).names_requirements) return experiment;
+  return with_new_requirements(experiment);
+}
+
+Result<experiment::Experiment> with_new_requirements(const experiment::Experiment& experiment) {
+  const std::vector<std::string> required = triggered_by(experiment);
+  if (required == experiment.require) return experiment;
   json document;
   const auto lines = experiment::parse_yaml(experiment.text, experiment.path, document);
   if (!lines) return lines.error();
   json& extension = document.at(json::json_pointer(kExtension));
-  if (extension.contains("require") && !replace) return experiment;
-  const std::vector<std::string> required = triggered_by(experiment);
-  if (required == experiment.require) return experiment;
   std::optional<std::string> text;
   if (!extension.contains("require")) text = inserted(experiment, document, *lines, required);
   extension["require"] = required;
@@ -89,35 +104,8 @@ Result<experiment::Experiment> rewritten(const experiment::Experiment& experimen
   experiment::Experiment out = experiment;
   out.text = read->text;
   out.require = read->require;
+  editable_plan(out).names_requirements = true;
   return out;
-}
-
-}  // namespace
-
-std::vector<std::string> triggered_by(const experiment::Experiment& experiment) {
-  std::vector<std::string> out;
-  for (const NamedChecker& checker : all_checkers()) {
-    const std::string id = checker.id;
-    const bool has_nonces = experiment::facts_of(experiment.cluster).recorded_nonce_size() > 0;
-    if (id == "nonce-never-reused" && !has_nonces) continue;
-    if (id == "safe-refusal" && !can_lose_quorum(experiment)) continue;
-    out.push_back(id);
-  }
-  return out;
-}
-
-bool names_requirements(const experiment::Experiment& experiment) {
-  json document;
-  return experiment::parse_yaml(experiment.text, experiment.path, document).ok() &&
-         document.at(json::json_pointer(kExtension)).contains("require");
-}
-
-Result<experiment::Experiment> with_requirements(const experiment::Experiment& experiment) {
-  return rewritten(experiment, false);
-}
-
-Result<experiment::Experiment> with_new_requirements(const experiment::Experiment& experiment) {
-  return rewritten(experiment, true);
 }
 
 }  // namespace roulette::chaos::cluster

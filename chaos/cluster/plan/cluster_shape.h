@@ -1,17 +1,18 @@
-// Questions that files, flags and schedules ask alike: which shape a scheme has, how many processes
-// of a role, and does a glob match a point.
+// Questions that files, flags and schedules ask alike: which shape a scheme has, and how many
+// processes of a role.
 //
 // Invariant: a plan that check_shape() passed names a scheme that is known, in a shape it can have.
 #pragma once
 
 #include <cstdint>
 #include <optional>
-#include <string_view>
+#include <string>
+#include <vector>
 
-#include "chaos/experiment/experiment.h"
+#include "chaos/cluster/plan/cluster_plan.h"
 #include "common/crypto/scheme.h"
 
-namespace roulette::chaos::experiment {
+namespace roulette::chaos::cluster {
 
 // Sets signers and threshold, where they were said; where not, what the scheme has: 3 of 5, all of
 // 3, or one.
@@ -25,6 +26,24 @@ void set_log(ClusterPlan& plan);
 [[nodiscard]] Status check_log(const ClusterPlan& plan);
 // The scheme's key lies in a token. False for a scheme that nobody knows.
 [[nodiscard]] bool key_in_token(const ClusterPlan& plan);
+// In the order of docs/INVARIANTS.md.
+inline constexpr const char* kInvariants[] = {
+    "no-duplicate-payment",
+    "no-lost-withdrawal",
+    "no-partial-transaction",
+    "idempotency-key-respected",
+    "no-conflicting-signature",
+    "share-has-its-record",
+    "nonce-never-reused",
+    "signing-policy-respected",
+    "quorum-continuity",
+    "safe-refusal",
+    "orderly-stop-finishes",
+    "ledger-replicas-agree",
+    "books-balance",
+    "chain-matches-ledger",
+    "limits-respected",
+};
 // Checked and required in every run of an interactive scheme, and in no other.
 inline constexpr const char* kInteractiveInvariants[] = {"signature-nonce-unique",
                                                          "session-id-unique", "seeds-not-reused"};
@@ -33,7 +52,10 @@ inline constexpr const char* kInteractiveInvariants[] = {"signature-nonce-unique
 
 // Processes of `role` in the cluster; 0 for the tool itself.
 [[nodiscard]] std::uint16_t instances_of(const ClusterPlan& plan, Role role);
-// `*` stands for any text, everything else for itself.
-[[nodiscard]] bool glob_match(std::string_view pattern, std::string_view text);
+[[nodiscard]] std::vector<ProcessName> processes_of(const ClusterPlan& plan);
+// How many of them can be down without harm: the default blast radius.
+[[nodiscard]] std::uint32_t spares(const ClusterPlan& plan, Role role);
+// The role's key in `blast_radius`.
+[[nodiscard]] std::string budget_key(Role role);
 
-}  // namespace roulette::chaos::experiment
+}  // namespace roulette::chaos::cluster

@@ -1,13 +1,14 @@
-// Cluster shape and globs: see cluster_shape.h.
-#include "chaos/experiment/cluster_shape.h"
+// Cluster shape: see cluster_shape.h.
+#include "chaos/cluster/plan/cluster_shape.h"
 
+#include <algorithm>
 #include <string>
 
 #include "common/crypto/renewal.h"
 #include "common/crypto/schemes.h"
 #include "ledger/core/limits.h"
 
-namespace roulette::chaos::experiment {
+namespace roulette::chaos::cluster {
 
 void set_shape(ClusterPlan& plan, std::optional<std::uint16_t> signers,
                std::optional<std::uint16_t> threshold) {
@@ -100,19 +101,34 @@ std::uint16_t instances_of(const ClusterPlan& plan, Role role) {
   return 0;
 }
 
-bool glob_match(std::string_view pattern, std::string_view text) {
-  if (pattern.empty()) return text.empty();
-  if (pattern[0] == '*') {
-    for (std::size_t skip = 0; skip <= text.size(); ++skip) {
-      if (glob_match(pattern.substr(1), text.substr(skip))) return true;
-    }
-    return false;
+std::vector<ProcessName> processes_of(const ClusterPlan& plan) {
+  std::vector<ProcessName> out;
+  for (const Role role : kClusterRoles) {
+    for (std::uint16_t i = 0; i < instances_of(plan, role); ++i) out.push_back({role, i});
   }
-  return !text.empty() && pattern[0] == text[0] && glob_match(pattern.substr(1), text.substr(1));
+  return out;
+}
+
+// Signers n-t, coordinators all but one, ledger and etcd a minority (rule own-children).
+std::uint32_t spares(const ClusterPlan& plan, Role role) {
+  switch (role) {
+    case Role::Signer: return plan.signers - std::min(plan.signers, plan.threshold);
+    case Role::Coordinator: return plan.coordinators - 1u;
+    case Role::Ledger: return (plan.ledgers - 1u) / 2;
+    case Role::Etcd: return plan.etcd == 0 ? 0 : (plan.etcd - 1u) / 2;
+    case Role::Bitcoind: return 1;
+    case Role::Tool: return 0;
+  }
+  return 0;
+}
+
+std::string budget_key(Role role) {
+  return role == Role::Etcd || role == Role::Bitcoind ? role_name(role)
+                                                      : std::string(role_name(role)) + "s";
 }
 
 std::uint64_t default_snapshot_interval() {
   return limits::kSnapshotInterval;
 }
 
-}  // namespace roulette::chaos::experiment
+}  // namespace roulette::chaos::cluster

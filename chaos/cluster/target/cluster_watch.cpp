@@ -1,23 +1,24 @@
-// Violations that the built-in cluster's logs show at once: see line_check.h.
+// See cluster_watch.h.
+#include "chaos/cluster/target/cluster_watch.h"
+
 #include <memory>
 
 #include "chaos/record/event_lines.h"
 #include "chaos/record/history_lines.h"
-#include "chaos/record/line_check.h"
 #include "chaos/record/payment_lines.h"
 #include "chaos/record/recent_values.h"
 #include "chaos/record/tolerant_reader.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/transaction.h"
 
-namespace roulette::chaos::record {
+namespace roulette::chaos::cluster {
 namespace {
 
 class ClusterCheck {
  public:
-  void operator()(std::string_view text, const Raise& raise) {
-    FieldReader line = parser_->parse(text);
-    const std::string_view event = line.read<EventPrefix>().event;
+  void operator()(std::string_view text, const record::Raise& raise) {
+    record::FieldReader line = parser_->parse(text);
+    const std::string_view event = line.read<record::EventPrefix>().event;
     if (event == "share_released") return take_share(line, raise);
     if (event == "broadcast") return take_broadcast(line, raise);
     if (event == "blamed") return take_blame(line, raise);
@@ -26,19 +27,19 @@ class ClusterCheck {
       if (event == "diverged" || !digests_.agrees(index, line.text("digest")))
         raise({"replicas-diverged", "the ledger replicas differ at log index " + index});
     }
-    if (event.empty() && history_type(line) == KeyLine::kType)
-      orders_.agrees(line.read<PaymentPayload>().address, "");
+    if (event.empty() && record::history_type(line) == record::KeyLine::kType)
+      orders_.agrees(line.read<record::PaymentPayload>().address, "");
   }
 
  private:
   // No signer of a run is made to cheat. The coordinator signs again without this one, so the
   // payment succeeds and no invariant shows the defect.
-  static void take_blame(FieldReader& line, const Raise& raise) {
+  static void take_blame(record::FieldReader& line, const record::Raise& raise) {
     raise({"invalid-share", line.text("signer") + " sent " + line.text("why") + " in session " +
                                 line.text("session_digest")});
   }
 
-  void take_share(FieldReader& line, const Raise& raise) {
+  void take_share(record::FieldReader& line, const record::Raise& raise) {
     check_withdrawal(line, raise);
     const std::string signer(line.text("process"));
     std::size_t input = 0;
@@ -49,13 +50,13 @@ class ClusterCheck {
     }
   }
 
-  void check_withdrawal(FieldReader& line, const Raise& raise) {
+  void check_withdrawal(record::FieldReader& line, const record::Raise& raise) {
     const std::string id(line.text("withdrawal_id"));
     if (!withdrawals_.agrees(id, line.text("txid")))
       raise({"conflicting-signature", "withdrawal " + id + " was signed into two transactions"});
   }
 
-  void take_broadcast(FieldReader& line, const Raise& raise) {
+  void take_broadcast(record::FieldReader& line, const record::Raise& raise) {
     check_withdrawal(line, raise);
     const std::string txid(line.text("txid"));
     const auto transaction = bitcoin::parse_transaction_hex(line.text("hex"));
@@ -74,14 +75,15 @@ class ClusterCheck {
     }
   }
 
-  std::shared_ptr<LineParser> parser_ = std::make_shared<LineParser>();  // a LineCheck is copyable
-  RecentValues orders_, payees_, withdrawals_, coins_, nonces_, digests_;
+  std::shared_ptr<record::LineParser> parser_ =
+      std::make_shared<record::LineParser>();  // a LineCheck is copyable
+  record::RecentValues orders_, payees_, withdrawals_, coins_, nonces_, digests_;
 };
 
 }  // namespace
 
-LineCheck cluster_check() {
+record::LineCheck cluster_check() {
   return ClusterCheck();
 }
 
-}  // namespace roulette::chaos::record
+}  // namespace roulette::chaos::cluster

@@ -10,15 +10,15 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "chaos/cluster/target/cluster.h"
-#include "common/base/bytes.h"
-#include "common/base/entropy.h"
+#include "common/runtime/event_loop.h"
+#include "common/runtime/http_client.h"
 
-namespace roulette::chaos::cluster {
+namespace roulette::chaos::inline base::regtest {
 
 class Node {
  public:
-  Node(runtime::EventLoop& loop, Endpoint rpc, std::string cookie_path);
+  Node(runtime::EventLoop& loop, const std::string& host, std::uint16_t port,
+       std::string cookie_path);
 
   using Callback = std::function<void(Result<nlohmann::json>)>;
   void call(const std::string& method, const nlohmann::json& params, Callback done,
@@ -37,15 +37,4 @@ class Node {
   std::uint64_t next_id_ = 0;
 };
 
-// What the launcher mined and paid to the wallet.
-struct Funding {
-  std::string miner_address;   // steady mining pays to it
-  std::int64_t total_sat = 0;  // of all outputs to the wallet
-};
-
-// Mines to a key of its own, fans out `coins` outputs of 500,000 to 1,800,000 sat to the wallet's
-// script, mines them `depth` blocks deep and flushes.
-[[nodiscard]] Result<Funding> fund_wallet(Node& node, ByteSpan wallet_script, std::size_t coins,
-                                          std::uint32_t depth, EntropySource& entropy);
-
-}  // namespace roulette::chaos::cluster
+}  // namespace roulette::chaos::inline base::regtest

@@ -1,0 +1,78 @@
+// See plug_in.h.
+#include "chaos/cluster/plug_in.h"
+
+#include "chaos/base/regtest/bitcoind.h"
+#include "chaos/cluster/ceremony/ceremony_bundle.h"
+#include "chaos/cluster/comparison/cluster_figures.h"
+#include "chaos/cluster/comparison/scheme_variants.h"
+#include "chaos/cluster/installation.h"
+#include "chaos/cluster/judge/checkers.h"
+#include "chaos/cluster/plan/cluster_keys.h"
+#include "chaos/cluster/target/binary_flags.h"
+#include "chaos/cluster/target/cluster_payments.h"
+#include "chaos/cluster/target/cluster_subject.h"
+#include "chaos/cluster/target/cluster_watch.h"
+#include "chaos/engine/comparison/variant_kind.h"
+#include "chaos/engine/subjects.h"
+#include "chaos/judge/run_judge.h"
+
+namespace roulette::chaos::cluster {
+namespace {
+
+Result<engine::MakeUnderTest> find_cluster(const experiment::Experiment& file,
+                                           const engine::FlagValues& flags, bool keep) {
+  const Result<Binaries> found = ClusterSubject::preflight(file, binary_options(flags));
+  if (!found) return found.error();
+  return engine::MakeUnderTest([file, binaries = *found, keep](engine::RunFolder& folder) {
+    return make_payment_cluster(folder, file, binaries, keep);
+  });
+}
+
+Status dry_check_cluster(const experiment::Experiment& file, const engine::FlagValues& flags,
+                         const targets::Say& /*say*/) {
+  if (cluster_plan(file).chain != "bitcoind") return {};
+  return regtest::check_node_version(binary_options(flags).bitcoind);
+}
+
+engine::AlarmSource cluster_alarms(const experiment::Experiment& /*file*/,
+                                   const targets::Victims& victims) {
+  engine::AlarmSource out{.check = cluster_check()};
+  for (const targets::Victim& process : victims.all())
+    out.logs.push_back(std::filesystem::path("work") / process.name / "events.ndjson");
+  return out;
+}
+
+Result<std::vector<engine::VariantSetup>> find_variant_setups(const engine::ComparePlan& plan,
+                                                              const engine::FlagValues& flags) {
+  const auto binaries = Session::preflight(cluster_plan(plan.experiment), binary_options(flags));
+  if (!binaries) return binaries.error();
+  std::vector<engine::VariantSetup> out;
+  for (const engine::Variant& variant : plan.variants) {
+    out.push_back({can_run(cluster_plan(variant.experiment), *binaries),
+                   variant.scheme == "hsm" ? token_caveat(binaries->pkcs11) : ""});
+  }
+  return out;
+}
+
+void measure_variant(const judge::RunRecords& records, std::uint32_t late_ms,
+                     engine::RunFigures& out) {
+  measure_figures(dynamic_cast<const History&>(records), late_ms, out);
+}
+
+}  // namespace
+
+void register_cluster(experiment::Registry& registry) {
+  registry.add(kClusterKey, cluster_kind());
+  registry.add(kClusterKey, engine::SubjectRunner{find_cluster, dry_check_cluster, cluster_alarms});
+  registry.add(kClusterKey, judge::RunJudge{cluster_checkers, cluster_wording()});
+  registry.add(kClusterKey, engine::VariantKind{.operations = "withdrawals",
+                                                .completion = "signature",
+                                                .plan = plan_variants,
+                                                .find_setups = find_variant_setups,
+                                                .measure = measure_variant});
+  registry.add(kClusterKey, cluster_installation());
+  registry.add("ceremonies", ceremony_bundle_kind());
+  register_binary_flags(registry);
+}
+
+}  // namespace roulette::chaos::cluster
