@@ -76,6 +76,13 @@ PLANTS = [
      {"ledger/core/planted.h": GUARDED + "#include <unordered_map>\n"}),
     ("core-impure", "chaos/experiment/planted.cpp",
      {"chaos/experiment/planted.cpp": cpp("#include <thread>")}),
+    ("core-impure", "chaos/cluster/matrix/matrix.planted.cpp",
+     {"chaos/cluster/matrix/matrix.planted.cpp": cpp("#include <chrono>")}),
+    *[("reaches-impure", f"chaos/{name}", {f"chaos/{name}": cpp(f'#include "chaos/{header}"')})
+      for name, header in (("judge/planted.cpp", "base/process/program_answer.h"),
+                           ("judge/planted.cpp", "base/power/call_listener.h"),
+                           ("experiment/planted.cpp", "base/http/curl_client.h"),
+                           ("cluster/sim/planted.cpp", "engine/run.h"))],
     ("core-throws", "coordinator/core/planted.cpp",
      {"coordinator/core/planted.cpp": cpp("void f() { throw 1; }")}),
     ("wire-protobuf", "signer/app/planted.cpp",
