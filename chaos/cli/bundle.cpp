@@ -158,7 +158,7 @@ const Registration kBundleCommand(Task::Evidence, "bundle", [](Command& c) {
   c.text("--tsa-url URL", o.tsa_url, "Request a time stamp from this RFC 3161 authority")
       .or_environment("ROULETTE_TSA_URL")
       .by_default("that of the governance folder, if it has one");
-  add_seat(c, o.govern, o.key);
+  add_actor_flags(c, o.govern, o.key);
   c.text("--web FOLDER", o.web_dir, "Render report.html with render.mjs from this folder")
       .or_environment("ROULETTE_WEB")
       .by_default("the installed one");

@@ -71,7 +71,7 @@ const Registration kCanaryCommand(Task::Run, "canary", [](Command& c) {
   c.text("--metrics ADDRESS", o.plan.metrics, "Serve Prometheus metrics at this IPV4:PORT");
   c.text("--webhook-file FILE", o.plan.webhook_file,
          "Post alarms and failures to the URL in this file; further lines are headers");
-  add_seat(c, o.plan.govern, o.plan.key);
+  add_actor_flags(c, o.plan.govern, o.plan.key);
   add_subject_flags(c, o.run.subject_flags, engine::FlagLevel::Implementations);
 });
 

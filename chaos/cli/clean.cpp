@@ -37,7 +37,7 @@ struct FoundRun {
   std::string kept_because;  // empty: to be deleted
 };
 
-// As Session::create names them: 20261127T012821Z-node-fallback-83ab.
+// As ClusterSession::create names them: 20261127T012821Z-node-fallback-83ab.
 bool has_run_name(const fs::path& path) {
   static const std::regex pattern(R"(\d{8}T\d{6}Z-.+-[0-9a-f]{4})");
   return std::regex_match(path.filename().string(), pattern);

@@ -91,7 +91,7 @@ void add_governance_folder(Command& command, std::string& folder) {
       .by_default("$ROULETTE_GOVERN, or the folder that this machine requires");
 }
 
-void add_seat(Command& command, std::string& folder, std::string& key) {
+void add_actor_flags(Command& command, std::string& folder, std::string& key) {
   add_governance_folder(command, folder);
   add_operator_key(command, key);
 }

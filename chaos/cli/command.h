@@ -161,8 +161,8 @@ void add_runs_folder(Command& command, std::string& folder,
                      const std::string& help = "Create run folders here");
 // Those that plug-ins have registered, up to this level.
 void add_subject_flags(Command& command, engine::FlagValues& values, engine::FlagLevel level);
-void add_operator_key(Command& command, std::string& key);               // --key
-void add_governance_folder(Command& command, std::string& folder);       // --govern
-void add_seat(Command& command, std::string& folder, std::string& key);  // --govern, --key
+void add_operator_key(Command& command, std::string& key);                      // --key
+void add_governance_folder(Command& command, std::string& folder);              // --govern
+void add_actor_flags(Command& command, std::string& folder, std::string& key);  // --govern, --key
 
 }  // namespace roulette::chaos::cli

@@ -15,7 +15,7 @@
 #include "chaos/engine/folder/run_folder.h"
 #include "chaos/evidence/govern/governed.h"
 #include "chaos/experiment/registry.h"
-#include "chaos/tap/standing_taps.h"
+#include "chaos/tap/running_taps.h"
 #include "chaos/targets/system/left_parts.h"
 #include "common/runtime/ports.h"
 
@@ -92,7 +92,7 @@ DoctorFinding governance() {
 void left_by_runs(std::vector<DoctorFinding>& out) {
   for (const std::string& line : targets::left_parts())
     out.push_back({"left by a run", false, false, line});
-  for (const tap::StandingTap& tap : tap::standing_taps())
+  for (const tap::RunningTap& tap : tap::running_taps())
     out.push_back({"tap", true, false,
                    tap.listen + " forwards to " + tap.to +
                        (tap.held ? ", in use by a run"

@@ -1,7 +1,7 @@
 // `roulette explain RUN`: why a run has its verdict, and the first violation as a story across
 // processes. Of an exploration: its grid and findings, then the story of the first finding.
 //
-// Judges nothing: the verdict is the checkers', the story stands in the records (run_story.h).
+// Judges nothing: the verdict is the checkers', the story stands in the records (run_timeline.h).
 #include <cstdio>
 #include <filesystem>
 #include <iostream>
@@ -11,7 +11,7 @@
 
 #include "chaos/cli/command.h"
 #include "chaos/evidence/programme/findings_page.h"
-#include "chaos/evidence/programme/run_story.h"
+#include "chaos/evidence/programme/run_timeline.h"
 #include "chaos/explore/record/grid.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/verdict_summary.h"
@@ -79,7 +79,7 @@ void print_text(const judge::Verdict& verdict, const std::string& run_dir,
   if (verdict.stories.empty()) {
     std::printf("\nTimeline of the first violation:\n  %s\n", violation.c_str());
   } else {
-    const judge::PaymentStory& first = verdict.stories.front();
+    const judge::ViolationTimeline& first = verdict.stories.front();
     std::printf("\nTimeline of %s:\n  %s\n", first.subject.c_str(), first.title.c_str());
   }
   if (story.empty())
@@ -106,7 +106,7 @@ json explanation_json(const judge::Verdict& verdict, const std::string& run_dir)
                               {"remedy", judge::remedy_of(finding)}});
   }
   std::vector<Moment> records = evidence::programme::records_of(run_dir, verdict);
-  if (records.empty()) records = evidence::programme::story_of(run_dir, verdict);
+  if (records.empty()) records = evidence::programme::timeline_of(run_dir, verdict);
   for (const Moment& m : records)
     out["story"].push_back(
         {{"t_us", m.t_us == 0 ? json(nullptr) : json(m.t_us)},
@@ -121,7 +121,7 @@ Result<int> explain_run(const std::string& run_dir, bool as_json) {
     std::cout << json_document(explanation_json(*verdict, run_dir)) << std::flush;
   else
     print_text(*verdict, run_dir, evidence::programme::first_violation(*verdict),
-               evidence::programme::story_of(run_dir, *verdict));
+               evidence::programme::timeline_of(run_dir, *verdict));
   return kExitPass;
 }
 
@@ -138,7 +138,7 @@ Result<int> explain_exploration(const fs::path& folder, bool as_json) {
            {"summary", summary_of(*read)},
            {"headline", effort_of(*read)},
            {"reasons", json::array()}};
-  for (const explore::Finding& finding : read->findings)
+  for (const explore::ExplorationFinding& finding : read->findings)
     out["reasons"].push_back({{"text", finding.text},
                               {"code", finding.code},
                               {"remedy", finding.remedy},

@@ -34,7 +34,7 @@ const Registration kExploreCommand(Task::Run, "explore", [](Command& c) {
   c.toggle("--json", o.json, "Print explore.json");
   c.toggle("--keep", o.keep, "Keep work/, the processes' logs, after each run");
   add_runs_folder(c, o.runs_dir, "Create and look for explorations here");
-  add_seat(c, o.govern, o.key);
+  add_actor_flags(c, o.govern, o.key);
 });
 
 }  // namespace

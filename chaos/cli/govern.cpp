@@ -69,10 +69,10 @@ Result<std::int64_t> read_time(const std::string& flag, const std::string& text,
   return at;
 }
 
-Result<evidence::govern::Seat> seat_of(const GovernOptions& options) {
+Result<evidence::govern::Actor> actor_of(const GovernOptions& options) {
   const auto folder = evidence::govern::folder_to_manage(options.folder);
   if (!folder) return folder.error();
-  return evidence::govern::seat_in(*folder, options.key);
+  return evidence::govern::actor_in(*folder, options.key);
 }
 
 // "ada:operator:KEY", the key as 64 digits or a file.
@@ -112,10 +112,10 @@ void print_plan(std::uint64_t number, const json& plan) {
             << "\n  experiment SHA-256 " << plan.at("experiment").get<std::string>() << "\n";
 }
 
-std::string words_of(const evidence::govern::Entry& entry) {
+std::string words_of(const evidence::govern::AuditEntry& entry) {
   std::string out = std::to_string(entry.number) + "  " + time_text(entry.at) + "  " + entry.who +
                     "  " + entry.act;
-  if (entry.act == evidence::govern::acts::kFounded) return out;
+  if (entry.act == evidence::govern::acts::kCreated) return out;
   for (const auto& [key, value] : entry.facts.items())
     if (!value.is_structured() && !(value.is_string() && value.get<std::string>().empty()))
       out += "  " + key + "=" + (value.is_string() ? value.get<std::string>() : value.dump());
@@ -149,14 +149,14 @@ Result<evidence::govern::People> changed(evidence::govern::People people,
   return people;
 }
 
-int tell_change(const evidence::govern::Standing& standing, std::uint64_t number) {
-  const auto proposal = standing.proposals().find(number);
-  if (proposal == standing.proposals().end()) {
+int print_proposal(const evidence::govern::GovernanceState& state, std::uint64_t number) {
+  const auto proposal = state.proposals().find(number);
+  if (proposal == state.proposals().end()) {
     std::cout << "in force\n";
     return kExitPass;
   }
   std::cout << "proposal " << number << ": "
-            << evidence::govern::change_lacks(standing.people(), proposal->second.people,
+            << evidence::govern::change_lacks(state.people(), proposal->second.people,
                                               proposal->second.signers)
             << "\n  sign it: roulette govern agree " << number << "\n";
   return kExitPass;
@@ -175,22 +175,22 @@ Result<int> govern_init_command(const GovernOptions& options) {
   if (!sound) return sound.error();
   if (const Status made = runtime::create_folder_durably(options.folder); !made)
     return Error{ErrorKind::Preflight, made.error().message};
-  const auto seat = seat_of(options);
-  if (!seat) return seat.error();
+  const auto actor = actor_of(options);
+  if (!actor) return actor.error();
   const std::string text = evidence::govern::people_json(people).dump(2) + "\n";
   const std::pair<const char*, std::string> files[] = {{"lock", ""}, {"people.json", text}};
-  if (const Status founded = evidence::govern::found_log(*seat, people); !founded)
-    return founded.error();
+  if (const Status created = evidence::govern::create_log(*actor, people); !created)
+    return created.error();
   for (const auto& [name, content] : files) {
     const Status written =
-        runtime::write_file_durably(seat->folder / name, as_bytes(content), 0660);
+        runtime::write_file_durably(actor->folder / name, as_bytes(content), 0660);
     if (!written) return Error{ErrorKind::Preflight, written.error().message};
   }
-  std::cout << evidence::govern::read_log(*evidence::govern::log_text(seat->folder)).fingerprint()
+  std::cout << evidence::govern::read_log(*evidence::govern::log_text(actor->folder)).fingerprint()
             << "\n";
   std::cerr << "created. Give this fingerprint to auditors, for `roulette verify BUNDLE "
                "--governance`. To apply the rules, set "
-            << evidence::govern::kGovernVariable << "=" << fs::absolute(seat->folder).string()
+            << evidence::govern::kGovernVariable << "=" << fs::absolute(actor->folder).string()
             << "; to enforce them for all users, name the folder in "
             << evidence::govern::kMachineDirectory << "/" << evidence::govern::kMachineFile << "\n";
   return kExitPass;
@@ -205,27 +205,28 @@ Result<int> govern_status_command(const GovernOptions& options) {
   if (!log.findings.empty())
     return Error{ErrorKind::Preflight, (fs::path(*folder) / log.findings.front()).string()};
   std::cout << log.fingerprint() << ", entries: " << log.entries.size() << "\n";
-  for (const evidence::govern::Person& person : log.standing.people().all)
+  for (const evidence::govern::Person& person : log.state.people().all)
     std::cout << person.name << ": " << evidence::govern::role_word(person.role) << "\n";
-  std::cout << "approvals needed: " << log.standing.people().approvals_needed << ", for runs on "
-            << (log.standing.people().clusters_too ? "systems and clusters" : "systems") << "\n";
+  std::cout << "approvals needed: " << log.state.people().approvals_needed << ", for runs on "
+            << (log.state.people().clusters_too ? "systems and clusters" : "systems") << "\n";
   std::cout << "lever: "
-            << evidence::govern::describe_lever(*folder, log.standing).value_or("released") << "\n";
-  for (const auto& [number, proposal] : log.standing.proposals()) tell_change(log.standing, number);
+            << evidence::govern::describe_lever(*folder, log.state).value_or("released") << "\n";
+  for (const auto& [number, proposal] : log.state.proposals()) print_proposal(log.state, number);
   const std::int64_t now = std::time(nullptr);
-  for (const auto& [number, plan] : log.standing.plans()) {
-    if (log.standing.is_used_up(number) || plan.facts.at("until") <= now) continue;
+  for (const auto& [number, plan] : log.state.plans()) {
+    if (log.state.is_used_up(number) || plan.facts.at("until") <= now) continue;
     print_plan(number, plan.facts);
     std::cout << "  approvals: " << plan.approvers.size() << " of "
-              << log.standing.people().approvals_needed << "\n";
+              << log.state.people().approvals_needed << "\n";
     if (plan.facts.contains(evidence::govern::kExplore))
-      std::cout << "  time left: " << log.standing.remaining_s(number) << " s\n";
+      std::cout << "  time left: " << log.state.remaining_s(number) << " s\n";
   }
   return kExitPass;
 }
 
 // Whether the entry's clock agrees with it.
-bool print_stamp(const evidence::govern::Entry& entry, const evidence::govern::LogStamp& stamp) {
+bool print_stamp(const evidence::govern::AuditEntry& entry,
+                 const evidence::govern::LogStamp& stamp) {
   std::cout << "entry " << entry.number << " was time-stamped at " << time_text(stamp.at) << "\n";
   const std::string defect = evidence::govern::clock_defect(entry, stamp);
   if (!defect.empty()) std::cerr << "finding: " << defect << "\n";
@@ -238,7 +239,8 @@ Result<int> govern_log_command(const GovernOptions& options) {
   const auto text = evidence::govern::log_text(*folder);
   if (!text) return text.error();
   const evidence::govern::Reading log = evidence::govern::read_log(*text);
-  for (const evidence::govern::Entry& entry : log.entries) std::cout << words_of(entry) << "\n";
+  for (const evidence::govern::AuditEntry& entry : log.entries)
+    std::cout << words_of(entry) << "\n";
   for (const std::string& finding : log.findings) std::cerr << "NOT AUTHENTIC  " << finding << "\n";
   if (!log.findings.empty()) return kExitFail;
   const auto authority = evidence::govern::read_time_authority(*folder);
@@ -275,13 +277,13 @@ Result<int> govern_authority_command(const GovernOptions& options) {
 }
 
 Result<int> govern_checkpoint_command(const GovernOptions& options) {
-  const auto seat = seat_of(options);
-  if (!seat) return seat.error();
-  const auto written = evidence::govern::write_entry(*seat, evidence::govern::acts::kCheckpoint,
+  const auto actor = actor_of(options);
+  if (!actor) return actor.error();
+  const auto written = evidence::govern::write_entry(*actor, evidence::govern::acts::kCheckpoint,
                                                      evidence::govern::fixed_facts(json::object()));
   if (!written) return written.error();
   std::cout << words_of(written->entry) << "\n";
-  const auto stamped = evidence::govern::stamp_entry(seat->folder, written->entry);
+  const auto stamped = evidence::govern::stamp_entry(actor->folder, written->entry);
   if (!stamped) return stamped.error();
   const std::optional<evidence::govern::LogStamp>& stamp = *stamped;
   return !stamp || print_stamp(written->entry, *stamp) ? kExitPass : kExitFail;
@@ -305,19 +307,19 @@ Result<int> govern_plan_command(const GovernOptions& options) {
   if (options.explore && !options.minutes)
     return Error{ErrorKind::Usage,
                  "--explore needs --minutes N: the time that all its runs may take together"};
-  const auto seat = seat_of(options);
-  if (!seat) return seat.error();
+  const auto actor = actor_of(options);
+  if (!actor) return actor.error();
   const std::int64_t now = std::time(nullptr);
   const auto from = read_time("--from", options.from, now);
   if (!from) return from.error();
   const auto until = read_time("--until", options.until, *from + kUsualWindowS);
   if (!until) return until.error();
-  Result<json> drawn = facts_to_approve(seat->folder, options);
+  Result<json> drawn = facts_to_approve(actor->folder, options);
   if (!drawn) return drawn.error();
   json facts = std::move(drawn).value();
   facts["from"] = *from;
   facts["until"] = *until;
-  const auto entry = evidence::govern::write_entry(*seat, evidence::govern::acts::kPlanned,
+  const auto entry = evidence::govern::write_entry(*actor, evidence::govern::acts::kPlanned,
                                                    evidence::govern::fixed_facts(facts));
   if (!entry) return entry.error();
   print_plan(entry->entry.number, facts);
@@ -326,67 +328,67 @@ Result<int> govern_plan_command(const GovernOptions& options) {
 }
 
 Result<int> govern_approve_command(const GovernOptions& options) {
-  const auto seat = seat_of(options);
-  if (!seat) return seat.error();
+  const auto actor = actor_of(options);
+  if (!actor) return actor.error();
   const auto entry = evidence::govern::write_entry(
-      *seat, evidence::govern::acts::kApproved,
-      [&](const evidence::govern::Standing& standing) -> Result<json> {
-        const auto plan = standing.plans().find(options.plan);
-        if (plan == standing.plans().end())
+      *actor, evidence::govern::acts::kApproved,
+      [&](const evidence::govern::GovernanceState& state) -> Result<json> {
+        const auto plan = state.plans().find(options.plan);
+        if (plan == state.plans().end())
           return Error{ErrorKind::Refused, "there is no plan " + std::to_string(options.plan)};
-        const auto schedule = engine::checked_plan(seat->folder, plan->second.facts);
+        const auto schedule = engine::checked_plan(actor->folder, plan->second.facts);
         if (!schedule) return schedule.error();
         print_plan(options.plan, plan->second.facts);
         std::cout << *schedule;
         return json{{"plan", options.plan}, {"plan_hash", to_hex(plan->second.hash)}};
       });
   if (!entry) return entry.error();
-  const std::size_t have = entry->standing.plans().at(options.plan).approvers.size();
+  const std::size_t have = entry->state.plans().at(options.plan).approvers.size();
   std::cout << "approved by " << entry->entry.who << ": " << have << " of "
-            << entry->standing.people().approvals_needed << "\n";
+            << entry->state.people().approvals_needed << "\n";
   return kExitPass;
 }
 
 Result<int> govern_change_command(const GovernOptions& options) {
-  const auto seat = seat_of(options);
-  if (!seat) return seat.error();
+  const auto actor = actor_of(options);
+  if (!actor) return actor.error();
   const auto entry = evidence::govern::write_entry(
-      *seat, evidence::govern::acts::kPeopleProposed,
-      [&](const evidence::govern::Standing& standing) -> Result<json> {
-        const auto people = changed(standing.people(), options);
+      *actor, evidence::govern::acts::kPeopleProposed,
+      [&](const evidence::govern::GovernanceState& state) -> Result<json> {
+        const auto people = changed(state.people(), options);
         if (!people) return people.error();
         return json{{"people", evidence::govern::people_json(*people)}, {"reason", options.reason}};
       });
-  return entry ? Result<int>(tell_change(entry->standing, entry->entry.number)) : entry.error();
+  return entry ? Result<int>(print_proposal(entry->state, entry->entry.number)) : entry.error();
 }
 
 Result<int> govern_agree_command(const GovernOptions& options) {
-  const auto seat = seat_of(options);
-  if (!seat) return seat.error();
+  const auto actor = actor_of(options);
+  if (!actor) return actor.error();
   const auto entry = evidence::govern::write_entry(
-      *seat, evidence::govern::acts::kPeopleAgreed,
-      [&](const evidence::govern::Standing& standing) -> Result<json> {
-        const auto proposal = standing.proposals().find(options.plan);
-        if (proposal == standing.proposals().end())
+      *actor, evidence::govern::acts::kPeopleAgreed,
+      [&](const evidence::govern::GovernanceState& state) -> Result<json> {
+        const auto proposal = state.proposals().find(options.plan);
+        if (proposal == state.proposals().end())
           return Error{ErrorKind::Refused,
                        "there is no open proposal " + std::to_string(options.plan)};
         print_people(proposal->second.people,
-                     evidence::govern::changed_people(standing.people(), proposal->second.people));
+                     evidence::govern::changed_people(state.people(), proposal->second.people));
         return json{{"proposal", options.plan}, {"proposal_hash", to_hex(proposal->second.hash)}};
       });
-  return entry ? Result<int>(tell_change(entry->standing, options.plan)) : entry.error();
+  return entry ? Result<int>(print_proposal(entry->state, options.plan)) : entry.error();
 }
 
 Result<int> govern_note_command(const GovernOptions& options) {
-  const auto seat = seat_of(options);
-  if (!seat) return seat.error();
+  const auto actor = actor_of(options);
+  if (!actor) return actor.error();
   const auto file = runtime::read_whole_file(options.file, kMostNotedBytes);
   if (!file) return Error{ErrorKind::Usage, file.error().message};
   const json facts{{"file", fs::path(options.file).filename().string()},
                    {"sha256", to_hex(crypto::sha256(*file))},
                    {"reason", options.reason}};
   const auto entry =
-      evidence::govern::write_entry(*seat, options.act, evidence::govern::fixed_facts(facts));
+      evidence::govern::write_entry(*actor, options.act, evidence::govern::fixed_facts(facts));
   if (!entry) return entry.error();
   std::cout << words_of(entry->entry) << "\n";
   return kExitPass;
@@ -441,7 +443,7 @@ const Registration kGovernCheckpointCommand(Task::Govern, "govern checkpoint", [
   c.example = "roulette govern checkpoint";
   c.exit_codes = "1: this machine's clock disagrees with the time stamp.";
   auto& o = c.runs(govern_checkpoint_command);
-  add_seat(c, o.folder, o.key);
+  add_actor_flags(c, o.folder, o.key);
 });
 
 const Registration kGovernPlanCommand(Task::Govern, "govern plan", [](Command& c) {
@@ -464,7 +466,7 @@ const Registration kGovernPlanCommand(Task::Govern, "govern plan", [](Command& c
       .needs("--explore");
   c.text("--from TIME", o.from, "Allow the run from this time, in UTC").by_default("now");
   c.text("--until TIME", o.until, "Allow faults until this time").by_default("a day after --from");
-  add_seat(c, o.folder, o.key);
+  add_actor_flags(c, o.folder, o.key);
 });
 
 const Registration kGovernApproveCommand(Task::Govern, "govern approve", [](Command& c) {
@@ -472,7 +474,7 @@ const Registration kGovernApproveCommand(Task::Govern, "govern approve", [](Comm
   c.example = "roulette govern approve 4";
   auto& o = c.runs(govern_approve_command);
   c.number("PLAN", o.plan, "Number of the plan").required();
-  add_seat(c, o.folder, o.key);
+  add_actor_flags(c, o.folder, o.key);
 });
 
 const Registration kGovernChangeCommand(Task::Govern, "govern change", [](Command& c) {
@@ -485,7 +487,7 @@ const Registration kGovernChangeCommand(Task::Govern, "govern change", [](Comman
   c.number("--approvals N", o.new_approvals, "Require this many different approvers for a run")
       .by_default("unchanged");
   c.text("--reason TEXT", o.reason, "Record this reason").free_text();
-  add_seat(c, o.folder, o.key);
+  add_actor_flags(c, o.folder, o.key);
 });
 
 const Registration kGovernAgreeCommand(Task::Govern, "govern agree", [](Command& c) {
@@ -493,7 +495,7 @@ const Registration kGovernAgreeCommand(Task::Govern, "govern agree", [](Command&
   c.example = "roulette govern agree 7";
   auto& o = c.runs(govern_agree_command);
   c.number("PROPOSAL", o.plan, "Number of the proposal").required();
-  add_seat(c, o.folder, o.key);
+  add_actor_flags(c, o.folder, o.key);
 });
 
 const Registration kGovernNoteCommand(Task::Govern, "govern note", [](Command& c) {
@@ -505,7 +507,7 @@ const Registration kGovernNoteCommand(Task::Govern, "govern note", [](Command& c
       .one_of({"provisioned", "tokens-changed"});
   c.text("FILE", o.file, "File that resulted from the action; its SHA-256 is logged").required();
   c.text("--reason TEXT", o.reason, "Record this reason").free_text();
-  add_seat(c, o.folder, o.key);
+  add_actor_flags(c, o.folder, o.key);
 });
 
 }  // namespace

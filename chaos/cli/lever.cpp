@@ -31,9 +31,9 @@ Result<std::string> folder_of_lever(const LeverOptions& options) {
 }
 
 Status sign_engagement(const std::string& folder, const LeverOptions& options) {
-  const auto seat = evidence::govern::seat_in(folder, options.key);
-  if (!seat) return seat.error();
-  const auto engaged = evidence::govern::engage_lever(*seat, whole_reason(options));
+  const auto actor = evidence::govern::actor_in(folder, options.key);
+  if (!actor) return actor.error();
+  const auto engaged = evidence::govern::engage_lever(*actor, whole_reason(options));
   return engaged ? engaged->logged : engaged.error();
 }
 
@@ -72,9 +72,9 @@ Result<int> lever_engage_command(const LeverOptions& options) {
 Result<int> lever_release_command(const LeverOptions& options) {
   const auto folder = folder_of_lever(options);
   if (!folder) return folder.error();
-  const auto seat = evidence::govern::seat_in(*folder, options.key);
-  if (!seat) return seat.error();
-  if (const Status released = evidence::govern::release_lever(*seat, whole_reason(options));
+  const auto actor = evidence::govern::actor_in(*folder, options.key);
+  if (!actor) return actor.error();
+  if (const Status released = evidence::govern::release_lever(*actor, whole_reason(options));
       !released)
     return released.error();
   std::cout << "released: experiments can start\n";
@@ -87,7 +87,7 @@ Result<int> lever_status_command(const LeverOptions& options) {
   const auto text = evidence::govern::log_text(*folder);
   const evidence::govern::Reading log =
       text ? evidence::govern::read_log(*text) : evidence::govern::Reading();
-  if (const auto engaged = evidence::govern::describe_lever(*folder, log.standing)) {
+  if (const auto engaged = evidence::govern::describe_lever(*folder, log.state)) {
     std::cout << *engaged << "\n";
     return kExitFail;
   }
@@ -97,10 +97,10 @@ Result<int> lever_status_command(const LeverOptions& options) {
   return kExitPass;
 }
 
-void add_reason_and_seat(Command& c, LeverOptions& o) {
+void add_reason_and_actor_flags(Command& c, LeverOptions& o) {
   c.text("WORDS", o.words, "More words of the reason");
   c.text("--reason TEXT", o.reason, "Record this reason, which may be empty").free_text();
-  add_seat(c, o.folder, o.key);
+  add_actor_flags(c, o.folder, o.key);
 }
 
 const Registration kLeverCommand(Task::Govern, "lever", [](Command& c) {
@@ -112,14 +112,14 @@ const Registration kLeverEngageCommand(Task::Govern, "lever engage", [](Command&
   c.summary = "Stop the running experiment and block new ones";
   c.details = "Every role may do this, with or without a key.";
   c.example = "roulette lever engage --reason \"production incident\"";
-  add_reason_and_seat(c, c.runs(lever_engage_command));
+  add_reason_and_actor_flags(c, c.runs(lever_engage_command));
 });
 
 const Registration kLeverReleaseCommand(Task::Govern, "lever release", [](Command& c) {
   c.summary = "Allow experiments again";
   c.details = "The person who engaged the lever cannot release it.";
   c.example = "roulette lever release --reason \"incident resolved\"";
-  add_reason_and_seat(c, c.runs(lever_release_command));
+  add_reason_and_actor_flags(c, c.runs(lever_release_command));
 });
 
 const Registration kLeverStatusCommand(Task::Govern, "lever status", [](Command& c) {
@@ -127,7 +127,7 @@ const Registration kLeverStatusCommand(Task::Govern, "lever status", [](Command&
   c.example = "roulette lever status";
   c.exit_codes = "1: the lever is engaged.";
   auto& o = c.runs(lever_status_command);
-  add_seat(c, o.folder, o.key);
+  add_actor_flags(c, o.folder, o.key);
 });
 
 }  // namespace

@@ -144,7 +144,7 @@ int dispatch(int argc, char** argv) {
 int main(int argc, char** argv) {
   roulette::chaos::filter_terminal_output();
   try {
-    return roulette::chaos::told(roulette::chaos::cli::dispatch(argc, argv));
+    return roulette::chaos::checked_exit_code(roulette::chaos::cli::dispatch(argc, argv));
   } catch (const std::exception& error) {
     std::cerr << "internal error: " << error.what() << std::endl;
     return roulette::chaos::kExitInternal;

@@ -34,7 +34,7 @@ const Registration kRunCommand(Task::Run, "run", [](Command& c) {
   c.text("--trust KEY", o.trust,
          "Accept only baselines signed by this key: a fingerprint or a file");
   add_runs_folder(c, o.runs_dir);
-  add_seat(c, o.govern, o.key);
+  add_actor_flags(c, o.govern, o.key);
   add_subject_flags(c, o.subject_flags, engine::FlagLevel::Implementations);
 });
 

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "chaos/cli/command.h"
-#include "chaos/tap/standing_taps.h"
+#include "chaos/tap/running_taps.h"
 #include "chaos/tap/tap.h"
 #include "common/base/strings.h"
 
@@ -43,7 +43,7 @@ Result<int> tap_serve_command(const TapOptions& options) {
 }
 
 Result<int> tap_list_command() {
-  for (const tap::StandingTap& tap : tap::standing_taps()) {
+  for (const tap::RunningTap& tap : tap::running_taps()) {
     std::cout << tap.listen << " leads to " << tap.to << ", process " << tap.pid << ", "
               << counted(tap.links, "connection") << (tap.held ? ", held by a run" : "")
               << (tap.outdated ? std::string("; it ") + tap::kOutdatedTap : "") << "\n";

@@ -176,7 +176,7 @@ void print_exploration(const evidence::ExplorationVerification& found) {
     std::cout << "not covered: " << what << "\n";
   for (const std::string& what : found.caveats.not_checked)
     std::cout << "not checked: " << what << "\n";
-  for (const explore::Finding& finding : found.exploration->findings)
+  for (const explore::ExplorationFinding& finding : found.exploration->findings)
     std::cout << "finding: " << finding.code << "\n";
   std::cout << "verdict, derived again from the records: "
             << judge::verdict_name(explore::verdict_of(*found.exploration)) << "\n";

@@ -3,7 +3,7 @@
 
 #include "chaos/base/regtest/bitcoind.h"
 #include "chaos/cluster/ceremony/ceremony_bundle.h"
-#include "chaos/cluster/comparison/cluster_figures.h"
+#include "chaos/cluster/comparison/cluster_metrics.h"
 #include "chaos/cluster/comparison/scheme_variants.h"
 #include "chaos/cluster/installation.h"
 #include "chaos/cluster/judge/checkers.h"
@@ -44,7 +44,8 @@ engine::AlarmSource cluster_alarms(const experiment::Experiment& /*file*/,
 
 Result<std::vector<engine::VariantSetup>> find_variant_setups(const engine::ComparePlan& plan,
                                                               const engine::FlagValues& flags) {
-  const auto binaries = Session::preflight(cluster_plan(plan.experiment), binary_options(flags));
+  const auto binaries =
+      ClusterSession::preflight(cluster_plan(plan.experiment), binary_options(flags));
   if (!binaries) return binaries.error();
   std::vector<engine::VariantSetup> out;
   for (const engine::Variant& variant : plan.variants) {
@@ -56,7 +57,7 @@ Result<std::vector<engine::VariantSetup>> find_variant_setups(const engine::Comp
 
 void measure_variant(const judge::RunRecords& records, std::uint32_t late_ms,
                      engine::RunFigures& out) {
-  measure_figures(dynamic_cast<const History&>(records), late_ms, out);
+  measure_metrics(dynamic_cast<const History&>(records), late_ms, out);
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ std::optional<std::int64_t> microseconds_of(const std::optional<Instant>& at) {
   return at ? std::optional(at->us) : std::nullopt;
 }
 
-record::FaultLine line_of(const StruckFault& fault, const targets::Victim& victim,
+record::FaultLine line_of(const TrackedFault& fault, const targets::Victim& victim,
                           const char* trigger, const fault::FaultFacts& facts = {}) {
   const experiment::FaultInstance& plan = fault.plan;
   record::FaultLine line;
@@ -73,30 +73,30 @@ bool misses_sender(const targets::Sender& sender) {
          sender.relation == targets::SenderRelation::Unknown;
 }
 
-bool proven(const StruckFault& fault, const Strike& strike) {
+bool proven(const TrackedFault& fault, const TrackedInjection& injection) {
   const targets::RecoverHow recover = fault.plan.recover.how;
-  if (strike.facts.send_result != 0) return false;
+  if (injection.facts.send_result != 0) return false;
   if (!fault.timed() && !fault.hit) return false;
   if (fault.sender && misses_sender(*fault.sender)) return false;
-  if (targets::takes_records(recover) && !strike.records_taken) return false;
-  return !fault.plan.fault->defect(strike.facts,
-                                   {strike.victims.reports_exit_status(), strike.victim.group,
+  if (targets::takes_records(recover) && !injection.records_taken) return false;
+  return !fault.plan.fault->defect(injection.facts,
+                                   {injection.victims.reports_exit_status(), injection.victim.group,
                                     recover != targets::RecoverHow::None});
 }
 
-std::vector<std::string> record_lines(const StruckFault& fault, const char* trigger) {
+std::vector<std::string> record_lines(const TrackedFault& fault, const char* trigger) {
   std::vector<std::string> lines;
-  if (fault.strikes.empty()) {
+  if (fault.injections.empty()) {
     for (const targets::Victim& victim : fault.plan.victims)
       lines.push_back(record::sorted_json({line_of(fault, victim, trigger)}));
   }
-  for (const auto& strike : fault.strikes) {
-    record::FaultLine line = line_of(fault, strike->victim, trigger, strike->facts);
-    line.pid = strike->pid;
-    line.fired = strike->facts.send_result == 0;
+  for (const auto& injection : fault.injections) {
+    record::FaultLine line = line_of(fault, injection->victim, trigger, injection->facts);
+    line.pid = injection->pid;
+    line.fired = injection->facts.send_result == 0;
     line.has_proof = true;
-    line.proven = proven(fault, *strike);
-    line.stays_away = strike->stays_away;
+    line.proven = proven(fault, *injection);
+    line.stays_away = injection->stays_away;
     lines.push_back(record::sorted_json({line}));
   }
   return lines;

@@ -17,14 +17,14 @@
 namespace roulette::chaos::engine {
 
 // What became of one victim.
-struct Strike : fault::Injection {
+struct TrackedInjection : fault::Injection {
   using fault::Injection::Injection;
   std::optional<pid_t> pid;
   std::string stays_away;      // why nobody brings it back
   std::function<void()> undo;  // of undo_after(), until it is called
 };
 
-struct StruckFault {
+struct TrackedFault {
   experiment::FaultInstance plan;
   std::optional<targets::Hit> hit;
   std::optional<targets::Sender> sender;  // of the message, where the hit is one
@@ -33,7 +33,7 @@ struct StruckFault {
   std::optional<Instant> anchor;  // when the point of `after` was passed
   bool in_sequence = false;
   std::optional<Instant> due, passed;  // then: its turn, and the success that ended its cell
-  std::vector<std::unique_ptr<Strike>> strikes;
+  std::vector<std::unique_ptr<TrackedInjection>> injections;
   std::string why_not = "its time did not come before the load ended";
   [[nodiscard]] bool timed() const { return !plan.trigger_process.has_value(); }
 };
@@ -41,8 +41,8 @@ struct StruckFault {
 // The victim is, or may be, an instance that had nothing to do with the message.
 [[nodiscard]] bool misses_sender(const targets::Sender& sender);
 // The proof of its kind is there (rule fault-proof).
-[[nodiscard]] bool proven(const StruckFault& fault, const Strike& strike);
+[[nodiscard]] bool proven(const TrackedFault& fault, const TrackedInjection& injection);
 // Its lines, one a victim. `trigger`: the kind of the rule's trigger, as the file names it.
-[[nodiscard]] std::vector<std::string> record_lines(const StruckFault& fault, const char* trigger);
+[[nodiscard]] std::vector<std::string> record_lines(const TrackedFault& fault, const char* trigger);
 
 }  // namespace roulette::chaos::engine

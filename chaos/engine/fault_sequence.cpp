@@ -76,7 +76,7 @@ void FaultSequence::advance(Instant now) {
   now_ = now;
   const workload::Outcomes outcomes = workload_.outcomes();
   if (!outcomes.violation.empty()) return stop(outcomes.violation, true);
-  if (step_ == Step::Undisturbed && now >= began_ + seconds(experiment_.workload.undisturbed_s))
+  if (step_ == Step::Baseline && now >= began_ + seconds(experiment_.workload.undisturbed_s))
     enter(Step::Success);
   if (step_ == Step::Success || step_ == Step::Turn) follow_backlog(outcomes);
   if (step_ == Step::Injection) await_injection(outcomes);

@@ -41,7 +41,7 @@ class FaultSequence {
   [[nodiscard]] std::size_t turns() const { return next_; }
 
  private:
-  enum class Step : std::uint8_t { Undisturbed, Success, Turn, Injection, Recovery, Finished };
+  enum class Step : std::uint8_t { Baseline, Success, Turn, Injection, Recovery, Finished };
   using Parts = std::set<std::string>;
   struct PastCell {
     Instant over;
@@ -80,7 +80,7 @@ class FaultSequence {
   Requests requests_;
   Duration return_limit_;
   Instant began_, now_;
-  Step step_ = Step::Undisturbed;
+  Step step_ = Step::Baseline;
   Instant since_;                     // when the wait of this step began
   std::size_t first_ = 0, next_ = 0;  // the present cell's faults, as far as they are due
   Instant due_;                       // of the newest of them

@@ -26,7 +26,7 @@ constexpr std::uint32_t kMaxUnknownSenders = 30;
 
 enum class Phase : std::uint8_t { Waiting, Armed, Over };  // over: injected, or given up
 
-struct Instance : StruckFault {
+struct Instance : TrackedFault {
   std::size_t position = 0;
   Phase phase = Phase::Waiting;
   std::uint32_t deferrals = 0, unknown_senders = 0;
@@ -36,20 +36,20 @@ struct Instance : StruckFault {
 
   [[nodiscard]] std::size_t fired() const {
     return static_cast<std::size_t>(std::ranges::count_if(
-        strikes, [](const auto& one) { return one->facts.send_result == 0; }));
+        injections, [](const auto& one) { return one->facts.send_result == 0; }));
   }
   [[nodiscard]] bool is_over() const {
     return phase == Phase::Over &&
-           std::ranges::all_of(strikes, [](const auto& one) { return one->over; });
+           std::ranges::all_of(injections, [](const auto& one) { return one->over; });
   }
 };
 
-bool strikes(const experiment::FaultInstance& plan, const targets::Victim& victim) {
+bool has_victim(const experiment::FaultInstance& plan, const targets::Victim& victim) {
   return std::count(plan.victims.begin(), plan.victims.end(), victim) > 0;
 }
 
-void undo_once(Strike& strike) {
-  if (const auto undo = std::exchange(strike.undo, nullptr)) undo();
+void undo_once(TrackedInjection& injection) {
+  if (const auto undo = std::exchange(injection.undo, nullptr)) undo();
 }
 
 std::string why_sender_is_missed(const targets::Sender& sender, const std::string& victim) {
@@ -74,7 +74,7 @@ struct FaultEngine::State {
   // By position in `instances`: those that were injected and may not be over. A long run has
   // thousands of faults, and few at a time.
   std::set<std::size_t> active = {};
-  std::vector<std::function<void()>> when_told = {};
+  std::vector<std::function<void()>> on_request = {};
   std::vector<experiment::FaultInstance> unscheduled = {};
   fault::WorkloadTargets targets = {};
   std::function<void()> injected = [] {};
@@ -85,10 +85,10 @@ struct FaultEngine::State {
   const targets::Senders* senders =
       dynamic_cast<const targets::Senders*>(&points);  // none: points are no messages
 
-  class LoggedStrike final : public Strike {
+  class LoggedInjection final : public TrackedInjection {
    public:
-    LoggedStrike(State& state, Instance& instance)
-        : Strike(state.victims, state.points), state_(state), instance_(instance) {}
+    LoggedInjection(State& state, Instance& instance)
+        : TrackedInjection(state.victims, state.points), state_(state), instance_(instance) {}
     [[nodiscard]] Instant now() const override { return state_.loop.now(); }
     void after(Duration delay, std::function<void()> action) override {
       timers_.push_back(std::make_unique<runtime::Timer>(state_.loop, std::move(action)));
@@ -99,8 +99,8 @@ struct FaultEngine::State {
       after(run_is_ending ? Duration{} : delay, [this] { undo_once(*this); });
     }
     void when_recovery_is_due(std::function<void()> action) override {
-      if (recover.after_ms == kRecoverWhenTold)
-        return state_.when_told.push_back(std::move(action));
+      if (recover.after_ms == kRecoverOnRequest)
+        return state_.on_request.push_back(std::move(action));
       const Duration delay = milliseconds(recover.after_ms);
       if (instance_.plan.fault->ends_victim()) return after(delay, std::move(action));
       undo_after(delay, std::move(action));
@@ -140,7 +140,7 @@ struct FaultEngine::State {
     if (ended || instance.phase != Phase::Waiting) return;
     if (waits_for_turn(instance)) return schedule(instance, loop.now() + kDeferral);
     if (instance.timed()) {
-      if (aim(instance, std::nullopt)) return strike_all(instance);
+      if (aim(instance, std::nullopt)) return inject_all(instance);
       if (++instance.deferrals < kMaxDeferrals) schedule(instance, loop.now() + kDeferral);
       return;
     }
@@ -252,7 +252,7 @@ struct FaultEngine::State {
     std::uint32_t down = 0, hit = 0;
     for (const std::string& name : member_limit.members) {
       const targets::Victim member{name, name};
-      if (strikes(instance.plan, member))
+      if (has_victim(instance.plan, member))
         ++hit;
       else if (!is_available(member))
         ++down;
@@ -267,15 +267,16 @@ struct FaultEngine::State {
 
   // Those of the group that are down, paused or standing still, plus those this fault would take.
   bool within_budget(const Instance& instance,
-                     const std::optional<targets::Victim>& standing_still) const {
+                     const std::optional<targets::Victim>& held_at_point) const {
     if (instance.plan.over_budget) return true;
     std::map<std::string, std::uint32_t> down;  // by group
     for (const targets::Victim& one : victims.all()) {
-      const bool struck = strikes(instance.plan, one);
-      const bool serving = is_available(one) || (one == standing_still && !being_struck(one)) ||
-                           (struck && is_starting(instance, one));
-      if (struck && !serving) return false;  // it is down already: killing it again proves nothing
-      if (struck || !serving) ++down[one.group];
+      const bool is_victim = has_victim(instance.plan, one);
+      const bool serving = is_available(one) || (one == held_at_point && !is_under_fault(one)) ||
+                           (is_victim && is_starting(instance, one));
+      if (is_victim && !serving)
+        return false;  // it is down already: killing it again proves nothing
+      if (is_victim || !serving) ++down[one.group];
     }
     return instance.plan.fault->network == fault::NetworkAction::Delay ||
            std::ranges::all_of(instance.plan.victims, [&](const targets::Victim& one) {
@@ -286,7 +287,7 @@ struct FaultEngine::State {
   // It serves, and no fault has cut it off or is going to take it down again.
   [[nodiscard]] bool is_available(const targets::Victim& victim) const {
     return victims.serving(victim) &&
-           !any_open(victim, [](const fault::Fault& fault, const Strike&) {
+           !any_open(victim, [](const fault::Fault& fault, const TrackedInjection&) {
              return fault->effect == fault::FaultEffect::Cuts || fault->intermittent;
            });
   }
@@ -294,7 +295,7 @@ struct FaultEngine::State {
   // A fault during recovery may hit a victim that runs again and is not ready yet.
   [[nodiscard]] bool is_starting(const Instance& instance, const targets::Victim& victim) const {
     const experiment::FaultRule* rule = rule_of(instance);
-    const auto still_down = [](const fault::Fault&, const Strike& one) {
+    const auto still_down = [](const fault::Fault&, const TrackedInjection& one) {
       return !one.facts.reaped_us || !one.facts.restarted_us;
     };
     return rule != nullptr && rule->during_recovery && !any_open(victim, still_down) &&
@@ -302,19 +303,19 @@ struct FaultEngine::State {
   }
 
   // An earlier fault is still taking effect, so an exit could not be attributed to either.
-  bool being_struck(const targets::Victim& victim) const {
-    return any_open(victim, [](const fault::Fault& fault, const Strike& strike) {
-      return !fault->applies_to(fault::FaultTarget::Token) && !strike.facts.reaped_us;
+  bool is_under_fault(const targets::Victim& victim) const {
+    return any_open(victim, [](const fault::Fault& fault, const TrackedInjection& injection) {
+      return !fault->applies_to(fault::FaultTarget::Token) && !injection.facts.reaped_us;
     });
   }
 
   // Asks for each injection at the victim that is not over, until `ask` says yes.
   bool any_open(const targets::Victim& victim,
-                const std::function<bool(const fault::Fault&, Strike&)>& ask) const {
+                const std::function<bool(const fault::Fault&, TrackedInjection&)>& ask) const {
     for (const std::size_t position : std::vector(active.begin(), active.end())) {
       const Instance& instance = instances[position];
-      for (const auto& strike : instance.strikes) {
-        if (strike->victim == victim && !strike->over && ask(instance.plan.fault, *strike))
+      for (const auto& injection : instance.injections) {
+        if (injection->victim == victim && !injection->over && ask(instance.plan.fault, *injection))
           return true;
       }
     }
@@ -322,9 +323,9 @@ struct FaultEngine::State {
   }
 
   void each_open(const targets::Victim& victim,
-                 const std::function<void(const fault::Fault&, Strike&)>& act) const {
-    any_open(victim, [&](const fault::Fault& fault, Strike& strike) {
-      act(fault, strike);
+                 const std::function<void(const fault::Fault&, TrackedInjection&)>& act) const {
+    any_open(victim, [&](const fault::Fault& fault, TrackedInjection& injection) {
+      act(fault, injection);
       return false;
     });
   }
@@ -335,7 +336,7 @@ struct FaultEngine::State {
       if (!instance->awaited.empty())
         pass_anchor(*instance, hit);
       else if (takes_hit(*instance, by))
-        return strike_at(*instance, by, hit);
+        return inject_at(*instance, by, hit);
       else if (++instance->deferrals < kMaxDeferrals)
         arm(*instance, 1);
     }
@@ -372,16 +373,16 @@ struct FaultEngine::State {
     return true;
   }
 
-  void strike_at(Instance& instance, const targets::Victim& by, const targets::Hit& hit) {
+  void inject_at(Instance& instance, const targets::Victim& by, const targets::Hit& hit) {
     instance.hit = hit;
     note(instance, by, "hit");
     const fault::FaultEffect effect = instance.plan.fault->effect;
     if (effect == fault::FaultEffect::Message) points.take(by, hit);
-    strike_all(instance);
+    inject_all(instance);
     if (effect == fault::FaultEffect::Message) return;  // the fault decides what becomes of it
     if (instance.sender && misses_sender(*instance.sender) && instance.why_not.empty())
       instance.why_not = why_sender_is_missed(*instance.sender, instance.plan.victims.front().name);
-    if (strikes(instance.plan, by) && effect == fault::FaultEffect::Kills)
+    if (has_victim(instance.plan, by) && effect == fault::FaultEffect::Kills)
       return;  // never released
     // A victim elsewhere is dead, or stopped, before who passed the point moves on: its signal came
     // first, and SIGKILL and SIGSTOP take effect before the victim runs another instruction of its
@@ -397,14 +398,15 @@ struct FaultEngine::State {
     });
   }
 
-  void strike_all(Instance& instance) {
+  void inject_all(Instance& instance) {
     const experiment::FaultInstance& plan = instance.plan;
     instance.phase = Phase::Over;
     instance.why_not.clear();
     retire_finished();
     active.insert(instance.position);
     for (const targets::Victim& victim : plan.victims) {
-      Strike& one = *instance.strikes.emplace_back(std::make_unique<LoggedStrike>(*this, instance));
+      TrackedInjection& one =
+          *instance.injections.emplace_back(std::make_unique<LoggedInjection>(*this, instance));
       one.fault_id = plan.id;
       one.victim = victim;
       one.hit = instance.hit;
@@ -414,10 +416,10 @@ struct FaultEngine::State {
       one.peers = plan.fault.peers;
       if (!plan.fault->takes_nothing_down() && !plan.fault->network) one.pid = victims.pid(victim);
     }
-    for (const auto& one : instance.strikes) {
-      for (const auto& other : instance.strikes) one->together.push_back(other.get());
+    for (const auto& one : instance.injections) {
+      for (const auto& other : instance.injections) one->together.push_back(other.get());
     }
-    for (const auto& one : instance.strikes) plan.fault->inject(*one);
+    for (const auto& one : instance.injections) plan.fault->inject(*one);
     injected();
   }
 
@@ -500,7 +502,7 @@ FaultEngine::Stage FaultEngine::stage(std::size_t index) const {
   const Instance& instance = state_->instances.at(index);
   if (instance.phase != Phase::Over) return Stage::Pending;
   const auto has_fired = [](const auto& one) { return one->facts.send_result == 0; };
-  if (std::ranges::none_of(instance.strikes, has_fired))
+  if (std::ranges::none_of(instance.injections, has_fired))
     return instance.is_over() ? Stage::GivenUp : Stage::Starting;
   return instance.is_over() ? Stage::Recovered : Stage::Injected;
 }
@@ -528,7 +530,7 @@ void FaultEngine::note_success_after(std::size_t index) {
 Instant FaultEngine::last_injection() const {
   Instant last{};
   for (const Instance& instance : state_->instances) {
-    for (const auto& one : instance.strikes) last = std::max(last, Instant{one->facts.sent_us});
+    for (const auto& one : instance.injections) last = std::max(last, Instant{one->facts.sent_us});
   }
   return last;
 }
@@ -538,36 +540,36 @@ void FaultEngine::on_injection(std::function<void()> injected) {
 }
 
 bool FaultEngine::explains(const targets::Victim& victim, const targets::End& end) const {
-  return state_->any_open(victim, [&](const fault::Fault& fault, const Strike& one) {
+  return state_->any_open(victim, [&](const fault::Fault& fault, const TrackedInjection& one) {
     return !one.facts.reaped_us && fault->explains(one, end);
   });
 }
 void FaultEngine::ended(const targets::Victim& victim, const targets::End& end) {
-  state_->any_open(victim, [&](const fault::Fault& fault, Strike& one) {
+  state_->any_open(victim, [&](const fault::Fault& fault, TrackedInjection& one) {
     return !one.facts.reaped_us && fault->ended(one, end);
   });
 }
 void FaultEngine::winds_down(const targets::Victim& victim) {
-  state_->each_open(victim, [](const fault::Fault&, Strike& one) {
+  state_->each_open(victim, [](const fault::Fault&, TrackedInjection& one) {
     if (!one.facts.reaped_us) one.facts.shutdown_started = true;
   });
 }
 void FaultEngine::paused(const targets::Victim& victim) {
-  state_->each_open(victim,
-                    [](const fault::Fault& fault, Strike& one) { fault->paused(one, true); });
+  state_->each_open(
+      victim, [](const fault::Fault& fault, TrackedInjection& one) { fault->paused(one, true); });
 }
 void FaultEngine::went_on(const targets::Victim& victim) {
-  state_->each_open(victim,
-                    [](const fault::Fault& fault, Strike& one) { fault->paused(one, false); });
+  state_->each_open(
+      victim, [](const fault::Fault& fault, TrackedInjection& one) { fault->paused(one, false); });
 }
 void FaultEngine::serves(const targets::Victim& victim) {
-  state_->each_open(victim, [](const fault::Fault& fault, Strike& one) {
+  state_->each_open(victim, [](const fault::Fault& fault, TrackedInjection& one) {
     if (!one.facts.ready_us) fault->serves(one);
   });
 }
 // It is not on its way back any more, and down for good.
 void FaultEngine::stays_away(const targets::Victim& victim, const std::string& why) {
-  state_->each_open(victim, [&](const fault::Fault&, Strike& one) {
+  state_->each_open(victim, [&](const fault::Fault&, TrackedInjection& one) {
     if (!one.facts.restarted_us) return;
     one.over = true;
     one.stays_away = why;
@@ -578,14 +580,14 @@ void FaultEngine::hit(const targets::Victim& by, const targets::Hit& hit) {
   state_->on_hit(by, hit);
 }
 
-void FaultEngine::strike(const experiment::FaultInstance& plan,
+void FaultEngine::inject(const experiment::FaultInstance& plan,
                          const std::optional<targets::Hit>& hit) {
   Instance& instance = state_->add(plan);
   state_->unscheduled.push_back(plan);
   if (hit)
-    state_->strike_at(instance, *plan.trigger_process, *hit);
+    state_->inject_at(instance, *plan.trigger_process, *hit);
   else
-    state_->strike_all(instance);
+    state_->inject_all(instance);
 }
 
 std::vector<experiment::FaultInstance> FaultEngine::unscheduled() const {
@@ -593,14 +595,14 @@ std::vector<experiment::FaultInstance> FaultEngine::unscheduled() const {
 }
 
 void FaultEngine::recover_now() {
-  const auto actions = std::exchange(state_->when_told, {});
+  const auto actions = std::exchange(state_->on_request, {});
   for (const auto& action : actions) action();
 }
 
 bool FaultEngine::proven(std::uint32_t fault_id) const {
   const Instance* instance = state_->by_id(fault_id);
-  return instance != nullptr && !instance->strikes.empty() &&
-         std::all_of(instance->strikes.begin(), instance->strikes.end(),
+  return instance != nullptr && !instance->injections.empty() &&
+         std::all_of(instance->injections.begin(), instance->injections.end(),
                      [&](const auto& one) { return engine::proven(*instance, *one); });
 }
 
@@ -611,7 +613,7 @@ void FaultEngine::end() {
 
 void FaultEngine::undo_all() {
   for (const std::size_t position : state_->active) {
-    for (const auto& one : state_->instances[position].strikes) {
+    for (const auto& one : state_->instances[position].injections) {
       one->run_is_ending = true;
       undo_once(*one);
     }

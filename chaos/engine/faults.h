@@ -22,7 +22,7 @@
 
 namespace roulette::chaos::engine {
 
-inline constexpr std::uint32_t kRecoverWhenTold = UINT32_MAX;
+inline constexpr std::uint32_t kRecoverOnRequest = UINT32_MAX;
 
 class FaultEngine final : public targets::VictimWatcher, public targets::PointWatcher {
  public:
@@ -49,11 +49,11 @@ class FaultEngine final : public targets::VictimWatcher, public targets::PointWa
 
   // One more instance, outside the schedule, that strikes now, whatever the blast radius: at the
   // hit of a point that the caller armed (who passed it is released here, or dies), or untimed.
-  // `recover.after_ms == kRecoverWhenTold` keeps the victims away until recover_now().
-  void strike(const experiment::FaultInstance& plan, const std::optional<targets::Hit>& hit);
+  // `recover.after_ms == kRecoverOnRequest` keeps the victims away until recover_now().
+  void inject(const experiment::FaultInstance& plan, const std::optional<targets::Hit>& hit);
   void recover_now();
   [[nodiscard]] std::vector<experiment::FaultInstance> unscheduled()
-      const;  // by strike(), in order
+      const;  // by inject(), in order
   // Every victim of this instance was struck and shows the proof of its kind.
   [[nodiscard]] bool proven(std::uint32_t fault_id) const;
 

@@ -81,12 +81,12 @@ Result<double> ask(const experiment::KpiRule& kpi) {
 
 // What is wrong with a figure; empty: nothing.
 std::string defect_of(const experiment::KpiRule& rule, const KpiReading& now) {
-  if (!now.value) return rule.figure() + " has no value (" + now.why + ")";
+  if (!now.value) return rule.metric_text() + " has no value (" + now.why + ")";
   const bool below = rule.bound == experiment::Bound::Below;
   if (rule.bound == experiment::Bound::None ||
       (below ? *now.value >= rule.limit : *now.value <= rule.limit))
     return "";
-  return rule.figure() + (below ? " below " : " above ") + std::to_string(rule.limit);
+  return rule.metric_text() + (below ? " below " : " above ") + std::to_string(rule.limit);
 }
 
 }  // namespace
@@ -137,8 +137,8 @@ Status KpiWatch::all_there() const {
   for (std::size_t i = 0; i < askers_.size(); ++i) {
     const KpiReading now = latest(i);
     if (!now.value)
-      return no_value("a stop rule has no value to check: " + askers_[i]->rule.figure() + ": " +
-                      (now.asked ? now.why : "no response"));
+      return no_value("a stop rule has no value to check: " + askers_[i]->rule.metric_text() +
+                      ": " + (now.asked ? now.why : "no response"));
   }
   return {};
 }

@@ -14,7 +14,7 @@ namespace {
 
 constexpr Duration kTick = milliseconds(200);
 constexpr Duration kSequenceStep = milliseconds(20);
-constexpr Duration kFirstFigures = seconds(10);
+constexpr Duration kFirstMetricsTimeout = seconds(10);
 constexpr Duration kLookAtRules = milliseconds(100);  // a lever stops a run within a second
 
 }  // namespace
@@ -35,8 +35,8 @@ Result<RunEnd> Run::execute() {
           : find_subject(e_, settings_.subject_flags, settings_.keep);
   if (!make) return make.error();
   if (const Status ready = prepare(); !ready) return ready.error();
-  if (settings_.seat) {
-    auto allowed = evidence::govern::GovernedRun::begin(*settings_.seat, e_, schedule_);
+  if (settings_.actor) {
+    auto allowed = evidence::govern::GovernedRun::begin(*settings_.actor, e_, schedule_);
     if (!allowed) return allowed.error();
     governed_ = std::move(allowed).value();
   }
@@ -59,8 +59,8 @@ Status Run::prepare() {
   if (!rules) return rules.error();
   kpi_rules_ = std::move(rules->kpis);
   if (rules->preflight.empty()) return {};
-  if (settings_.seat)
-    if (Status allowed = evidence::govern::GovernedRun::may_begin(*settings_.seat, e_, schedule_);
+  if (settings_.actor)
+    if (Status allowed = evidence::govern::GovernedRun::may_begin(*settings_.actor, e_, schedule_);
         !allowed)
       return allowed;
   return preflight(e_, rules->preflight, settings_.runs_dir, say_);
@@ -108,9 +108,9 @@ Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
     return not_started(driven.error());
   }
   if (governed_ && facts_.interrupted)
-    if (const Status told = governed_->stopped(facts_.interruption); !told)
+    if (const Status logged = governed_->stopped(facts_.interruption); !logged)
       facts_.problems.push_back("the interruption could not be written to the audit log: " +
-                                told.error().message);
+                                logged.error().message);
   heal();
   alarms.finish();
   alarms_ = alarms.raised();
@@ -122,7 +122,7 @@ Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
 
 // From the first process on to the last record.
 void Run::watch_rules() {
-  watcher_.say("governance: " + governed_->told());
+  watcher_.say("governance: " + governed_->description());
   rules_ = std::make_unique<runtime::Timer>(folder_->loop(), [this] {
     const auto why = governed_->must_stop(!load_over_);
     emergency_stopped_ = why.has_value();
@@ -174,7 +174,7 @@ Status Run::look_at_kpis() {
   if (kpi_rules_.empty()) return {};
   kpis_ = std::make_unique<KpiWatch>(kpi_rules_);
   static_cast<void>(folder_->loop().run_until(
-      [this] { return stopped_ || kpis_->all_there().ok(); }, kFirstFigures));
+      [this] { return stopped_ || kpis_->all_there().ok(); }, kFirstMetricsTimeout));
   if (stopped_) return Error{ErrorKind::Preflight, facts_.interruption};
   return kpis_->all_there();
 }
@@ -306,7 +306,7 @@ void Run::show(Instant now) {
     facts.scheduled += planned.victims.size();  // a fault a victim, as fired() counts
   if (sequence_) facts.turn = sequence_->turns();
   facts.turns = schedule_.instances.size();
-  facts.standing = subject_->standing();
+  facts.quorum_status = subject_->quorum_status();
   watcher_.progress(facts);
 }
 

@@ -58,8 +58,8 @@ struct RunSettings {
   // The load goes on for at most this much longer while a fault has not fired or not recovered.
   std::uint32_t overtime_s = 0;
   FlagValues subject_flags;
-  std::optional<evidence::govern::Seat> seat;  // nothing: no rules but the experiment's own
-  RunScript* script = nullptr;                 // null: the experiment's load and schedule
+  std::optional<evidence::govern::Actor> actor;  // nothing: no rules but the experiment's own
+  RunScript* script = nullptr;                   // null: the experiment's load and schedule
 };
 
 struct RunEnd {
@@ -74,7 +74,7 @@ struct LoadProgress {
   std::size_t fired = 0, scheduled = 0;   // faults, one a victim
   std::optional<std::size_t> turn;        // in a sequence: the fault that is being tried,
   std::size_t turns = 0;                  // of so many
-  targets::Standing standing;
+  targets::QuorumStatus quorum_status;
 };
 
 class RunWatcher {
@@ -140,7 +140,7 @@ class Run {
   RunSettings settings_;
   RunWatcher& watcher_;
   experiment::Schedule schedule_;
-  std::unique_ptr<evidence::govern::GovernedRun> governed_;  // where there is a seat
+  std::unique_ptr<evidence::govern::GovernedRun> governed_;  // where there is an actor
   // Destroyed in reverse: clients and faults before what they work on.
   std::unique_ptr<RunFolder> folder_;
   std::unique_ptr<runtime::TerminationSignals> signals_;

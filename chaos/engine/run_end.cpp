@@ -89,8 +89,8 @@ void Run::await_completion() {
 // Declared (`expect: refusal`), and nobody is on the way back: too few members stay for good.
 bool Run::quorum_is_gone() {
   if (e_.expect != experiment::Expectation::Refusal || !faults_->settled()) return false;
-  const targets::Standing standing = subject_->standing();
-  return standing.up < standing.needed;
+  const targets::QuorumStatus quorum = subject_->quorum_status();
+  return quorum.up < quorum.needed;
 }
 
 // What needs no quorum any more completes; the rest stays open, and the checkers name it.

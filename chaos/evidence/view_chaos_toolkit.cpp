@@ -120,7 +120,7 @@ void chaos_toolkit_journal(const Facts& facts, const files::Sink& out) {
   if (!experiment.contains("method")) experiment["method"] = json::array();
   const RunClock clock(facts);
   const judge::Phases phases = judge::phases_of(facts.records.log());
-  const std::int64_t from = phases.undisturbed.value_or(0);
+  const std::int64_t from = phases.baseline.value_or(0);
   const Span before{from, phases.disturbed.value_or(from)}, load{from, phases.drain.value_or(from)};
   json states = json::object();
   bool met = true;

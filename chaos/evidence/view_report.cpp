@@ -327,9 +327,9 @@ Json indeterminate_json(const Facts& facts, const RunSpan& span) {
 // `ms` is null for a block.
 Json stories_json(const judge::Verdict& verdict, const RunSpan& span) {
   Json out = Json::array();
-  for (const judge::PaymentStory& story : verdict.stories) {
+  for (const judge::ViolationTimeline& story : verdict.stories) {
     Json steps = Json::array();
-    for (const judge::StoryStep& step : story.steps)
+    for (const judge::TimelineStep& step : story.steps)
       steps.push_back({{"ms", step.t_us ? Json(span.ms(*step.t_us)) : Json(nullptr)},
                        {"who", step.who},
                        {"what", step.what},

@@ -47,10 +47,10 @@ RunRules read_rules(const json& extension) {
 
 // With what to write instead; empty: none.
 std::string stop_defect(const json& object) {
-  int figures = 0;
+  int metrics = 0;
   for (const char* key : {"metric", "prometheus", "http", "command"})
-    figures += object.contains(key) ? 1 : 0;
-  if (figures != 1)
+    metrics += object.contains(key) ? 1 : 0;
+  if (metrics != 1)
     return "a rule needs exactly one of: metric, prometheus (with query), http or command";
   if (object.contains("prometheus") != object.contains("query"))
     return "`prometheus` (the server's URL) and `query` must be given together";
@@ -80,7 +80,7 @@ std::string check_defect(const PreflightCheck& check) {
 
 }  // namespace
 
-std::string KpiRule::figure() const {
+std::string KpiRule::metric_text() const {
   if (!prometheus.empty()) return query + " at " + without_secrets(prometheus);
   return http.empty() ? command.front() : without_secrets(http);
 }

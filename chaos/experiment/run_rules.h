@@ -29,9 +29,9 @@ struct KpiRule {
   Bound bound = Bound::None;         // what is worse than the limit
   double limit = 0;
   std::uint32_t for_ms = 0;
-  RequestTemplate request;                   // `headers` and `tls` for the address
-  std::optional<double> no_data;             // stands for a query's NaN or empty result
-  [[nodiscard]] std::string figure() const;  // for people, without secrets
+  RequestTemplate request;                        // `headers` and `tls` for the address
+  std::optional<double> no_data;                  // stands for a query's NaN or empty result
+  [[nodiscard]] std::string metric_text() const;  // for people, without secrets
 };
 
 struct PreflightCheck {

@@ -16,19 +16,19 @@ constexpr std::uint32_t kBeforeEffect = 50;
 
 }  // namespace
 
-std::uint32_t danger_at(const Place& place, std::uint32_t nearest, std::uint32_t per_call) {
+std::uint32_t danger_at(const FaultPlace& place, std::uint32_t nearest, std::uint32_t per_call) {
   return place.background ? kInBackground
                           : nearest - per_call * std::min(place.distance, kFarthest);
 }
 
-std::uint32_t quick_danger(const Place& place) {
+std::uint32_t quick_danger(const FaultPlace& place) {
   const bool before = place.step->kind == StepKind::Request;
   if (place.is_effect) return kAtEffect - (before ? kPerQuickStep : 0);
   return danger_at(place, place.distance == 0 ? kAtPromise : kQuickFault, kPerQuickStep) -
          (before && place.distance > 0 ? kBeforeEffect : 0);
 }
 
-std::uint32_t slow_danger(const Place& place) {
+std::uint32_t slow_danger(const FaultPlace& place) {
   return danger_at(place, kSlowFault, kPerSlowStep);
 }
 

@@ -15,12 +15,12 @@ inline constexpr std::uint32_t kSlowFault = 950;  // a pause or a delay that is 
 inline constexpr std::uint32_t kPerSlowStep = 15;
 
 // `nearest` at an effect, and `per_call` less for each call further away.
-[[nodiscard]] std::uint32_t danger_at(const Place& place, std::uint32_t nearest,
+[[nodiscard]] std::uint32_t danger_at(const FaultPlace& place, std::uint32_t nearest,
                                       std::uint32_t per_call);
 // Of a crash or a lost message at a step.
-[[nodiscard]] std::uint32_t quick_danger(const Place& place);
+[[nodiscard]] std::uint32_t quick_danger(const FaultPlace& place);
 // Of a pause or a delay.
-[[nodiscard]] std::uint32_t slow_danger(const Place& place);
+[[nodiscard]] std::uint32_t slow_danger(const FaultPlace& place);
 
 // ---- rules ----
 

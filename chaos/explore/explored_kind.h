@@ -32,7 +32,7 @@ inline constexpr std::uint32_t kPerQuickStep = 5;
 inline constexpr std::uint32_t kRestartEstimateMs = 1500;  // in the cost of each rule
 
 // A step of the observation that is worth a fault (places.h), or any time.
-struct Place {
+struct FaultPlace {
   std::string row = {};        // of the grid; empty: any time
   const Step* step = nullptr;  // null: any time
   std::uint32_t distance = 0;  // to the nearest effect, in calls
@@ -77,7 +77,7 @@ enum class Site : std::uint8_t {
 
 struct Situation {
   Site site = Site::Workload;
-  Place place = {};
+  FaultPlace place = {};
   CellTarget victim = {};  // for the grid's column
   // Whom a rule hits here, and when. Its `kind` is that which is asked.
   CellRule aim = {};

@@ -14,14 +14,14 @@ namespace {
 
 class NetworkPlanner {
  public:
-  NetworkPlanner(const PlanContext& context, const std::vector<Place>& places,
+  NetworkPlanner(const PlanContext& context, const std::vector<FaultPlace>& places,
                  std::vector<std::string>& not_planned)
       : scope_(context.scope),
         workload_(context.workload),
         topology_(context.topology),
         places_(places),
         not_planned_(not_planned) {
-    for (const Place& place : places) {
+    for (const FaultPlace& place : places) {
       if (place.is_effect) effect_ = &place;
     }
   }
@@ -72,9 +72,9 @@ class NetworkPlanner {
 
   // Of the messages that fit: the last effect, else the next one, else the last one before it.
   template <typename Fits>
-  [[nodiscard]] const Place* nearest_message(StepKind kind, Fits fits) const {
-    const Place* out = nullptr;
-    for (const Place& place : places_) {
+  [[nodiscard]] const FaultPlace* nearest_message(StepKind kind, Fits fits) const {
+    const FaultPlace* out = nullptr;
+    for (const FaultPlace& place : places_) {
       const Step& step = *place.step;
       if (step.kind != kind || step.client || !fits(step)) continue;
       if (!place.is_effect && (place.background || place.polled || step.some_operations)) continue;
@@ -84,7 +84,7 @@ class NetworkPlanner {
     return out;
   }
 
-  void add(Site site, const Place& place, const CellTarget& target, std::uint32_t for_ms,
+  void add(Site site, const FaultPlace& place, const CellTarget& target, std::uint32_t for_ms,
            std::vector<std::string> cut_off = {}) {
     Situation& at = out_.emplace_back(situation_at(place, target));
     at.site = site;
@@ -94,8 +94,8 @@ class NetworkPlanner {
 
   void cut_tap(const std::string& tap) {
     const auto passes = [&tap](const Step& step) { return step.via == tap; };
-    const Place* request = nearest_message(StepKind::Request, passes);
-    const Place* answer = nearest_message(StepKind::Answer, passes);
+    const FaultPlace* request = nearest_message(StepKind::Request, passes);
+    const FaultPlace* answer = nearest_message(StepKind::Answer, passes);
     const CellTarget target{TargetKind::Tap, tap};
     const std::string member = member_behind(tap);
     if (answer != nullptr && answer->is_effect)
@@ -114,7 +114,7 @@ class NetworkPlanner {
     const auto can_be_cut = [this](const std::string& part) {
       return topology_.can_be_cut_off(part);
     };
-    const Place* answer = nearest_message(StepKind::Answer, [&](const Step& step) {
+    const FaultPlace* answer = nearest_message(StepKind::Answer, [&](const Step& step) {
       return std::ranges::any_of(step.senders, can_be_cut);
     });
     if (answer == nullptr || !answer->is_effect) return;
@@ -125,10 +125,10 @@ class NetworkPlanner {
 
   void cut_part(const std::string& part) {
     if (lists(senders_, part)) return;
-    const Place* request = nearest_message(StepKind::Request, [&part](const Step& step) {
+    const FaultPlace* request = nearest_message(StepKind::Request, [&part](const Step& step) {
       return lists(step.senders, part) || lists(step.receivers, part);
     });
-    add(Site::Cut, request == nullptr ? Place{} : *request, {TargetKind::Part, part},
+    add(Site::Cut, request == nullptr ? FaultPlace{} : *request, {TargetKind::Part, part},
         length_ms(part), {part});
   }
 
@@ -150,17 +150,17 @@ class NetworkPlanner {
   const experiment::ExploreScope& scope_;
   const WorkloadCells& workload_;
   const Topology& topology_;
-  const std::vector<Place>& places_;
+  const std::vector<FaultPlace>& places_;
   std::vector<std::string>& not_planned_;
-  const Place* effect_ = nullptr;     // the last one
-  std::vector<std::string> senders_;  // that cut_sender() has covered
+  const FaultPlace* effect_ = nullptr;  // the last one
+  std::vector<std::string> senders_;    // that cut_sender() has covered
   std::vector<Situation> out_;
 };
 
 }  // namespace
 
 std::vector<Situation> network_situations(const PlanContext& context,
-                                          const std::vector<Place>& places,
+                                          const std::vector<FaultPlace>& places,
                                           std::vector<std::string>& not_planned) {
   return NetworkPlanner(context, places, not_planned).all();
 }

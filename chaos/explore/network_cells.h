@@ -13,7 +13,7 @@ namespace roulette::chaos::explore {
 
 // Whether or not the scope allows a kind there. Adds what is left out to `not_planned`.
 [[nodiscard]] std::vector<Situation> network_situations(const PlanContext& context,
-                                                        const std::vector<Place>& places,
+                                                        const std::vector<FaultPlace>& places,
                                                         std::vector<std::string>& not_planned);
 
 }  // namespace roulette::chaos::explore

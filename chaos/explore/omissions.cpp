@@ -17,9 +17,10 @@ namespace {
 using Names = std::vector<std::string>;
 
 // Faults at random moments rarely meet an operation, so they alone must not give a pass.
-void note_blindness(const PlanContext& context, const std::vector<Place>& places, Plan& plan) {
-  const std::vector<const Place*> effects = first_and_last_effect(places);
-  const auto is_traced = [](const Place& place) {
+void note_blindness(const PlanContext& context, const std::vector<FaultPlace>& places,
+                    CellPlan& plan) {
+  const std::vector<const FaultPlace*> effects = first_and_last_effect(places);
+  const auto is_traced = [](const FaultPlace& place) {
     return place.step->irreversible && !place.step->senders.empty();
   };
   if (effects.empty()) {
@@ -34,7 +35,7 @@ void note_blindness(const PlanContext& context, const std::vector<Place>& places
                           "your service under `parts`, and put no proxy before the tap"));
   }
   const auto cannot_crash = [&](const ExploredPart& part) {
-    const auto is_sent_by_it = [&](const Place* place) {
+    const auto is_sent_by_it = [&](const FaultPlace* place) {
       return lists(place->step->senders, part.name);
     };
     return part.signal_obstacle && std::ranges::any_of(effects, is_sent_by_it);
@@ -43,7 +44,7 @@ void note_blindness(const PlanContext& context, const std::vector<Place>& places
   if (sender != context.topology.parts.end())
     plan.cells.push_back(gap_cell("a crash of its sender", sender->signal_obstacle->crash_gap));
   for (const ExploredTap& tap : context.topology.taps) {
-    const auto passes_it = [&](const Place& place) { return place.step->via == tap.name; };
+    const auto passes_it = [&](const FaultPlace& place) { return place.step->via == tap.name; };
     if (std::ranges::none_of(places, passes_it) && !has_rare_point(context.observation, tap.name))
       plan.cells.push_back(
           gap_cell("tap " + tap.name, "no message passed it. Point your service at " + tap.address +
@@ -53,7 +54,8 @@ void note_blindness(const PlanContext& context, const std::vector<Place>& places
 
 }  // namespace
 
-void note_omissions(const PlanContext& context, const std::vector<Place>& places, Plan& plan) {
+void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& places,
+                    CellPlan& plan) {
   const Observation& observation = context.observation;
   note_blindness(context, places, plan);
   Names spared;

@@ -10,6 +10,7 @@
 
 namespace roulette::chaos::explore {
 
-void note_omissions(const PlanContext& context, const std::vector<Place>& places, Plan& plan);
+void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& places,
+                    CellPlan& plan);
 
 }  // namespace roulette::chaos::explore

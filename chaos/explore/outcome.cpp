@@ -64,22 +64,24 @@ void take_fault(const json& line, CellOutcome& cell, Window& window) {
   const bool is_first = window.fault_ids.empty();
   const auto id = line.value("fault_id", std::uint64_t{0});
   window.fault_ids.insert(id);
-  Injection injection = line.value("proven", false) ? Injection::Proven : Injection::NotProven;
+  InjectionStatus injection =
+      line.value("proven", false) ? InjectionStatus::Proven : InjectionStatus::NotProven;
   if (line.value("fired", false)) {
     const std::int64_t sent_us = time_in(line.value("proof", json()), "sent_us").value_or(0);
     window.from_us = std::min(window.from_us, sent_us);
     window.to_us = std::max(window.to_us, time_in(line, "ready_us").value_or(sent_us));
     collect_texts(line.value("proof", json()), window.named);
-    cell.struck.push_back(line.value("victim", ""));
+    cell.victim_names.push_back(line.value("victim", ""));
   } else {
-    injection = line.value("had_turn", true) ? Injection::NotReached : Injection::NotTried;
+    injection =
+        line.value("had_turn", true) ? InjectionStatus::NotReached : InjectionStatus::NotTried;
   }
   if (is_first) cell.fault_id = id;
   if (const auto due = time_in(line, "due_us"), passed = time_in(line, "passed_us"); due && passed)
     cell.took_ms = std::max(cell.took_ms, static_cast<double>(*passed - *due) / 1000);
-  if (!is_first && cell.injection != Injection::Proven) return;
+  if (!is_first && cell.injection != InjectionStatus::Proven) return;
   cell.injection = injection;
-  cell.reason = injection == Injection::Proven ? "" : line.value("why_not", "");
+  cell.reason = injection == InjectionStatus::Proven ? "" : line.value("why_not", "");
 }
 
 // When the operation of a finding was at work: from its first request until it took effect, and
@@ -171,7 +173,7 @@ class Blame {
     std::optional<std::size_t> slowest;
     const auto length = [this](std::size_t i) { return windows_[i].to_us - windows_[i].from_us; };
     for (std::size_t i = 0; i < windows_.size(); ++i) {
-      if (std::ranges::count(out_.cells[i].struck, part) == 0) continue;
+      if (std::ranges::count(out_.cells[i].victim_names, part) == 0) continue;
       if (!slowest || length(i) == 0 || length(i) > length(*slowest)) slowest = i;
     }
     if (slowest) suspect(*slowest);
@@ -259,8 +261,8 @@ void summarise(const WorkloadCells& workload, const judge::Verdict& verdict, Run
   out.summary = verdict.summary;
   out.finding.text = judge::text_of(first);
   // A timeline knows which fault the operation met.
-  const bool has_story = !verdict.stories.empty() && verdict.stories.front().rule == first.code;
-  out.finding.remedy = has_story ? verdict.stories.front().remedy : judge::remedy_of(first);
+  const bool has_timeline = !verdict.stories.empty() && verdict.stories.front().rule == first.code;
+  out.finding.remedy = has_timeline ? verdict.stories.front().remedy : judge::remedy_of(first);
 }
 
 }  // namespace

@@ -15,12 +15,12 @@
 
 namespace roulette::chaos::explore {
 
-enum class Injection : std::uint8_t { NotTried, NotReached, NotProven, Proven };
+enum class InjectionStatus : std::uint8_t { NotTried, NotReached, NotProven, Proven };
 
 struct CellOutcome {
-  Injection injection = Injection::NotTried;
+  InjectionStatus injection = InjectionStatus::NotTried;
   std::string reason;  // unless it is proven
-  std::vector<std::string> struck;
+  std::vector<std::string> victim_names;
   std::uint32_t rule = 0;
   std::uint64_t fault_id = 0;
   double took_ms = 0;
@@ -31,13 +31,13 @@ struct RunOutcome {
   std::optional<judge::VerdictKind> verdict;  // nothing: the run ended with an error
   bool interrupted = false;                   // by a signal, a stop rule or the emergency stop
   std::string summary;                        // the first reason against a pass
-  Finding finding;                            // of a failure: its invariant, code, text and remedy
+  ExplorationFinding finding;                 // of a failure: its invariant, code, text and remedy
   std::vector<CellOutcome> cells;             // in the run's order
   std::vector<std::size_t> suspects;          // positions in `cells`, the likeliest first
   bool harm_without_fault = false;  // an operation went wrong that no fault was injected into
   bool has_lasting_doubt = false;   // about the system, such as a stall (doubts.h)
   bool stopped_by_rule = false;     // for what the system did, not by an operator
-  std::uint32_t held_ms = 0;        // see Hold
+  std::uint32_t held_ms = 0;        // see WorkloadHold
 };
 
 // `cells` are those of the run, in its order. Does not set `folder` and `stopped_by_rule`.

@@ -43,7 +43,7 @@ class Places {
     }
   }
 
-  std::vector<Place> all() {
+  std::vector<FaultPlace> all() {
     const std::vector<Step>& steps = observation_.steps;
     const std::vector<std::uint32_t> distances = distances_of_steps();
     for (std::size_t i = 0; i < steps.size(); ++i) {
@@ -58,7 +58,7 @@ class Places {
           {"", &step, step.irreversible ? 0U : kUnknownDistance, idle, false});
     }
     std::map<std::string, std::size_t> seen;
-    for (Place& place : out_) {
+    for (FaultPlace& place : out_) {
       if (rows_[place.row] > 1) place.row += kRowNumber + std::to_string(++seen[place.row]);
     }
     return std::move(out_);
@@ -87,7 +87,7 @@ class Places {
     return !is_message(step) && !step.irreversible && servers_.contains(step.via);
   }
 
-  void add(const std::string& suffix, Place place) {
+  void add(const std::string& suffix, FaultPlace place) {
     const Step& step = *place.step;
     if (is_servers_call(step)) {
       if (step.kind == StepKind::AfterCall || !servers_calls_.insert(step.point).second) return;
@@ -124,18 +124,18 @@ class Places {
   const Observation& observation_;
   std::set<std::string> servers_, servers_calls_;
   std::map<std::string, std::size_t> rows_;
-  std::vector<Place> out_;
+  std::vector<FaultPlace> out_;
 };
 
 }  // namespace
 
 // Many messages that lead to a response are irreversible, so there the last one stands for all.
 // Steps of only some operations count if every operation has none.
-std::vector<Place> places_of(const OperationShape& shape, const Observation& observation) {
-  std::vector<Place> places = Places(observation).all();
+std::vector<FaultPlace> places_of(const OperationShape& shape, const Observation& observation) {
+  std::vector<FaultPlace> places = Places(observation).all();
   const bool in_every_operation = std::ranges::any_of(observation.steps, &Step::irreversible);
-  Place* last = nullptr;
-  for (Place& place : places) {
+  FaultPlace* last = nullptr;
+  for (FaultPlace& place : places) {
     if (!place.step->irreversible) continue;
     place.distance = 1;
     if (place.step->some_operations && in_every_operation) continue;
@@ -156,9 +156,9 @@ std::vector<Place> places_of(const OperationShape& shape, const Observation& obs
   return places;
 }
 
-std::vector<const Place*> first_and_last_effect(const std::vector<Place>& places) {
-  std::vector<const Place*> out;
-  for (const Place& place : places) {
+std::vector<const FaultPlace*> first_and_last_effect(const std::vector<FaultPlace>& places) {
+  std::vector<const FaultPlace*> out;
+  for (const FaultPlace& place : places) {
     if (!place.is_effect) continue;
     out.resize(std::min<std::size_t>(out.size(), 1));
     out.push_back(&place);
@@ -166,7 +166,7 @@ std::vector<const Place*> first_and_last_effect(const std::vector<Place>& places
   return out;
 }
 
-Situation situation_at(const Place& place, const CellTarget& target) {
+Situation situation_at(const FaultPlace& place, const CellTarget& target) {
   Situation at{.place = place, .aim = {.target = target}};
   if (target.kind != TargetKind::Tap && target.kind != TargetKind::Workload) at.victim = target;
   if (place.step == nullptr) return at;

@@ -11,12 +11,13 @@
 namespace roulette::chaos::explore {
 
 // They point into `observation`.
-[[nodiscard]] std::vector<Place> places_of(const OperationShape& shape,
-                                           const Observation& observation);
+[[nodiscard]] std::vector<FaultPlace> places_of(const OperationShape& shape,
+                                                const Observation& observation);
 // Of the places that are an effect: none, one or two.
-[[nodiscard]] std::vector<const Place*> first_and_last_effect(const std::vector<Place>& places);
+[[nodiscard]] std::vector<const FaultPlace*> first_and_last_effect(
+    const std::vector<FaultPlace>& places);
 
 // Its rules hit `target` at this place. A named part may be another instance than the step's.
-[[nodiscard]] Situation situation_at(const Place& place, const CellTarget& target);
+[[nodiscard]] Situation situation_at(const FaultPlace& place, const CellTarget& target);
 
 }  // namespace roulette::chaos::explore

@@ -41,9 +41,9 @@ class Planner {
         topology_(topology_of(explored, scope, workload)),
         context_{scope, workload, topology_, observation} {}
 
-  Plan first_faults() {
-    const std::vector<Place> places = places_of(workload_.operation, observation_);
-    for (const Place& place : places) faults_at(place);
+  CellPlan first_faults() {
+    const std::vector<FaultPlace> places = places_of(workload_.operation, observation_);
+    for (const FaultPlace& place : places) faults_at(place);
     for (const std::string& part : context_.scope.parts) faults_of_part(part, places);
     faults_of_workload(places);
     for (const Situation& at : network_situations(context_, places, out_.not_planned))
@@ -54,7 +54,7 @@ class Planner {
   }
 
   // A fault at an answer leaves the most undone. The calls that only a recovery makes come first.
-  Plan second_faults(Cell first, std::vector<Step> recovery) {
+  CellPlan second_faults(Cell first, std::vector<Step> recovery) {
     const auto is_usual = [this](const Step& step) {
       return has_point(observation_.steps, step.point);
     };
@@ -68,9 +68,9 @@ class Planner {
     std::ranges::stable_partition(recovery, std::not_fn(is_usual));
     recovery.resize(std::min(recovery.size(), kMostRecoverySteps));
     // A relay passes a member's messages on to the others, and those must stay up.
-    if (workload_.quorum && !first.result.struck.empty()) {
+    if (workload_.quorum && !first.result.victim_names.empty()) {
       CellRule& crash = first.rules.front();
-      crash.target = {TargetKind::Part, first.result.struck.front()};
+      crash.target = {TargetKind::Part, first.result.victim_names.front()};
       crash.among.clear();
       crash.other_instance = true;
     }
@@ -125,7 +125,7 @@ class Planner {
 
   // The sender or the receiver. Any replica may turn out to be the one, also one that the
   // observation did not see.
-  [[nodiscard]] std::optional<Situation> party_at(const Place& place, TargetKind party,
+  [[nodiscard]] std::optional<Situation> party_at(const FaultPlace& place, TargetKind party,
                                                   Names seen) const {
     const auto is_spared = [this](const std::string& part) {
       return !topology_.takes_signals(part);
@@ -142,13 +142,13 @@ class Planner {
     return at;
   }
 
-  [[nodiscard]] Situation part_at(const Place& place, const std::string& part) const {
+  [[nodiscard]] Situation part_at(const FaultPlace& place, const std::string& part) const {
     Situation at = situation_at(place, {TargetKind::Part, part});
     at.length_ms = down_ms({part});
     return at;
   }
 
-  [[nodiscard]] static Situation message_at(const Place& place) {
+  [[nodiscard]] static Situation message_at(const FaultPlace& place) {
     return situation_at(place, {TargetKind::Tap, place.step->via});
   }
 
@@ -170,7 +170,7 @@ class Planner {
 
   // To kill the receiver of a request is to lose that request and to kill it at any time, which
   // are cells of their own. A dependency is not under test, so it is hit only where that matters.
-  void faults_at(const Place& place) {
+  void faults_at(const FaultPlace& place) {
     const Step& step = *place.step;
     const bool is_answer = step.kind == StepKind::Answer;
     const bool of_operation = !place.background && !place.polled;
@@ -191,12 +191,12 @@ class Planner {
       offer(Site::SlowCall, message_at(place));
   }
 
-  void faults_of_part(const std::string& name, const std::vector<Place>& places) {
+  void faults_of_part(const std::string& name, const std::vector<FaultPlace>& places) {
     if (!topology_.takes_signals(name)) return;
     const ExploredPart& part = *std::ranges::find(topology_.parts, name, &ExploredPart::name);
     offer(part.is_dependency ? Site::Dependency : Site::AnyTime, part_at({}, name));
     if (part.is_dependency) return;
-    const std::vector<const Place*> effects = first_and_last_effect(places);
+    const std::vector<const FaultPlace*> effects = first_and_last_effect(places);
     // A part that takes no part in the irreversible call may be needed to record it.
     if (!effects.empty() && !is_member(name)) {
       const Step& step = *effects.back()->step;
@@ -210,10 +210,10 @@ class Planner {
   }
 
   // A part that syncs on a timer would often do so while a fault at a message is being injected.
-  void faults_before_sync(const std::string& part, const std::vector<Place>& places) {
-    const Place* chosen = nullptr;
+  void faults_before_sync(const std::string& part, const std::vector<FaultPlace>& places) {
+    const FaultPlace* chosen = nullptr;
     bool syncs_in_operation = false;
-    for (const Place& place : places) {
+    for (const FaultPlace& place : places) {
       const std::optional<experiment::CallPoint> call =
           experiment::parse_call_point(place.step->point);
       if (!call || call->part != part || call->call != "fsync" || call->after) continue;
@@ -227,30 +227,32 @@ class Planner {
   }
 
   // Where something must be on disk. Each fault of a disk needs a run of its own, so they are few.
-  [[nodiscard]] std::vector<const Place*> promises(const std::vector<Place>& places) const {
-    std::vector<const Place*> out = first_and_last_effect(places);
+  [[nodiscard]] std::vector<const FaultPlace*> promises(
+      const std::vector<FaultPlace>& places) const {
+    std::vector<const FaultPlace*> out = first_and_last_effect(places);
     if (workload_.operation.effect != Effect::LaterCall) return out;
     // What was accepted must be on disk by then. That includes what precedes the effect.
-    if (const Place* accepted = place_after_acceptance(places)) {
+    if (const FaultPlace* accepted = place_after_acceptance(places)) {
       if (out.size() > 1) out.erase(out.begin());
       if (std::ranges::count(out, accepted) == 0) out.insert(out.begin(), accepted);
     }
     return out;
   }
 
-  [[nodiscard]] const Place* place_after_acceptance(const std::vector<Place>& places) const {
-    for (const Place& place : places) {
+  [[nodiscard]] const FaultPlace* place_after_acceptance(
+      const std::vector<FaultPlace>& places) const {
+    for (const FaultPlace& place : places) {
       if (place.step->client && place.step->kind == StepKind::AfterCall) return &place;
     }
-    const auto later = std::ranges::find_if(places, [this](const Place& place) {
+    const auto later = std::ranges::find_if(places, [this](const FaultPlace& place) {
       return !place.background && !place.polled && place.step->at_ms > observation_.accepted_ms;
     });
     return later == places.end() ? nullptr : &*later;
   }
 
-  void faults_at_promises(const std::string& part, const std::vector<const Place*>& places) {
+  void faults_at_promises(const std::string& part, const std::vector<const FaultPlace*>& places) {
     if (places.empty()) offer(Site::LastPromise, part_at({}, part));
-    for (const Place* place : places) {
+    for (const FaultPlace* place : places) {
       Situation at = part_at(*place, part);
       // One of several replicas may never be the sender again.
       if (place->step->senders == Names{part} && !is_member(part))
@@ -259,11 +261,11 @@ class Planner {
     }
   }
 
-  void faults_of_workload(const std::vector<Place>& places) {
-    const std::vector<const Place*> effects = first_and_last_effect(places);
+  void faults_of_workload(const std::vector<FaultPlace>& places) {
+    const std::vector<const FaultPlace*> effects = first_and_last_effect(places);
     for (const std::string& member : workload_.quorum ? workload_.quorum->members : Names{}) {
       if (topology_.takes_signals(member))
-        offer(Site::Member, part_at(effects.empty() ? Place{} : *effects.front(), member));
+        offer(Site::Member, part_at(effects.empty() ? FaultPlace{} : *effects.front(), member));
     }
     offer(Site::Workload, {});
     if (workload_.not_planned) out_.not_planned = workload_.not_planned(context_);
@@ -279,13 +281,13 @@ class Planner {
   const Topology topology_;
   const PlanContext context_;
   const std::vector<const ExploredKind*> kinds_ = explored_kinds(workload_);
-  Plan out_;
+  CellPlan out_;
 };
 
 }  // namespace
 
-Plan plan_cells(const experiment::Experiment& explored, const experiment::ExploreScope& scope,
-                const WorkloadCells& workload, const Observation& observation) {
+CellPlan plan_cells(const experiment::Experiment& explored, const experiment::ExploreScope& scope,
+                    const WorkloadCells& workload, const Observation& observation) {
   return Planner(explored, scope, workload, observation).first_faults();
 }
 
@@ -294,10 +296,10 @@ bool has_second_faults(const WorkloadCells& workload, const Cell& cell) {
          cell.danger >= kAtEffect - kPerQuickStep;
 }
 
-Plan plan_second_faults(const experiment::Experiment& explored,
-                        const experiment::ExploreScope& scope, const WorkloadCells& workload,
-                        const Observation& observation, const Cell& first,
-                        const std::vector<Step>& recovery) {
+CellPlan plan_second_faults(const experiment::Experiment& explored,
+                            const experiment::ExploreScope& scope, const WorkloadCells& workload,
+                            const Observation& observation, const Cell& first,
+                            const std::vector<Step>& recovery) {
   return Planner(explored, scope, workload, observation).second_faults(first, recovery);
 }
 
@@ -311,7 +313,7 @@ Cell gap_cell(const std::string& name, const std::string& reason) {
   return cell;
 }
 
-Cell longer_hold(const Hold& hold, const Cell& planned, std::uint32_t for_ms) {
+Cell longer_hold(const WorkloadHold& hold, const Cell& planned, std::uint32_t for_ms) {
   CellDraft draft{planned.rules};
   draft.rules.front().parameters[kForMs] = for_ms;
   Cell cell = cell_of(planned.result.point, planned.victim, std::move(draft));

@@ -15,27 +15,28 @@ namespace roulette::chaos::explore {
 
 inline constexpr std::uint32_t kMostAttempts = 3;  // of one cell
 
-struct Plan {
+struct CellPlan {
   std::vector<Cell> cells;  // in the order of the grid's rows
   std::vector<std::string> not_planned;
 };
 
-[[nodiscard]] Plan plan_cells(const experiment::Experiment& explored,
-                              const experiment::ExploreScope& scope, const WorkloadCells& workload,
-                              const Observation& observation);
+[[nodiscard]] CellPlan plan_cells(const experiment::Experiment& explored,
+                                  const experiment::ExploreScope& scope,
+                                  const WorkloadCells& workload, const Observation& observation);
 
 // Whether a second fault is tried during the recovery from this cell.
 [[nodiscard]] bool has_second_faults(const WorkloadCells& workload, const Cell& cell);
 // `recovery`: what the system did when it recovered from `first`.
-[[nodiscard]] Plan plan_second_faults(const experiment::Experiment& explored,
-                                      const experiment::ExploreScope& scope,
-                                      const WorkloadCells& workload, const Observation& observation,
-                                      const Cell& first, const std::vector<Step>& recovery);
+[[nodiscard]] CellPlan plan_second_faults(const experiment::Experiment& explored,
+                                          const experiment::ExploreScope& scope,
+                                          const WorkloadCells& workload,
+                                          const Observation& observation, const Cell& first,
+                                          const std::vector<Step>& recovery);
 
 // Stands for something that a `pass` needs and no run can show. It has no fault and is never tried.
 [[nodiscard]] Cell gap_cell(const std::string& name, const std::string& reason);
 
 // The planned cell of KindRole::Hold with another length. Its danger is 0.
-[[nodiscard]] Cell longer_hold(const Hold& hold, const Cell& planned, std::uint32_t for_ms);
+[[nodiscard]] Cell longer_hold(const WorkloadHold& hold, const Cell& planned, std::uint32_t for_ms);
 
 }  // namespace roulette::chaos::explore

@@ -22,7 +22,7 @@ constexpr std::size_t kMostRunsForFinding = 32;
 
 // At least its first fault: a run that sees a violation stops at once.
 bool is_injected(const CellOutcome& cell) {
-  return cell.injection == Injection::Proven || !cell.struck.empty();
+  return cell.injection == InjectionStatus::Proven || !cell.victim_names.empty();
 }
 
 // Whether `other` kills too, at the same point, and does more: to a disk, or with a second fault.
@@ -69,7 +69,7 @@ std::deque<CellList> smaller_lists(const CellList& failing) {
   return out;
 }
 
-Plan doubt_of(const RunOutcome& outcome) {
+CellPlan doubt_of(const RunOutcome& outcome) {
   return {{gap_cell(outcome.folder,
                     "this run left a doubt that no other run can remove: " + outcome.summary)},
           {}};
@@ -88,7 +88,7 @@ bool Search::is_hold(const Cell& cell) const {
   return role_of(workload_, cell) == KindRole::Hold;
 }
 
-void Search::add(const Plan& plan) {
+void Search::add(const CellPlan& plan) {
   std::vector<Cell>& cells = exploration_.cells;
   for (const Cell& cell : plan.cells) {
     const auto same = [&](const Cell& known) { return known.result.id == cell.result.id; };
@@ -155,8 +155,8 @@ void Search::decide(std::size_t cell, CellStatus status, const std::string& reas
   record::CellResult& result = decided.result;
   result.status = status;
   result.reason = reason;
-  result.life = outcome.folder;
-  result.struck = seen.struck;
+  result.run_folder = outcome.folder;
+  result.victim_names = seen.victim_names;
   result.fault_id = seen.fault_id;
   result.took_ms = seen.took_ms;
 }
@@ -179,9 +179,9 @@ void Search::take_pass(const Trial& trial, const RunOutcome& outcome) {
     const CellOutcome& seen = outcome.cells.at(i);
     Cell& cell = exploration_.cells.at(trial.cells[i]);
     if (!is_open(cell)) continue;
-    if (seen.injection == Injection::Proven) {
+    if (seen.injection == InjectionStatus::Proven) {
       decide(trial.cells[i], CellStatus::Exercised, "", outcome, seen);
-    } else if (seen.injection != Injection::NotTried || i == 0) {
+    } else if (seen.injection != InjectionStatus::NotTried || i == 0) {
       decide(trial.cells[i], CellStatus::Unreachable, seen.reason, outcome, seen);
       ++cell.attempts;
     }
@@ -199,13 +199,15 @@ void Search::take_doubt(const Trial& trial, const RunOutcome& outcome) {
   };
   for (std::size_t i = 0; i < trial.cells.size(); ++i) {
     const CellOutcome& seen = outcome.cells.at(i);
-    if (seen.injection == Injection::NotReached) set_aside(i, CellStatus::Unreachable, seen.reason);
-    if (seen.injection != Injection::NotProven) continue;
+    if (seen.injection == InjectionStatus::NotReached)
+      set_aside(i, CellStatus::Unreachable, seen.reason);
+    if (seen.injection != InjectionStatus::NotProven) continue;
     set_aside(i, CellStatus::Unproven, seen.reason);
     explained = true;
   }
-  const bool any_tried = std::ranges::any_of(
-      outcome.cells, [](const CellOutcome& one) { return one.injection != Injection::NotTried; });
+  const bool any_tried = std::ranges::any_of(outcome.cells, [](const CellOutcome& one) {
+    return one.injection != InjectionStatus::NotTried;
+  });
   if (!any_tried && !trial.cells.empty()) set_aside(0, CellStatus::Unproven, "");
   if (explained || outcome.suspects.empty()) return;
   set_aside(outcome.suspects.front(), CellStatus::Unproven, "");
@@ -213,7 +215,7 @@ void Search::take_doubt(const Trial& trial, const RunOutcome& outcome) {
 }
 
 void Search::take_failure(const Trial& trial, const RunOutcome& outcome) {
-  Finding& finding = exploration_.findings.emplace_back(outcome.finding);
+  ExplorationFinding& finding = exploration_.findings.emplace_back(outcome.finding);
   finding.first_run = outcome.folder;
   finding.after_s = exploration_.used_s;
   suspect(trial, outcome);
@@ -234,7 +236,7 @@ void Search::suspect(const Trial& trial, const RunOutcome& outcome) {
   if (!outcome.harm_without_fault && ranked.size() > 1)
     std::erase_if(ranked,
                   [&](std::size_t i) { return is_hold(exploration_.cells[trial.cells[i]]); });
-  Finding& finding = exploration_.findings.back();
+  ExplorationFinding& finding = exploration_.findings.back();
   finding.cells.clear();
   for (const std::size_t i : ranked) {
     if (candidates_.size() < kSingleSuspects) candidates_.push_back({trial.cells[i]});
@@ -282,8 +284,8 @@ void Search::take_repetition(const Trial& trial, const RunOutcome& outcome) {
     // Earlier suspects have not been shown to do harm, and are tried again in their turn.
     for (const std::size_t cell : suspects_) decide(cell, CellStatus::NotRun, "", {}, {});
     suspects_ = failing;
-    Finding& finding = exploration_.findings.back();
-    const Finding before = std::exchange(finding, outcome.finding);
+    ExplorationFinding& finding = exploration_.findings.back();
+    const ExplorationFinding before = std::exchange(finding, outcome.finding);
     finding.first_run = before.first_run;
     finding.repeated_run = outcome.folder;
     finding.after_s = before.repeated_run.empty() ? exploration_.used_s : before.after_s;
@@ -318,7 +320,7 @@ void Search::shrink(const CellList& failing, const RunOutcome& outcome) {
   if (failing.size() != 1) return;
   const Cell& cell = cells[failing.front()];
   const bool retried =
-      cell.result.struck.size() > 1 && cell.result.struck.back() == experiment::kClient;
+      cell.result.victim_names.size() > 1 && cell.result.victim_names.back() == experiment::kClient;
   const bool hits_part = std::ranges::count(cell.rules, RuleForm::Signal, &CellRule::form) > 0;
   for (std::size_t i = 0; i < cells.size(); ++i) {
     const bool only_holds = is_hold(cells[i]) && cells[i].danger > 0;

@@ -22,7 +22,7 @@ class Search {
   Search(Exploration& exploration, WorkloadCells workload)
       : exploration_(exploration), workload_(std::move(workload)) {}
 
-  void add(const Plan& plan);
+  void add(const CellPlan& plan);
   // Nothing when no cell is left. `load_s`: about how long the cells may take; there is always one.
   [[nodiscard]] std::optional<Trial> next(double load_s) const;
   // The run has been appended to Exploration::runs.

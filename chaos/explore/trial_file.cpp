@@ -17,7 +17,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::uint32_t kUndisturbedS = 2;
+constexpr std::uint32_t kBaselineS = 2;
 constexpr std::uint32_t kWithoutFaultsS = 10;  // the load of a run that has no cell
 constexpr std::uint32_t kLeastWaitMs = 4000, kMostWaitMs = 120'000;
 constexpr double kSlackS = 60;  // for cells that take longer than estimated
@@ -41,9 +41,9 @@ Result<json> changes_for(const experiment::Experiment& explored, const Explorati
   double cost_s = 0;
   for (const std::size_t i : cells) cost_s += exploration.cells[i].cost_ms / 1000.0;
   json workload = document.at("extensions").at(0).at("workload");
-  workload["undisturbed_s"] = kUndisturbedS;
+  workload["undisturbed_s"] = kBaselineS;
   const double length_s = std::min(cells.empty() ? kWithoutFaultsS : 2 * cost_s + kSlackS, load_s);
-  workload["duration_s"] = std::max(static_cast<std::uint32_t>(length_s), 2 * kUndisturbedS);
+  workload["duration_s"] = std::max(static_cast<std::uint32_t>(length_s), 2 * kBaselineS);
   json out = {{"workload", workload}};
   if (cells.empty()) return out;
   out["faults"] = rules_json(rules_of(exploration, cells));
@@ -75,7 +75,8 @@ Result<experiment::Experiment> trial_experiment(const experiment::Experiment& ex
 }
 
 Result<std::string> reproduction_text(const experiment::Experiment& explored,
-                                      const Exploration& exploration, const Finding& finding) {
+                                      const Exploration& exploration,
+                                      const ExplorationFinding& finding) {
   const CellList cells = cells_named(exploration, finding.cells);
   Result<json> changes = changes_for(explored, exploration, cells, HUGE_VAL);
   if (!changes) return changes.error();

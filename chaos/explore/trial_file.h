@@ -18,6 +18,6 @@ namespace roulette::chaos::explore {
 // YAML, with the explanation and the remedy in its description.
 [[nodiscard]] Result<std::string> reproduction_text(const experiment::Experiment& explored,
                                                     const Exploration& exploration,
-                                                    const Finding& finding);
+                                                    const ExplorationFinding& finding);
 
 }  // namespace roulette::chaos::explore

@@ -37,7 +37,7 @@ struct Quorum {
 
 // The workload keeps operations from completing while a fault lasts. That alone may do harm, so
 // one of its kinds (KindRole::Hold) does nothing else, for as long as its `for_ms` says.
-struct Hold {
+struct WorkloadHold {
   std::uint32_t most_ms = 0;
   std::function<std::uint32_t(const judge::Verdict&)> held_ms;  // in that run, in total
   std::function<std::string(std::uint32_t for_ms)> sentence;
@@ -73,7 +73,7 @@ struct WorkloadCells {
 
   // ---- the runs
   double watch_s = 0;  // about how long a run goes on after its last cell
-  std::optional<Hold> hold;
+  std::optional<WorkloadHold> hold;
   // The arguments by which its findings name an operation and an effect of it. The records of taps
   // name the effect by the same key.
   std::string operation_argument, effect_argument;

@@ -36,8 +36,8 @@ struct SentRequest {
   std::string intent;
   std::int64_t invoked_us = 0, ended_us = 0;
   bool answered = false;
-  int status = 0;    // HTTP; 0 from a driver
-  std::string told;  // "accepted", "refused" or "unknown"
+  int status = 0;       // HTTP; 0 from a driver
+  std::string outcome;  // "accepted", "refused" or "unknown"
 };
 using RequestsByKey = std::map<std::string, std::vector<SentRequest>>;
 

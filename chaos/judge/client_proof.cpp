@@ -17,7 +17,7 @@ std::optional<Finding> client_fault_defect(
     const auto found = named.find(one->key);
     if (found == named.end() || one->get() || one->conflict()) continue;
     found->second.push_back(
-        {one->intent, one->invoked_us, one->answered_us, one->answered, one->status, one->told});
+        {one->intent, one->invoked_us, one->answered_us, one->answered, one->status, one->outcome});
   }
   const auto defect = kind->history_defect(fault, named);
   if (!defect) return std::nullopt;

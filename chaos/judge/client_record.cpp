@@ -11,7 +11,7 @@ std::uint16_t ClientReader::read(const std::string& run_dir, RunRecords& records
       read_records(run_dir, record::kHistoryRecord.path, record::kHistoryRecord.format, records,
                    [this](Fields& fields) { take(fields); });
   Source& source = records.sources[index];
-  if (!source.whole()) return index;
+  if (!source.complete()) return index;
   if (!ended_) note_defect(source, 0, "the client never ended its record");
   report_missing(source);
   // An outcome that was lost here could have been any.
@@ -84,10 +84,10 @@ void ClientReader::take_outcome(Fields& fields, bool answered) {
     sent.id = scratch::Text(line.id);
     sent.state = scratch::Text(line.state);
     sent.problem = scratch::Text(line.problem);
-    sent.told = scratch::Text(line.told);
+    sent.outcome = scratch::Text(line.outcome);
     take_result(fields, found->second);
     if (!fields.good()) return;
-    const bool from_driver = status == 0 && !sent.told.empty();
+    const bool from_driver = status == 0 && !sent.outcome.empty();
     if (!from_driver && (status < 100 || status > 599))
       return fields.fail("status " + std::to_string(status) + " is not an HTTP status");
     sent.status = static_cast<int>(status);

@@ -26,7 +26,8 @@ struct ClientRequest {  // an invoke, then an answer or a no_answer
   int status = 0;
   scratch::Text id, state, problem;
   scratch::Text error;  // why no answer came
-  scratch::Text told;   // how the client understood the answer; empty where the record does not say
+  scratch::Text
+      outcome;  // how the client understood the answer; empty where the record does not say
   [[nodiscard]] bool get() const { return intent == "poll" || intent == "resolve"; }
   [[nodiscard]] bool conflict() const { return intent == "conflict"; }
   [[nodiscard]] bool ok() const { return answered && status >= 200 && status < 300; }

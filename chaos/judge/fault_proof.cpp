@@ -54,11 +54,11 @@ bool held_for(const RunRecords& records, const FaultRecord& fault) {
     return seen.fate == "held" && seen.tap == point->tap && seen.answer == point->answer &&
            names_method(seen.method, point->method) && seen.t_us <= fault.sent_us;
   });
-  const auto struck =
+  const auto injected =
       std::count_if(records.faults.begin(), records.faults.end(), [&](const FaultRecord& other) {
         return other.fired && other.point == fault.point && other.sent_us <= fault.sent_us;
       });
-  return held >= struck;
+  return held >= injected;
 }
 
 bool call_was_held(const RunRecords& records, const FaultRecord& fault) {

@@ -8,7 +8,7 @@ namespace roulette::chaos::judge {
 
 bool Findings::need(std::uint16_t index) {
   const Source& source = records_.source(index);
-  if (source.whole()) return true;
+  if (source.complete()) return true;
   const std::uint64_t defects = source.defects.size() + source.more_defects;
   if (defects <= 1)
     inconclusive(source.first_defect());

@@ -29,7 +29,7 @@ bool was_read(const RunRecords& records, const std::string& file) {
 void prove_faults(const CheckerList& list, Assessment& out) {
   Verdict& verdict = out.verdict;
   const Source& source = list.records->source(list.records->faults_file);
-  if (!source.whole())
+  if (!source.complete())
     out.doubt(Topic::Faults, Finding("faults-unreadable").because(source.first_defect()));
   std::set<std::uint64_t> waived;
   for (FaultRecord& fault : list.records->faults) {
@@ -72,14 +72,14 @@ void check_sources(const RunRecords& records, Assessment& out) {
   std::set<std::string> excused;  // a process that was lost for good may have exported nothing
   for (const std::string& name : records.lost()) excused.insert("state/" + name + ".ndjson");
   for (const Source& source : records.sources) {
-    if (!source.whole() && (source.present || !excused.contains(source.file)))
+    if (!source.complete() && (source.present || !excused.contains(source.file)))
       out.doubt(Topic::Records, source.first_defect());
   }
 }
 
 void check_nothing_unread(const RunRecords& records, Assessment& out) {
   const auto& memory_mb = out.facts.memory_mb;  // a matrix's cluster measures none
-  for (const Spawned& e : records.log().spawned) {
+  for (const ProcessSpawned& e : records.log().spawned) {
     const std::string role = e.name.substr(0, e.name.rfind('-'));
     if (!memory_mb.empty() && !memory_mb.contains(role))
       return out.doubt(Topic::Records, {"memory-not-recorded", {{"role", role}}});

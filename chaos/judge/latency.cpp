@@ -13,7 +13,7 @@ PhaseSamples samples_by_phase(const Events& events, const std::vector<Wait>& wai
   const Phases phases = phases_of(events);
   PhaseSamples out;
   for (const Wait& wait : waits) {
-    if (!phases.undisturbed || wait.start_us < *phases.undisturbed) continue;
+    if (!phases.baseline || wait.start_us < *phases.baseline) continue;
     if (phases.drain && wait.start_us >= *phases.drain) continue;
     const bool disturbed =
         phases.disturbed && std::max(wait.start_us, wait.end_us) >= *phases.disturbed;

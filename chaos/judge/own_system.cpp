@@ -26,11 +26,12 @@ constexpr std::size_t kMaxPointsNamed = 24;
 std::optional<Finding> terms_defect(const std::string& run_dir, const experiment::SystemPlan& plan,
                                     const std::vector<std::string>& environment_keys) {
   const std::string name = "environment.json";
-  const json told = read_document(run_dir + "/" + name, "roulette-environment");
-  if (told.is_null()) return Finding("file-reformatted", {{"file", name}});
-  if (told.value("terms", json()) != json::parse(experiment::terms_json(plan)))
+  const json recorded = read_document(run_dir + "/" + name, "roulette-environment");
+  if (recorded.is_null()) return Finding("file-reformatted", {{"file", name}});
+  if (recorded.value("terms", json()) != json::parse(experiment::terms_json(plan)))
     return Finding("terms-differ", {{"file", name}});
-  const json parts = told.value("parts", json::object()), taps = told.value("taps", json::object());
+  const json parts = recorded.value("parts", json::object()),
+             taps = recorded.value("taps", json::object());
   for (const experiment::PartPlan& part : plan.parts) {
     const json ran = parts.contains(part.name) ? parts.at(part.name) : json();
     if (part.is_remote() ? !ran.contains("found")
@@ -42,7 +43,8 @@ std::optional<Finding> terms_defect(const std::string& run_dir, const experiment
       return Finding("tap-not-described", {{"file", name}, {"tap", tap.name}});
   }
   for (const std::string& key : environment_keys) {
-    if (!told.contains(key)) return Finding("file-field-missing", {{"file", name}, {"field", key}});
+    if (!recorded.contains(key))
+      return Finding("file-field-missing", {{"file", name}, {"field", key}});
   }
   return std::nullopt;
 }
@@ -130,7 +132,7 @@ void read_counted_file(const std::string& run_dir, const record::RecordFile& fil
                       " were written");
       });
   Source& source = records.sources[index];
-  if (source.whole() && !ended) note_defect(source, 0, "its last line is missing");
+  if (source.complete() && !ended) note_defect(source, 0, "its last line is missing");
 }
 
 void read_taps(const std::string& run_dir, RunRecords& records) {

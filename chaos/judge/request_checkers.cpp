@@ -38,7 +38,7 @@ class RequestReader final : public ClientReader {
 
   void take_result(Fields& fields, std::size_t number) override {
     RecordedRequest& out = records_.requests[number];
-    if (!out.accepted() && out.told != "refused" && out.told != "unknown")
+    if (!out.accepted() && out.outcome != "refused" && out.outcome != "unknown")
       fields.fail("field 'told' is not accepted, refused or unknown");
     if (fields.integer("t_us") < out.invoked_us) fields.fail("the answer precedes its request");
     for (std::size_t i = payload_fields_; i < records_.fields.size(); ++i)
@@ -70,7 +70,7 @@ KeyedOperations keyed_operations(const RequestRecords& records) {
     const auto [place, is_new] = places.emplace(request.key, out.size());
     if (is_new) out.push_back({&request});
     KeyedOperation& one = out[place->second];
-    one.refused = one.refused || request.told == "refused";
+    one.refused = one.refused || request.outcome == "refused";
     if (request.accepted() &&
         (one.success == nullptr || request.answered_us < one.success->answered_us))
       one.success = &request;
@@ -224,7 +224,7 @@ Rows<std::vector<std::string>> table_of_requests(const RequestRecords& records) 
              std::to_string(one.intended_us),
              std::to_string(one.invoked_us),
              std::to_string(one.answered_us),
-             one.answered ? one.told.str() : "no_answer",
+             one.answered ? one.outcome.str() : "no_answer",
              one.answered ? std::to_string(one.status) : "",
              one.problem};
       for (const scratch::Text value : one.values) row.push_back(value.str());
@@ -242,7 +242,7 @@ void describe_request_run(const RequestRecords& records, Details& details) {
   std::vector<const ClientRequest*> successes;
   for (const KeyedOperation& one : operations) {
     if (one.success != nullptr) successes.push_back(one.success);
-    if (!one.first->answered || one.first->told == "unknown")
+    if (!one.first->answered || one.first->outcome == "unknown")
       details.unknown.push_back(unknown_outcome_of(one));
   }
   details.requests = table_of_requests(records);

@@ -19,7 +19,7 @@ namespace roulette::chaos::judge {
 struct RecordedRequest : ClientRequest {
   bool of_load = true;  // false: the workload sent it itself, and its payload has a `purpose`
   scratch::Stored<scratch::Text> values;  // in the order of RequestRecords::fields
-  [[nodiscard]] bool accepted() const { return told == "accepted"; }
+  [[nodiscard]] bool accepted() const { return outcome == "accepted"; }
 };
 
 struct RequestRecords : RunRecords {

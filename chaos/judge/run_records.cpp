@@ -117,7 +117,7 @@ class EventReader {
            UpDown{head, std::string(line.name), std::string(line.why),
                   event == record::UpDownEvent::kUp, line.halted()});
     } else if (event == record::SpawnedEvent::kEvent) {
-      keep(f, out_.spawned, Spawned{head, std::string(f.read<record::SpawnedEvent>().name)});
+      keep(f, out_.spawned, ProcessSpawned{head, std::string(f.read<record::SpawnedEvent>().name)});
     } else if (event == record::ExitedEvent::kEvent) {
       take_exited(f, head);
     } else if (event == record::TrafficEvent::kEvent) {
@@ -210,14 +210,14 @@ std::set<std::string> RunRecords::lost() const {
 }
 
 std::optional<Interval> Phases::load_and_drain() const {
-  if (!undisturbed) return std::nullopt;
-  return Interval{*undisturbed, settle.value_or(kForever)};
+  if (!baseline) return std::nullopt;
+  return Interval{*baseline, settle.value_or(kForever)};
 }
 
 Phases phases_of(const Events& events) {
   Phases out;
   for (const Phase& phase : events.phases) {
-    if (phase.name == "undisturbed" && !out.undisturbed) out.undisturbed = phase.t_us;
+    if (phase.name == "undisturbed" && !out.baseline) out.baseline = phase.t_us;
     if (phase.name == "disturbed" && !out.disturbed) out.disturbed = phase.t_us;
     if (phase.name == "drain" && !out.drain) out.drain = phase.t_us;
     if (phase.name == "settle" && !out.settle) out.settle = phase.t_us;

@@ -2,7 +2,7 @@
 // each value with the line that it was read from (docs/RECORDS.md).
 //
 // Invariant: every value was read from a record and is well formed. A file that is missing, has
-// another format or version, or holds one malformed line is not `whole()`, and no invariant that
+// another format or version, or holds one malformed line is not `complete()`, and no invariant that
 // needs it can pass. Nothing is judged here.
 #pragma once
 
@@ -32,7 +32,7 @@ struct Source {
   bool present = false;
   std::vector<Finding> defects;  // each with its line; capped
   std::uint64_t more_defects = 0;
-  [[nodiscard]] bool whole() const { return present && defects.empty(); }
+  [[nodiscard]] bool complete() const { return present && defects.empty(); }
   // Of one that is not whole: that it is missing, or the first of `defects`.
   [[nodiscard]] Finding first_defect() const;
 };
@@ -83,7 +83,7 @@ struct UpDown : EventHead {
   bool up = false;
   bool halted = false;  // see record::UpDownEvent
 };
-struct Spawned : EventHead {
+struct ProcessSpawned : EventHead {
   std::string name;
 };
 struct Exited : EventHead {
@@ -109,7 +109,7 @@ struct FaultMoment : EventHead {
 struct Events {
   std::vector<Lifecycle> lifecycle;
   std::vector<UpDown> up_down;
-  std::vector<Spawned> spawned;
+  std::vector<ProcessSpawned> spawned;
   std::vector<Exited> exited;
   std::vector<Traffic> traffic;
   std::vector<Phase> phases;
@@ -127,7 +127,7 @@ struct Interval {
 // The load's phases: [start of `undisturbed`, start of `settle`) and the boundary between
 // undisturbed and disturbed.
 struct Phases {
-  std::optional<std::int64_t> undisturbed, disturbed, drain, settle;
+  std::optional<std::int64_t> baseline, disturbed, drain, settle;
   [[nodiscard]] std::optional<Interval> load_and_drain()
       const;  // nothing when the tool never said so
 };

@@ -15,9 +15,9 @@
 #include "chaos/experiment/experiment.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/judge/finding.h"
-#include "chaos/judge/payment_story.h"
 #include "chaos/judge/rules.h"
 #include "chaos/judge/verdict_coverage.h"
+#include "chaos/judge/violation_timeline.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::judge {
@@ -132,7 +132,8 @@ struct Verdict {
   // "12 kills, 301 payments: none lost, none paid twice", or what the records say instead. Not in
   // verdict.json.
   std::string headline;
-  std::vector<PaymentStory> stories;  // where a checker has them: what went wrong; not there either
+  std::vector<ViolationTimeline>
+      stories;  // where a checker has them: what went wrong; not there either
   // The result in one plain sentence, without a period; of a failure, `harm` where there is one.
   std::string summary;
   std::string harm;  // "1 of 57 payments was made twice"

@@ -108,9 +108,9 @@ void add_versioned_keys(const Verdict& v, Json& out) {
     out["outages"].back()["signal"] = outage.signal;
     out["outages"].back()["rejoined_ms"] = json_of(outage.rejoined_ms);
   }
-  for (const auto& [signal, figures] : v.by_signal) {
-    out["by_signal"][signal] = {{"outage_ms", json_of(figures.outage, false)},
-                                {"rejoin_ms", json_of(figures.rejoin, false)}};
+  for (const auto& [signal, metrics] : v.by_signal) {
+    out["by_signal"][signal] = {{"outage_ms", json_of(metrics.outage, false)},
+                                {"rejoin_ms", json_of(metrics.rejoin, false)}};
   }
   for (const auto& [phase, buckets] : v.histograms) out["latency_histogram_us"][phase] = buckets;
   out["unanswered"]["signing"] = {{"undisturbed", v.signing_undisturbed.unanswered},

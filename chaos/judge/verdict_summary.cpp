@@ -75,13 +75,13 @@ std::string fault_words(const FaultRecord& fault) {
 }
 
 // Counts a step, or a request with its response, that repeats the one before it.
-std::vector<StoryStep> folded(std::vector<StoryStep> steps) {
-  std::vector<StoryStep> out;
+std::vector<TimelineStep> folded(std::vector<TimelineStep> steps) {
+  std::vector<TimelineStep> out;
   std::vector<std::size_t> times;
   const auto same = [&](std::size_t a, std::size_t b) {
     return out[a].who == out[b].who && out[a].what == out[b].what;
   };
-  for (StoryStep& step : steps) {
+  for (TimelineStep& step : steps) {
     out.push_back(std::move(step));
     times.push_back(1);
     for (const std::size_t length : {1U, 2U}) {
@@ -129,9 +129,9 @@ std::vector<std::string> outage_lines(const Verdict& verdict) {
       line += "; service outage " + std::to_string(*outage.service_outage_ms) + " ms";
     out.push_back(std::move(line));
   }
-  for (const auto& [signal, figures] : verdict.by_signal) {
-    out.push_back(signal + ": service outage " + spread_words(figures.outage) + "; rejoin " +
-                  spread_words(figures.rejoin));
+  for (const auto& [signal, metrics] : verdict.by_signal) {
+    out.push_back(signal + ": service outage " + spread_words(metrics.outage) + "; rejoin " +
+                  spread_words(metrics.rejoin));
   }
   return out;
 }
@@ -146,8 +146,8 @@ const char* completed_word(const Verdict& verdict) {
   return verdict.coverage.chain.used ? "settled" : "completed";
 }
 
-std::string unanswered_line(const Quantiles& undisturbed, const Quantiles& disturbed) {
-  const std::uint64_t count = undisturbed.unanswered + disturbed.unanswered;
+std::string unanswered_line(const Quantiles& baseline, const Quantiles& disturbed) {
+  const std::uint64_t count = baseline.unanswered + disturbed.unanswered;
   if (count == 0) return "";
   return "includes " + counted(count, "unanswered request") + ", counted until the run ended";
 }
@@ -168,7 +168,7 @@ std::vector<std::string> other_result_lines(const Verdict& verdict) {
 }
 
 void add_fault_steps(const FaultRecord& fault, const std::string& record,
-                     std::vector<StoryStep>& steps) {
+                     std::vector<TimelineStep>& steps) {
   const auto add = [&](std::int64_t t_us, std::string what) {
     steps.push_back({t_us, fault.victim, std::move(what), record});
   };
@@ -185,9 +185,9 @@ void add_fault_steps(const FaultRecord& fault, const std::string& record,
   if (fault.ready_us) add(*fault.ready_us, pauses_victim(fault) ? "is resumed" : "is ready again");
 }
 
-std::vector<StoryStep> readable_timeline(std::vector<StoryStep> steps) {
-  std::ranges::stable_sort(steps, {}, &StoryStep::t_us);
-  std::vector<StoryStep> out = folded(std::move(steps));
+std::vector<TimelineStep> readable_timeline(std::vector<TimelineStep> steps) {
+  std::ranges::stable_sort(steps, {}, &TimelineStep::t_us);
+  std::vector<TimelineStep> out = folded(std::move(steps));
   if (out.size() <= kMostSteps) return out;
   const std::size_t dropped = out.size() - kMostSteps;
   const auto middle = out.begin() + kMostSteps / 2;

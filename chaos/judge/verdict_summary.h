@@ -24,16 +24,16 @@ struct FaultRecord;
 // What `Verdict::load_settled` counts: "settled" on a chain, otherwise "completed".
 [[nodiscard]] const char* completed_word(const Verdict& verdict);
 // Empty where every request in the two figures was answered.
-[[nodiscard]] std::string unanswered_line(const Quantiles& undisturbed, const Quantiles& disturbed);
+[[nodiscard]] std::string unanswered_line(const Quantiles& baseline, const Quantiles& disturbed);
 // Both results and the reasons of `Verdict::other`; none without it.
 [[nodiscard]] std::vector<std::string> other_result_lines(const Verdict& verdict);
 
 // Appends the injection of a fault that fired, and its victim's recovery. `record` is the fault's.
 void add_fault_steps(const FaultRecord& fault, const std::string& record,
-                     std::vector<StoryStep>& steps);
+                     std::vector<TimelineStep>& steps);
 // Sorts by time, counts repeated steps instead of listing them, and drops the middle of a long
 // list.
-[[nodiscard]] std::vector<StoryStep> readable_timeline(std::vector<StoryStep> steps);
+[[nodiscard]] std::vector<TimelineStep> readable_timeline(std::vector<TimelineStep> steps);
 [[nodiscard]] std::string short_hash(const std::string& hex);  // "2df5a3030702..."
 
 }  // namespace roulette::chaos::judge

@@ -34,13 +34,13 @@ struct CellStatusRow {
 [[nodiscard]] std::string_view status_name(CellStatus status);
 
 struct CellResult {
-  std::string id, point, blow, victims, occurrence, expected;
+  std::string id, point, fault, victims, occurrence, expected;
   CellStatus status = CellStatus::NotRun;
-  std::string reason;               // of every status but Exercised
-  std::vector<std::string> struck;  // names of the victims
-  std::string scheme = "frost";     // what its signers sign with
-  std::string life;                 // folder of its run
-  std::uint64_t fault_id = 0;       // in its faults.ndjson
+  std::string reason;                     // of every status but Exercised
+  std::vector<std::string> victim_names;  // names of the victims
+  std::string scheme = "frost";           // what its signers sign with
+  std::string run_folder;                 // folder of its run
+  std::uint64_t fault_id = 0;             // in its faults.ndjson
   double took_ms = 0;
 };
 

@@ -56,7 +56,7 @@ void AnswerLine::fields(FieldVisitor& field) {
   field("id", &id, kOptional);
   field("state", &state, kOptional);
   field("problem", &problem, kOptional);
-  field("told", &told, kOptional);
+  field("told", &outcome, kOptional);
 }
 
 void NoAnswerLine::fields(FieldVisitor& field) {
@@ -69,7 +69,7 @@ bool NoAnswerLine::nothing_was_sent() const {
   return not_sent.value_or(error.starts_with("not sent: "));
 }
 
-void BehindLine::fields(FieldVisitor& field) {
+void LateTurnsLine::fields(FieldVisitor& field) {
   field("t_us", &t_us);
   field("longest_us", &longest_us);
   field("turns", &turns);

@@ -50,7 +50,7 @@ struct AnswerLine {
   static constexpr std::string_view kType = "answer";
   std::int64_t status = 0;
   std::string_view id = {}, state = {}, problem = {};
-  std::string_view told = {};  // "accepted", "refused" or "unknown"; empty in older records
+  std::string_view outcome = {};  // "accepted", "refused" or "unknown"; empty in older records
   void fields(FieldVisitor& field);
 };
 
@@ -63,7 +63,7 @@ struct NoAnswerLine {
 };
 
 // Turns of the open loop that were sent late.
-struct BehindLine {
+struct LateTurnsLine {
   static constexpr std::string_view kType = "behind";
   static constexpr std::string_view kInFlight = "in-flight", kGenerator = "generator";
   std::int64_t t_us = 0, longest_us = 0;

@@ -21,7 +21,7 @@ inline constexpr RecordFile kPartsRecord{"state/parts.ndjson", "roulette-parts"}
 // Only with `observe: true`. It is for chaos/explore/observe; no judge reads it.
 inline constexpr RecordFile kObservedRecord{"state/observed.ndjson", "roulette-observed"};
 // The service in the client record (history.ndjson), where a cluster has its coordinators.
-inline constexpr const char* kDoor = "service";
+inline constexpr const char* kServiceEndpoint = "service";
 
 // The first part of each line of such a file.
 struct StateLineHead {

@@ -34,8 +34,8 @@ using nlohmann::json;
 using runtime::Descriptor;
 using runtime::monotonic_us;
 
-constexpr std::size_t kMaxOrderBytes = 8192;          // a line of the holder's
-constexpr std::size_t kMaxUntold = 16 * 1024 * 1024;  // for a holder that does not read
+constexpr std::size_t kMaxOrderBytes = 8192;               // a line of the holder's
+constexpr std::size_t kMaxUnsentBytes = 16 * 1024 * 1024;  // for a holder that does not read
 
 struct Point {
   std::int64_t id = 0;
@@ -136,12 +136,12 @@ struct Tap::State final : TapGate {
     hit->holds = &link;
     hit->message = message;
     hit->message.fate = "held";
-    tell("hit", hit->message, hit);
+    report_message("hit", hit->message, hit);
     return true;
   }
   void passed(const record::TapMessage& message) override {
     if (holder == nullptr) return;
-    if (budget.admits(message, monotonic_us())) return tell("message", message, nullptr);
+    if (budget.admits(message, monotonic_us())) return report_message("message", message, nullptr);
     if (reported.insert("sampled").second) say(*holder, {{"told", "sampled"}});
   }
   void seen(const TapLink& link, const record::TapMessage& message,
@@ -175,7 +175,7 @@ struct Tap::State final : TapGate {
   // The tap has changed what its clients see, and no fault asked for that.
   void interfered(const std::string& what) { report("interfered", what, what); }
 
-  void tell(const char* what, const record::TapMessage& message, const Point* of) {
+  void report_message(const char* what, const record::TapMessage& message, const Point* of) {
     if (holder == nullptr) return;
     json line{{"told", what},
               {"t_us", monotonic_us()},
@@ -214,7 +214,7 @@ struct Tap::State final : TapGate {
     if (!lose) return point.holds->release(point.answer);
     point.holds->lose(point.answer);
     point.message.fate = "lost";
-    tell("lost", point.message, &point);
+    report_message("lost", point.message, &point);
   }
 
   void let_go_on() {
@@ -373,7 +373,8 @@ struct Tap::State final : TapGate {
     const ssize_t sent =
         ::send(speaker.socket.get(), speaker.out.data(), speaker.out.size(), MSG_NOSIGNAL);
     if (sent > 0) speaker.out.erase(0, static_cast<std::size_t>(sent));
-    return (sent >= 0 || errno == EAGAIN || errno == EINTR) && speaker.out.size() <= kMaxUntold;
+    return (sent >= 0 || errno == EAGAIN || errno == EINTR) &&
+           speaker.out.size() <= kMaxUnsentBytes;
   }
 
   void forget(std::list<Speaker>::iterator speaker) {

@@ -10,12 +10,12 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/tap/standing_taps.h"
+#include "chaos/tap/running_taps.h"
 
 namespace roulette::chaos::tap {
 namespace {
 
-constexpr std::size_t kMaxToldBytes = 2 * 1024 * 1024;  // of one line, with its transactions
+constexpr std::size_t kMaxReportBytes = 2 * 1024 * 1024;  // of one line, with its transactions
 
 class LocalTapChannel final : public TapChannel {
  public:
@@ -36,10 +36,10 @@ class LocalTapChannel final : public TapChannel {
 
   // On a connection of its own, so that the lines of the holder's connection stay in order.
   Status begin_fault(const nlohmann::json& order) override {
-    const Result<nlohmann::json> told = ask_tap(control_, order);
-    if (!told) return told.error();
-    if (told->value("told", "") == "begun") return {};
-    return Error{ErrorKind::Refused, told->value("why", "it refused the fault")};
+    const Result<nlohmann::json> reply = ask_tap(control_, order);
+    if (!reply) return reply.error();
+    if (reply->value("told", "") == "begun") return {};
+    return Error{ErrorKind::Refused, reply->value("why", "it refused the fault")};
   }
 
  private:
@@ -58,7 +58,7 @@ class LocalTapChannel final : public TapChannel {
     if (got > 0) in_.append(buffer.data(), static_cast<std::size_t>(got));
     const std::string lines = in_.substr(0, in_.rfind('\n') + 1);
     in_.erase(0, lines.size());
-    if (got <= 0 || in_.size() > kMaxToldBytes) {
+    if (got <= 0 || in_.size() > kMaxReportBytes) {
       watch_.reset();
       return listener.on_end(got <= 0 ? "its process has ended"
                                       : "it sent a control message that is too long");

@@ -12,7 +12,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/tap/record_budget.h"
-#include "chaos/tap/standing_taps.h"
+#include "chaos/tap/running_taps.h"
 #include "common/base/bytes.h"
 #include "common/base/strings.h"
 
@@ -23,19 +23,19 @@ using nlohmann::json;
 
 constexpr Duration kRenewal = milliseconds(400);
 
-record::TapMessage message_of(const json& told, const std::string& tap) {
+record::TapMessage message_of(const json& report, const std::string& tap) {
   return {tap,
-          told.at("method").get<std::string>(),
-          told.at("answer").get<bool>(),
-          told.at("fate").get<std::string>(),
-          told.at("status").get<std::int64_t>(),
-          told.at("bytes").get<std::int64_t>(),
-          told.at("t_us").get<std::int64_t>(),
-          told.at("txid").get<std::string>(),
+          report.at("method").get<std::string>(),
+          report.at("answer").get<bool>(),
+          report.at("fate").get<std::string>(),
+          report.at("status").get<std::int64_t>(),
+          report.at("bytes").get<std::int64_t>(),
+          report.at("t_us").get<std::int64_t>(),
+          report.at("txid").get<std::string>(),
           "",
-          told.value("transactions", std::vector<std::string>{}),
-          told.value("transactions_omitted", false),
-          told.value("failed", false)};
+          report.value("transactions", std::vector<std::string>{}),
+          report.value("transactions_omitted", false),
+          report.value("failed", false)};
 }
 
 }  // namespace
@@ -72,11 +72,11 @@ struct TapHolder::State {
     }
   }
 
-  void on_healed(const json& told) {
-    const fault::NetworkEvidence evidence{told.at("affected").get<std::int64_t>(),
-                                          told.at("least_delay_us").get<std::int64_t>(), "tap",
-                                          told.value("problem", "")};
-    if (const auto waiting = healing.extract(told.at("fault").get<std::uint32_t>()))
+  void on_healed(const json& report) {
+    const fault::NetworkEvidence evidence{report.at("affected").get<std::int64_t>(),
+                                          report.at("least_delay_us").get<std::int64_t>(), "tap",
+                                          report.value("problem", "")};
+    if (const auto waiting = healing.extract(report.at("fault").get<std::uint32_t>()))
       waiting.mapped()(evidence);
   }
 
@@ -89,23 +89,23 @@ struct TapHolder::State {
     if (!lost) renewal->arm(loop.now() + kRenewal);
   }
 
-  static TapRoute route_in(const json& told) {
-    const auto ends = told.value("route", std::array<std::string, 4>{});
+  static TapRoute route_in(const json& report) {
+    const auto ends = report.value("route", std::array<std::string, 4>{});
     return {ends[0],
             ends[1],
             ends[2],
             ends[3],
-            told.value("location", ""),
-            told.value("client_cgroup", ""),
-            told.value("client_ancestry", std::vector<std::string>{})};
+            report.value("location", ""),
+            report.value("client_cgroup", ""),
+            report.value("client_ancestry", std::vector<std::string>{})};
   }
 
-  void hear_observed(const std::string& what, const json& told) {
-    if (what == "seen") observer->on_message(told);
+  void hear_observed(const std::string& what, const json& report) {
+    if (what == "seen") observer->on_message(report);
     if (what == "seen-enough") observer->on_limit();
     if (what == "link") {
-      observer->on_link(told.at("link").get<std::int64_t>(), route_in(told));
-      order({{"do", "traced"}, {"link", told.at("link")}});
+      observer->on_link(report.at("link").get<std::int64_t>(), route_in(report));
+      order({{"do", "traced"}, {"link", report.at("link")}});
     }
     if (what == "refused" && !observes)
       lose_it(
@@ -113,35 +113,35 @@ struct TapHolder::State {
           "`roulette tap stop` and start it again");
   }
 
-  void hear(const json& told) {
+  void hear(const json& report) {
     try {
-      const std::string what = told.at("told").get<std::string>();
+      const std::string what = report.at("told").get<std::string>();
       if (what == "message" || what == "hit") saw_message = true;
-      if (what == "hit") route = route_in(told);
-      if (what == "status") observes = told.value("observes", false);
-      if (observer) hear_observed(what, told);
+      if (what == "hit") route = route_in(report);
+      if (what == "status") observes = report.value("observes", false);
+      if (observer) hear_observed(what, report);
       if (what == "message")
-        hooks.on_message(message_of(told, name));
+        hooks.on_message(message_of(report, name));
       else if (what == "hit")
-        hooks.on_hit(told.at("point").get<std::int64_t>(), message_of(told, name));
+        hooks.on_hit(report.at("point").get<std::int64_t>(), message_of(report, name));
       else if (what == "lost")
-        hooks.on_loss(told.at("point").get<std::int64_t>(), message_of(told, name));
+        hooks.on_loss(report.at("point").get<std::int64_t>(), message_of(report, name));
       else if (what == "healed")
-        on_healed(told);
+        on_healed(report);
       else if (what == "unread")
-        unread.insert(told.at("what").get<std::string>());
+        unread.insert(report.at("what").get<std::string>());
       else if (what == "interfered" && hooks.on_interference)
-        hooks.on_interference("tap " + name + ": " + told.at("what").get<std::string>());
-      else if (what == "status" && told.value("protocol", 1) < kTapProtocol)
+        hooks.on_interference("tap " + name + ": " + report.at("what").get<std::string>());
+      else if (what == "status" && report.value("protocol", 1) < kTapProtocol)
         outdated = true;
       else if (what == "sampled")
         sampled = true;
       else if (what == "guarded")
-        hooks.on_guarded(told.at("pid").get<pid_t>());
+        hooks.on_guarded(report.at("pid").get<pid_t>());
       else if (what == "lapsed")
         lose_it("its lease lapsed, and everything passed since");
       else if (what == "refused")
-        lose_it(outdated ? std::string("it ") + kOutdatedTap : told.at("why").get<std::string>());
+        lose_it(outdated ? std::string("it ") + kOutdatedTap : report.at("why").get<std::string>());
     } catch (const json::exception& error) {
       lose_it(error.what());
     }
@@ -169,8 +169,8 @@ std::unique_ptr<TapHolder> TapHolder::hold(runtime::EventLoop& loop, const std::
   const std::weak_ptr<State> weak = state;
   state->key = std::to_string(::getpid()) + "-" + std::to_string(loop.now().us);
   state->renewal.emplace(loop, [raw = state.get()] { raw->renew(); });
-  state->channel->listen({[weak](const json& told) {
-                            if (const auto alive = weak.lock()) alive->hear(told);
+  state->channel->listen({[weak](const json& report) {
+                            if (const auto alive = weak.lock()) alive->hear(report);
                           },
                           [weak](const std::string& why) {
                             if (const auto alive = weak.lock()) alive->lose_it(why);

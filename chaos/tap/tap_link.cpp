@@ -41,7 +41,7 @@ TapLink::TapLink(int client, int server, TapGate& gate, std::span<const TapProto
 std::size_t TapLink::memory() const {
   std::size_t bytes = protocol_ ? protocol_->memory() : 0;
   for (const Pipe* pipe : {&up_, &down_}) {
-    bytes += pipe->withheld.size() + pipe->behind.size() + pipe->out.size() +
+    bytes += pipe->withheld.size() + pipe->after_held.size() + pipe->out.size() +
              (pipe->burst ? pipe->burst->bytes.size() : 0);
   }
   return bytes;
@@ -245,7 +245,7 @@ void TapLink::take(Pipe& pipe, std::string_view data) {
     data.remove_prefix(framed.taken);
     act_on(pipe, std::move(framed));
   }
-  pipe.behind.append(data);
+  pipe.after_held.append(data);
 }
 
 void TapLink::withhold(Pipe& pipe, std::string_view data) {
@@ -315,7 +315,7 @@ void TapLink::release(bool answer) {
 }
 
 void TapLink::resume(Pipe& pipe) {
-  const std::string behind = std::exchange(pipe.behind, {});
+  const std::string behind = std::exchange(pipe.after_held, {});
   take(pipe, behind);
   write(pipe, &pipe == &down_ ? client() : server());
 }

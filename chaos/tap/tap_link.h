@@ -110,7 +110,7 @@ class TapLink {
     std::string first, unparsed;  // until the protocol is known: what came, and what went on
     std::optional<std::int64_t> waits_until_us;  // for the other side's reply
     std::string withheld;                        // the message under way, or the one that is held
-    std::string behind;                          // what came after the one that is held
+    std::string after_held;                      // what came after the one that is held
     std::string out;
     bool withholds = false, held = false;
     bool held_as_burst = false;

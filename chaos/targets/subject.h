@@ -26,7 +26,7 @@ namespace roulette::chaos::targets {
 using Say = std::function<void(const std::string& line)>;
 
 // How many of the members that operations need are there: "signers up 3/5 (quorum 3)".
-struct Standing {
+struct QuorumStatus {
   std::string who;  // "signers"
   std::uint32_t up = 0, all = 0, needed = 0;
 };
@@ -67,7 +67,7 @@ class Subject {
   [[nodiscard]] virtual Victims& victims() = 0;
   [[nodiscard]] virtual Points& points() = 0;
   [[nodiscard]] virtual fault::NetworkControl* network() { return nullptr; }
-  [[nodiscard]] virtual Standing standing() const = 0;
+  [[nodiscard]] virtual QuorumStatus quorum_status() const = 0;
 
   // Longest that anybody who was struck may take to be back.
   [[nodiscard]] virtual Duration return_limit() const { return seconds(30); }

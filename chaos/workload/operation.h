@@ -28,10 +28,10 @@ struct Operation {
 };
 
 // What an answer means to the client. Unknown: the operation may have been carried out; ask again.
-enum class Told : std::uint8_t { Accepted, Refused, Unknown };
+enum class ReplyOutcome : std::uint8_t { Accepted, Refused, Unknown };
 
 struct Answer {
-  Told told = Told::Unknown;
+  ReplyOutcome outcome = ReplyOutcome::Unknown;
   int status = 0;         // HTTP
   std::string id, state;  // assigned by the service; may be empty
   std::string problem;    // the service's error text

@@ -19,20 +19,20 @@ constexpr std::uint64_t kConflictAddresses = std::uint64_t{1} << 40;  // apart f
 constexpr std::array<std::string_view, 6> kPaymentStates{"requested", "planned",   "signed",
                                                          "broadcast", "confirmed", "settled"};
 
-RecordFields payload_of(const Order& order) {
+RecordFields payload_of(const PayerOrder& order) {
   return record::flatten(record::PaymentPayload{order.account, order.address, order.amount_sat});
 }
 
 }  // namespace
 
-Order order_of(const Operation& operation) {
+PayerOrder order_of(const Operation& operation) {
   const auto payload = record::unflatten<record::PaymentPayload>(operation.payload);
   return {operation.key, std::string(payload.account), std::string(payload.address),
           *payload.amount_sat};
 }
 
 Answer payment_answer(int status, const std::string& txid) {
-  return {Told::Unknown, status, "", "", "", record::flatten(record::PaymentResult{txid})};
+  return {ReplyOutcome::Unknown, status, "", "", "", record::flatten(record::PaymentResult{txid})};
 }
 
 PaymentGenerator::PaymentGenerator(const experiment::WorkloadPlan& plan, std::uint64_t seed,
@@ -66,14 +66,14 @@ RecordFields PaymentGenerator::next(std::uint64_t number, experiment::Prng& prng
 }
 
 RecordFields PaymentGenerator::repeated(std::uint64_t number, const RecordFields& payload) {
-  Order order = order_of({"", payload});
+  PayerOrder order = order_of({"", payload});
   order.address = fresh_address(number);
   return payload_of(order);
 }
 
 // It differs in one field, each field in its turn: a digest that forgets one would let it through.
 RecordFields PaymentGenerator::conflicting(const RecordFields& payload) {
-  Order other = order_of({"", payload});
+  PayerOrder other = order_of({"", payload});
   const std::string own_account = other.account;
   switch (conflicts_++ % 3) {
     case 0:

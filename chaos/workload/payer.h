@@ -17,14 +17,14 @@ inline constexpr WorkloadLabels kPaymentLabels{
     "not every accepted withdrawal settled within the heal bound",
     "the quorum is gone for good: what was signed settles, the rest stays"};
 
-struct Order {
+struct PayerOrder {
   std::string key;  // the client's own: whoever asks again asks for the same payment
   std::string account;
   std::string address;
   std::int64_t amount_sat = 0;
 };
 
-[[nodiscard]] Order order_of(const Operation& operation);
+[[nodiscard]] PayerOrder order_of(const Operation& operation);
 // The history has a `txid` in every answer.
 [[nodiscard]] Answer payment_answer(int status, const std::string& txid = "");
 

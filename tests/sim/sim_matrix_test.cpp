@@ -85,11 +85,11 @@ TEST_CASE("a second kill falls on the process that recovers from the first, or o
   for (const auto& cell : cells) {
     INFO(cell.id << ": " << cell.reason);
     REQUIRE(cell.status == CellStatus::Exercised);
-    REQUIRE(cell.struck.size() == 2);
+    REQUIRE(cell.victim_names.size() == 2);
   }
-  CHECK(cells[0].struck[0] == cells[0].struck[1]);
-  CHECK(cells[1].struck[0] != cells[1].struck[1]);
-  CHECK(cells[2].struck[1].starts_with("coordinator-"));
+  CHECK(cells[0].victim_names[0] == cells[0].victim_names[1]);
+  CHECK(cells[1].victim_names[0] != cells[1].victim_names[1]);
+  CHECK(cells[2].victim_names[1].starts_with("coordinator-"));
 }
 
 TEST_CASE("a twentieth of the pairs is signed with real FROST, the others with the stand-in") {
@@ -120,7 +120,7 @@ TEST_CASE("where all sign, nothing is signed while a signer is away, and everyth
       INFO(scheme_name(scheme) << " " << cell.id << ": " << cell.reason);
       CHECK(cell.status == CellStatus::Exercised);
       CHECK(cell.scheme == scheme_name(scheme));
-      const bool away = cell.blow == "pause" || cell.blow == "kill-without-restart";
+      const bool away = cell.fault == "pause" || cell.fault == "kill-without-restart";
       CHECK(cell.expected == (away ? "refusal" : "progress"));
       refusals += away ? 1 : 0;
     }

@@ -5,7 +5,7 @@
 namespace roulette::chaos::cluster::sim {
 namespace {
 
-StoryOptions dkls_story() {
+StoryOptions dkls_scenario() {
   StoryOptions options;
   options.world.scheme = SimScheme::Dkls;
   options.think = {milliseconds(100), milliseconds(100)};
@@ -38,7 +38,7 @@ std::set<std::string_view> failed_checks(const Outcome& outcome) {
 }  // namespace
 
 TEST_CASE("without faults dkls needs one set-up per pair and one session per payment") {
-  StoryOptions options = dkls_story();
+  StoryOptions options = dkls_scenario();
   options.world.seed = GENERATE(std::uint64_t{1}, kRealSetupsEvery);
   const Outcome outcome = require_green(options);
   CHECK(facts_of_kind<coordinator::SessionOpened>(outcome) == options.payments);
@@ -49,18 +49,18 @@ TEST_CASE("without faults dkls needs one set-up per pair and one session per pay
 
 TEST_CASE("a dkls member that dies in any round costs milliseconds, and a paused one little more") {
   const char* point = GENERATE("send.round1", "send.round2", "persist.signing_record");
-  const Blow blow = GENERATE(Blow::Kill, Blow::Pause, Blow::Stop);
-  StoryOptions options = dkls_story();
-  options.faults = {strike_at_place({Role::Signer, 1}, 0, false, seconds(3), blow)};
+  const Blow action = GENERATE(Blow::Kill, Blow::Pause, Blow::Stop);
+  StoryOptions options = dkls_scenario();
+  options.faults = {strike_at_place({Role::Signer, 1}, 0, false, seconds(3), action)};
   options.faults[0].point = point;
   const Outcome outcome = require_green(options);
-  INFO(point << " " << static_cast<int>(blow));
+  INFO(point << " " << static_cast<int>(action));
   REQUIRE(outcome.struck_at.size() == 1);
-  CHECK(outcome.slowest_signing < milliseconds(blow == Blow::Pause ? 80 : 20));
+  CHECK(outcome.slowest_signing < milliseconds(action == Blow::Pause ? 80 : 20));
 }
 
 TEST_CASE("a dkls session that lost a member starts again ahead of the withdrawals that wait") {
-  StoryOptions options = dkls_story();
+  StoryOptions options = dkls_scenario();
   options.world.shape.coordinators = 1;
   options.world.disk = {milliseconds(30), milliseconds(30)};
   options.payments = options.plants.extra_coins = 30;
@@ -94,7 +94,7 @@ TEST_CASE("a dkls signer that cheats is caught by the check for it, and nobody i
                                                    {SignerLie::OtherSeeds, ""},
                                                    {SignerLie::StalledRound, ""},
                                                    {SignerLie::RoundTwice, ""}}));
-  StoryOptions options = dkls_story();
+  StoryOptions options = dkls_scenario();
   add_cheating_signer(options, 1, lie);
   const Outcome outcome = require_green(options);
   INFO(static_cast<int>(lie));
@@ -104,7 +104,7 @@ TEST_CASE("a dkls signer that cheats is caught by the check for it, and nobody i
 }
 
 TEST_CASE("a dkls signer that sends its share before its rounds is blamed, and blocks nothing") {
-  StoryOptions options = dkls_story();
+  StoryOptions options = dkls_scenario();
   options.world.shape = {.signers = 3, .threshold = 2};
   add_cheating_signer(options, 1, SignerLie::EarlyShare);
   const Outcome outcome = require_green(options);
@@ -113,7 +113,7 @@ TEST_CASE("a dkls signer that sends its share before its rounds is blamed, and b
 }
 
 TEST_CASE("dkls signers make their seeds where each answer is slower than the first timeout") {
-  StoryOptions options = dkls_story();
+  StoryOptions options = dkls_scenario();
   options.world.shape = {.signers = 3, .threshold = 2, .coordinators = 1, .ledgers = 1};
   options.world.hop = {milliseconds(1), milliseconds(1)};
   options.world.pace = 8;
@@ -135,7 +135,7 @@ TEST_CASE("dkls signers make their seeds where each answer is slower than the fi
 }
 
 TEST_CASE("with two signers that send wrong dkls shares the one honest set is found") {
-  StoryOptions options = dkls_story();
+  StoryOptions options = dkls_scenario();
   options.world.over_budget = true;
   add_cheating_signer(options, 0, SignerLie::WrongShare);
   add_cheating_signer(options, 2, SignerLie::WrongShare);
@@ -147,7 +147,7 @@ TEST_CASE("with two signers that send wrong dkls shares the one honest set is fo
 }
 
 TEST_CASE("dkls signs where every round is slower than its first timeout") {
-  StoryOptions options = dkls_story();
+  StoryOptions options = dkls_scenario();
   options.world.shape = {.signers = 3, .threshold = 2};
   options.world.disk = {milliseconds(1'500), milliseconds(1'500)};
   options.world.pace = 8;
@@ -156,7 +156,7 @@ TEST_CASE("dkls signs where every round is slower than its first timeout") {
 }
 
 TEST_CASE("more than n-t+1 open dkls sessions of one withdrawal are reported") {
-  Records records = require_green(dkls_story()).records;
+  Records records = require_green(dkls_scenario()).records;
   const auto first = std::ranges::find_if(records.notes, [](const CoordinatorNote& note) {
     return note.fact<coordinator::SessionOpened>() != nullptr;
   });

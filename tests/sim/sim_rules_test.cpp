@@ -17,7 +17,7 @@ using As = CoordinatorLie;
 struct Row {
   std::string_view rule;
   std::string_view reason;
-  StoryOptions story;
+  StoryOptions scenario;
   std::string_view said = {};
   // Nothing else is refused meanwhile. Not so of the oldest lies, which now and then name a nonce
   // that the liar's honest half has spent.
@@ -28,7 +28,7 @@ std::string_view words_of(const Row& row) {
   return row.said.empty() ? row.rule : row.said;
 }
 
-Fault liar(FaultKind kind, ProcessName who, std::uint32_t amount) {
+Fault fault_of(FaultKind kind, ProcessName who, std::uint32_t amount) {
   Fault fault;
   fault.kind = kind;
   fault.at = milliseconds(50);
@@ -46,10 +46,10 @@ StoryOptions calm() {
   options.think = {milliseconds(20), milliseconds(200)};
   return options;
 }
-StoryOptions told(As as) {
+StoryOptions client_lies(As as) {
   StoryOptions options = calm();
   options.faults = {
-      liar(FaultKind::BadCoordinator, {Role::Coordinator, 0}, static_cast<std::uint32_t>(as))};
+      fault_of(FaultKind::BadCoordinator, {Role::Coordinator, 0}, static_cast<std::uint32_t>(as))};
   return options;
 }
 // Three payments, of which the last one has two coins.
@@ -71,15 +71,15 @@ StoryOptions slowly(StoryOptions options) {
 StoryOptions asked(ClientLie as) {
   StoryOptions options = calm();
   options.faults = {
-      liar(FaultKind::BadClient, {Role::Coordinator, 0}, static_cast<std::uint32_t>(as))};
+      fault_of(FaultKind::BadClient, {Role::Coordinator, 0}, static_cast<std::uint32_t>(as))};
   return options;
 }
-StoryOptions answered(SignerLie as, std::uint16_t liars = 1) {
+StoryOptions answered(SignerLie as, std::uint16_t byzantine = 1) {
   StoryOptions options = calm();
-  options.world.over_budget = liars > 1;
-  for (std::uint16_t i = 0; i < liars; ++i) {
+  options.world.over_budget = byzantine > 1;
+  for (std::uint16_t i = 0; i < byzantine; ++i) {
     options.faults.push_back(
-        liar(FaultKind::BadSigner, {Role::Signer, i}, static_cast<std::uint32_t>(as)));
+        fault_of(FaultKind::BadSigner, {Role::Signer, i}, static_cast<std::uint32_t>(as)));
     options.faults.back().at = {};
     options.faults.back().down = seconds(2);
   }
@@ -104,7 +104,7 @@ Fault stopped_in_signing(std::uint16_t signer) {
   return stop;
 }
 StoryOptions signers_that_stop() {
-  StoryOptions options = told(As::AnotherEpoch);
+  StoryOptions options = client_lies(As::AnotherEpoch);
   options.world.disk = {milliseconds(400), milliseconds(500)};
   options.world.over_budget = true;
   for (std::uint16_t i = 0; i < options.world.shape.signers; ++i)
@@ -112,52 +112,62 @@ StoryOptions signers_that_stop() {
   return options;
 }
 StoryOptions a_journal_lost() {
-  Fault wipe = liar(FaultKind::Wipe, {Role::Signer, 1}, 0);
+  Fault wipe = fault_of(FaultKind::Wipe, {Role::Signer, 1}, 0);
   wipe.at = seconds(1);
   wipe.down = milliseconds(20);
-  return with(told(As::AnotherEpoch), wipe);
+  return with(client_lies(As::AnotherEpoch), wipe);
 }
 StoryOptions token(std::uint32_t wrong) {
   StoryOptions options = calm();
-  options.faults = {liar(FaultKind::TokenAway, {Role::Signer, 0}, wrong)};
+  options.faults = {fault_of(FaultKind::TokenAway, {Role::Signer, 0}, wrong)};
   options.faults.front().at = milliseconds(30);
   return options;
 }
 
 std::vector<Row> signer_rows() {
-  const auto clients = [](As as) { return where_clients_sign(told(as)); };
+  const auto clients = [](As as) { return where_clients_sign(client_lies(as)); };
   return {
-      {"the transaction is longer than any template", "bad-request", told(As::LongTransaction)},
-      {" prevouts", "bad-request", told(As::NoPrevouts)},
-      {" prevouts", "codec", told(As::ManyInputs), "bad field prevouts"},
-      {" signers", "bad-request", told(As::TooFewSigners)},
-      {"not one nonce per input and signer", "bad-request", told(As::NonceMissing)},
-      {"a public nonce of * bytes", "bad-nonce", told(As::ShortNonce)},
-      {"a signer outside the group", "bad-request", told(As::SignerOutside)},
-      {"signer ids do not ascend", "bad-request", told(As::SignerTwice)},
-      {"signer ids do not ascend", "bad-request", told(As::Disordered)},
-      {"this signer is not among the signers", "bad-request", told(As::NotAmongSigners)},
-      {"parsed.error().message", "bad-request", told(As::TrailingByte), "transaction: "},
-      {"the transaction carries a witness", "bad-request", told(As::Witnessed)},
-      {"another version or locktime than a template's", "bad-request", told(As::AnotherVersion)},
-      {"another version or locktime than a template's", "bad-request", told(As::Locked)},
-      {"an input carries a script", "bad-request", told(As::Annexed)},
+      {"the transaction is longer than any template", "bad-request",
+       client_lies(As::LongTransaction)},
+      {" prevouts", "bad-request", client_lies(As::NoPrevouts)},
+      {" prevouts", "codec", client_lies(As::ManyInputs), "bad field prevouts"},
+      {" signers", "bad-request", client_lies(As::TooFewSigners)},
+      {"not one nonce per input and signer", "bad-request", client_lies(As::NonceMissing)},
+      {"a public nonce of * bytes", "bad-nonce", client_lies(As::ShortNonce)},
+      {"a signer outside the group", "bad-request", client_lies(As::SignerOutside)},
+      {"signer ids do not ascend", "bad-request", client_lies(As::SignerTwice)},
+      {"signer ids do not ascend", "bad-request", client_lies(As::Disordered)},
+      {"this signer is not among the signers", "bad-request", client_lies(As::NotAmongSigners)},
+      {"parsed.error().message", "bad-request", client_lies(As::TrailingByte), "transaction: "},
+      {"the transaction carries a witness", "bad-request", client_lies(As::Witnessed)},
+      {"another version or locktime than a template's", "bad-request",
+       client_lies(As::AnotherVersion)},
+      {"another version or locktime than a template's", "bad-request", client_lies(As::Locked)},
+      {"an input carries a script", "bad-request", client_lies(As::Annexed)},
       {"an input that may be replaced or waits for its coin's age", "bad-request",
-       told(As::Replaceable)},
-      {"not one prevout per input", "bad-request", told(As::MorePrevouts)},
-      {"sighashes.error().message", "bad-request", told(As::AmountOutOfRange),
+       client_lies(As::Replaceable)},
+      {"not one prevout per input", "bad-request", client_lies(As::MorePrevouts)},
+      {"sighashes.error().message", "bad-request", client_lies(As::AmountOutOfRange),
        "sighash: a prevout's amount is out of range"},
-      {"more outputs than a payment and its change", "policy-change", told(As::ChangeTwice)},
-      {"an output of ", "policy-amount", told(As::DustPaid)},
-      {"an output of ", "policy-amount", told(As::DustChange)},
-      {"change does not return to the wallet", "policy-change", told(As::WrongChange), {}, false},
-      {"a payment of ", "policy-amount", told(As::AboveMost)},
-      {"the outputs exceed the inputs", "policy-amount", told(As::OutputsAboveInputs)},
-      {"a fee of ", "policy-fee", told(As::FeeAboveMost)},
-      {"a fee of ", "policy-fee", told(As::FeeAboveMostNoChange)},
-      {"a fee of * for * vbytes", "policy-fee", told(As::FeeAboveRate)},
-      {"a fee of * for * vbytes", "policy-fee", told(As::FeeAboveRateNoChange)},
-      {"a prevout is not the wallet's", "prevout-mismatch", told(As::PrevoutsLie), {}, false},
+      {"more outputs than a payment and its change", "policy-change", client_lies(As::ChangeTwice)},
+      {"an output of ", "policy-amount", client_lies(As::DustPaid)},
+      {"an output of ", "policy-amount", client_lies(As::DustChange)},
+      {"change does not return to the wallet",
+       "policy-change",
+       client_lies(As::WrongChange),
+       {},
+       false},
+      {"a payment of ", "policy-amount", client_lies(As::AboveMost)},
+      {"the outputs exceed the inputs", "policy-amount", client_lies(As::OutputsAboveInputs)},
+      {"a fee of ", "policy-fee", client_lies(As::FeeAboveMost)},
+      {"a fee of ", "policy-fee", client_lies(As::FeeAboveMostNoChange)},
+      {"a fee of * for * vbytes", "policy-fee", client_lies(As::FeeAboveRate)},
+      {"a fee of * for * vbytes", "policy-fee", client_lies(As::FeeAboveRateNoChange)},
+      {"a prevout is not the wallet's",
+       "prevout-mismatch",
+       client_lies(As::PrevoutsLie),
+       {},
+       false},
       {"no client signed this request", "unrequested", clients(As::NoClient)},
       {"the withdrawal is of another key", "unrequested", clients(As::AnotherKey)},
       {"the transaction pays nobody", "unrequested", clients(As::PaysNobody)},
@@ -174,36 +184,41 @@ std::vector<Row> signer_rows() {
       {"std::move(why)", "key-unavailable", token(0), "the token is away", false},
       {"share.error().message", "key-unavailable", token(0), "the token is away", false},
       {"the share failed its own check", "bad-request", token(1)},
-      {"too many requests wait for the journal", "too-many", slowly(told(As::Flood))},
-      {"too many answers wait for the journal", "closed", slowly(told(As::Drown)), {}, false},
-      {"the nonces are of another start of this signer", "stale-epoch", told(As::AnotherEpoch)},
-      {"a nonce is used, unknown or named twice", "unknown-nonce", told(As::NonceTwice)},
-      {"a nonce is used, unknown or named twice", "unknown-nonce", told(As::SpentNonces)},
-      {"a nonce is used, unknown or named twice", "unknown-nonce", told(As::NoncesOfOthers)},
-      {"a public nonce is not two points", "bad-nonce", told(As::NoPoint)},
+      {"too many requests wait for the journal", "too-many", slowly(client_lies(As::Flood))},
+      {"too many answers wait for the journal",
+       "closed",
+       slowly(client_lies(As::Drown)),
+       {},
+       false},
+      {"the nonces are of another start of this signer", "stale-epoch",
+       client_lies(As::AnotherEpoch)},
+      {"a nonce is used, unknown or named twice", "unknown-nonce", client_lies(As::NonceTwice)},
+      {"a nonce is used, unknown or named twice", "unknown-nonce", client_lies(As::SpentNonces)},
+      {"a nonce is used, unknown or named twice", "unknown-nonce", client_lies(As::NoncesOfOthers)},
+      {"a public nonce is not two points", "bad-nonce", client_lies(As::NoPoint)},
       {"the withdrawal is bound to transaction ",
        "withdrawal-bound",
-       told(As::OtherCoins),
+       client_lies(As::OtherCoins),
        {},
        false},
       {"the withdrawal is bound to another payload",
        "withdrawal-bound",
-       told(As::PayloadLie),
+       client_lies(As::PayloadLie),
        {},
        false},
-      {" is bound to transaction ", "outpoint-bound", told(As::CoinsOfAnother)},
-      {" is bound to another withdrawal", "outpoint-bound", told(As::PaidTwice)},
+      {" is bound to transaction ", "outpoint-bound", client_lies(As::CoinsOfAnother)},
+      {" is bound to another withdrawal", "outpoint-bound", client_lies(As::PaidTwice)},
       {" was signed with another amount or script",
        "prevout-mismatch",
-       told(As::AmountsLie),
+       client_lies(As::AmountsLie),
        {},
        false},
       {" was signed with another amount or script", "prevout-mismatch",
-       of_two_coins(told(As::AmountsMoved))},
+       of_two_coins(client_lies(As::AmountsMoved))},
       {" was signed with another amount or script", "prevout-mismatch",
-       of_two_coins(told(As::AmountsMoved), SimScheme::Hsm)},
+       of_two_coins(client_lies(As::AmountsMoved), SimScheme::Hsm)},
       {"wire::standing_name(standing)", "quarantined", a_journal_lost(), "journal-", false},
-      {"the request is of group *, the share of ", "wrong-group", told(As::AnotherGroup)},
+      {"the request is of group *, the share of ", "wrong-group", client_lies(As::AnotherGroup)},
       {"a check failed: ",
        "check-failed",
        with_dkls(answered(SignerLie::WrongExtension)),
@@ -221,36 +236,38 @@ std::vector<Row> signer_rows() {
 
 // ---- the ledger ----
 
-StoryOptions closed_books() {
+StoryOptions closed_ledger() {
   StoryOptions options = asked(ClientLie::UnknownAccount);
-  options.plants.books_close = seconds(3);
+  options.plants.ledger_closes = seconds(3);
   return options;
 }
 
 std::vector<Row> ledger_rows() {
-  const auto clients = [](As as) { return where_clients_sign(told(as)); };
+  const auto clients = [](As as) { return where_clients_sign(client_lies(as)); };
   return {
-      {"the key belongs to another payload", "key-conflict", told(As::KeyConflict)},
-      {"behind the end of the run", "closed", closed_books()},
-      {"closed already", "ignored", closed_books()},
-      {"key empty or too long", "invalid", told(As::NoKey)},
-      {"the withdrawal id is taken", "invalid", told(As::IdTaken)},
-      {"the digest is not this payload's", "invalid", told(As::AnotherDigest)},
+      {"the key belongs to another payload", "key-conflict", client_lies(As::KeyConflict)},
+      {"behind the end of the run", "closed", closed_ledger()},
+      {"closed already", "ignored", closed_ledger()},
+      {"key empty or too long", "invalid", client_lies(As::NoKey)},
+      {"the withdrawal id is taken", "invalid", client_lies(As::IdTaken)},
+      {"the digest is not this payload's", "invalid", client_lies(As::AnotherDigest)},
       {"the withdrawal id is another key's", "invalid", clients(As::IdTaken)},
       {"no->detail", "invalid", clients(As::NoClientAsked), "no client signed this request"},
-      {"unknown withdrawal", "invalid", told(As::SignedUnknown)},
-      {"unknown withdrawal", "invalid", told(As::BroadcastUnknown)},
-      {"it has no template", "invalid", told(As::SignedUnplanned)},
-      {"another txid", "invalid", slowly(told(As::SignedOtherTx))},
-      {"another txid", "invalid", told(As::BroadcastOtherTx)},
-      {"not one signature per input", "invalid", slowly(told(As::SignedTooFew))},
-      {"the signature of input * does not verify", "invalid", slowly(told(As::ForgedSignature))},
-      {"the signature of input * does not verify", "invalid", slowly(told(As::SignedOfAnother))},
-      {"the first valid bytes stand", "ignored", told(As::SignedAgain)},
-      {"not in state signed", "ignored", told(As::BroadcastAgain)},
-      {"does not fit the tip", "ignored", told(As::BlockElsewhere)},
-      {"does not fit the tip", "ignored", told(As::BlockTooHigh)},
-      {"not the tip", "ignored", told(As::BlockNotTheTip)},
+      {"unknown withdrawal", "invalid", client_lies(As::SignedUnknown)},
+      {"unknown withdrawal", "invalid", client_lies(As::BroadcastUnknown)},
+      {"it has no template", "invalid", client_lies(As::SignedUnplanned)},
+      {"another txid", "invalid", slowly(client_lies(As::SignedOtherTx))},
+      {"another txid", "invalid", client_lies(As::BroadcastOtherTx)},
+      {"not one signature per input", "invalid", slowly(client_lies(As::SignedTooFew))},
+      {"the signature of input * does not verify", "invalid",
+       slowly(client_lies(As::ForgedSignature))},
+      {"the signature of input * does not verify", "invalid",
+       slowly(client_lies(As::SignedOfAnother))},
+      {"the first valid bytes stand", "ignored", client_lies(As::SignedAgain)},
+      {"not in state signed", "ignored", client_lies(As::BroadcastAgain)},
+      {"does not fit the tip", "ignored", client_lies(As::BlockElsewhere)},
+      {"does not fit the tip", "ignored", client_lies(As::BlockTooHigh)},
+      {"not the tip", "ignored", client_lies(As::BlockNotTheTip)},
       {"{OutcomeKind::Rejected,wire::reject_name(reject),withdraw.id}", "rejected",
        asked(ClientLie::UnknownAccount), "unknown-account"},
       {"{OutcomeKind::Rejected,wire::reject_name(reject),withdraw.id}", "rejected",
@@ -262,11 +279,11 @@ std::vector<Row> ledger_rows() {
       {"{OutcomeKind::Rejected,wire::reject_name(reject),withdraw.id}", "rejected",
        asked(ClientLie::TooPoor), "insufficient-funds"},
       {"changes nothing", "ignored", calm()},
-      {"exceeds its size limit", "codec", told(As::BlockTooLong), "bad field command"},
-      {"dropped", "dropped", told(As::GenesisAgain), "*"},
-      {"dropped", "dropped", told(As::CheckpointOfAnother), "*"},
-      {"dropped", "dropped", told(As::CheckpointForwarded), "*"},
-      {"dropped", "dropped", told(As::EndOfRunAsked), "*"},
+      {"exceeds its size limit", "codec", client_lies(As::BlockTooLong), "bad field command"},
+      {"dropped", "dropped", client_lies(As::GenesisAgain), "*"},
+      {"dropped", "dropped", client_lies(As::CheckpointOfAnother), "*"},
+      {"dropped", "dropped", client_lies(As::CheckpointForwarded), "*"},
+      {"dropped", "dropped", client_lies(As::EndOfRunAsked), "*"},
   };
 }
 
@@ -276,7 +293,7 @@ StoryOptions a_coordinator_that_stops() {
   StoryOptions options = asked(ClientLie::UnknownId);
   options.world.engine = {milliseconds(40), milliseconds(80)};
   for (int i = 1; i < 10; ++i) {
-    Fault stop = liar(FaultKind::Strike, {Role::Coordinator, 0}, 0);
+    Fault stop = fault_of(FaultKind::Strike, {Role::Coordinator, 0}, 0);
     stop.blow = Blow::Stop;
     stop.at = milliseconds(300 * i);
     stop.down = milliseconds(20);
@@ -287,7 +304,7 @@ StoryOptions a_coordinator_that_stops() {
 StoryOptions no_replica() {
   StoryOptions options = asked(ClientLie::UnknownId);
   options.world.over_budget = true;
-  Fault kill = liar(FaultKind::KillAll, {}, 0);
+  Fault kill = fault_of(FaultKind::KillAll, {}, 0);
   kill.at = seconds(1);
   kill.down = limits::kClientPatience + seconds(2);  // a shorter one is waited for
   for (std::uint16_t i = 0; i < 3; ++i) kill.group.insert({Role::Ledger, i});
@@ -297,7 +314,7 @@ StoryOptions no_quorum() {
   StoryOptions options = asked(ClientLie::UnknownAccount);
   options.world.over_budget = true;
   for (std::uint16_t i = 0; i < 3; ++i) {
-    Fault away = liar(FaultKind::TokenAway, {Role::Signer, i}, 0);
+    Fault away = fault_of(FaultKind::TokenAway, {Role::Signer, i}, 0);
     away.down = seconds(2);
     options = with(std::move(options), away);
   }
@@ -329,7 +346,7 @@ std::vector<Row> coordinator_rows() {
       {"withdrawal-rejected", "withdrawal-rejected", asked(ClientLie::UnknownAccount), "*"},
       {"not-found", "not-found", asked(ClientLie::UnknownId), "*"},
       {"overloaded", "overloaded", asked(ClientLie::Crowd), "*"},
-      {"closed", "closed", closed_books(), "*"},
+      {"closed", "closed", closed_ledger(), "*"},
       {"draining", "draining", a_coordinator_that_stops(), "*"},
       {"ledger-unavailable", "ledger-unavailable", no_replica(), "*"},
       {"quorum-lost", "quorum-lost", no_quorum(), "*"},
@@ -348,8 +365,8 @@ std::string spoken(const Refusals& refusals) {
 void each_is_refused(Role by, const std::vector<Row>& rows) {
   REQUIRE_FALSE(rows.empty());
   for (const Row& row : rows) {
-    const Outcome outcome = require_green(row.story);
-    INFO(row.rule << "\n" << to_text(row.story) << spoken(outcome.refusals));
+    const Outcome outcome = require_green(row.scenario);
+    INFO(row.rule << "\n" << to_text(row.scenario) << spoken(outcome.refusals));
     std::size_t right = 0;
     std::size_t others = 0;
     for (const auto& [refusal, count] : outcome.refusals) {
@@ -420,14 +437,14 @@ TEST_CASE("no rule of a signer, the ledger or a coordinator is without a party t
   each_has_its_row(rules_in({"ledger/core/state.cpp", "ledger/core/chain.cpp"},
                             {"nothing(", "refuse(", "finish("}),
                    ledger_rows());
-  each_has_its_row(words_behind("ledger/core/proposals.cpp", {"return "}), ledger_rows());
+  each_has_its_row(words_after("ledger/core/proposals.cpp", {"return "}), ledger_rows());
   each_has_its_row(rules_in({"coordinator/core/signing.cpp", "coordinator/core/events.cpp",
                              "coordinator/core/signing_rounds.cpp"},
                             {"blame(", "exclude(", "give_up(", "SigningGivenUp{"}),
                    coordinator_rows());
   each_has_its_row(
-      words_behind("coordinator/core/clients.cpp",
-                   {"{401, ", "{403, ", "{404, ", "{422, ", "{503, ", "problem.type = "}),
+      words_after("coordinator/core/clients.cpp",
+                  {"{401, ", "{403, ", "{404, ", "{422, ", "{503, ", "problem.type = "}),
       coordinator_rows());
 }
 
@@ -449,7 +466,7 @@ TEST_CASE("each reason for which a signer refuses is given to a liar") {
 // All else is right in what a liar asks for: without a lie it is signed, and that is reported.
 TEST_CASE("a payment of a liar's own in which nothing is wrong is signed, and the judge says so") {
   for (const bool clients_sign : {false, true}) {
-    StoryOptions options = told(As::OwnPayment);
+    StoryOptions options = client_lies(As::OwnPayment);
     options.world.clients_sign = clients_sign;
     const Outcome outcome = run_story(options);
     INFO(spoken(outcome.refusals));
@@ -462,9 +479,9 @@ TEST_CASE("a payment of a liar's own in which nothing is wrong is signed, and th
 // What the ledger keeps of a journal is a coordinator's word for it (docs/THREAT_MODEL.md), and the
 // books keep a false one: a restart does not bring the signers back. No rule forbids it.
 TEST_CASE("signers whose journals a coordinator lies about are out, and the judge says so") {
-  StoryOptions options = told(As::FalseHeads);
+  StoryOptions options = client_lies(As::FalseHeads);
   options.world.over_budget = true;
-  Fault restart = liar(FaultKind::KillAll, {}, 0);
+  Fault restart = fault_of(FaultKind::KillAll, {}, 0);
   restart.at = seconds(6);
   for (std::uint16_t i = 0; i < options.world.shape.signers; ++i)
     restart.group.insert({Role::Signer, i});

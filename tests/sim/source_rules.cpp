@@ -84,8 +84,8 @@ std::vector<std::string> rules_in(std::initializer_list<const char*> files,
   return rules;
 }
 
-std::vector<std::string> words_behind(const char* file,
-                                      std::initializer_list<std::string_view> beginnings) {
+std::vector<std::string> words_after(const char* file,
+                                     std::initializer_list<std::string_view> beginnings) {
   std::vector<std::string> words;
   const std::string text = without_comments(file);
   for (const std::string_view beginning : beginnings) {

@@ -17,7 +17,7 @@ namespace roulette::chaos {
 [[nodiscard]] std::vector<std::string> rules_in(std::initializer_list<const char*> files,
                                                 std::initializer_list<std::string_view> openings);
 // The literal right behind each of these beginnings.
-[[nodiscard]] std::vector<std::string> words_behind(
+[[nodiscard]] std::vector<std::string> words_after(
     const char* file, std::initializer_list<std::string_view> beginnings);
 
 // Whether `said` holds the pieces of the rule, in their order.

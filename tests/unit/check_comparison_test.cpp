@@ -3,7 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/cluster/comparison/cluster_figures.h"
+#include "chaos/cluster/comparison/cluster_metrics.h"
 #include "chaos/engine/comparison/comparison.h"
 
 namespace roulette::chaos::engine {
@@ -12,7 +12,7 @@ namespace {
 // One withdrawal, asked at `at_ms` and signed at `signed_ms` (never, when it is 0).
 void add(cluster::History& history, const std::string& key, std::int64_t at_ms,
          std::int64_t signed_ms, int status = 202) {
-  judge::Operation op;
+  judge::RecordedOperation op;
   op.op = history.operations.size() + 1;
   op.key = key;
   op.intent = "new";
@@ -58,13 +58,13 @@ cluster::History a_run() {
 
 RunFigures measured(const cluster::History& history) {
   RunFigures out;
-  cluster::measure_figures(history, 1000, out);
+  cluster::measure_metrics(history, 1000, out);
   return out;
 }
 
 void add_life(cluster::History& history, const std::string& name,
               std::optional<std::uint64_t> cpu_us) {
-  judge::Spawned spawned;
+  judge::ProcessSpawned spawned;
   spawned.name = name;
   history.events.spawned.push_back(spawned);
   judge::Exited exited;

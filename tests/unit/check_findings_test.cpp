@@ -30,7 +30,7 @@ Records with_an_unanswered_request() {
   phase("drain", 5'000'000);
   phase("settle", 9'000'000);
   for (const int status : {202, 409, 0}) {
-    Operation& op = history.operations.emplace_back();
+    RecordedOperation& op = history.operations.emplace_back();
     op.key = "key-" + std::to_string(status);
     op.id = status == 202 ? "done" : "";
     op.intent = "new";
@@ -114,15 +114,15 @@ TEST_CASE("a remedy follows from the code of a finding, not from words that it q
 
 TEST_CASE("verdict.json has each violation as a code with arguments and record references") {
   Run run = paying_twice();
-  const json told = json::parse(verdict_json(run.judged()));
-  CHECK(told.at("rules") == kCurrentRules);
-  const json& first = told.at("findings").at(0);
+  const json written = json::parse(verdict_json(run.judged()));
+  CHECK(written.at("rules") == kCurrentRules);
+  const json& first = written.at("findings").at(0);
   CHECK(first.at("kind") == "violation");
   CHECK(first.at("invariant") == "no-duplicate-payment");
   CHECK(first.at("code") == "key-paid-again");
   CHECK(first.at("arguments").at("key") == run.paid[0].key);
   CHECK(first.at("records").at("at").get<std::string>().starts_with("state/chain.ndjson:"));
-  CHECK(told.at("violation_counts").at("no-duplicate-payment") == 1);
+  CHECK(written.at("violation_counts").at("no-duplicate-payment") == 1);
 }
 
 TEST_CASE("a cluster's verdict states its points, the time that it watched and its chain") {

@@ -35,8 +35,8 @@ struct Lost {
       made.journals.push_back({name, name, 3, 1});
       history.journals.push_back(journal);
       history.faults.push_back(fault_of(name));
-      tell(name, "share_gone", kGone + i);
-      tell(name, "share_restored", kRestored + i);
+      log_moment(name, "share_gone", kGone + i);
+      log_moment(name, "share_restored", kRestored + i);
       ShareEvent share;
       share.signer = name;
       share.txid = "paid";
@@ -66,15 +66,15 @@ struct Lost {
     fault.ready_us = kBack;
     return fault;
   }
-  void tell(const std::string& name, const std::string& moment, std::int64_t t_us) {
-    judge::FaultMoment told;
-    told.t_us = t_us;
-    told.name = name;
-    told.moment = moment;
-    told.fault_id = 1;
-    history.events.moments.push_back(told);
+  void log_moment(const std::string& name, const std::string& moment, std::int64_t t_us) {
+    judge::FaultMoment logged;
+    logged.t_us = t_us;
+    logged.name = name;
+    logged.moment = moment;
+    logged.fault_id = 1;
+    history.events.moments.push_back(logged);
   }
-  judge::FaultMoment& told(std::size_t which) { return history.events.moments[which]; }
+  judge::FaultMoment& logged_moment(std::size_t which) { return history.events.moments[which]; }
   LedgerCommand& payment() { return history.replicas[0].entries[0].commands[0]; }
 
   [[nodiscard]] judge::Reasons weighed() const {
@@ -86,7 +86,7 @@ struct Lost {
   void unproven(const judge::Finding& why) const {
     CHECK(judge::test::is_finding(unrestored_share(history, history.faults[0]), why));
     CHECK(weighed().fail.empty());
-    CHECK(told_of_lost_shares(history).ends_with(", 1 SIGNS AGAIN"));
+    CHECK(describe_lost_shares(history).ends_with(", 1 SIGNS AGAIN"));
   }
   void fails(const judge::Finding& why) const {
     const judge::Reasons reasons = weighed();
@@ -116,37 +116,38 @@ TEST_CASE("shares are back when a payment is signed with them") {
   for (const judge::FaultRecord& fault : run.history.faults)
     CHECK_FALSE(unrestored_share(run.history, fault));
   CHECK(run.weighed().fail.empty());
-  CHECK(told_of_lost_shares(run.history) == "; 2 signers lost their shares at once and sign again");
-  run.told(2).t_us = kRestored + 1;
-  CHECK(told_of_lost_shares(run.history) == "; 2 signers lost their shares and sign again");
+  CHECK(describe_lost_shares(run.history) ==
+        "; 2 signers lost their shares at once and sign again");
+  run.logged_moment(2).t_us = kRestored + 1;
+  CHECK(describe_lost_shares(run.history) == "; 2 signers lost their shares and sign again");
   run.history.faults.pop_back();
-  CHECK(told_of_lost_shares(run.history) == "; signer-0 lost its share and signs again");
+  CHECK(describe_lost_shares(run.history) == "; signer-0 lost its share and signs again");
   run.history.faults[0].recover = "restart";
   run.history.events.moments.clear();
   CHECK_FALSE(unrestored_share(run.history, run.history.faults[0]));
-  CHECK(told_of_lost_shares(run.history).empty());
+  CHECK(describe_lost_shares(run.history).empty());
 }
 
 TEST_CASE("a loss or a return that the log does not tell proves nothing") {
   Lost run;
   SECTION("never gone") {
-    run.told(0).fault_id = 2;
+    run.logged_moment(0).fault_id = 2;
     run.unproven("share-loss-not-logged");
   }
   SECTION("gone while it lived") {
-    run.told(0).t_us = kEnded - 1;
+    run.logged_moment(0).t_us = kEnded - 1;
     run.unproven("share-loss-not-logged");
   }
   SECTION("another one came back") {
-    run.told(1).name = "signer-1";
+    run.logged_moment(1).name = "signer-1";
     run.unproven("share-restore-not-logged");
   }
   SECTION("restored before it was gone") {
-    run.told(1).t_us = kGone - 1;
+    run.logged_moment(1).t_us = kGone - 1;
     run.unproven("share-restore-not-logged");
   }
   SECTION("restored when it served already") {
-    run.told(1).t_us = kBack + 1;
+    run.logged_moment(1).t_us = kBack + 1;
     run.unproven("share-restore-not-logged");
   }
 }

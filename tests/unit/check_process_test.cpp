@@ -313,7 +313,7 @@ cluster::History hung_token(std::int64_t back_ms) {
   cluster::editable_plan(history.experiment).scheme = "hsm";
   cluster::editable_plan(history.experiment).signers =
       cluster::editable_plan(history.experiment).threshold = 1;
-  cluster::editable_plan(history.experiment).token_patience_ms = 2000;
+  cluster::editable_plan(history.experiment).token_timeout_ms = 2000;
   FaultRecord fault;
   fault.victim = "signer-0";
   fault.signal = "token-hangs";
@@ -367,7 +367,7 @@ TEST_CASE("a signer that a hung token ended is gone until it is started again") 
   CHECK(lost().front().to == 15'750'000);  // it lives on
   CHECK(cluster::outlived_its_token(history, history.faults[0]));
   history.events.exited = {exited_at(13'000)};
-  Spawned again;
+  ProcessSpawned again;
   again.name = "signer-0";
   again.t_us = 16'100'000;
   history.events.spawned = {again};

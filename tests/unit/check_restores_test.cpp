@@ -55,12 +55,12 @@ struct Drilled {
     LedgerCommand made;
     made.command = "signed";
     made.outcome = "applied";
-    made.journals = {told(1, 4, 2), told(2, 7, 2)};
+    made.journals = {reported_head(1, 4, 2), reported_head(2, 7, 2)};
     replica.entries = {{{}, 1, "", {made}}};
     history.replicas = {replica};
   }
-  [[nodiscard]] JournalHead told(std::size_t signer, std::uint64_t length,
-                                 std::uint64_t epoch) const {
+  [[nodiscard]] JournalHead reported_head(std::size_t signer, std::uint64_t length,
+                                          std::uint64_t epoch) const {
     return {history.journals[signer].signer, history.journals[signer].heads[length - 1], length,
             epoch};
   }
@@ -80,7 +80,7 @@ TEST_CASE("a signer is back when a payment is signed with its new share") {
   const Drilled run;
   CHECK(run.weighed().fail.empty());
   CHECK(run.weighed().inconclusive.empty());
-  CHECK(told_of_restores(run.history) == "; signer-1 lost everything and signed 1 payment since");
+  CHECK(describe_restores(run.history) == "; signer-1 lost everything and signed 1 payment since");
 }
 
 TEST_CASE("a signer that never came back, or with what it had, fails its drill") {

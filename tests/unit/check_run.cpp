@@ -1134,7 +1134,7 @@ void Run::keep_judged(const std::string& folder, const Verdict& verdict) const {
   std::ofstream(to / "verdict.json") << verdict_json(verdict);
   std::ofstream(to / "test") << Catch::getResultCapture().getCurrentTestName();
   const json cluster{{"scheme", cluster::cluster_plan(experiment).scheme},
-                     {"token_patience_ms", cluster::cluster_plan(experiment).token_patience_ms},
+                     {"token_patience_ms", cluster::cluster_plan(experiment).token_timeout_ms},
                      {"threshold", cluster::cluster_plan(experiment).threshold}};
   const json extension{
       {"cluster", cluster},

@@ -106,7 +106,7 @@ std::string sign_again(Run& run) {
 // The second fault lets the token hang: its signer ends after two seconds, and is started again.
 void let_it_hang(Run& run) {
   run.experiment.faults[1].fault = fault::Fault("token-hangs");
-  cluster::editable_plan(run.experiment).token_patience_ms = 2000;
+  cluster::editable_plan(run.experiment).token_timeout_ms = 2000;
   run.facts.schedule_hash = to_hex(experiment::draw_schedule(run.experiment).hash);
   run.event({{"event", "down"}, {"why", "token-refusing"}})["why"] = "token-hangs";
   auto& calls = run.files[kToken];
@@ -349,7 +349,7 @@ TEST_CASE("a token that hangs ends its signer, and that alone is no unasked exit
       {{"exit_code", nullptr}, {"reaped_us", nullptr}});
   // It was away for 2,999 ms with a patience of 2,000: within the slack nothing is said of it.
   CHECK_FALSE(has_reason(stayed.judged(), "token-timeout-ignored"));
-  cluster::editable_plan(stayed.experiment).token_patience_ms = 1000;
+  cluster::editable_plan(stayed.experiment).token_timeout_ms = 1000;
   CHECK(has_reason(stayed.judged(), "token-timeout-ignored"));
 }
 

@@ -21,7 +21,7 @@ ClientRequest accepted(const char* intent, std::int64_t at_ms, const char* key =
   out.answered_us = out.invoked_us + 50'000;
   out.answered = true;
   out.status = 200;
-  out.told = std::string("accepted");
+  out.outcome = std::string("accepted");
   return out;
 }
 
@@ -69,7 +69,7 @@ TEST_CASE("a late retry is proven by the service's answer to an order that it ac
   };
   ClientRequest from_proxy = retry;
   from_proxy.status = 502;
-  from_proxy.told = std::string("unknown");
+  from_proxy.outcome = std::string("unknown");
   CHECK(unproven({order, from_proxy}));
   CHECK(unproven({accepted("new", 3'051), retry}));
   for (const char* not_the_order : {"poll", "resolve", "conflict"})

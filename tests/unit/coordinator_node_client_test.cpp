@@ -21,7 +21,7 @@ using nlohmann::json;
 
 namespace {
 
-constexpr Duration kPatience = seconds(60);
+constexpr Duration kNodeTimeout = seconds(60);
 constexpr const char* kRefused = "09";  // the transaction that the node does not take
 
 const std::string kHash(64, 'a');
@@ -110,7 +110,7 @@ struct Stage {
                  });
   }
   void until(std::size_t count) {
-    REQUIRE(loop.run_until([&] { return answered >= count; }, kPatience));
+    REQUIRE(loop.run_until([&] { return answered >= count; }, kNodeTimeout));
   }
   void each_once(std::uint8_t first, std::uint8_t last) {
     for (std::uint8_t i = first; i <= last; ++i) {
@@ -126,7 +126,7 @@ TEST_CASE("what waits for the node goes to it together, in its order, each with 
   Stage stage;
   stage.node.holds = true;
   for (std::uint8_t i = 1; i <= 100; ++i) stage.send(i);
-  REQUIRE(stage.loop.run_until([&] { return !stage.node.held.empty(); }, kPatience));
+  REQUIRE(stage.loop.run_until([&] { return !stage.node.held.empty(); }, kNodeTimeout));
   stage.node.answer_all();
   stage.until(100);
   stage.each_once(1, 100);

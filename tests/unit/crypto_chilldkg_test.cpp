@@ -170,8 +170,8 @@ TEST_CASE("a member that sends another one a wrong share is named by it", "[cryp
     else
       CHECK(bad(word).kind == Kind::Unknown);
   }
-  auto told = dkg::Coordinator::investigate(session.first, session.params);
-  const dkg::Failure found = session.members[1].investigate(good(told)[1]);
+  auto inquiry = dkg::Coordinator::investigate(session.first, session.params);
+  const dkg::Failure found = session.members[1].investigate(good(inquiry)[1]);
   CHECK(found.kind == Kind::ParticipantOrCoordinator);
   CHECK(found.participant == 3);
 }

@@ -48,11 +48,11 @@ TEST_CASE("a wrong part of the key that stays is named, and a right one is told 
     shifts.push_back(*shift);
   }
   CHECK(std::holds_alternative<Shift>(sum_of_shifts(old->group, dealers, first, shifts)));
-  for (std::uint16_t liar = 0; liar < 3; ++liar) {
+  for (std::uint16_t byzantine = 0; byzantine < 3; ++byzantine) {
     std::vector<Shift> lies = shifts;
-    lies[liar][31] ^= 1;
+    lies[byzantine][31] ^= 1;
     const auto found = sum_of_shifts(old->group, dealers, first, lies);
     REQUIRE(std::holds_alternative<chilldkg::Failure>(found));
-    CHECK(std::get<chilldkg::Failure>(found).participant == liar);
+    CHECK(std::get<chilldkg::Failure>(found).participant == byzantine);
   }
 }

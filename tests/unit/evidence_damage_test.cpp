@@ -256,7 +256,7 @@ class Folder {
   std::map<std::string, std::string> whole_;
 };
 
-Run story(const std::string& name) {
+Run scenario(const std::string& name) {
   if (name == "a token that refuses") {
     Run run({false, "hsm"});
     return run;
@@ -272,7 +272,7 @@ Run story(const std::string& name) {
 TEST_CASE("a record that was damaged anywhere is never judged as a pass") {
   const std::string name = GENERATE("a quorum that was lost", "a token that refuses",
                                     "a journal that was rolled back", "one rule required");
-  const Finished run{story(name)};
+  const Finished run{scenario(name)};
   REQUIRE(passes(run.folder));
   CHECK(Folder(run.folder).passed(name, [&] { run.sign_as_cluster(); }) == 0);
   CHECK(passes(run.folder));

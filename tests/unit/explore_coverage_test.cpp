@@ -117,10 +117,10 @@ struct Service {
       seen.steps.emplace_back(step_of(call, kind)).at_ms = at_ms;
     }
   }
-  [[nodiscard]] Plan plan() const {
+  [[nodiscard]] CellPlan plan() const {
     return plan_cells(file, chaos::experiment::explore_scope(file).value(), workload, seen);
   }
-  [[nodiscard]] Plan second_faults(const Cell& first, const std::vector<Step>& recovery) const {
+  [[nodiscard]] CellPlan second_faults(const Cell& first, const std::vector<Step>& recovery) const {
     return plan_second_faults(file, chaos::experiment::explore_scope(file).value(), workload, seen,
                               first, recovery);
   }
@@ -130,7 +130,7 @@ struct Service {
   Observation seen;
 };
 
-Cell cell_of(const Plan& plan, const std::string& id) {
+Cell cell_of(const CellPlan& plan, const std::string& id) {
   const auto found = std::ranges::find(plan.cells, id, [](auto& cell) { return cell.result.id; });
   std::string all;
   for (const Cell& cell : plan.cells) all += cell.result.id + " " + cell.result.reason + "\n";
@@ -138,7 +138,7 @@ Cell cell_of(const Plan& plan, const std::string& id) {
   return *found;
 }
 
-json rules_of(const Plan& plan, const std::string& id) {
+json rules_of(const CellPlan& plan, const std::string& id) {
   return rules_json(cell_of(plan, id).rules);
 }
 
@@ -155,12 +155,12 @@ struct Planned {
     state.runs.push_back({"runs/1", Purpose::Cells, {}, "pass", "", 0, 0});
     add(service.plan());
   }
-  void add(const Plan& plan) {
+  void add(const CellPlan& plan) {
     Search(state, service.workload).add(plan);
     for (Cell& cell : state.cells) {
       if (!is_open(cell)) continue;
       cell.result.status = chaos::record::CellStatus::Exercised;
-      cell.result.life = state.runs.back().folder;
+      cell.result.run_folder = state.runs.back().folder;
       state.runs.back().cells.push_back(cell.result.id);
     }
   }
@@ -260,7 +260,7 @@ TEST_CASE("a lookup that only a recovery makes gets a second kill, and loses its
   const Service service;
   const Cell first = cell_of(service.plan(), kKillAtPayment);
   REQUIRE(has_second_faults(service.workload, first));
-  const Plan plan = service.second_faults(first, {step_of("node.find", StepKind::Answer)});
+  const CellPlan plan = service.second_faults(first, {step_of("node.find", StepKind::Answer)});
   const bool lost = GENERATE(false, true);
   const json rules =
       rules_of(plan, std::string("node.pay.answer.before/SIGKILL") + (lost ? "+lose" : " twice") +
@@ -302,7 +302,7 @@ TEST_CASE("a killed member stays down for longer than the outage, however fast i
 TEST_CASE("the second kill of a signer hits the member that is recovering") {
   const Service service(kSigners);
   Cell first = cell_of(service.plan(), kKillAtPayment);
-  first.result.struck = {"third"};
+  first.result.victim_names = {"third"};
   const json rules =
       rules_of(service.second_faults(first, {step_of("node.find", StepKind::Answer)}),
                "node.pay.answer.before/SIGKILL twice/sender/node.find.answer.before");
@@ -318,7 +318,7 @@ TEST_CASE("a workload that provides nothing is explored at its taps, system call
   sync.kind = StepKind::BeforeCall;
   sync.via = "api";
   sync.senders = {"api"};
-  const Plan plan = service.plan();
+  const CellPlan plan = service.plan();
   CHECK(std::ranges::none_of(plan.cells, prevents_a_pass));
   for (const char* id : {kKillAtPayment, "db.claim.request.before/lose",
                          "api.fsync.before/SIGKILL/sender", "(any time)/SIGSTOP/store"})
@@ -348,7 +348,7 @@ TEST_CASE("planned cells are read back from explore.json with the same rules and
   Search search(written, service.workload);
   search.add(service.plan());
   Cell first = cell_of(service.plan(), kKillAtPayment);
-  first.result.struck = {"api"};
+  first.result.victim_names = {"api"};
   search.add(service.second_faults(first, {step_of("node.find", StepKind::Answer)}));
   const Exploration read = parse_exploration(exploration_json(written), "explore.json").value();
   REQUIRE(read.cells.size() == written.cells.size());
@@ -402,7 +402,7 @@ TEST_CASE("verify requires the second faults at each point of a recovery") {
   const int lookups = GENERATE(1, 12);
   for (int i = 0; i < lookups; ++i)
     recovery.push_back(step_of("node.find" + std::to_string(i), StepKind::Answer));
-  const Plan second = planned.service.second_faults(first, recovery);
+  const CellPlan second = planned.service.second_faults(first, recovery);
   REQUIRE(second.cells.size() == (lookups == 1 ? 3 : 16));
   planned.add(second);
   const auto lacking = [&](const Exploration& exploration) {
@@ -423,7 +423,7 @@ TEST_CASE("verify requires second faults although a poll has the trigger of the 
   const Planned planned(service);
   const chaos::evidence::RequiredCells required(planned.state, planned.service.file, planned.scope,
                                                 planned.service.workload);
-  const Plan plan = service.plan();
+  const CellPlan plan = service.plan();
   CHECK(required.needs_second_faults(cell_of(plan, kKillAtPayment)));
   CHECK_FALSE(required.needs_second_faults(
       cell_of(plan, "node.pay.answer.before (background)/SIGKILL/sender")));

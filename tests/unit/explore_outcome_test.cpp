@@ -72,7 +72,7 @@ struct TwoCells {
   }
 
   // Ends the next run. `by_cell` says what becomes of "a" and "b", if the run has them.
-  RunOutcome run(std::optional<VerdictKind> verdict, const std::vector<Injection>& by_cell) {
+  RunOutcome run(std::optional<VerdictKind> verdict, const std::vector<InjectionStatus>& by_cell) {
     trial = search.next(60).value();
     RunEntry& entry = state.runs.emplace_back();
     RunOutcome out;
@@ -81,7 +81,7 @@ struct TwoCells {
     out.verdict = verdict;
     for (const std::size_t cell : trial.cells) {
       entry.cells.push_back(state.cells[cell].result.id);
-      if (by_cell.at(cell) >= Injection::NotProven) out.suspects.push_back(out.cells.size());
+      if (by_cell.at(cell) >= InjectionStatus::NotProven) out.suspects.push_back(out.cells.size());
       out.cells.emplace_back().injection = by_cell.at(cell);
     }
     search.record(trial, out);
@@ -99,7 +99,7 @@ struct TwoCells {
   Trial trial;
 };
 
-const std::vector<Injection> kBothProven{Injection::Proven, Injection::Proven};
+const std::vector<InjectionStatus> kBothProven{InjectionStatus::Proven, InjectionStatus::Proven};
 
 }  // namespace
 
@@ -115,10 +115,10 @@ TEST_CASE("a cell of two faults is proven only if both are") {
   const json proven = json::object(), unproven{{"proven", false}};
   const json unreached{{"proven", false}, {"fired", false}};
   const json untried{{"proven", false}, {"fired", false}, {"had_turn", false}};
-  CHECK(injection(proven, proven) == Injection::Proven);
-  for (const auto& [change, expected] :
-       {std::pair{unproven, Injection::NotProven}, std::pair{unreached, Injection::NotReached},
-        std::pair{untried, Injection::NotTried}}) {
+  CHECK(injection(proven, proven) == InjectionStatus::Proven);
+  for (const auto& [change, expected] : {std::pair{unproven, InjectionStatus::NotProven},
+                                         std::pair{unreached, InjectionStatus::NotReached},
+                                         std::pair{untried, InjectionStatus::NotTried}}) {
     CAPTURE(change.dump());
     CHECK(injection(change, proven) == expected);
     CHECK(injection(proven, change) == expected);
@@ -184,7 +184,7 @@ TEST_CASE("an exploration passes only if the run that held each cell passed") {
   }
   cells.state.runs[0].verdict = "pass";
   cells.state.runs[0].folder.clear();
-  for (Cell& cell : cells.state.cells) cell.result.life.clear();
+  for (Cell& cell : cells.state.cells) cell.result.run_folder.clear();
   CHECK(verdict_of(cells.state) == VerdictKind::Inconclusive);
 }
 
@@ -197,7 +197,7 @@ TEST_CASE("a run that ended with an error decides no cell") {
 
 TEST_CASE("an unproven cell explains an inconclusive run, and is tried again alone") {
   TwoCells cells;
-  const std::vector<Injection> by_cell{Injection::Proven, Injection::NotProven};
+  const std::vector<InjectionStatus> by_cell{InjectionStatus::Proven, InjectionStatus::NotProven};
   cells.run(VerdictKind::Inconclusive, by_cell);
   CHECK(cells.statuses() == Statuses{CellStatus::NotRun, CellStatus::Unproven});
   cells.run(VerdictKind::Pass, by_cell);
@@ -209,9 +209,10 @@ TEST_CASE("an unproven cell explains an inconclusive run, and is tried again alo
 }
 
 TEST_CASE("an exploration whose runs never prove a fault ends, and does not pass") {
-  for (const auto& [injection, status] : {std::pair{Injection::NotTried, CellStatus::Unproven},
-                                          std::pair{Injection::NotReached, CellStatus::Unreachable},
-                                          std::pair{Injection::NotProven, CellStatus::Unproven}}) {
+  for (const auto& [injection, status] :
+       {std::pair{InjectionStatus::NotTried, CellStatus::Unproven},
+        std::pair{InjectionStatus::NotReached, CellStatus::Unreachable},
+        std::pair{InjectionStatus::NotProven, CellStatus::Unproven}}) {
     CAPTURE(injection);
     TwoCells cells;
     while (cells.search.next(60) && cells.state.runs.size() <= std::size_t{2} * kMostAttempts)
@@ -227,7 +228,7 @@ TEST_CASE("a failure that repeats does not violate a cell that its run never inj
   cells.run(VerdictKind::Fail, kBothProven);
   cells.run(VerdictKind::Pass, kBothProven);  // "a" alone
   cells.run(VerdictKind::Pass, kBothProven);  // "b" alone
-  cells.run(VerdictKind::Fail, {Injection::Proven, Injection::NotReached});
+  cells.run(VerdictKind::Fail, {InjectionStatus::Proven, InjectionStatus::NotReached});
   REQUIRE(cells.trial.cells == CellList{0, 1});
   CHECK(cells.statuses() == Statuses{CellStatus::Failed, CellStatus::Exercised});
   CHECK(cells.state.findings.at(0).cells == std::vector<std::string>{"a"});

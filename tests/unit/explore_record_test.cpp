@@ -27,10 +27,10 @@ void add_held_cell(Exploration& to, const std::string& point, const std::string&
   roulette::chaos::explore::Cell& cell = to.cells.emplace_back();
   cell.result.id = point + "/" + fault + "/" + std::to_string(to.cells.size());
   cell.result.point = point;
-  cell.result.blow = fault;
+  cell.result.fault = fault;
   cell.result.victims = target;
   cell.result.status = CellStatus::Exercised;
-  cell.result.life = to.runs.back().folder;
+  cell.result.run_folder = to.runs.back().folder;
   roulette::chaos::explore::CellRule& rule = cell.rules.emplace_back();
   rule.kind = fault;
   if (point != "(chain)") rule.trigger = roulette::chaos::explore::CellTrigger{point};
@@ -59,7 +59,7 @@ Exploration with_a_finding() {
   out.runs.push_back({"runs/c", Purpose::Cells, {id}, "fail", "A payment was made twice", 80, 9});
   out.runs.push_back({"runs/d", Purpose::Repeat, {id}, "fail", "A payment was made twice", 90, 9});
   out.cells[0].result.status = CellStatus::Failed;
-  out.cells[0].result.life = "runs/d";
+  out.cells[0].result.run_folder = "runs/d";
   out.findings.push_back({"no-duplicate-payment", "paid-twice",
                           "again in " + std::string(64, 'f') + ":0", "Record it first.",
                           std::vector{id}, "runs/c", "runs/d", "reproduce-1.yaml", 42});
@@ -87,7 +87,7 @@ TEST_CASE("an exploration passes, and its JUnit is green, only if a passed run h
       {VerdictKind::Inconclusive, set_status(CellStatus::Unproven)},
       {VerdictKind::Inconclusive, [](Exploration& e) { e.runs[1].verdict = "inconclusive"; }},
       {VerdictKind::Inconclusive, [](Exploration& e) { e.runs[1].cells.pop_back(); }},
-      {VerdictKind::Inconclusive, [](Exploration& e) { e.cells[1].result.life = "runs/a"; }},
+      {VerdictKind::Inconclusive, [](Exploration& e) { e.cells[1].result.run_folder = "runs/a"; }},
       {VerdictKind::Fail, set_status(CellStatus::Suspected)},
       {VerdictKind::Fail, set_status(CellStatus::Failed)},
       {VerdictKind::Fail, [](Exploration& e) { e.runs[0].verdict = "fail"; }},
@@ -233,11 +233,11 @@ TEST_CASE("text from a service stays text in every view of an exploration") {
   exploration.not_planned = exploration.observation.rare = {text};
   exploration.observation.steps.emplace_back().point = text;
   exploration.observation.background = exploration.observation.steps;
-  roulette::chaos::explore::Finding& finding = exploration.findings[0];
+  roulette::chaos::explore::ExplorationFinding& finding = exploration.findings[0];
   finding.invariant = finding.text = finding.remedy = text;
   for (roulette::chaos::explore::Cell& cell : exploration.cells) {
     cell.result.point += text;
-    cell.sentence = cell.result.blow = cell.result.reason = text;
+    cell.sentence = cell.result.fault = cell.result.reason = text;
   }
   exploration.cells[1].result.status = CellStatus::Unproven;
   for (const std::string& markup : {roulette::chaos::view::exploration_html(exploration),

@@ -116,7 +116,8 @@ struct MadeUpSystem {
       CHECK((i == 0 || !cell.changes_disk));
       entry.cells.push_back(cell.result.id);
       const bool reached = !unreachable.contains(cell.result.id);
-      out.cells.emplace_back().injection = reached ? Injection::Proven : Injection::NotReached;
+      out.cells.emplace_back().injection =
+          reached ? InjectionStatus::Proven : InjectionStatus::NotReached;
       if (reached) injected.insert(cell.result.id);
       if (reached) out.suspects.push_back(i);
     }
@@ -149,7 +150,7 @@ std::function<VerdictKind(const Ids&)> when_all(const Ids& causes, VerdictKind v
 }
 
 // The ids of the cells that contain one of the words.
-Ids cells_with(const Plan& plan, std::initializer_list<const char*> words) {
+Ids cells_with(const CellPlan& plan, std::initializer_list<const char*> words) {
   Ids out;
   for (const Cell& cell : plan.cells) {
     const auto is_in = [&](const char* word) {
@@ -160,8 +161,8 @@ Ids cells_with(const Plan& plan, std::initializer_list<const char*> words) {
   return out;
 }
 
-Plan plan_of(const chaos::experiment::Experiment& file,
-             std::uint64_t version = kExplorationVersion) {
+CellPlan plan_of(const chaos::experiment::Experiment& file,
+                 std::uint64_t version = kExplorationVersion) {
   return plan_cells(file,
                     chaos::experiment::scope_of_version(
                         chaos::experiment::explore_scope(file).value(), file, version),
@@ -227,7 +228,7 @@ TEST_CASE("the parts of one host are cut off together, and only if all are in sc
 )";
   CHECK(cells_with(plan_of(payout_file("", parts).value()), {"/partition/", "(missing)"}) ==
         Ids{"(any time)/partition/host a"});
-  const Plan narrow = plan_of(payout_file("    explore: {parts: [api]}\n", parts).value());
+  const CellPlan narrow = plan_of(payout_file("    explore: {parts: [api]}\n", parts).value());
   CHECK(cells_with(narrow, {"/partition/", "(missing)"}).empty());
   CHECK(std::ranges::count(narrow.not_planned,
                            "partitions of host a: they would cut off store too") == 1);
@@ -256,10 +257,10 @@ extensions:
     workload: {rate_per_s: 1, duration_s: 20}
 )",
                                                         "signer.yaml");
-  const Plan plan = plan_of(file.value());
+  const CellPlan plan = plan_of(file.value());
   Ids probed;
   for (const Cell& cell : plan.cells) {
-    if (cell.result.blow == "partition" || cell.result.blow == "connection-reset")
+    if (cell.result.fault == "partition" || cell.result.fault == "connection-reset")
       probed.insert(cell.rules.back().member);
   }
   CHECK(probed == Ids{"api", "store", "bitcoin"});
@@ -267,12 +268,12 @@ extensions:
 
 TEST_CASE("pods get only the faults that they can have, and cannot pass without a crash") {
   const chaos::experiment::Experiment with_agent = payout_file("", pod_parts(true)).value();
-  const Plan full = plan_of(with_agent);
+  const CellPlan full = plan_of(with_agent);
   CHECK(cells_with(full, {"(missing)", "power-loss"}).empty());
   CHECK(cells_with(full, {"/partition/"}) == Ids{"node.pay.answer.before/partition/sender",
                                                  "db.commit.request.before #2/partition/store"});
   CHECK(plan_of(with_agent, 1).cells.size() == full.cells.size());
-  const Plan plain = plan_of(payout_file("", pod_parts(false)).value());
+  const CellPlan plain = plan_of(payout_file("", pod_parts(false)).value());
   CHECK(cells_with(plain, {"/api", "/store", "/sender", "(missing)"}) ==
         Ids{"(any time)/evict-pod/api", "(any time)/delete-pod/api", "(any time)/evict-pod/store",
             "(any time)/delete-pod/store", "(missing)/a crash of its sender"});
@@ -337,7 +338,7 @@ TEST_CASE("a finding is shrunk to the cells that cause it, even if others were s
   system.explore();
   CHECK(system.with(CellStatus::Failed) == causes);
   CHECK(system.with(CellStatus::Suspected).empty());
-  const Finding& finding = system.state.findings.at(0);
+  const ExplorationFinding& finding = system.state.findings.at(0);
   CHECK(Ids(finding.cells.begin(), finding.cells.end()) == causes);
   const auto file = chaos::experiment::parse_experiment(
       reproduction_text(system.explored, system.state, finding).value(), "reproduce.yaml");
@@ -368,7 +369,7 @@ TEST_CASE("a cell is violated although the run stopped before its second fault")
   for (int i = 0; i < 2; ++i) {
     const Trial trial = system.search.next(1).value();
     RunOutcome outcome = system.run(trial);
-    outcome.cells.at(0) = {Injection::NotTried, "the sequence had stopped", {"api"}};
+    outcome.cells.at(0) = {InjectionStatus::NotTried, "the sequence had stopped", {"api"}};
     system.search.record(trial, outcome);
   }
   CHECK(system.with(CellStatus::Failed).size() == 1);

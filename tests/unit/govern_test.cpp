@@ -43,7 +43,7 @@ Experiment experiment(const std::string& more = "") {
 
 Result<std::unique_ptr<GovernedRun>> begin(const GovernedFolder& folder, const Experiment& what,
                                            const std::string& who = "ada") {
-  return GovernedRun::begin(folder.seat(who), what, experiment::draw_schedule(what));
+  return GovernedRun::begin(folder.actor(who), what, experiment::draw_schedule(what));
 }
 
 void check_refused(const GovernedFolder& folder, const Experiment& what, const std::string& why,
@@ -62,8 +62,8 @@ void check_refused(const GovernedFolder& folder, const Experiment& what, const s
 
 Status note(const GovernedFolder& folder, const std::string& who, std::string_view act,
             const json& facts = json::object()) {
-  const auto entry =
-      write_entry(folder.seat(who), act, [&](const Standing&) -> Result<json> { return facts; });
+  const auto entry = write_entry(folder.actor(who), act,
+                                 [&](const GovernanceState&) -> Result<json> { return facts; });
   return entry ? Status{} : entry.error();
 }
 
@@ -159,7 +159,7 @@ TEST_CASE("nobody acts beyond his role, and a stranger not at all") {
   const GovernedFolder folder;
   CHECK_FALSE(note(folder, "eve", acts::kProvisioned).ok());
   CHECK_FALSE(note(folder, "ada", "made-up").ok());
-  CHECK_FALSE(note(folder, "ada", acts::kFounded).ok());
+  CHECK_FALSE(note(folder, "ada", acts::kCreated).ok());
   for (const char* who : {"vera", "otto", "bob"}) {
     CHECK_FALSE(note(folder, who, acts::kProvisioned).ok());
     check_refused(folder, experiment(), "a role that may not log 'ran'", who);
@@ -249,11 +249,11 @@ TEST_CASE("a cluster of the tool's own needs no approval, unless the people say 
   cluster.system.reset();
   cluster.built_in = roulette::chaos::cluster::experiment_on({}).built_in;
   const GovernedFolder usual, strict(true);
-  CHECK(GovernedRun::begin(usual.seat("ada"), cluster, schedule).ok());
-  CHECK_FALSE(GovernedRun::begin(strict.seat("ada"), cluster, schedule).ok());
-  const Standing standing = read_log(usual.log()).standing;
+  CHECK(GovernedRun::begin(usual.actor("ada"), cluster, schedule).ok());
+  CHECK_FALSE(GovernedRun::begin(strict.actor("ada"), cluster, schedule).ok());
+  const GovernanceState state = read_log(usual.log()).state;
   for (const json& unknown : {json("Cluster"), json(""), json(1)})
-    CHECK(standing.needs_approval({{"kind", unknown}}));
+    CHECK(state.needs_approval({{"kind", unknown}}));
 }
 
 TEST_CASE("a plan reads as a sentence with everything that its approval binds") {
@@ -282,16 +282,16 @@ TEST_CASE("every role engages the lever, and another person releases it") {
     const GovernedFolder folder;
     const std::uint64_t plan = folder.plan(experiment());
     REQUIRE((folder.approve("bob", plan).ok() && folder.approve("carol", plan).ok()));
-    const auto engaged = engage_lever(folder.seat(who), "money moves twice");
+    const auto engaged = engage_lever(folder.actor(who), "money moves twice");
     REQUIRE(engaged.ok());
     CHECK(engaged->logged.ok());
     check_refused(folder, experiment(), "money moves twice");
-    CHECK_FALSE(release_lever(folder.seat(who), "it was me").ok());
-    CHECK_FALSE(release_lever(folder.seat("otto"), "an auditor").ok());
+    CHECK_FALSE(release_lever(folder.actor(who), "it was me").ok());
+    CHECK_FALSE(release_lever(folder.actor("otto"), "an auditor").ok());
     // Whoever deletes the file has released nothing.
     fs::remove(folder.path / kLeverFile);
     check_refused(folder, experiment(), "the lever is engaged by " + std::string(who));
-    REQUIRE(release_lever(folder.seat("carol"), "looked into").ok());
+    REQUIRE(release_lever(folder.actor("carol"), "looked into").ok());
     CHECK(begin(folder, experiment()).ok());
   }
 }
@@ -309,8 +309,8 @@ TEST_CASE("a lever made by hand stops a run, and an approver releases it") {
   check_refused(folder, experiment(), "the lever is engaged");
   fs::remove(folder.path / kLeverFile);
   check_refused(folder, experiment(), "the lever is engaged");
-  CHECK_FALSE(release_lever(folder.seat("alan"), "an operator").ok());
-  CHECK(release_lever(folder.seat("dan"), "an approver").ok());
+  CHECK_FALSE(release_lever(folder.actor("alan"), "an operator").ok());
+  CHECK(release_lever(folder.actor("dan"), "an approver").ok());
 }
 
 TEST_CASE("the lever needs no key and no log") {
@@ -320,7 +320,7 @@ TEST_CASE("the lever needs no key and no log") {
   REQUIRE(engaged.ok());
   CHECK_FALSE(engaged->logged.ok());
   CHECK(lever_says(folder.path) == "fire");
-  CHECK(engage_lever(folder.seat("vera"), "fire").ok());
+  CHECK(engage_lever(folder.actor("vera"), "fire").ok());
   // Whoever takes the folder away leaves nobody free to strike.
   fs::remove_all(folder.path);
   CHECK(lever_says(folder.path));
@@ -440,7 +440,7 @@ struct Exploration {
     return valid(experiment::derived_experiment(explored, changes));
   }
   [[nodiscard]] bool allows(const Experiment& what) const {
-    return GovernedRun::may_begin(folder.seat("ada"), what, experiment::draw_schedule(what)).ok();
+    return GovernedRun::may_begin(folder.actor("ada"), what, experiment::draw_schedule(what)).ok();
   }
   [[nodiscard]] Result<std::optional<std::uint32_t>> seconds_left() const {
     engine::RunOptions options;
@@ -564,7 +564,7 @@ TEST_CASE("the approved minutes of an exploration are shared by all its runs") {
   plan.folder.now += 9;
   REQUIRE((*overrunning)->ended("", "").ok());
   CHECK(plan.seconds_left().value() == 0U);
-  CHECK(read_log(plan.folder.log()).standing.is_used_up(2));
+  CHECK(read_log(plan.folder.log()).state.is_used_up(2));
 }
 
 TEST_CASE("approvers see the bounds of an exploration, and sign no others") {

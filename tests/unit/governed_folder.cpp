@@ -37,7 +37,7 @@ GovernedFolder::GovernedFolder(bool clusters_too) {
   people.clusters_too = clusters_too;
   for (const auto& [who, role] : kPeople)
     people.all.push_back({who, role, key_of(who)->public_key()});
-  ROULETTE_ASSERT(found_log(seat("ada"), people).ok());
+  ROULETTE_ASSERT(create_log(actor("ada"), people).ok());
 }
 
 GovernedFolder::~GovernedFolder() {
@@ -45,7 +45,7 @@ GovernedFolder::~GovernedFolder() {
   fs::remove_all(path, ignored);
 }
 
-Seat GovernedFolder::seat(const std::string& name) const {
+Actor GovernedFolder::actor(const std::string& name) const {
   return {path, key_of(name), [this] { return now; }};
 }
 
@@ -61,15 +61,15 @@ std::uint64_t GovernedFolder::plan(const experiment::Experiment& experiment) con
   json facts = plan_facts(experiment, experiment::draw_schedule(experiment));
   facts["from"] = now;
   facts["until"] = now + 3600;
-  const auto entry = write_entry(seat("ada"), acts::kPlanned,
-                                 [&](const Standing&) -> Result<json> { return facts; });
+  const auto entry = write_entry(actor("ada"), acts::kPlanned,
+                                 [&](const GovernanceState&) -> Result<json> { return facts; });
   return entry.value().entry.number;
 }
 
 Status GovernedFolder::approve(const std::string& name, std::uint64_t plan) const {
   const auto entry =
-      write_entry(seat(name), acts::kApproved, [&](const Standing& standing) -> Result<json> {
-        return json{{"plan", plan}, {"plan_hash", to_hex(standing.plans().at(plan).hash)}};
+      write_entry(actor(name), acts::kApproved, [&](const GovernanceState& state) -> Result<json> {
+        return json{{"plan", plan}, {"plan_hash", to_hex(state.plans().at(plan).hash)}};
       });
   return entry ? Status{} : entry.error();
 }
@@ -79,7 +79,7 @@ std::string GovernedFolder::allowed(const experiment::Experiment& experiment,
   const std::uint64_t number = plan(experiment);
   ROULETTE_ASSERT(approve("bob", number).ok() && approve("carol", number).ok());
   const auto run =
-      GovernedRun::begin(seat("ada"), experiment, experiment::draw_schedule(experiment));
+      GovernedRun::begin(actor("ada"), experiment, experiment::draw_schedule(experiment));
   return run.value()->ended(run_dir, "").value();
 }
 

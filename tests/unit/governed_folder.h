@@ -22,7 +22,7 @@ class GovernedFolder {
   GovernedFolder(const GovernedFolder&) = delete;
   GovernedFolder& operator=(const GovernedFolder&) = delete;
 
-  [[nodiscard]] Seat seat(const std::string& name) const;
+  [[nodiscard]] Actor actor(const std::string& name) const;
   [[nodiscard]] std::string log() const;
   void put_log(const std::string& text) const;
 

@@ -199,12 +199,12 @@ TEST_CASE("no coordinator decides on the archive, and a rule that makes no sense
   world.cluster.run(milliseconds(200));
   CHECK(world.cluster.log().size() == before);
   CHECK(world.cluster.machine(0).gauges().dropped == 2);
-  Story story;
-  CHECK(story.give(wire::Archive{3, 256}).outcome.kind == OutcomeKind::Invalid);
-  CHECK(story.give(wire::Archive{4, 0}).outcome.kind == OutcomeKind::Invalid);
-  CHECK(story.give(wire::Archive{4, 256}).outcome.kind == OutcomeKind::Applied);
-  CHECK(story.give(wire::Archive{4, 256}).outcome.kind == OutcomeKind::Ignored);
-  CHECK(story.give(wire::Recall{{1}}).outcome.kind == OutcomeKind::Ignored);
+  Story scenario;
+  CHECK(scenario.give(wire::Archive{3, 256}).outcome.kind == OutcomeKind::Invalid);
+  CHECK(scenario.give(wire::Archive{4, 0}).outcome.kind == OutcomeKind::Invalid);
+  CHECK(scenario.give(wire::Archive{4, 256}).outcome.kind == OutcomeKind::Applied);
+  CHECK(scenario.give(wire::Archive{4, 256}).outcome.kind == OutcomeKind::Ignored);
+  CHECK(scenario.give(wire::Recall{{1}}).outcome.kind == OutcomeKind::Ignored);
 }
 
 }  // namespace

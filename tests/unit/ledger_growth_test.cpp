@@ -47,7 +47,7 @@ std::uint64_t resident_mib() {
 }
 
 struct Size {
-  std::size_t in_books = 0;
+  std::size_t in_state = 0;
   std::size_t snapshot = 0;
 };
 
@@ -91,7 +91,7 @@ class Growing {
   // Prints a line of tools/growing-books.
   Size measure() {
     Size size;
-    size.in_books = state_.all().size();
+    size.in_state = state_.all().size();
     const double digest = timed([&] { (void)state_.digest(); });
     std::optional<StateCopy> copy;
     const double pause = timed([&] { copy = state_.share(); });
@@ -103,7 +103,7 @@ class Growing {
     const std::uint64_t resident = resident_mib();
     const Bytes bytes = state_.encode();
     const double start = timed([&] { REQUIRE(State::decode(bytes, &anything_).ok()); });
-    std::printf("%9zu %9zu %9llu %11zu %9.1f %9.2f %9.0f %9.0f %9.1f\n", paid_, size.in_books,
+    std::printf("%9zu %9zu %9llu %11zu %9.1f %9.2f %9.0f %9.0f %9.1f\n", paid_, size.in_state,
                 static_cast<unsigned long long>(resident), size.snapshot >> 10, digest, pause,
                 beside, start, longest_ms_);
     std::fflush(stdout);
@@ -150,8 +150,8 @@ TEST_CASE("ten times the settled withdrawals leave the same books and 30 bytes e
   const Size before = with.measure();
   with.pay(10 * few);
   const Size after = with.measure();
-  CHECK(after.in_books < before.in_books + 256);
-  CHECK(after.in_books < (kAfter + 3) * kPerBlock + 256);
+  CHECK(after.in_state < before.in_state + 256);
+  CHECK(after.in_state < (kAfter + 3) * kPerBlock + 256);
   const std::size_t more = 9 * few;
   // A key, its share of a page's name, and the blocks.
   CHECK(after.snapshot < before.snapshot + more * 30 + more / kPerBlock * 40 + 256 * 400);

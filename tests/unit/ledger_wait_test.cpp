@@ -205,27 +205,27 @@ TEST_CASE("a replica at rest tells who follows it that it serves, unless it owes
     cluster.stall_watch(0);
     cluster.append_foreign({cluster.command(wire::Broadcast{})});
   };
-  const auto told_so = [&] {
+  const auto reports = [&] {
     cluster.run(limits::kRestingBeat * 2);
     return std::ranges::count(follower.all<wire::LedgerStatus>(), true, &wire::LedgerStatus::ready);
   };
   SECTION("it owes none") {
-    CHECK(told_so() == 2);
+    CHECK(reports() == 2);
     CHECK(other.got.empty());
   }
   SECTION("to a question") {
     log_hangs();
     (void)cluster.ask(follower, wire::QueryBalances{});
-    CHECK(told_so() == 0);
+    CHECK(reports() == 0);
   }
   SECTION("to a command") {
     log_hangs();
     (void)cluster.submit(follower, withdraw_of("k"));
-    CHECK(told_so() == 0);
+    CHECK(reports() == 0);
   }
   SECTION("or does not serve") {
     cluster.lose_log(0);
-    CHECK(told_so() == 0);
+    CHECK(reports() == 0);
   }
 }
 

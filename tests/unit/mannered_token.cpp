@@ -29,18 +29,18 @@ CK_FUNCTION_LIST mannered;
 bool seen = true;  // the token, by this module
 unsigned char nonce[kNonceBehind];
 
-bool told(const char* word) {
+bool has_manner(const char* word) {
   const char* words = std::getenv("MANNERED_TOKEN");
   return words != nullptr && std::string(words).find(word) != std::string::npos;
 }
 
 bool present() {
-  if (told("away")) seen = false;
+  if (has_manner("away")) seen = false;
   return seen;
 }
 
 void look_again(const char* manner) {
-  if (!told("away") && told(manner)) seen = true;
+  if (!has_manner("away") && has_manner(manner)) seen = true;
 }
 
 CK_RV initialize(void* arguments) {
@@ -65,11 +65,11 @@ CK_RV sign_init(CK_SESSION_HANDLE session, CK_MECHANISM* how, CK_OBJECT_HANDLE k
 }
 
 CK_RV encrypt_init(CK_SESSION_HANDLE session, CK_MECHANISM* how, CK_OBJECT_HANDLE key) {
-  const bool behind = told("nonce-behind");
-  if (!behind && !told("nonce-replaced") && !told("nonce-of-zeros"))
+  const bool behind = has_manner("nonce-behind");
+  if (!behind && !has_manner("nonce-replaced") && !has_manner("nonce-of-zeros"))
     return real->C_EncryptInit(session, how, key);
   auto* const given = static_cast<CK_GCM_PARAMS*>(how->pParameter);
-  if (told("nonce-of-zeros") &&
+  if (has_manner("nonce-of-zeros") &&
       std::any_of(given->pIv, given->pIv + given->ulIvLen, [](unsigned char b) { return b != 0; }))
     return CKR_MECHANISM_PARAM_INVALID;
   if (::getrandom(nonce, sizeof nonce, 0) != sizeof nonce) return CKR_DEVICE_ERROR;
@@ -86,7 +86,7 @@ CK_RV encrypt(CK_SESSION_HANDLE session, unsigned char* plain, CK_ULONG length, 
               CK_ULONG* size) {
   const CK_ULONG room = *size;
   const CK_RV code = real->C_Encrypt(session, plain, length, out, size);
-  if (code != CKR_OK || !told("nonce-behind")) return code;
+  if (code != CKR_OK || !has_manner("nonce-behind")) return code;
   if (room < *size + kNonceBehind) return CKR_BUFFER_TOO_SMALL;
   std::memcpy(out + *size, nonce, kNonceBehind);
   *size += kNonceBehind;

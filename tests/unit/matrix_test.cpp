@@ -221,7 +221,7 @@ TEST_CASE("a heat map with many columns numbers them once, the same in every blo
   const auto add = [&](const std::string& point, const std::string& second, CellStatus status) {
     CellResult cell;
     cell.point = point;
-    cell.blow = "then-SIGKILL-of-another";
+    cell.fault = "then-SIGKILL-of-another";
     cell.victims = second;
     cell.status = status;
     report.cells.push_back(cell);

@@ -25,7 +25,8 @@ chaos::experiment::SystemPlan plan_with(const std::string& more) {
   return chaos::experiment::read_system(file);
 }
 
-chaos::workload::Told outcome(const std::string& more, int status, const std::string& body) {
+chaos::workload::ReplyOutcome outcome(const std::string& more, int status,
+                                      const std::string& body) {
   const chaos::experiment::SystemPlan plan = plan_with(more);
   REQUIRE_FALSE(chaos::experiment::defect_of(plan).has_value());
   return chaos::workload::response_meaning(payout_plan(plan).payment, 0,
@@ -41,10 +42,10 @@ std::string text_of(const std::string& body, const std::vector<std::string>& sec
 
 TEST_CASE("an answer that is neither accepted nor refused says nothing") {
   const std::string refused = R"("refused": [409])";
-  CHECK(outcome(refused, 202, "") == chaos::workload::Told::Accepted);
-  CHECK(outcome(refused, 409, "") == chaos::workload::Told::Refused);
+  CHECK(outcome(refused, 202, "") == chaos::workload::ReplyOutcome::Accepted);
+  CHECK(outcome(refused, 409, "") == chaos::workload::ReplyOutcome::Refused);
   for (const int status : {201, 301, 400, 401, 500, 503})
-    CHECK(outcome(refused, status, "") == chaos::workload::Told::Unknown);
+    CHECK(outcome(refused, status, "") == chaos::workload::ReplyOutcome::Unknown);
 }
 
 TEST_CASE("an error under an accepted HTTP status is neither a promise nor a refusal") {
@@ -70,7 +71,7 @@ TEST_CASE("an error under an accepted HTTP status is neither a promise nor a ref
         R"({"error":"cut o)",
         "Error: no funds"}) {
     CAPTURE(body);
-    CHECK(outcome("", 200, body) == chaos::workload::Told::Unknown);
+    CHECK(outcome("", 200, body) == chaos::workload::ReplyOutcome::Unknown);
   }
 }
 
@@ -82,36 +83,36 @@ TEST_CASE("a success that has fields for errors is accepted") {
         R"({"error":{"code":0,"message":"OK"}})", R"({"code":200,"status":"pending"})",
         R"({"status":1,"paid":false})", R"({"id":"a","history":[{"error":"timeout"}]})"}) {
     CAPTURE(body);
-    CHECK(outcome("", 200, body) == chaos::workload::Told::Accepted);
+    CHECK(outcome("", 200, body) == chaos::workload::ReplyOutcome::Accepted);
   }
   CHECK(outcome(R"("accepted": [409])", 409, R"({"error":"exists"})") ==
-        chaos::workload::Told::Accepted);
+        chaos::workload::ReplyOutcome::Accepted);
   CHECK(outcome(R"("status": {"url": "http://pay/{id}", "paid": {"/state": "done"},
                               "failed": {"/state": "failed"}})",
-                200, R"({"state":"failed"})") == chaos::workload::Told::Accepted);
+                200, R"({"state":"failed"})") == chaos::workload::ReplyOutcome::Accepted);
 }
 
 TEST_CASE("a JSON-RPC call is accepted only with a result") {
   const std::string call = R"("request": {"body": {"jsonrpc": "2.0", "id": "{id}"}})";
-  CHECK(outcome(call, 200, R"({"result":null})") == chaos::workload::Told::Accepted);
-  CHECK(outcome(call, 200, "<html>Sign in</html>") == chaos::workload::Told::Unknown);
+  CHECK(outcome(call, 200, R"({"result":null})") == chaos::workload::ReplyOutcome::Accepted);
+  CHECK(outcome(call, 200, "<html>Sign in</html>") == chaos::workload::ReplyOutcome::Unknown);
   CHECK(outcome(R"("accepted": [500])", 500, R"({"result":null,"error":{"code":-6},"id":1})") ==
-        chaos::workload::Told::Unknown);
+        chaos::workload::ReplyOutcome::Unknown);
 }
 
 TEST_CASE("accepted and refused can test the body") {
   const std::string rules = R"(
     "accepted": [{"status": 200, "has": ["/result"]}, {"status": 200, "body": {"/error/code": 9}}],
     "refused": [400, {"status": 200, "body": {"/error/code": -6}}])";
-  CHECK(outcome(rules, 200, R"({"result":"ab"})") == chaos::workload::Told::Accepted);
-  CHECK(outcome(rules, 200, R"({"error":{"code":9}})") == chaos::workload::Told::Accepted);
+  CHECK(outcome(rules, 200, R"({"result":"ab"})") == chaos::workload::ReplyOutcome::Accepted);
+  CHECK(outcome(rules, 200, R"({"error":{"code":9}})") == chaos::workload::ReplyOutcome::Accepted);
   CHECK(outcome(rules, 200, R"({"result":null,"error":{"code":-6}})") ==
-        chaos::workload::Told::Refused);
-  CHECK(outcome(rules, 400, "") == chaos::workload::Told::Refused);
+        chaos::workload::ReplyOutcome::Refused);
+  CHECK(outcome(rules, 400, "") == chaos::workload::ReplyOutcome::Refused);
   for (const char* body : {R"({"error":{"code":-4}})", R"({"error":{"code":"-6"}})", "{}", "",
                            R"({"result":"ab","error":{"code":-6}})"})
-    CHECK(outcome(rules, 200, body) == chaos::workload::Told::Unknown);
-  CHECK(outcome(rules, 201, R"({"result":"ab"})") == chaos::workload::Told::Unknown);
+    CHECK(outcome(rules, 200, body) == chaos::workload::ReplyOutcome::Unknown);
+  CHECK(outcome(rules, 201, R"({"result":"ab"})") == chaos::workload::ReplyOutcome::Unknown);
   const json terms = json::parse(chaos::experiment::terms_json(plan_with(rules)));
   CHECK(terms.at("accepted").dump() + terms.at("refused").dump() == "[200][200,400]");
 }
@@ -130,21 +131,22 @@ TEST_CASE("a service's own state is read by its JSON pointers, all of which must
   const chaos::experiment::SystemPlan system = plan_with(R"("status": {"url": "http://pay/{id}",
     "paid": {"/state": "done", "/depth": 1}, "failed": {"/state": "failed"}})");
   const PaymentPlan& plan = payout_plan(system).payment;
-  const auto told = [&](int code, const std::string& body) {
+  const auto reported = [&](int code, const std::string& body) {
     chaos::workload::Reply reply;
-    reply.told = code == 200 ? chaos::workload::Told::Accepted : chaos::workload::Told::Unknown;
+    reply.outcome = code == 200 ? chaos::workload::ReplyOutcome::Accepted
+                                : chaos::workload::ReplyOutcome::Unknown;
     reply.result = json::parse(body, nullptr, false);
     reply.is_json = !reply.result.is_discarded();
     return read_status(plan.status.value_or(chaos::experiment::StatusTemplate{}), reply);
   };
-  CHECK(told(200, R"({"state":"done","depth":1})") == Told::Paid);
-  CHECK(told(200, R"({"state":"done","depth":0})") == Told::Open);
-  CHECK(told(200, R"({"state":"done"})") == Told::Open);
-  CHECK(told(200, R"({"state":"retrying","error":"timeout"})") == Told::Open);
-  CHECK(told(200, R"({"state":"failed","error":"no funds"})") == Told::Failed);
-  CHECK_FALSE(told(200, R"({"error":"the database is down"})").has_value());
-  CHECK_FALSE(told(404, R"({"state":"failed"})").has_value());
-  CHECK_FALSE(told(200, "done").has_value());
+  CHECK(reported(200, R"({"state":"done","depth":1})") == PaymentStatus::Paid);
+  CHECK(reported(200, R"({"state":"done","depth":0})") == PaymentStatus::Open);
+  CHECK(reported(200, R"({"state":"done"})") == PaymentStatus::Open);
+  CHECK(reported(200, R"({"state":"retrying","error":"timeout"})") == PaymentStatus::Open);
+  CHECK(reported(200, R"({"state":"failed","error":"no funds"})") == PaymentStatus::Failed);
+  CHECK_FALSE(reported(200, R"({"error":"the database is down"})").has_value());
+  CHECK_FALSE(reported(404, R"({"state":"failed"})").has_value());
+  CHECK_FALSE(reported(200, "done").has_value());
 }
 
 TEST_CASE("the error text is the service's own message") {
@@ -169,7 +171,7 @@ TEST_CASE("the error text is one short line of UTF-8, whatever the service sends
     CHECK(text.ends_with("..."));
     CHECK(first_not_utf8(text) == text.size());
   }
-  CHECK(outcome("", 200, nested) == chaos::workload::Told::Accepted);
+  CHECK(outcome("", 200, nested) == chaos::workload::ReplyOutcome::Accepted);
 }
 
 TEST_CASE("the error text has no secret") {

@@ -198,7 +198,7 @@ TEST_CASE("the payer reports an error under HTTP 200 as unknown, without the fil
   const auto state = client.wait([&](const auto& done) { client.payer->query(0, "1", "", done); });
   for (const auto& answer : {paid, state}) {
     REQUIRE(answer.ok());
-    CHECK(answer->told == chaos::workload::Told::Unknown);
+    CHECK(answer->outcome == chaos::workload::ReplyOutcome::Unknown);
     CHECK(answer->state.empty());
     CHECK(answer->problem == "tried ***, *** and ***");
   }

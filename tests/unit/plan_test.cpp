@@ -402,11 +402,11 @@ TEST_CASE("a token fails only where a signer has one, and its signer goes on", "
     CHECK(fits->faults[0].fault->name == name);
     CHECK(fits->faults[0].recover.how == chaos::targets::RecoverHow::Continue);
     CHECK(chaos::cluster::cluster_plan(*fits).faulty_tokens);
-    CHECK(chaos::cluster::cluster_plan(*fits).token_patience_ms == 5000);
+    CHECK(chaos::cluster::cluster_plan(*fits).token_timeout_ms == 5000);
     const auto patient = parse_experiment(
         with(sealed + ", token_patience_ms: 700", "recover: {how: continue}"), "f.yaml");
     REQUIRE(patient.ok());
-    CHECK(chaos::cluster::cluster_plan(*patient).token_patience_ms == 700);
+    CHECK(chaos::cluster::cluster_plan(*patient).token_timeout_ms == 700);
     REQUIRE(chaos::cluster::token_fault(name) != nullptr);
     CHECK_FALSE(std::string(chaos::cluster::token_fault(name)->answer).empty());
     check_refusal(with("signers: 5, threshold: 3", "recover: {how: continue}"), "14",

@@ -386,11 +386,11 @@ TEST_CASE("calls count only once faults are allowed, and the count continues aft
   rig.on_hit = [&] { CHECK(rig.read("a/log") == "12121"); };
   rig.subject->points().arm(rig.a, {1, "a.fsync.before", 3});
   rig.go();
-  for (int life = 1; life <= 3; ++life) {
+  for (int incarnation = 1; incarnation <= 3; ++incarnation) {
     std::ofstream(rig.folder / "now") << "";
     rig.wait_until_done();
-    if (life == 3) break;
-    if (life == 1) rig.subject->allow_faults();
+    if (incarnation == 3) break;
+    if (incarnation == 1) rig.subject->allow_faults();
     rig.kill();
     for (const char* name : {"done-a", "ready-a", "now"}) fs::remove(rig.folder / name);
     REQUIRE(rig.victims().bring_back(rig.a).ok());

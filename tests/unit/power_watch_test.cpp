@@ -37,7 +37,7 @@ using namespace roulette::chaos::base::power;
 
 namespace {
 
-constexpr int kPatienceMs = 20'000;
+constexpr int kTimeoutMs = 20'000;
 
 std::string content(const std::filesystem::path& file) {
   std::ifstream in(file, std::ios::binary);
@@ -85,7 +85,7 @@ void live(PowerWatch& watch, const std::function<void()>& work) {
     int word = -1;
     pollfd heard{ends[0], POLLIN, 0};
     const bool came =
-        poll(&heard, 1, kPatienceMs) == 1 && recv(ends[0], &word, sizeof word, 0) == sizeof word;
+        poll(&heard, 1, kTimeoutMs) == 1 && recv(ends[0], &word, sizeof word, 0) == sizeof word;
     return came ? word : -1;
   };
   close(ends[1]);
@@ -111,7 +111,7 @@ struct Disk {
   [[nodiscard]] std::filesystem::path operator/(const std::string& name) const {
     return folder / name;
   }
-  PowerLoss strike(const std::function<void()>& work) {
+  PowerLoss lose_power_after(const std::function<void()>& work) {
     live(watch, work);
     return watch.lose();
   }
@@ -121,7 +121,7 @@ struct Disk {
 
 TEST_CASE("what was synced stays, what came after the last sync is gone") {
   Disk disk;
-  const PowerLoss lost = disk.strike([&] {
+  const PowerLoss lost = disk.lose_power_after([&] {
     const int fd = made(disk / "journal");
     put(fd, "first ");
     MUST(fsync(fd) == 0);
@@ -143,7 +143,7 @@ TEST_CASE("what was synced stays, what came after the last sync is gone") {
 
 TEST_CASE("an overwritten range has its old bytes again, from before the first overwriting") {
   Disk disk;
-  const PowerLoss lost = disk.strike([&] {
+  const PowerLoss lost = disk.lose_power_after([&] {
     const int fd = made(disk / "pages");
     put(fd, "0123456789");
     MUST(fsync(fd) == 0);
@@ -175,7 +175,7 @@ TEST_CASE("a sync that failed made nothing durable, and its caller hears of it")
 
 TEST_CASE("descriptors that were copied, and files under a new name, are the same files") {
   Disk disk;
-  const PowerLoss lost = disk.strike([&] {
+  const PowerLoss lost = disk.lose_power_after([&] {
     const int fd = made(disk / "a.new");
     put(dup(fd), "written by a copy");
     MUST(rename((disk / "a.new").c_str(), (disk / "a").c_str()) == 0);
@@ -191,7 +191,7 @@ TEST_CASE("descriptors that were copied, and files under a new name, are the sam
 TEST_CASE("threads that share a descriptor lose what they all wrote, and nothing else") {
   Disk disk;
   const std::string old(200'000, 'o');
-  const PowerLoss lost = disk.strike([&] {
+  const PowerLoss lost = disk.lose_power_after([&] {
     const int fd = made(disk / "shared");
     put(fd, old);
     MUST(fsync(fd) == 0);
@@ -217,7 +217,7 @@ TEST_CASE("threads that share a descriptor lose what they all wrote, and nothing
 
 TEST_CASE("what a process forked loses its writes with it") {
   Disk disk;
-  const PowerLoss lost = disk.strike([&] {
+  const PowerLoss lost = disk.lose_power_after([&] {
     const int fd = made(disk / "inherited", O_APPEND);
     put(fd, "synced ");
     int done[2];
@@ -241,7 +241,7 @@ TEST_CASE("what a process forked loses its writes with it") {
 TEST_CASE("large writes, gathered ones and copies within the kernel are all followed") {
   Disk disk;
   const std::string large(9'000'000, 'L');
-  const PowerLoss lost = disk.strike([&] {
+  const PowerLoss lost = disk.lose_power_after([&] {
     const int source = made(disk / "source");
     put(source, large);
     MUST(fsync(source) == 0);
@@ -272,7 +272,7 @@ TEST_CASE("large writes, gathered ones and copies within the kernel are all foll
 
 TEST_CASE("room that was reserved and never synced is gone, a file that was cut stays cut") {
   Disk disk;
-  disk.strike([&] {
+  disk.lose_power_after([&] {
     const int log = made(disk / "log");
     MUST(fallocate(log, 0, 0, 1 << 20) == 0);
     put(log, "in reserved room");
@@ -294,7 +294,7 @@ TEST_CASE("room that was reserved and never synced is gone, a file that was cut 
 TEST_CASE("the run's own records and what lies elsewhere keep everything") {
   Disk disk;
   runtime::test::TemporaryFolder elsewhere;
-  const PowerLoss lost = disk.strike([&] {
+  const PowerLoss lost = disk.lose_power_after([&] {
     put(made(disk / "events.ndjson", O_APPEND), "told before the effect");
     put(made(elsewhere / "file"), "another disk");
   });
@@ -319,7 +319,8 @@ TEST_CASE("a kill leaves the page cache, and a later power loss takes that, too"
   live(disk.watch, [&] { put(made(disk / "journal"), "first life "); });
   disk.watch.end();
   CHECK(content(disk / "journal") == "first life ");
-  const PowerLoss lost = disk.strike([&] { put(made(disk / "journal", O_APPEND), "second life"); });
+  const PowerLoss lost =
+      disk.lose_power_after([&] { put(made(disk / "journal", O_APPEND), "second life"); });
   CHECK(content(disk / "journal").empty());
   CHECK(lost.writes == 2);
   CHECK(lost.writes_seen == 1);
@@ -328,7 +329,7 @@ TEST_CASE("a kill leaves the page cache, and a later power loss takes that, too"
   disk.watch.end();
   std::ofstream(disk / "journal") << "what the tool wrote";
   disk.watch.settle();
-  disk.strike([&] { put(made(disk / "other"), "x"); });
+  disk.lose_power_after([&] { put(made(disk / "other"), "x"); });
   CHECK(content(disk / "journal") == "what the tool wrote");
 }
 
@@ -341,9 +342,9 @@ TEST_CASE("a file that is mapped for writing is told, SQLite's shared memory is 
   };
   Disk disk;
   std::ofstream(disk / "journal.sqlite") << "a database";
-  CHECK(disk.strike([&] { map(disk / "journal.sqlite-shm"); }).doubt.empty());
-  CHECK(!disk.strike([&] { map(disk / "no-database-shm"); }).doubt.empty());
-  CHECK(disk.strike([&] { map(disk / "table"); }).doubt.find("table is mapped") !=
+  CHECK(disk.lose_power_after([&] { map(disk / "journal.sqlite-shm"); }).doubt.empty());
+  CHECK(!disk.lose_power_after([&] { map(disk / "no-database-shm"); }).doubt.empty());
+  CHECK(disk.lose_power_after([&] { map(disk / "table"); }).doubt.find("table is mapped") !=
         std::string::npos);
 }
 
@@ -357,9 +358,9 @@ TEST_CASE("a mapping is a doubt once it is made writable, and none while it is o
     return memory;
   };
   Disk disk;
-  CHECK(disk.strike([&] { map(disk / "read"); }).doubt.empty());
-  const PowerLoss lost =
-      disk.strike([&] { MUST(mprotect(map(disk / "table"), 4096, PROT_READ | PROT_WRITE) == 0); });
+  CHECK(disk.lose_power_after([&] { map(disk / "read"); }).doubt.empty());
+  const PowerLoss lost = disk.lose_power_after(
+      [&] { MUST(mprotect(map(disk / "table"), 4096, PROT_READ | PROT_WRITE) == 0); });
   CHECK_THAT(lost.doubt, Catch::Contains("table is mapped"));
 }
 
@@ -370,13 +371,13 @@ TEST_CASE("a doubt of an earlier life is reported by the next power loss, once")
   });
   disk.watch.end();
   const auto harmless = [&] { put(made(disk / "other"), "x"); };
-  CHECK_THAT(disk.strike(harmless).doubt, Catch::Contains("table is mapped"));
-  CHECK(disk.strike(harmless).doubt.empty());
+  CHECK_THAT(disk.lose_power_after(harmless).doubt, Catch::Contains("table is mapped"));
+  CHECK(disk.lose_power_after(harmless).doubt.empty());
 }
 
 TEST_CASE("a file that gets its name after it was written loses its unsynced writes") {
   Disk disk;
-  disk.strike([&] {
+  disk.lose_power_after([&] {
     const int fd = open(disk.folder.path().c_str(), O_TMPFILE | O_RDWR, 0600);
     put(fd, "unsynced");
     const std::string self = "/proc/self/fd/" + std::to_string(fd);
@@ -390,7 +391,7 @@ TEST_CASE("a file that is moved or linked into the folder is a doubt unless it w
   const bool linked = GENERATE(false, true);
   Disk disk;
   runtime::test::TemporaryFolder elsewhere;
-  const PowerLoss lost = disk.strike([&] {
+  const PowerLoss lost = disk.lose_power_after([&] {
     const int fd = made(elsewhere / "new");
     put(fd, "records");
     MUST(!synced || fsync(fd) == 0);
@@ -414,9 +415,9 @@ TEST_CASE("a confined process that leaves unsynced data elsewhere is a doubt") {
 
 TEST_CASE("a write with O_SYNC stays, and does not vouch for other writes to its file") {
   Disk disk;
-  CHECK(disk.strike([&] { put(made(disk / "a", O_DSYNC), "kept"); }).doubt.empty());
+  CHECK(disk.lose_power_after([&] { put(made(disk / "a", O_DSYNC), "kept"); }).doubt.empty());
   CHECK(content(disk / "a") == "kept");
-  const PowerLoss lost = disk.strike([&] {
+  const PowerLoss lost = disk.lose_power_after([&] {
     put_at(made(disk / "b"), "record", 8192);
     put_at(made(disk / "b", O_DSYNC), "header", 0);
   });
@@ -461,7 +462,7 @@ TEST_CASE("names are as they were at the last sync of their folder") {
 
 TEST_CASE("a watched process stays readable, and has no way around the filter") {
   Disk disk;
-  disk.strike([&] {
+  disk.lose_power_after([&] {
     MUST(prctl(PR_SET_DUMPABLE, 0) == 0);
     MUST(prctl(PR_GET_DUMPABLE) == 1);
     char room[256] = {};
@@ -496,7 +497,7 @@ TEST_CASE("what the watch costs a signer's commit", "[.][measure]") {
   };
   for (int round = 0; round < kRounds; ++round) {
     commit(0, round);
-    disk.strike([&] { commit(1, round); });
+    disk.lose_power_after([&] { commit(1, round); });
   }
   for (int watched = 0; watched < 2; ++watched) {
     auto* const first = &times.us[watched][0][0];
@@ -541,7 +542,7 @@ TEST_CASE("after any history a file is what it was at its last sync, as far as i
       }
     };
     history(false);
-    disk.strike([&] { history(true); });
+    disk.lose_power_after([&] { history(true); });
     for (int f = 0; f < kFiles; ++f) {
       INFO("seed " << seed << ", file " << f);
       CHECK((content(disk / std::to_string(f)) == durable[static_cast<std::size_t>(f)]));

@@ -39,16 +39,16 @@ struct Found {
 // `breaks(step, confirming)`: how much of the allowance that step used.
 template <class Breaks>
 Found search(std::size_t count, Breaks breaks) {
-  Search search(steps_of(count));
+  StepSearch search(steps_of(count));
   Found out;
   while (const auto trial = search.next()) {
     REQUIRE(trial->step < count);
     REQUIRE(out.tried.size() < 4 * count);
     out.tried.push_back(trial->step);
     const double used = breaks(trial->step, trial->confirming);
-    search.record(used > 1         ? Outcome::Broken
-                  : used > kMargin ? Outcome::Held
-                                   : Outcome::WithMargin);
+    search.record(used > 1         ? StepOutcome::Broken
+                  : used > kMargin ? StepOutcome::Held
+                                   : StepOutcome::WithMargin);
   }
   out.point = search.breaking_point();
   out.confirmed = search.confirmed();
@@ -103,13 +103,13 @@ TEST_CASE("no level of the ladder is left out, however much margin there is") {
   auto steps = steps_of(9);  // one SIGKILL between many milder and many graver ones
   for (std::size_t i = 0; i < steps.size(); ++i)
     steps[i].level = i < 4 ? Level::Term : i == 4 ? Level::Kill : Level::Loss;
-  Search search(steps);
+  StepSearch search(steps);
   int highest = 0;
   while (const auto trial = search.next()) {
     const int level = static_cast<int>(steps[trial->step].level);
     CHECK(level <= highest + 1);
     highest = std::max(highest, level);
-    search.record(Outcome::WithMargin);
+    search.record(StepOutcome::WithMargin);
   }
   CHECK(search.reached_top());
 }
@@ -138,19 +138,19 @@ TEST_CASE("no step goes beyond what the file does, and each is one thing harder"
   CHECK(describe(stairs->steps.front()) == "SIGTERM, 1 time, 1 at once");
   CHECK(describe(stairs->steps.back()) == "SIGKILL, 8 times, 2 at once");
   for (const Disturbance& step : stairs->steps) {
-    CHECK(step.strikes <= 8);
+    CHECK(step.injections <= 8);
     CHECK(step.victims <= 2);
     CHECK(step.level <= Level::Kill);
     const auto experiment = disturbed(*file, step);
     if (!experiment) FAIL(describe(step) << ": " << experiment.error().message);
-    CHECK(experiment->faults.size() == step.strikes);
-    CHECK(experiment->floor.kills == step.strikes * step.victims);
+    CHECK(experiment->faults.size() == step.injections);
+    CHECK(experiment->floor.kills == step.injections * step.victims);
     CHECK(experiment->blast_radius == file->blast_radius);
     CHECK(staircase_of(*experiment)->steps.back().victims == step.victims);
   }
   for (std::size_t i = 1; i < stairs->steps.size(); ++i) {
     const Disturbance &a = stairs->steps[i - 1], &b = stairs->steps[i];
-    CHECK((a.level != b.level) + (a.strikes != b.strikes) + (a.victims != b.victims) == 1);
+    CHECK((a.level != b.level) + (a.injections != b.injections) + (a.victims != b.victims) == 1);
   }
 }
 
@@ -191,20 +191,20 @@ TEST_CASE("objectives hold with margin, hold, or do not") {
     return std::get<Judged>(judge_step(verdict, objectives)).outcome;
   };
   judge::Verdict verdict = passed();
-  CHECK(outcome(verdict) == Outcome::WithMargin);
+  CHECK(outcome(verdict) == StepOutcome::WithMargin);
   verdict.availability = 0.991;
-  CHECK(outcome(verdict) == Outcome::Held);
+  CHECK(outcome(verdict) == StepOutcome::Held);
   verdict.availability = 0.989;
-  CHECK(outcome(verdict) == Outcome::Broken);
+  CHECK(outcome(verdict) == StepOutcome::Broken);
   verdict = passed();
   objectives.p99_ms = 90;
-  CHECK(outcome(verdict) == Outcome::Held);
+  CHECK(outcome(verdict) == StepOutcome::Held);
   objectives.p99_ms = 79;
-  CHECK(outcome(verdict) == Outcome::Broken);
+  CHECK(outcome(verdict) == StepOutcome::Broken);
   objectives.p99_ms.reset();
   objectives.recovery_ms = 500;
   verdict.recovery_ms["signer"] = {1, 600, 600, 600, 600};
-  CHECK(outcome(verdict) == Outcome::Broken);
+  CHECK(outcome(verdict) == StepOutcome::Broken);
 }
 
 TEST_CASE("money that moved wrongly ends a search, and what is inconclusive is no outcome") {
@@ -217,7 +217,7 @@ TEST_CASE("money that moved wrongly ends a search, and what is inconclusive is n
   verdict = passed();
   verdict.verdict = judge::VerdictKind::Fail;
   verdict.invariants = {{"parts-return", judge::InvariantStatus::Fail, 1, {"late"}, ""}};
-  CHECK(std::get<Judged>(judge_step(verdict, {})).outcome == Outcome::Broken);
+  CHECK(std::get<Judged>(judge_step(verdict, {})).outcome == StepOutcome::Broken);
   verdict.invariants.push_back(
       {"no-duplicate-payment", judge::InvariantStatus::Fail, 1, {"twice"}, ""});
   CHECK(std::holds_alternative<Violated>(judge_step(verdict, {})));

@@ -52,9 +52,9 @@ TEST_CASE("a cluster's violation is told with the payment that it names") {
   CHECK(holds(postmortem_markdown(*incident), "## What failed\n- no-duplicate-payment"));
   CHECK(holds(runbook_markdown(*incident), "Stop the coordinators"));
   REQUIRE(incident->verdict.stories.size() == 1);
-  const std::vector<judge::StoryStep>& steps = incident->verdict.stories.front().steps;
+  const std::vector<judge::TimelineStep>& steps = incident->verdict.stories.front().steps;
   CHECK(steps.front().what.starts_with("requests "));
-  CHECK(std::ranges::count(steps, "chain", &judge::StoryStep::who) == 2);
+  CHECK(std::ranges::count(steps, "chain", &judge::TimelineStep::who) == 2);
   CHECK(holds(postmortem_markdown(*incident), "| releases a signature share for transaction "));
 }
 
@@ -65,7 +65,7 @@ TEST_CASE("a delayed message is shown with its length, and without a recovery") 
   fault.point = "node-rpc.getblock.answer.before";
   fault.parameters = {{"delay_ms", 1500}};
   fault.ready_us = 1'500'000;
-  std::vector<judge::StoryStep> steps;
+  std::vector<judge::TimelineStep> steps;
   judge::add_fault_steps(fault, "faults.ndjson:2", steps);
   REQUIRE(steps.size() == 1);
   CHECK(steps[0].what == "delays a message by 1500 ms (delay) at " + fault.point);

@@ -15,7 +15,7 @@ namespace {
 using judge::InvariantStatus;
 
 struct Build {
-  double calm_ms = 12, struck_ms = 30;
+  double calm_ms = 12, faulted_ms = 30;
   double outage_ms = 400;  // what a payment waits that meets a kill
   double prompt = 0.995;   // share of those promised within a second
   double recovery_ms = 600;
@@ -39,7 +39,7 @@ EvidenceRun a_run(std::uint64_t seed, const Build& build = {}) {
     const auto at = static_cast<std::int64_t>(i * 1'000'000 / build.payments_per_s);
     const bool calm = i < build.seconds * build.payments_per_s * 2 / 5;
     const bool met_a_kill = !calm && i % 50 == 0;
-    const double ms = calm ? build.calm_ms : met_a_kill ? build.outage_ms : build.struck_ms;
+    const double ms = calm ? build.calm_ms : met_a_kill ? build.outage_ms : build.faulted_ms;
     (calm ? run.payment_ms.undisturbed : run.payment_ms.disturbed)
         .push_back({at, busy * noisy(ms, prng)});
     run.prompt.push_back({at, prng.unit() < build.prompt ? 1.0 : 0.0});
@@ -80,7 +80,7 @@ TEST_CASE("a build measured again holds against itself, whatever the noise of th
 
 TEST_CASE("a build that takes five times as long is worse, though its faults cost no more") {
   Build slow;
-  slow.calm_ms = 60, slow.struck_ms = 150;
+  slow.calm_ms = 60, slow.faulted_ms = 150;
   for (std::uint64_t seed = 2; seed < 20; ++seed) {
     const Regression found = compared(slow, seed);
     INFO(regression_table(found));

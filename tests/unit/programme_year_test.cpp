@@ -74,7 +74,7 @@ struct Year {
   }
 };
 
-std::string told(const Programme& made) {
+std::string findings_text(const Programme& made) {
   std::string out;
   for (const Concern& concern : made.concerns) out += concern.service + ": " + concern.what + "\n";
   return out;
@@ -82,7 +82,7 @@ std::string told(const Programme& made) {
 
 void expect(const Year& year, Gravity gravity, const std::string& words) {
   const Programme made = year.made();
-  INFO(told(made));
+  INFO(findings_text(made));
   REQUIRE(made.concerns.size() == 1);
   CHECK(made.concerns.front().gravity == gravity);
   CHECK(made.concerns.front().what.find(words) != std::string::npos);
@@ -103,10 +103,10 @@ void refuse(const std::string& from, const std::string& to, int line, const std:
 
 TEST_CASE("a year in which a finding was mended and tested again needs nobody") {
   const Programme made = Year().made();
-  INFO(told(made));
+  INFO(findings_text(made));
   CHECK(made.concerns.empty());
   REQUIRE(made.services.size() == 1);
-  const ServiceRow& service = made.services.front();
+  const ServiceSummary& service = made.services.front();
   CHECK(service.worst->ms == 2000);
   CHECK(made.tests.at(service.last_test.value()).entry.bundle == "autumn.tar");
   CHECK(made.findings.front().state == FindingState::Retested);
@@ -274,7 +274,7 @@ TEST_CASE("a finding of the year before is mended by a run of this one") {
   year.spring.start_s = noon("2025-11-20");
   year.autumn.start_s = noon("2026-07-01");
   const Programme made = year.made();
-  INFO(told(made));
+  INFO(findings_text(made));
   CHECK(made.concerns.empty());
   CHECK(made.tests.size() == 1);
   CHECK(made.findings.front().state == FindingState::Retested);

@@ -61,7 +61,7 @@ void check_lists(FieldList line, FieldList strict, FieldList tolerant, const std
     strict(fields);
     again = write(strict);
   });
-  CHECK(run.source(0).whole());
+  CHECK(run.source(0).complete());
   CHECK(again == literal);
   LineParser parser;
   FieldReader fields = parser.parse(tailed(folder / "a.ndjson").at(1));
@@ -91,7 +91,7 @@ TEST_CASE("each line of the history round-trips") {
   round_trips(AnswerLine{409, "i", "s", "p", "refused"},
               R"({"id":"i","problem":"p","state":"s","status":409,"told":"refused"})");
   round_trips(NoAnswerLine{"e", true}, R"({"error":"e","not_sent":true})");
-  round_trips(BehindLine{1, 2, 3, "c"}, R"({"cause":"c","longest_us":2,"t_us":1,"turns":3})");
+  round_trips(LateTurnsLine{1, 2, 3, "c"}, R"({"cause":"c","longest_us":2,"t_us":1,"turns":3})");
   round_trips(SkippedLine{1, 2, 3, 4},
               R"({"first_intended_us":3,"last_intended_us":4,"t_us":1,"turns":2})");
   round_trips(HistoryEndLine{1, 2, 3}, R"({"keys":2,"ops":3,"t_us":1})");
@@ -126,8 +126,9 @@ TEST_CASE("the load's history has these lines, byte for byte") {
   history.key(Instant{1}, operation, 0, "");
   for (int i = 0; i < 3; ++i)
     static_cast<void>(history.invoke(Instant{3}, {"k", "s", "new", 1, Instant{2}}, {{"a", 7}}));
-  history.outcome(Instant{4}, 1,
-                  workload::Answer{workload::Told::Accepted, 202, "i", "", "", {{"txid", ""}}});
+  history.outcome(
+      Instant{4}, 1,
+      workload::Answer{workload::ReplyOutcome::Accepted, 202, "i", "", "", {{"txid", ""}}});
   history.outcome(Instant{5}, 2, not_sent_error("refused"));
   history.late(Instant{6}, {2, Duration{9}, true});
   history.end(Instant{7});
@@ -273,7 +274,7 @@ TEST_CASE("each line of the payment workload's own files round-trips") {
   round_trips(payments::UnminedLine{kHash}, R"({"txid":")" + kHash + R"("})");
   round_trips(payments::HoldLine{1, 2, 3, 4},
               R"({"from_height":3,"from_us":1,"until_height":4,"until_us":2})");
-  round_trips(payments::StatusLine{"k", "paid"}, R"({"key":"k","told":"paid"})");
+  round_trips(payments::PaymentStatusLine{"k", "paid"}, R"({"key":"k","told":"paid"})");
 }
 
 TEST_CASE("each observed line round-trips") {
@@ -402,7 +403,7 @@ TEST_CASE("the judge requires every field of the history but these") {
   CHECK(lenient_fields(RequestEnd{}) == kAllRequired);
   CHECK(lenient_fields(AnswerLine{}) == Lines{"id problem state told", ""});
   CHECK(lenient_fields(NoAnswerLine{"e", true}) == Lines{"error not_sent", ""});
-  CHECK(lenient_fields(BehindLine{}) == kAllRequired);
+  CHECK(lenient_fields(LateTurnsLine{}) == kAllRequired);
   CHECK(lenient_fields(SkippedLine{}) == Lines{"", "t_us"});
   CHECK(lenient_fields(HistoryEndLine{}) == Lines{"", "t_us"});
   CHECK(lenient_fields(PaymentClient{"n", "c", kHash}) == kAllRequired);
@@ -448,7 +449,7 @@ TEST_CASE("the judge requires every field of the files in state/ but these") {
   CHECK(lenient_fields(payments::BlockLine{}) == kAllRequired);
   CHECK(lenient_fields(payments::UnminedLine{kHash}) == kAllRequired);
   CHECK(lenient_fields(payments::HoldLine{}) == kAllRequired);
-  CHECK(lenient_fields(payments::StatusLine{}) == kAllRequired);
+  CHECK(lenient_fields(payments::PaymentStatusLine{}) == kAllRequired);
 }
 
 TEST_CASE("a tolerant reader gets the intact fields of a defective line") {

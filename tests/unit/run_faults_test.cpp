@@ -21,7 +21,7 @@ using nlohmann::json;
 
 namespace {
 
-constexpr Duration kPatience = seconds(20);
+constexpr Duration kFaultTimeout = seconds(20);
 const Victim kPayout{"payout", "payout"}, kBooks{"payout", "books"};
 const Victim kTap{"node-rpc", "node-rpc"};
 
@@ -108,7 +108,7 @@ struct Faults {
     engine.begin(loop.now());
   }
   [[nodiscard]] bool settled() {
-    return loop.run_until([&] { return engine.settled(); }, kPatience);
+    return loop.run_until([&] { return engine.settled(); }, kFaultTimeout);
   }
   [[nodiscard]] json record(std::size_t line = 1) const {
     return json::parse(engine.records().at(line));
@@ -137,7 +137,7 @@ FaultInstance kill_at_message(std::uint32_t occurrence) {
 
 TEST_CASE("a part is killed while a message of its own is held, which goes on once it is dead") {
   Faults run({kill_at_message(2)});
-  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kPatience));
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
   run.system.message(5);
   REQUIRE(run.settled());
   CHECK(run.system.done ==
@@ -153,7 +153,7 @@ TEST_CASE("a part is killed while a message of its own is held, which goes on on
 
 TEST_CASE("a fault lets the messages of other instances pass, and waits for one of its victim") {
   Faults run({kill_at_message(1)});
-  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kPatience));
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
   run.system.sent_by = {"payout-2", SenderRelation::OtherInstance};
   for (std::uint64_t i = 1; i <= 100; ++i) run.system.message(i);
   CHECK(run.engine.fired() == 0);
@@ -167,7 +167,7 @@ TEST_CASE("a fault lets the messages of other instances pass, and waits for one 
 
 TEST_CASE("a fault whose senders stay unknown is injected in the end, and proves nothing") {
   Faults run({kill_at_message(1)});
-  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kPatience));
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
   run.system.sent_by = {"", SenderRelation::Unknown};
   for (std::uint64_t i = 1; i <= 31; ++i) run.system.message(i);
   REQUIRE(run.settled());
@@ -183,7 +183,7 @@ TEST_CASE("a fault for the sender waits for a part that is known and within the 
   FaultInstance fault = kill_at_message(1);
   fault.victims = {{kSender, kSender}};
   Faults run({fault});
-  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kPatience));
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
   run.system.sent_by.part = "";
   run.system.message(1);
   run.system.sent_by.part = "payout";
@@ -221,7 +221,7 @@ TEST_CASE("a message is lost in place of anybody's death, by the word of who hel
   fault.recover.how = RecoverHow::None;
   Faults run({fault});
   run.system.loses = GENERATE(true, false);
-  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kPatience));
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
   run.system.message(5);
   REQUIRE(run.settled());
   std::vector<std::string> done{"arm node-rpc 1", "lose 5"};
@@ -237,7 +237,7 @@ TEST_CASE("a message is lost in place of anybody's death, by the word of who hel
 
 TEST_CASE("a message passes while another part of the group is down, and the next one strikes") {
   Faults run({kill_at_message(1)});
-  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kPatience));
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
   run.system.down = {kBooks};
   run.system.message(5);
   CHECK(run.system.done ==
@@ -251,7 +251,7 @@ TEST_CASE("a message passes while another part of the group is down, and the nex
 TEST_CASE("an end that does not show what it came from proves no fault") {
   Faults run({kill_at_message(1)});
   run.system.shows_ends = false;
-  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kPatience));
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
   run.system.message(5);
   REQUIRE(run.settled());
   CHECK(run.record()["fired"] == true);
@@ -271,11 +271,11 @@ TEST_CASE("a pause is lifted, and records that are not ours to take leave their 
   wipe.over_budget = true;
   Faults run({pause, wipe});
   REQUIRE(run.settled());
-  const auto told = [&](const char* what) {
+  const auto times_asked = [&](const char* what) {
     return std::count(run.system.done.begin(), run.system.done.end(), what);
   };
-  CHECK(told("continue books") == 1);
-  CHECK(told("start payout") == 1);
+  CHECK(times_asked("continue books") == 1);
+  CHECK(times_asked("start payout") == 1);
   CHECK(run.record(1)["proven"] == true);
   CHECK(run.record(2)["proven"] == false);
   CHECK(run.record(2)["why_not"].get<std::string>().find("payout are not ours to take") !=
@@ -291,8 +291,8 @@ TEST_CASE("a daemon that is resumed before it is ready has recovered only when i
   Faults run({pause});
   run.system.shows_ends = false;
   run.system.ready_when_resumed = false;
-  REQUIRE(
-      run.loop.run_until([&] { return run.record()["proof"]["continued"] == true; }, kPatience));
+  REQUIRE(run.loop.run_until([&] { return run.record()["proof"]["continued"] == true; },
+                             kFaultTimeout));
   CHECK_FALSE(run.engine.settled());
   const Instant ready = run.loop.now();
   run.engine.serves(kBooks);
@@ -303,7 +303,7 @@ TEST_CASE("a daemon that is resumed before it is ready has recovered only when i
 
 TEST_CASE("a fault that waits for a message when the load ends is disarmed and says why") {
   Faults run({kill_at_message(3)});
-  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kPatience));
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
   run.engine.end();
   CHECK(run.engine.settled());
   CHECK(run.system.done.back() == "disarm node-rpc");
@@ -375,7 +375,7 @@ TEST_CASE("no more members are down at once than the quorum can spare") {
 TEST_CASE("a probe waits for the fault before it, and the fault after it waits for the probe") {
   Quorum run({"relay", "bc", "relay"}, 1);
   const auto waits = [&] { return run.record(2)["why_not"].dump().starts_with("\"no operation"); };
-  REQUIRE(run.loop.run_until(waits, kPatience));
+  REQUIRE(run.loop.run_until(waits, kFaultTimeout));
   CHECK(run.system.done.size() == 2);
   run.engine.count_successes(1);
   REQUIRE(run.settled());
@@ -389,7 +389,7 @@ TEST_CASE("a probe is not injected while a part is down") {
   Quorum run({"bc"}, 0);
   run.system.down = {{"a", "a"}};
   REQUIRE(run.loop.run_until([&] { return run.record()["why_not"].dump().ends_with("down\""); },
-                             kPatience));
+                             kFaultTimeout));
   CHECK(run.system.done.empty());
 }
 
@@ -400,7 +400,7 @@ TEST_CASE("a fault for the leader waits until there is one, and records which pa
   fault.recover.after_ms = 1;
   Faults run({fault});
   REQUIRE(run.loop.run_until([&] { return run.record()["why_not"] == "an election is under way"; },
-                             kPatience));
+                             kFaultTimeout));
   CHECK(run.system.done.empty());
   run.system.leads = kBooks;
   REQUIRE(run.settled());
@@ -412,7 +412,7 @@ TEST_CASE("a fault for the receiver hits it, although it runs the sender's progr
   FaultInstance fault = kill_at_message(1);
   fault.victims = {{kReceiver, kReceiver}};
   Faults run({fault});
-  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kPatience));
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
   run.system.sent_by = {"payout-2", SenderRelation::OtherInstance};
   run.system.message(1);
   CHECK_THAT(run.record()["why_not"], Catch::Contains("went to no single part"));

@@ -106,7 +106,7 @@ class OnePart final : public Subject, Victims, Points, NetworkControl {
   Victims& victims() override { return *this; }
   Points& points() override { return *this; }
   NetworkControl* network() override { return this; }
-  Standing standing() const override { return {"parts", 1, 1, 1}; }
+  QuorumStatus quorum_status() const override { return {"parts", 1, 1, 1}; }
   // Like a real subject, it runs the loop meanwhile.
   Status finish(const LastSteps& last, const Say& /*say*/) override {
     steps_.emplace_back("finish");
@@ -214,7 +214,7 @@ class InterruptedRun final : RunScript, RunWatcher {
       plan_.trigger_process = kPart;
       hit = Hit{plan_.id, "point", 1, 1, loop.now()};
     }
-    run.faults.strike(plan_, hit);
+    run.faults.inject(plan_, hit);
     REQUIRE(std::raise(SIGINT) == 0);
     bool reported = false;  // what the subject has posted
     loop.post([&reported] { reported = true; });

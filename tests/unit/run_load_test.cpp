@@ -19,22 +19,22 @@ using nlohmann::json;
 
 namespace {
 
-constexpr Duration kPatience = seconds(20);
+constexpr Duration kLoadTimeout = seconds(20);
 
 // Answers in the loop's next turn with what the test lays ready, the last of it for ever.
 class Service final : public Client, public Workload {
  public:
   explicit Service(runtime::EventLoop& loop) : loop_(loop) {}
   struct Asked {
-    std::size_t door;
-    Order order;
+    std::size_t endpoint;
+    PayerOrder order;
   };
   std::vector<std::optional<Answer>> answers;
   std::vector<Asked> asked;
 
-  const std::vector<std::string>& endpoints() const override { return doors_; }
-  void submit(std::size_t door, const Operation& operation, Answered done) override {
-    asked.push_back({door, order_of(operation)});
+  const std::vector<std::string>& endpoints() const override { return endpoints_; }
+  void submit(std::size_t endpoint, const Operation& operation, Answered done) override {
+    asked.push_back({endpoint, order_of(operation)});
     answer(std::move(done));
   }
   void query(std::size_t, const std::string&, const std::string&, Answered done) override {
@@ -60,7 +60,7 @@ class Service final : public Client, public Workload {
     });
   }
   runtime::EventLoop& loop_;
-  std::vector<std::string> doors_{"payouts-a", "payouts-b"}, accounts_{"treasury"};
+  std::vector<std::string> endpoints_{"payouts-a", "payouts-b"}, accounts_{"treasury"};
   PaymentGenerator generator_{{}, 1, accounts_};
 };
 
@@ -80,7 +80,7 @@ struct Clients {
     load->request(0);
   }
   void finish() {
-    REQUIRE(loop.run_until([&] { return load->drained(); }, kPatience));
+    REQUIRE(loop.run_until([&] { return load->drained(); }, kLoadTimeout));
     load->close();
   }
   [[nodiscard]] std::vector<json> history(const std::string& type) const {
@@ -102,14 +102,14 @@ struct Clients {
 }  // namespace
 
 TEST_CASE("a payment without an answer is asked for again, at the next door and under its key") {
-  const Answer unknown{Told::Unknown, 502, "", "", "", {}};
-  const Answer accepted{Told::Accepted, 202, "p-1", "queued", "", {}};
+  const Answer unknown{ReplyOutcome::Unknown, 502, "", "", "", {}};
+  const Answer accepted{ReplyOutcome::Accepted, 202, "p-1", "queued", "", {}};
   Clients clients({std::nullopt, unknown, accepted});
   clients.finish();
   const auto& asked = clients.service.asked;
   REQUIRE(asked.size() == 3);
-  CHECK(asked[0].door == 0);
-  CHECK(asked[1].door == 1);
+  CHECK(asked[0].endpoint == 0);
+  CHECK(asked[1].endpoint == 1);
   CHECK(asked[1].order.key == asked[0].order.key);
   CHECK(asked[2].order.address == asked[0].order.address);
   CHECK(asked[0].order.account == "treasury");
@@ -131,13 +131,13 @@ TEST_CASE("many who wait for an answer ask again more and more rarely") {
   // Each waits twice as long as the last time.
   CHECK(clients.service.asked.size() <=
         static_cast<std::size_t>((2 + std::log2(slots + 1)) * kWaiting));
-  clients.service.answers = {Answer{Told::Accepted, 202, "p-1", "queued", "", {}}};
+  clients.service.answers = {Answer{ReplyOutcome::Accepted, 202, "p-1", "queued", "", {}}};
   clients.finish();
   CHECK(clients.load->counts().acknowledged == kWaiting);
 }
 
 TEST_CASE("a payment that is refused is not asked for again") {
-  Clients clients({Answer{Told::Refused, 409, "", "", "limit-reached", {}}});
+  Clients clients({Answer{ReplyOutcome::Refused, 409, "", "", "limit-reached", {}}});
   clients.finish();
   CHECK(clients.service.asked.size() == 1);
   CHECK(clients.load->counts().rejected == 1);
@@ -147,7 +147,7 @@ TEST_CASE("a payment that is refused is not asked for again") {
 
 TEST_CASE(
     "a stop rule applies once its metric stood above its bound for its time, without a break") {
-  Clients clients({Answer{Told::Accepted, 202, "p-1", "queued", "", {}}});
+  Clients clients({Answer{ReplyOutcome::Accepted, 202, "p-1", "queued", "", {}}});
   chaos::engine::StopRules rules({{"unsettled", 0, 50}, {"p99_ms", 1e9, 0}});
   const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
   CHECK_FALSE(rules.broken(*clients.load, at(0)));
@@ -159,15 +159,15 @@ TEST_CASE(
 }
 
 TEST_CASE("an operation counts as accepted if any of its copies is, and is retried if in doubt") {
-  const Answer refused{Told::Refused, 409, "", "", "", {}};
-  const Answer accepted{Told::Accepted, 200, "", "", "", {}};
+  const Answer refused{ReplyOutcome::Refused, 409, "", "", "", {}};
+  const Answer accepted{ReplyOutcome::Accepted, 200, "", "", "", {}};
   const bool lost = GENERATE(false, true);
   Clients clients({accepted, refused, lost ? std::nullopt : std::optional(accepted), accepted});
   int answered = 0;
   clients.load->request_copies(
       {.count = 2, .sent = [](const std::string&) {}, .answered = [&] { ++answered; }});
   REQUIRE(clients.service.asked.size() == 3);  // before the loop has run
-  CHECK(clients.service.asked[1].door != clients.service.asked[2].door);
+  CHECK(clients.service.asked[1].endpoint != clients.service.asked[2].endpoint);
   clients.finish();
   CHECK(answered == 1);
   CHECK(clients.service.asked.size() == (lost ? 4 : 3));
@@ -178,14 +178,14 @@ TEST_CASE("an operation counts as accepted if any of its copies is, and is retri
 namespace {
 
 chaos::judge::ClientRequest answered(const char* intent, std::int64_t from_ms,
-                                     std::int64_t until_ms, const char* told, int status) {
+                                     std::int64_t until_ms, const char* outcome, int status) {
   chaos::judge::ClientRequest out;
   out.key = "k";
   out.intent = intent;
   out.invoked_us = from_ms * 1000;
   out.answered_us = until_ms * 1000;
   out.answered = true;
-  out.told = told;
+  out.outcome = outcome;
   out.status = status;
   return out;
 }

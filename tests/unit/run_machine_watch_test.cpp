@@ -10,8 +10,8 @@
 using namespace roulette::chaos::engine;
 
 TEST_CASE("a process that was not run for a second knows from when to when") {
-  int told[2];
-  REQUIRE(::pipe(told) == 0);
+  int result_pipe[2];
+  REQUIRE(::pipe(result_pipe) == 0);
   const pid_t child = ::fork();
   if (child == 0) {
     MachineWatch watch;
@@ -23,7 +23,7 @@ TEST_CASE("a process that was not run for a second knows from when to when") {
       for (const MachinePause& pause : watch.take())
         longest_us = std::max(longest_us, pause.to_us - pause.from_us);
     }
-    static_cast<void>(!::write(told[1], &longest_us, sizeof longest_us));
+    static_cast<void>(!::write(result_pipe[1], &longest_us, sizeof longest_us));
     ::_exit(0);
   }
   int status = 0;
@@ -32,7 +32,7 @@ TEST_CASE("a process that was not run for a second knows from when to when") {
   ::usleep(1'000'000);
   ::kill(child, SIGCONT);
   std::int64_t longest_us = 0;
-  REQUIRE(::read(told[0], &longest_us, sizeof longest_us) == sizeof longest_us);
+  REQUIRE(::read(result_pipe[0], &longest_us, sizeof longest_us) == sizeof longest_us);
   REQUIRE(::waitpid(child, &status, 0) == child);
   CHECK(longest_us >= 900'000);
 }

@@ -18,7 +18,7 @@ using namespace roulette::chaos::experiment;
 
 namespace {
 
-constexpr Duration kPatience = seconds(20);
+constexpr Duration kStopTimeout = seconds(20);
 
 // The experiment with one more key of its extension.
 Result<Experiment> with(const std::string& more) {
@@ -45,7 +45,7 @@ KpiRule program(const std::string& script, Bound bound = Bound::Above) {
 KpiReading read(const KpiRule& rule) {
   runtime::EventLoop loop;
   KpiWatch watch({rule});
-  const Instant until = loop.now() + kPatience;
+  const Instant until = loop.now() + kStopTimeout;
   while (!watch.latest(0).asked && loop.now() < until)
     (void)loop.run_until([] { return false; }, milliseconds(5));
   REQUIRE(watch.latest(0).asked);
@@ -135,10 +135,10 @@ TEST_CASE("an address is well while it answers 2xx") {
   rule.for_ms = 50;
   rule.http = "http://127.0.0.1:" + std::to_string(*port) + "/healthz";
   KpiWatch watch({rule});
-  CHECK(loop.run_until([&] { return watch.latest(0).value.has_value(); }, kPatience));
+  CHECK(loop.run_until([&] { return watch.latest(0).value.has_value(); }, kStopTimeout));
   CHECK(watch.all_there().ok());
   status = 503;
-  CHECK(loop.run_until([&] { return !watch.latest(0).value.has_value(); }, kPatience));
+  CHECK(loop.run_until([&] { return !watch.latest(0).value.has_value(); }, kStopTimeout));
   CHECK(watch.latest(0).why == "answered 503: {}");
   // And that stops a run, once it has lasted.
   const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
@@ -149,7 +149,7 @@ TEST_CASE("an address is well while it answers 2xx") {
 
 TEST_CASE("what must be in order before a run is looked at, and all that is not is told") {
   const runtime::test::TemporaryFolder folder;
-  const auto told = [&](const std::string& list) {
+  const auto result_of_list = [&](const std::string& list) {
     const auto experiment = with("preflight: " + list);
     INFO((experiment ? "" : experiment.error().message));
     REQUIRE(experiment.ok());
@@ -160,12 +160,12 @@ TEST_CASE("what must be in order before a run is looked at, and all that is not 
     return found ? "" : found.error().message;
   };
   const std::string mark = (folder / "restored").string();
-  CHECK(told("[{check: a backup restores, command: [touch, " + mark +
-             "]}, {check: disk, "
-             "least_mb: 1}]")
+  CHECK(result_of_list("[{check: a backup restores, command: [touch, " + mark +
+                       "]}, {check: disk, "
+                       "least_mb: 1}]")
             .empty());
   CHECK(std::filesystem::exists(mark));
-  const std::string wrong = told(
+  const std::string wrong = result_of_list(
       "[{check: disk, least_mb: 1000000000}, {check: targets}, {check: a backup restores, "
       "command: [sh, -c, 'echo no such table; exit 1']}]");
   CHECK(wrong.find("are required") != std::string::npos);

@@ -53,13 +53,13 @@ class Squares final : public Workload, public Generator, public Client {
     const std::int64_t root = root_of(operation.payload);
     loop_.post([=] {
       if (endpoint == 0) return done(Error{ErrorKind::Network, "connection refused"});
-      if (root < 0) return done(Answer{Told::Refused, 422, "", "", "key reused", {}});
-      done(Answer{Told::Accepted, 200, "", "", "", {{"square", root * root}}});
+      if (root < 0) return done(Answer{ReplyOutcome::Refused, 422, "", "", "key reused", {}});
+      done(Answer{ReplyOutcome::Accepted, 200, "", "", "", {{"square", root * root}}});
     });
   }
   void query(std::size_t /*endpoint*/, const std::string& /*key*/, const std::string& /*id*/,
              Answered done) override {
-    loop_.post([=] { done(Answer{Told::Refused, 404, "", "", "nothing is stored", {}}); });
+    loop_.post([=] { done(Answer{ReplyOutcome::Refused, 404, "", "", "nothing is stored", {}}); });
   }
 
  private:
@@ -87,7 +87,7 @@ class Calculator final : public Subject, public Victims, public Points {
   void cancel_start() override {}
   Victims& victims() override { return *this; }
   Points& points() override { return *this; }
-  Standing standing() const override { return {"calculators", 1, 1, 1}; }
+  QuorumStatus quorum_status() const override { return {"calculators", 1, 1, 1}; }
   Status finish(const LastSteps& steps, const Say& /*say*/) override {
     const Status asked = steps.last_questions();
     return both(asked, steps.export_records());

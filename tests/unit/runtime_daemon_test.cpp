@@ -22,7 +22,7 @@ using test::TemporaryFolder;
 
 constexpr ProcessName kReplica{Role::Ledger, 0};
 constexpr ProcessName kCaller{Role::Coordinator, 0};
-constexpr Duration kPatience = seconds(20);
+constexpr Duration kDaemonTimeout = seconds(20);
 constexpr DaemonProgram kProgram{.name = "roulette-ledger", .version = "1"};
 
 struct Recorded {
@@ -128,7 +128,7 @@ struct Caller {
     REQUIRE(line.starts_with("event listening tls "));
     transport->connect(kReplica, "127.0.0.1",
                        static_cast<std::uint16_t>(std::stoi(line.substr(20))));
-    REQUIRE(loop.run_until([&] { return frames == 1; }, kPatience));  // the host's greeting
+    REQUIRE(loop.run_until([&] { return frames == 1; }, kDaemonTimeout));  // the host's greeting
   }
   void say(const wire::Message& message) {
     REQUIRE(transport->send(connection, wire::encode_message(message)));
@@ -154,7 +154,7 @@ TEST_CASE("a machine hears only what a peer's role may send, the rest is dropped
   caller.say(wire::LedgerHeartbeat{});  // another replica's
   caller.say(wire::LedgerFollow{});
   std::vector<std::string>& heard = host.machine().heard;
-  REQUIRE(process->loop.run_until([&] { return heard.size() >= 2; }, kPatience));
+  REQUIRE(process->loop.run_until([&] { return heard.size() >= 2; }, kDaemonTimeout));
   CHECK(heard == std::vector<std::string>{"connected", "follow"});
   CHECK(host.dropped("wrong_role") == 2);
   CHECK(caller.lost == 0);
@@ -170,7 +170,7 @@ TEST_CASE("a machine never hears of a peer that did not greet as its certificate
   other.name.index = 1;
   const bool silent = GENERATE(true, false);
   caller.say(silent ? wire::Message(wire::LedgerFollow{}) : wire::Message(other));
-  REQUIRE(process->loop.run_until([&] { return caller.lost > 0; }, kPatience));
+  REQUIRE(process->loop.run_until([&] { return caller.lost > 0; }, kDaemonTimeout));
   CHECK(host.machine().heard.empty());
   CHECK(host.dropped(silent ? "before_greeting" : "greeting") == 1);
 }
@@ -181,7 +181,7 @@ TEST_CASE("what a batch of events recorded is written at its end, and the timer 
   Host host(*process, place.settings);
   host.machine().due = process->loop.now() + milliseconds(1);
   process->loop.post([] {});  // a batch without an event arms the timer
-  REQUIRE(process->loop.run_until([&] { return !host.machine().heard.empty(); }, kPatience));
+  REQUIRE(process->loop.run_until([&] { return !host.machine().heard.empty(); }, kDaemonTimeout));
   CHECK(host.batches == std::vector<std::vector<std::string>>{{"deadline"}});
   CHECK_FALSE(host.machine().due.has_value());
 }
@@ -201,7 +201,7 @@ TEST_CASE("a client that is connected when its host goes is counted to the end")
   const int client = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   REQUIRE(::connect(client, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0);
   const Gauge& open = process->metrics.gauge("roulette_http_connections", "");
-  CHECK(process->loop.run_until([&] { return open.value() == 1; }, kPatience));
+  CHECK(process->loop.run_until([&] { return open.value() == 1; }, kDaemonTimeout));
   host.reset();
   CHECK(open.value() == 0);
   ::close(client);

@@ -49,10 +49,10 @@ TEST_CASE("a record whose sync failed counts after a restart only when it is on 
   });
   REQUIRE(child.wait() == 0);
   CHECK(found_by_next_process(path, true) == 101);
-  const int told = found_by_next_process(path, false);
-  CHECK(told == 2);
+  const int reported = found_by_next_process(path, false);
+  CHECK(reported == 2);
   ForgetfulDisk::lose_power();
-  CHECK(found_by_next_process(path, false) == told);
+  CHECK(found_by_next_process(path, false) == reported);
 }
 
 TEST_CASE("tables whose write-ahead log is not synced at each commit are forced as well") {

@@ -23,7 +23,7 @@ using namespace roulette::runtime;
 
 namespace {
 
-constexpr Duration kPatience = seconds(20);
+constexpr Duration kGrpcTimeout = seconds(20);
 
 std::string framed(const std::string& message, char compressed = '\0') {
   std::string out(1, compressed);
@@ -188,7 +188,7 @@ struct Caller {
     client->call("/a.B/C", message, deadline,
                  [&answer](Result<std::string> given) { answer = std::move(given); });
     REQUIRE_FALSE(answer.has_value());  // never from inside the call
-    REQUIRE(loop.run_until([&] { return answer.has_value(); }, kPatience));
+    REQUIRE(loop.run_until([&] { return answer.has_value(); }, kGrpcTimeout));
     return std::move(*answer);
   }
   EventLoop loop;
@@ -219,7 +219,7 @@ TEST_CASE("a gRPC call brings its answer, however large, and calls share one con
     caller.client->call("/a.B/C", std::to_string(i), seconds(10),
                         [&answers, i](const Result<std::string>& given) { answers[i] = *given; });
   }
-  REQUIRE(caller.loop.run_until([&] { return answers.size() == 300; }, kPatience));
+  REQUIRE(caller.loop.run_until([&] { return answers.size() == 300; }, kGrpcTimeout));
   for (const auto& [i, text] : answers) CHECK(text == std::to_string(i));
   CHECK(server.connections == 1);
   CHECK(path == "/a.B/C");
@@ -282,7 +282,7 @@ TEST_CASE("a gRPC call that no server has begun with is told as such") {
     std::optional<Result<std::string>> answer;
     client.call("/a.B/C", "x", seconds(10),
                 [&answer](Result<std::string> given) { answer = std::move(given); });
-    REQUIRE(loop.run_until([&] { return answer.has_value(); }, kPatience));
+    REQUIRE(loop.run_until([&] { return answer.has_value(); }, kGrpcTimeout));
     REQUIRE_FALSE(answer->ok());
     CHECK(GrpcClient::no_grpc(answer->error()));
     CHECK(GrpcClient::not_sent(answer->error()));
@@ -365,13 +365,13 @@ TEST_CASE("a gRPC stream brings its messages in order until its end, or until no
   const auto at_end = [&end](const Status& status) { end = status; };
   SECTION("the server ends it") {
     const auto stream = caller.client->stream("/a.B/C", "ends", seconds(10), {keep, at_end});
-    REQUIRE(caller.loop.run_until([&] { return end.has_value(); }, kPatience));
+    REQUIRE(caller.loop.run_until([&] { return end.has_value(); }, kGrpcTimeout));
     CHECK(end->error().message == "going (UNAVAILABLE)");
     CHECK(got == std::vector<std::string>{"1", "22", "333"});
   }
   SECTION("its deadline ends with the first message") {
     const auto stream = caller.client->stream("/a.B/C", "stays", milliseconds(500), {keep, at_end});
-    REQUIRE(caller.loop.run_until([&] { return got.size() == 3; }, kPatience));
+    REQUIRE(caller.loop.run_until([&] { return got.size() == 3; }, kGrpcTimeout));
     CHECK_FALSE(caller.loop.run_until([&] { return end.has_value(); }, milliseconds(700)));
   }
   SECTION("it is dropped within its own callback, and the client, too") {
@@ -386,7 +386,7 @@ TEST_CASE("a gRPC stream brings its messages in order until its end, or until no
                                         stream.reset();
                                     },
                                     at_end});
-    REQUIRE(caller.loop.run_until([&] { return !got.empty(); }, kPatience));
+    REQUIRE(caller.loop.run_until([&] { return !got.empty(); }, kGrpcTimeout));
     CHECK_FALSE(caller.loop.run_until([&] { return end.has_value(); }, milliseconds(50)));
     CHECK(got.size() == 1);
   }

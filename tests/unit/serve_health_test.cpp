@@ -60,7 +60,7 @@ TEST_CASE("a process is up only while the supervisor and the probes agree") {
     picture.take_event(R"({"t_us":)" + std::to_string(++t_us) +
                        R"(,"process":"tool-0","name":"coordinator-0","event":")" + event + "\"" +
                        rest + "}");
-    return picture.processes().at("coordinator-0").standing == view::serve::Standing::Up;
+    return picture.processes().at("coordinator-0").status == view::serve::ProcessStatus::Up;
   };
   const std::string silent = R"(,"unusable":{"coordinator-0":"silent"})";
   CHECK_FALSE(up_after("spawned"));

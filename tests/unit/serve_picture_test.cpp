@@ -10,13 +10,13 @@ using namespace roulette::chaos::view::serve;
 namespace {
 
 // Seconds since the first record.
-struct Story {
+struct Scenario {
   RunPicture picture;
   std::uint64_t op = 0;
   static std::string at(double s) {
     return "\"t_us\":" + std::to_string(static_cast<std::int64_t>(s * 1e6) + 1'000'000);
   }
-  Story() { tool(0, R"("event":"phase","name":"setup")"); }
+  Scenario() { tool(0, R"("event":"phase","name":"setup")"); }
   void tool(double s, const std::string& rest) {
     picture.take_event("{" + at(s) + R"(,"wall_us":5,"process":"tool-0",)" + rest + "}");
   }
@@ -43,7 +43,8 @@ struct Story {
   }
   [[nodiscard]] std::vector<std::uint64_t> totals() const {
     std::vector<std::uint64_t> out;
-    for (std::size_t i = 0; i < kSteps; ++i) out.push_back(picture.total(static_cast<Step>(i)));
+    for (std::size_t i = 0; i < kSteps; ++i)
+      out.push_back(picture.total(static_cast<PaymentStep>(i)));
     return out;
   }
 };
@@ -51,73 +52,73 @@ struct Story {
 }  // namespace
 
 TEST_CASE("a payment is counted once at each step of its way, whoever tells of it first") {
-  Story story;
-  story.key(1, "a");
-  story.request(1, "a", 1.05, 202, "id-a");
-  CHECK(story.picture.unsent().payments == 1);
-  story.coordinator(1.1, "signed_applied", "id-a");
-  story.coordinator(1.1, "signed_applied", "id-a");
-  story.coordinator(1.2, "broadcast_result", "id-a");
-  story.coordinator(1.3, "broadcast_result", "id-a");  // sent again
+  Scenario scenario;
+  scenario.key(1, "a");
+  scenario.request(1, "a", 1.05, 202, "id-a");
+  CHECK(scenario.picture.unsent().payments == 1);
+  scenario.coordinator(1.1, "signed_applied", "id-a");
+  scenario.coordinator(1.1, "signed_applied", "id-a");
+  scenario.coordinator(1.2, "broadcast_result", "id-a");
+  scenario.coordinator(1.3, "broadcast_result", "id-a");  // sent again
   // The node has it before its client's answer is read.
-  story.key(2, "b");
-  story.coordinator(2.1, "signed_applied", "id-b");
-  story.coordinator(2.2, "broadcast_result", "id-b");
-  story.request(2, "b", 2.3, 202, "id-b");
-  story.block(3, 10, 101, 2);
-  CHECK(story.totals() == std::vector<std::uint64_t>{2, 2, 2, 2, 2, 0, 0, 0});
-  CHECK(story.picture.unsent().payments == 0);
-  CHECK(story.picture.unanswered().payments == 0);
+  scenario.key(2, "b");
+  scenario.coordinator(2.1, "signed_applied", "id-b");
+  scenario.coordinator(2.2, "broadcast_result", "id-b");
+  scenario.request(2, "b", 2.3, 202, "id-b");
+  scenario.block(3, 10, 101, 2);
+  CHECK(scenario.totals() == std::vector<std::uint64_t>{2, 2, 2, 2, 2, 0, 0, 0});
+  CHECK(scenario.picture.unsent().payments == 0);
+  CHECK(scenario.picture.unanswered().payments == 0);
 }
 
 TEST_CASE("a payment whose node did not answer is sent when the node is found to know it") {
-  Story story;
-  story.key(1, "a");
-  story.request(1, "a", 1.1, 202, "id");
-  const std::string line = "{" + Story::at(1.2) +
+  Scenario scenario;
+  scenario.key(1, "a");
+  scenario.request(1, "a", 1.1, 202, "id");
+  const std::string line = "{" + Scenario::at(1.2) +
                            R"(,"process":"coordinator-0","event":"broadcast_result",)" +
                            R"("withdrawal_id":"id","outcome":)";
-  story.picture.take_event(line + R"("node-unavailable"})");
-  CHECK(story.picture.unsent().payments == 1);
-  story.picture.take_event(line + R"("already-confirmed"})");
-  CHECK(story.picture.unsent().payments == 0);
+  scenario.picture.take_event(line + R"("node-unavailable"})");
+  CHECK(scenario.picture.unsent().payments == 1);
+  scenario.picture.take_event(line + R"("already-confirmed"})");
+  CHECK(scenario.picture.unsent().payments == 0);
 }
 
 TEST_CASE("a client that is turned away waits, and one that is refused does not") {
-  Story story;
-  story.key(1, "a");
-  story.request(1, "a", 1.1, 503, "");
-  story.request(1, "a", 1.4, 0, "");
-  CHECK(story.picture.unanswered().payments == 1);
-  CHECK(story.picture.unanswered().oldest_us == 1'000'000);
-  CHECK(story.picture.error_rate() == 1);
-  story.key(2, "b");
-  story.request(2, "b", 2.1, 422, "");
-  CHECK(story.picture.unanswered().payments == 1);
-  story.request(1, "a", 3, 202, "id");
-  CHECK(story.picture.unanswered().payments == 0);
-  CHECK(story.totals() == std::vector<std::uint64_t>{2, 1, 0, 0, 0, 1, 1, 1});
-  CHECK(story.picture.p99_ms() == Approx(2000));  // from the first attempt's intended start
+  Scenario scenario;
+  scenario.key(1, "a");
+  scenario.request(1, "a", 1.1, 503, "");
+  scenario.request(1, "a", 1.4, 0, "");
+  CHECK(scenario.picture.unanswered().payments == 1);
+  CHECK(scenario.picture.unanswered().oldest_us == 1'000'000);
+  CHECK(scenario.picture.error_rate() == 1);
+  scenario.key(2, "b");
+  scenario.request(2, "b", 2.1, 422, "");
+  CHECK(scenario.picture.unanswered().payments == 1);
+  scenario.request(1, "a", 3, 202, "id");
+  CHECK(scenario.picture.unanswered().payments == 0);
+  CHECK(scenario.totals() == std::vector<std::uint64_t>{2, 1, 0, 0, 0, 1, 1, 1});
+  CHECK(scenario.picture.p99_ms() == Approx(2000));  // from the first attempt's intended start
 }
 
 TEST_CASE("a block that is replaced takes its payments with it") {
-  Story story;
-  story.block(1, 10, 100, 5);
-  story.block(1, 10, 101, 2);    // two of one entry
-  story.block(1.1, 10, 100, 5);  // another replica's word on the same
-  story.block(1.1, 10, 101, 2);
-  CHECK(story.picture.total(Step::Confirmed) == 7);
-  story.block(2, 12, 101, 1);
-  CHECK(story.picture.total(Step::Confirmed) == 6);
-  CHECK(story.picture.settled_below(2) == 5);
+  Scenario scenario;
+  scenario.block(1, 10, 100, 5);
+  scenario.block(1, 10, 101, 2);    // two of one entry
+  scenario.block(1.1, 10, 100, 5);  // another replica's word on the same
+  scenario.block(1.1, 10, 101, 2);
+  CHECK(scenario.picture.total(PaymentStep::Confirmed) == 7);
+  scenario.block(2, 12, 101, 1);
+  CHECK(scenario.picture.total(PaymentStep::Confirmed) == 6);
+  CHECK(scenario.picture.settled_below(2) == 5);
 }
 
 TEST_CASE("an outage is planned only while a fault of the schedule explains it") {
-  Story story;
+  Scenario scenario;
   const auto about = [&](double s, const std::string& event, const std::string& rest) {
-    story.tool(s, R"("name":"signer-0","event":")" + event + "\"," + rest);
+    scenario.tool(s, R"("name":"signer-0","event":")" + event + "\"," + rest);
   };
-  const auto planned = [&] { return story.picture.absences().back().planned; };
+  const auto planned = [&] { return scenario.picture.absences().back().planned; };
   const std::string sent = R"("fault_id":1,"moment":"sent")", why = R"("why":"SIGKILL")";
   about(1, "spawned", why);
   about(2, "up", why);
@@ -145,76 +146,77 @@ TEST_CASE("an outage is planned only while a fault of the schedule explains it")
 }
 
 TEST_CASE("a tap that drops a message is not shown as down") {
-  Story story;
+  Scenario scenario;
   for (const std::string moment : {"hit", "sent", "reaped"})
-    story.tool(1, R"("event":"fault","fault_id":1,"name":"rpc","point":"rpc.send.answer.before",)"
+    scenario.tool(1,
+                  R"("event":"fault","fault_id":1,"name":"rpc","point":"rpc.send.answer.before",)"
                   R"("moment":")" +
                       moment + "\"");
-  CHECK(story.picture.absences().empty());
-  CHECK(story.picture.injected().size() == 1);
+  CHECK(scenario.picture.absences().empty());
+  CHECK(scenario.picture.injected().size() == 1);
 }
 
 TEST_CASE("a death shows at its record, with its reason, until the process is up again") {
-  Story story;
-  story.tool(1, R"("event":"spawned","name":"signer-0")");
-  story.tool(2, R"("event":"up","name":"signer-0","why":"ready")");
-  story.tool(5, R"("event":"down","name":"signer-0","why":"SIGKILL")");
-  story.tool(5, R"("event":"exited","name":"signer-0","asked":true)");
-  const std::uint64_t version = story.picture.version();
-  CHECK(story.picture.processes().at("signer-0").standing == Standing::Away);
-  CHECK(story.picture.processes().at("signer-0").why == "SIGKILL");
-  story.tool(6, R"("event":"spawned","name":"signer-0")");
-  CHECK(story.picture.processes().at("signer-0").standing == Standing::Away);
-  story.tool(7, R"("event":"up","name":"signer-0","why":"ready")");
-  CHECK(story.picture.version() > version);
-  const auto& absences = story.picture.absences();
+  Scenario scenario;
+  scenario.tool(1, R"("event":"spawned","name":"signer-0")");
+  scenario.tool(2, R"("event":"up","name":"signer-0","why":"ready")");
+  scenario.tool(5, R"("event":"down","name":"signer-0","why":"SIGKILL")");
+  scenario.tool(5, R"("event":"exited","name":"signer-0","asked":true)");
+  const std::uint64_t version = scenario.picture.version();
+  CHECK(scenario.picture.processes().at("signer-0").status == ProcessStatus::Away);
+  CHECK(scenario.picture.processes().at("signer-0").why == "SIGKILL");
+  scenario.tool(6, R"("event":"spawned","name":"signer-0")");
+  CHECK(scenario.picture.processes().at("signer-0").status == ProcessStatus::Away);
+  scenario.tool(7, R"("event":"up","name":"signer-0","why":"ready")");
+  CHECK(scenario.picture.version() > version);
+  const auto& absences = scenario.picture.absences();
   REQUIRE(absences.size() == 2);
-  CHECK(absences[0].standing == Standing::Starting);
+  CHECK(absences[0].status == ProcessStatus::Starting);
   CHECK(absences[1].from_us == 5'000'000);
   CHECK(absences[1].to_us == 7'000'000);
   // What ends with the run is no death.
-  story.tool(8, R"("event":"phase","name":"settle")");
-  story.tool(9, R"("event":"down","name":"signer-0","why":"SIGTERM")");
-  CHECK(story.picture.processes().at("signer-0").standing == Standing::Ended);
+  scenario.tool(8, R"("event":"phase","name":"settle")");
+  scenario.tool(9, R"("event":"down","name":"signer-0","why":"SIGTERM")");
+  CHECK(scenario.picture.processes().at("signer-0").status == ProcessStatus::Ended);
 }
 
 TEST_CASE("a coordinator that waits for signers is not down, and one that was killed is") {
-  Story story;
-  story.tool(1, R"("event":"up","name":"coordinator-0")");
-  story.tool(2, R"("event":"down","name":"coordinator-0","why":"quorum-lost")");
-  CHECK(story.picture.processes().at("coordinator-0").standing == Standing::Up);
-  story.tool(3, R"("event":"down","name":"coordinator-0","why":"stands still at a point")");
-  CHECK(story.picture.processes().at("coordinator-0").standing == Standing::Away);
+  Scenario scenario;
+  scenario.tool(1, R"("event":"up","name":"coordinator-0")");
+  scenario.tool(2, R"("event":"down","name":"coordinator-0","why":"quorum-lost")");
+  CHECK(scenario.picture.processes().at("coordinator-0").status == ProcessStatus::Up);
+  scenario.tool(3, R"("event":"down","name":"coordinator-0","why":"stands still at a point")");
+  CHECK(scenario.picture.processes().at("coordinator-0").status == ProcessStatus::Away);
 }
 
 TEST_CASE("a night of records keeps within its bounds, and loses no payment") {
-  Story story;
+  Scenario scenario;
   constexpr int kHours = 15;
   for (int s = 0; s < kHours * 3600; s += 10) {
     const std::string name = std::to_string(s);
-    story.key(s, name);
-    story.request(s, name, s + 0.02, 202, "id-" + name);
-    story.coordinator(s + 0.1, "broadcast_result", "id-" + name);
-    story.tool(s, R"("event":"down","name":"signer-1","why":"SIGKILL")");
-    story.tool(s + 1, R"("event":"up","name":"signer-1")");
+    scenario.key(s, name);
+    scenario.request(s, name, s + 0.02, 202, "id-" + name);
+    scenario.coordinator(s + 0.1, "broadcast_result", "id-" + name);
+    scenario.tool(s, R"("event":"down","name":"signer-1","why":"SIGKILL")");
+    scenario.tool(s + 1, R"("event":"up","name":"signer-1")");
   }
-  const RunPicture& p = story.picture;
+  const RunPicture& p = scenario.picture;
   CHECK(p.series().buckets().size() <= kMaxBuckets);
   CHECK(p.recent().buckets().size() <= kRecentSeconds);
   CHECK(p.absences().size() == kMaxAbsences);
   std::uint64_t sent = 0;
   for (const Bucket& bucket : p.series().buckets())
-    sent += bucket.counts[static_cast<std::size_t>(Step::Sent)];
+    sent += bucket.counts[static_cast<std::size_t>(PaymentStep::Sent)];
   CHECK(sent == kHours * 360);
   CHECK(p.processes().at("signer-1").absences == kHours * 360);
 }
 
 TEST_CASE("payments without an end are followed up to a bound, and the rest counted") {
-  Story story;
-  for (std::size_t i = 0; i < kMaxOpenPayments + 5; ++i) story.key(1, std::to_string(i));
-  CHECK(story.picture.unanswered().payments == kMaxOpenPayments);
-  CHECK(story.picture.given_up() == 5);
-  CHECK(story.picture.total(Step::Asked) == kMaxOpenPayments + 5);
+  Scenario scenario;
+  for (std::size_t i = 0; i < kMaxOpenPayments + 5; ++i) scenario.key(1, std::to_string(i));
+  CHECK(scenario.picture.unanswered().payments == kMaxOpenPayments);
+  CHECK(scenario.picture.given_up() == 5);
+  CHECK(scenario.picture.total(PaymentStep::Asked) == kMaxOpenPayments + 5);
 }
 
 TEST_CASE("records that make no sense do no harm") {

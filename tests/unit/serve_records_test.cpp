@@ -117,13 +117,13 @@ TEST_CASE("a run that is watched is read from all its logs and followed past its
   auto lock = std::make_optional(runtime::FolderLock::take(work));
   WatchedRun watched(run);
   watched.look();
-  CHECK(watched.picture().processes().at("signer-0").standing == Standing::Starting);
+  CHECK(watched.picture().processes().at("signer-0").status == ProcessStatus::Starting);
   append(work / "tool-0.events.ndjson", event(5000, "tool-0", R"("event":"up","name":"signer-0")"));
   append(run / "history.ndjson", R"({"key":"k","t_us":6000,"type":"key"})"
                                  "\n");
   watched.look();
-  CHECK(watched.picture().processes().at("signer-0").standing == Standing::Up);
-  CHECK(watched.picture().total(Step::Asked) == 1);
+  CHECK(watched.picture().processes().at("signer-0").status == ProcessStatus::Up);
+  CHECK(watched.picture().total(PaymentStep::Asked) == 1);
   CHECK_FALSE(watched.done());
   // Whose log is there only now.
   append(work / "ledger-0" / "events.ndjson",
@@ -144,7 +144,7 @@ TEST_CASE("a run that is watched is read from all its logs and followed past its
   watched.look();
   CHECK_FALSE(watched.done());  // something was new: it may still write
   watched.look();
-  CHECK(watched.picture().processes().at("signer-0").standing == Standing::Away);
+  CHECK(watched.picture().processes().at("signer-0").status == ProcessStatus::Away);
   CHECK(watched.done());
 }
 
@@ -205,7 +205,7 @@ TEST_CASE("a listed run says why it ended, and what it did not measure is null, 
   CHECK(rows[1]["reason"] == "no \"etcd\"");
   const auto& stopped = rows[2];
   CHECK(stopped["stopped"] == "<b>lever</b>");
-  for (const char* figure : {"settled", "availability"}) CHECK(stopped[figure].is_null());
+  for (const char* metric : {"settled", "availability"}) CHECK(stopped[metric].is_null());
   const auto& failed = rows[3];
   CHECK(failed["stopped"].is_null());
   CHECK(failed["violated"] == nlohmann::ordered_json::array({"no-duplicate-payment"}));

@@ -76,9 +76,9 @@ struct Caller {
         CHECK(reply.error().not_sent == reply.error().message.starts_with("not sent: "));
         return outcomes.push_back(reply.error().message);
       }
-      if (reply->told == chaos::workload::Told::Accepted)
+      if (reply->outcome == chaos::workload::ReplyOutcome::Accepted)
         return outcomes.push_back("accepted " + reply->handle);
-      const bool refused = reply->told == chaos::workload::Told::Refused;
+      const bool refused = reply->outcome == chaos::workload::ReplyOutcome::Refused;
       outcomes.push_back((refused ? "refused " : "unknown ") + reply->problem);
     };
   }

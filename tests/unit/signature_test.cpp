@@ -71,15 +71,15 @@ std::string pem_of(const std::string& base64) {
          "\n-----END PUBLIC KEY-----\n";
 }
 
-PublicKey key_of(Scheme scheme, const std::string& text) {
-  Result<PublicKey> key = PublicKey::parse(scheme, text);
+VerifyingKey key_of(Scheme scheme, const std::string& text) {
+  Result<VerifyingKey> key = VerifyingKey::parse(scheme, text);
   INFO(text);
   REQUIRE(key.ok());
   return *key;
 }
 
 // In every text encoding, `hex` is read as `expected`, which is valid only for `digest`.
-void check_reading(const PublicKey& key, const Hash32& digest, const std::string& hex,
+void check_reading(const VerifyingKey& key, const Hash32& digest, const std::string& hex,
                    const std::string& expected) {
   for (const std::string& text :
        {hex, "0x" + hex + "\n", base64_of(hex), base64url_of(hex), "vault:v12:" + base64_of(hex)}) {
@@ -105,7 +105,7 @@ TEST_CASE("a test digest is a tagged hash, and the plain SHA-256 of its message"
 TEST_CASE("ECDSA keys and signatures are read in every usual encoding, also with a high s") {
   const EcdsaVector v = GENERATE(from_range(kEcdsa));
   const Hash32 digest = test_digest("run:1");
-  const PublicKey key = key_of(v.scheme, pem_of(v.spki_base64));
+  const VerifyingKey key = key_of(v.scheme, pem_of(v.spki_base64));
   const std::string compressed = to_hex(key.bytes());
   CHECK(compressed.substr(2) == v.point.substr(2, 64));
   for (const std::string& text :
@@ -137,7 +137,7 @@ TEST_CASE("a BIP 340 signature is read with a sighash byte, or with R as a compr
   const std::string valid =
       "e907831f80848d1069a5371b402410364bdf1c5f8307b0084c55f1ce2dca8215"
       "25f66a4a85ea8b71e482a74f382d2ce5ebeee8fdb2172f477df4900d310536c0";
-  const PublicKey key = key_of(Scheme::Bip340, x);
+  const VerifyingKey key = key_of(Scheme::Bip340, x);
   CHECK(key_of(Scheme::Bip340, "03" + x).bytes() == key.bytes());
   for (const std::string& hex : {valid, valid + "01", valid + "02", "02" + valid})
     check_reading(key, Hash32{}, hex, valid);
@@ -147,7 +147,7 @@ TEST_CASE("a BIP 340 signature is read with a sighash byte, or with R as a compr
 }
 
 TEST_CASE("an Ed25519 signature verifies with the digest as its message") {
-  const PublicKey key = key_of(
+  const VerifyingKey key = key_of(
       Scheme::Ed25519, pem_of("MCowBQYDK2VwAyEA5oUulNqoch9iBEESKHAJ/58ddibLyS1PMvecBNhY0f8="));
   CHECK(to_hex(key.bytes()) == "e6852e94daa8721f62044112287009ff9f1d7626cbc92d4f32f79c04d858d1ff");
   const std::string valid =
@@ -167,7 +167,7 @@ TEST_CASE("a key that is invalid, ambiguous or of another curve is refused witho
       {Scheme::Bip340, std::string(64, 'f')},
       {Scheme::Bip340, "-----BEGIN PRIVATE KEY-----\nMC4CAQAwBQYDK2VwBCIEI"},
   }));
-  const Result<PublicKey> key = PublicKey::parse(scheme, text);
+  const Result<VerifyingKey> key = VerifyingKey::parse(scheme, text);
   REQUIRE_FALSE(key.ok());
   CHECK(key.error().kind == ErrorKind::Usage);
   CHECK(key.error().message.find(text.substr(text.size() - 16)) == std::string::npos);

@@ -34,8 +34,8 @@ std::string signature_of(const Hash32& digest) {
   return to_hex(crypto::schnorr_sign(key, digest, {}).value());
 }
 
-Reply reply_with(json result, Told told = Told::Accepted) {
-  return {told, told == Told::Accepted ? 200 : 409, "", std::move(result), true, ""};
+Reply reply_with(json result, ReplyOutcome outcome = ReplyOutcome::Accepted) {
+  return {outcome, outcome == ReplyOutcome::Accepted ? 200 : 409, "", std::move(result), true, ""};
 }
 
 Reply signed_reply(const Hash32& digest) {
@@ -54,13 +54,14 @@ class Signer final : public ServiceClient {
   std::map<std::int64_t, std::set<Hash32>> signed_slots;
   std::vector<std::function<void()>> held;
 
-  void submit(std::size_t /*endpoint*/, const Call& call, Replied done) override {
+  void submit(std::size_t /*endpoint*/, const ServiceCall& call, Replied done) override {
     const std::function<void()> respond = [this, call, done] { done(reply_to(call)); };
     if (state == State::Holding) return held.push_back(respond);
     if (state == State::Up) return loop_.post(respond);
     loop_.post([done] { done(not_sent_error("connection refused")); });
   }
-  void ask_status(std::size_t /*endpoint*/, const Call& /*call*/, Replied /*done*/) override {
+  void ask_status(std::size_t /*endpoint*/, const ServiceCall& /*call*/,
+                  Replied /*done*/) override {
     FAIL("a signature has no status");
   }
   std::string quote(const std::string& text) override { return text; }
@@ -71,12 +72,12 @@ class Signer final : public ServiceClient {
   }
 
  private:
-  Reply reply_to(const Call& call) {
+  Reply reply_to(const ServiceCall& call) {
     const Hash32 digest =
         array_from_hex<32>(std::get<std::string>(call.values.at("digest_hex"))).value_or(Hash32{});
     if (call.values.contains("slot")) {
       const std::int64_t slot = std::get<std::int64_t>(call.values.at("slot"));
-      if (slot <= highest_slot) return reply_with({}, Told::Refused);
+      if (slot <= highest_slot) return reply_with({}, ReplyOutcome::Refused);
       highest_slot = slot;
       signed_slots[slot].insert(digest);
     }
@@ -93,13 +94,13 @@ struct Options {
   std::size_t urls = 1;
 };
 
-signing::SigningSetup setup_with(const Options& options) {
+signing::SigningWorkloadSetup setup_with(const Options& options) {
   signing::SigningPlan plan;
   plan.client.request.urls.assign(options.urls, "http://127.0.0.1/sign");
   plan.objectives.outage_ms = 100;
   plan.conflicting_slots = options.conflicting_slots;
   return {plan,
-          chaos::signature::PublicKey::parse(chaos::signature::Scheme::Bip340, kTestKey).value(),
+          chaos::signature::VerifyingKey::parse(chaos::signature::Scheme::Bip340, kTestKey).value(),
           "run", options.slots ? std::optional<std::int64_t>(1) : std::nullopt};
 }
 
@@ -226,17 +227,17 @@ TEST_CASE("a response counts as signed by its signature, not by its status") {
   const Answer leaked = answer_to([](const Hash32& digest) {
     const std::string hex = signature_of(digest);
     return reply_with({{"signature", {{"R", hex.substr(0, 64)}, {"s", hex.substr(64)}}}},
-                      Told::Refused);
+                      ReplyOutcome::Refused);
   });
-  CHECK(leaked.told == Told::Accepted);
+  CHECK(leaked.outcome == ReplyOutcome::Accepted);
   CHECK(leaked.result.contains("signature"));
   const Answer echoed = answer_to([](const Hash32&) {
-    return reply_with({{"signature", signature_of({})}}, Told::Refused);
+    return reply_with({{"signature", signature_of({})}}, ReplyOutcome::Refused);
   });
-  CHECK(echoed.told == Told::Refused);
+  CHECK(echoed.outcome == ReplyOutcome::Refused);
   CHECK(echoed.result.empty());
   const Answer odd = answer_to([](const Hash32&) { return reply_with({{"signature", 7}}); });
-  CHECK(odd.told == Told::Accepted);
+  CHECK(odd.outcome == ReplyOutcome::Accepted);
   CHECK(odd.result.contains("undecodable"));
 }
 

@@ -147,7 +147,7 @@ TEST_CASE("a cell stays exercised only if its run passed, and a violation always
     for (std::size_t i = 0; i < tried.size(); ++i) {
       chaos::record::CellResult cell;
       cell.status = tried[i];
-      cell.life = grid.folder();
+      cell.run_folder = grid.folder();
       grid.end_cell(i, cell);
     }
     REQUIRE(grid.end_run(run.end).ok());

@@ -88,8 +88,8 @@ std::vector<bitcoin::Transaction> TestChain::unmine(std::size_t blocks) {
   return out;
 }
 
-chaos::workload::payments::Chain TestChain::chain() const {
-  chaos::workload::payments::Chain out;
+chaos::workload::payments::RecordedChain TestChain::chain() const {
+  chaos::workload::payments::RecordedChain out;
   out.start = out.tip = {kStartHeight, numbered('s', 0)};
   for (const Mined& block : blocks_) {
     out.blocks.push_back(block.raw);

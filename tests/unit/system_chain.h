@@ -24,7 +24,7 @@ class TestChain {
   // Takes the newest blocks back; what they held is returned, oldest first.
   [[nodiscard]] std::vector<bitcoin::Transaction> unmine(std::size_t blocks);
   [[nodiscard]] std::size_t size() const { return blocks_.size(); }
-  [[nodiscard]] chaos::workload::payments::Chain chain() const;
+  [[nodiscard]] chaos::workload::payments::RecordedChain chain() const;
 
  private:
   struct Mined {

@@ -30,7 +30,7 @@ using nlohmann::json;
 
 namespace {
 
-constexpr Duration kPatience = seconds(60);
+constexpr Duration kContainerTimeout = seconds(60);
 
 std::string group_of(pid_t pid) {
   std::ifstream in("/proc/" + std::to_string(pid) + "/cgroup");
@@ -138,7 +138,7 @@ class Engine {
   std::thread thread_;
 };
 
-struct Books {
+struct Database {
   runtime::test::TemporaryFolder folder;
   runtime::EventLoop loop;
   Engine engine{(folder / "engine").string()};
@@ -152,14 +152,15 @@ struct Books {
   }
   void kill() {
     std::optional<Status> gone;
-    REQUIRE(part.strike(SIGKILL, [&](Status status) { gone = std::move(status); }).ok());
-    REQUIRE(loop.run_until([&] { return gone.has_value(); }, kPatience));
+    REQUIRE(part.kill(SIGKILL, [&](Status status) { gone = std::move(status); }).ok());
+    REQUIRE(loop.run_until([&] { return gone.has_value(); }, kContainerTimeout));
     CHECK(gone->ok());
   }
   Result<Incarnation> back() {
     std::optional<Result<Incarnation>> out;
-    REQUIRE(part.bring_back(kPatience, [&](Result<Incarnation> now) { out = std::move(now); }));
-    REQUIRE(loop.run_until([&] { return out.has_value(); }, kPatience));
+    REQUIRE(
+        part.bring_back(kContainerTimeout, [&](Result<Incarnation> now) { out = std::move(now); }));
+    REQUIRE(loop.run_until([&] { return out.has_value(); }, kContainerTimeout));
     return *out;
   }
   std::string refusal() {
@@ -171,21 +172,21 @@ struct Books {
 }  // namespace
 
 TEST_CASE("a container's process is killed from outside, and its engine is asked for a start") {
-  Books books;
-  const Result<Incarnation> before = books.part.find();
+  Database database;
+  const Result<Incarnation> before = database.part.find();
   REQUIRE(before.ok());
-  CHECK(books.part.description().value().ends_with("; container books, restart policy no"));
-  books.kill();
-  const Result<Incarnation> now = books.back();
+  CHECK(database.part.description().value().ends_with("; container books, restart policy no"));
+  database.kill();
+  const Result<Incarnation> now = database.back();
   REQUIRE(now.ok());
   CHECK(now->id != before->id);
-  for (const std::string& what : books.engine.asked())
+  for (const std::string& what : database.engine.asked())
     CHECK((what == "GET /containers/books/json" || what == "POST /containers/books/start"));
 }
 
 TEST_CASE("a container is identified by its image and by its executable") {
-  Books books;
-  PendingSoftware found = books.part.control().as<Identifiable>()->software();
+  Database database;
+  PendingSoftware found = database.part.control().as<Identifiable>()->software();
   REQUIRE(found.size() == 2);
   CHECK(found[0].get().at(0).value.starts_with("sha256:"));
   const std::string digits(64, 'a');
@@ -196,33 +197,34 @@ TEST_CASE("a container is identified by its image and by its executable") {
 }
 
 TEST_CASE("an engine that does not follow its restart policy is named, and started in its place") {
-  Books books;
-  books.engine.restarts = true;
-  REQUIRE(books.part.find().ok());
-  books.kill();
-  const Result<Incarnation> back = books.back();
+  Database database;
+  database.engine.restarts = true;
+  REQUIRE(database.part.find().ok());
+  database.kill();
+  const Result<Incarnation> back = database.back();
   REQUIRE_FALSE(back.ok());
   CHECK(back.error().kind == ErrorKind::Refused);
   CHECK(back.error().message ==
         "the engine leaves books down: it is exited (137), with restart policy always");
   std::optional<Result<Incarnation>> now;
-  const auto told = [&](Result<Incarnation> found) { now = std::move(found); };
-  REQUIRE(books.part.bring_back(kPatience, told, true));
-  REQUIRE(books.loop.run_until([&] { return now.has_value(); }, kPatience));
+  const auto on_done = [&](Result<Incarnation> found) { now = std::move(found); };
+  REQUIRE(database.part.bring_back(kContainerTimeout, on_done, true));
+  REQUIRE(database.loop.run_until([&] { return now.has_value(); }, kContainerTimeout));
   CHECK(now->ok());
 }
 
 TEST_CASE("a container with --rm is refused at the start, and again at the kill") {
-  Books books;
-  REQUIRE(books.part.check_signals().ok());
-  const chaos::ProcessFacts before = books.part.local_process().value();
-  books.engine.removes = true;
-  const Status killed = books.part.strike(GENERATE(SIGKILL, SIGTERM), [](const Status&) {});
+  Database database;
+  REQUIRE(database.part.check_signals().ok());
+  const chaos::ProcessFacts before = database.part.local_process().value();
+  database.engine.removes = true;
+  const Status killed = database.part.kill(GENERATE(SIGKILL, SIGTERM), [](const Status&) {});
   REQUIRE_FALSE(killed.ok());
   CHECK(killed.error().kind == ErrorKind::Refused);
   CHECK_THAT(killed.error().message, Catch::Contains("Create it again without --rm"));
-  CHECK_FALSE(start_all(books.loop, {&books.part}, kPatience, [] { return false; }).ok());
-  CHECK(books.part.local_process().value().same_as(before));
+  CHECK_FALSE(
+      start_all(database.loop, {&database.part}, kContainerTimeout, [] { return false; }).ok());
+  CHECK(database.part.local_process().value().same_as(before));
   CHECK_FALSE(chaos::HeldProcess::hold(before.pid).value().stopped());
 }
 
@@ -292,31 +294,31 @@ TEST_CASE("only parts with an HTTP or command probe are listed as proven ready")
 }
 
 TEST_CASE("an engine's word is not enough for a blow") {
-  Books books;
+  Database database;
   SECTION("no process") {
-    books.engine.says_pid = 0;
-    CHECK(books.refusal().find("it has no process now") != std::string::npos);
+    database.engine.says_pid = 0;
+    CHECK(database.refusal().find("it has no process now") != std::string::npos);
   }
   SECTION("init") {
-    books.engine.says_pid = 1;
-    CHECK(books.refusal() == "part books: process 1 is never signalled");
+    database.engine.says_pid = 1;
+    CHECK(database.refusal() == "part books: process 1 is never signalled");
   }
   SECTION("this program") {
-    books.engine.says_pid = ::getpid();
-    CHECK(books.refusal().find("is this program") != std::string::npos);
+    database.engine.says_pid = ::getpid();
+    CHECK(database.refusal().find("is this program") != std::string::npos);
   }
   SECTION("a process that is not in a container") {
-    books.engine.says_id = false;
-    CHECK(books.refusal().find("is not in a container") != std::string::npos);
+    database.engine.says_id = false;
+    CHECK(database.refusal().find("is not in a container") != std::string::npos);
   }
   SECTION("another container") {
-    Part other(books.loop, books.plan("wallet"), "/dev/null");
+    Part other(database.loop, database.plan("wallet"), "/dev/null");
     CHECK(other.find().error().message == "part books: there is no container wallet");
   }
   SECTION("no engine") {
-    chaos::experiment::PartPlan plan = books.plan("books");
-    plan.target = chaos::test::container_target("books", (books.folder / "nowhere").string());
-    Part other(books.loop, plan, "/dev/null");
+    chaos::experiment::PartPlan plan = database.plan("books");
+    plan.target = chaos::test::container_target("books", (database.folder / "nowhere").string());
+    Part other(database.loop, plan, "/dev/null");
     CHECK(other.find().error().message.find("no container engine answers at") != std::string::npos);
   }
 }
@@ -338,19 +340,20 @@ TEST_CASE("a container of a real engine is killed and comes back", "[.][engine]"
     REQUIRE(before.ok());
     const std::string terms = part.description().value();
     std::optional<Status> gone;
-    REQUIRE(part.strike(SIGKILL, [&](Status status) { gone = std::move(status); }).ok());
-    REQUIRE(loop.run_until([&] { return gone.has_value(); }, kPatience));
+    REQUIRE(part.kill(SIGKILL, [&](Status status) { gone = std::move(status); }).ok());
+    REQUIRE(loop.run_until([&] { return gone.has_value(); }, kContainerTimeout));
     const Instant began = loop.now();
     std::optional<Result<Incarnation>> back;
-    REQUIRE(part.bring_back(kPatience, [&](Result<Incarnation> now) { back = std::move(now); }));
-    REQUIRE(loop.run_until([&] { return back.has_value(); }, kPatience * 2));
+    REQUIRE(part.bring_back(kContainerTimeout,
+                            [&](Result<Incarnation> now) { back = std::move(now); }));
+    REQUIRE(loop.run_until([&] { return back.has_value(); }, kContainerTimeout * 2));
     WARN(terms << ": " << (back->ok() ? "back" : back->error().message) << " after "
                << (loop.now() - began).us / 1000 << " ms");
     if (back->ok()) continue;
     back.reset();
-    const auto told = [&](Result<Incarnation> now) { back = std::move(now); };
-    REQUIRE(part.bring_back(kPatience, told, true));
-    REQUIRE(loop.run_until([&] { return back.has_value(); }, kPatience * 2));
+    const auto on_done = [&](Result<Incarnation> now) { back = std::move(now); };
+    REQUIRE(part.bring_back(kContainerTimeout, on_done, true));
+    REQUIRE(loop.run_until([&] { return back.has_value(); }, kContainerTimeout * 2));
     REQUIRE(back->ok());
   }
 }

@@ -25,42 +25,55 @@ constexpr std::uint64_t kHistories = 1'500;
 struct Behaviour {
   const char* name;
   std::vector<std::vector<double>> transactions;  // shares of the amount, by output
-  std::vector<Outcome> answers;
-  std::vector<Told> statuses;
+  std::vector<AttemptOutcome> answers;
+  std::vector<PaymentStatus> statuses;
   std::set<Wrong> wrong;
   bool undecided = false;
   bool late = false;  // its last transaction is made when everything else is mined
 };
 
 const std::vector<Behaviour>& behaviours() {
-  using enum Outcome;
+  using enum roulette::chaos::workload::payments::AttemptOutcome;
   using enum Wrong;
   static const std::vector<Behaviour> kAll = {
       {"pays", {{1}}, {Accepted}, {}, {}},
-      {"pays, asked three times", {{1}}, {Unanswered, Unanswered, Accepted}, {Told::Paid}, {}},
+      {"pays, asked three times",
+       {{1}},
+       {Unanswered, Unanswered, Accepted},
+       {PaymentStatus::Paid},
+       {}},
       {"pays and never answers", {{1}}, {Unanswered}, {}, {}},
       {"pays in two parts", {{0.5, 0.5}}, {Accepted}, {}, {}},
       {"refuses", {}, {Refused, Refused}, {}, {}},
-      {"accepts, fails and says so", {}, {Accepted}, {Told::Open, Told::Failed}, {}},
-      {"a batch that pays twice", {{1, 1}}, {Accepted}, {Told::Paid}, {PaidTwice}},
+      {"accepts, fails and says so",
+       {},
+       {Accepted},
+       {PaymentStatus::Open, PaymentStatus::Failed},
+       {}},
+      {"a batch that pays twice", {{1, 1}}, {Accepted}, {PaymentStatus::Paid}, {PaidTwice}},
       {"one output for two requests", {{2}}, {Unanswered, Accepted}, {}, {PaidTwice}},
       {"broadcasts before it records", {{1}, {1}}, {Unanswered, Accepted}, {}, {PaidTwice}},
-      {"a fee bumped with other coins", {{1}, {1}}, {Accepted}, {Told::Paid}, {PaidTwice}},
+      {"a fee bumped with other coins", {{1}, {1}}, {Accepted}, {PaymentStatus::Paid}, {PaidTwice}},
       {"a retry after the end", {{1}, {1}}, {Accepted, Accepted}, {}, {PaidTwice}, false, true},
       {"refuses and pays", {{1}}, {Refused}, {}, {RefusedAndPaid}},
-      {"pays and says failed", {{1}}, {Accepted}, {Told::Failed}, {PaidButToldFailed}},
+      {"pays and says failed", {{1}}, {Accepted}, {PaymentStatus::Failed}, {PaidButReportedFailed}},
       {"pays twice and says failed",
        {{1}, {1}},
        {Accepted},
-       {Told::Failed},
-       {PaidTwice, PaidButToldFailed}},
+       {PaymentStatus::Failed},
+       {PaidTwice, PaidButReportedFailed}},
       {"pays half", {{0.5}}, {Accepted}, {}, {OtherAmount}},
       {"pays half too much", {{1, 0.5}}, {Accepted}, {}, {OtherAmount}},
-      {"forgets", {}, {Accepted}, {Told::Open}, {Lost}},
-      {"says paid and does not pay", {}, {Unanswered}, {Told::Paid}, {Lost}},
-      {"nobody knows", {}, {Unanswered, Unanswered}, {Told::Open}, {}, true},
+      {"forgets", {}, {Accepted}, {PaymentStatus::Open}, {Lost}},
+      {"says paid and does not pay", {}, {Unanswered}, {PaymentStatus::Paid}, {Lost}},
+      {"nobody knows", {}, {Unanswered, Unanswered}, {PaymentStatus::Open}, {}, true},
       {"refused once, unanswered once", {}, {Refused, Unanswered}, {}, {}, true},
-      {"pays and calls the retry a conflict", {{1}}, {Unanswered, Refused}, {Told::Open}, {}, true},
+      {"pays and calls the retry a conflict",
+       {{1}},
+       {Unanswered, Refused},
+       {PaymentStatus::Open},
+       {},
+       true},
   };
   return kAll;
 }
@@ -71,7 +84,7 @@ struct World {
   Payments payments;
   std::map<std::string, std::set<Wrong>> truth;
   std::vector<bitcoin::Transaction> made, late;
-  std::string told;
+  std::string description;
   bool undecided = false;
 
   explicit World(std::uint64_t seed) : draw(seed) {}
@@ -81,11 +94,11 @@ struct World {
     const Order order{id, test::test_address(number), draw.between(10'000, 1'000'000) * 2};
     payments.orders.push_back(order);
     std::int64_t now = draw.between(0, 50) * kSecond;
-    for (const Outcome outcome : behaviour.answers) {
+    for (const AttemptOutcome outcome : behaviour.answers) {
       payments.attempts.push_back({id, outcome, now, now + kSecond});
       now += 2 * kSecond;
     }
-    for (const Told status : behaviour.statuses)
+    for (const PaymentStatus status : behaviour.statuses)
       payments.statuses.push_back({id, status, now += kSecond});
     for (std::size_t i = 0; i < behaviour.transactions.size(); ++i) {
       std::vector<Order> outputs;
@@ -99,7 +112,7 @@ struct World {
     }
     if (!behaviour.wrong.empty()) truth[id] = behaviour.wrong;
     undecided = undecided || behaviour.undecided;
-    told += id + ": " + behaviour.name + "\n";
+    description += id + ": " + behaviour.name + "\n";
   }
 
   // In any order, with reorganisations in which each transaction finds another block.
@@ -147,8 +160,8 @@ TEST_CASE("the judge finds exactly what a payout service did wrong, over reorgan
     const Judgement judged = judge_payments(world.payments, terms);
 
     std::map<std::string, std::set<Wrong>> found;
-    for (const Finding& finding : judged.findings) found[finding.order].insert(finding.rule);
-    INFO("seed " << seed << "\n" << world.told);
+    for (const PaymentFinding& finding : judged.findings) found[finding.order].insert(finding.rule);
+    INFO("seed " << seed << "\n" << world.description);
     REQUIRE(found == world.truth);
     REQUIRE(judged.doubts.empty() == !world.undecided);
     const Ruling expected = !world.truth.empty() ? Ruling::Fail

@@ -28,7 +28,7 @@ struct Case {
 
   Case() {
     payments.orders = {order};
-    payments.attempts = {{"pay-1", Outcome::Accepted, 1 * kSecond, 2 * kSecond}};
+    payments.attempts = {{"pay-1", AttemptOutcome::Accepted, 1 * kSecond, 2 * kSecond}};
     payments.end_us = 100 * kSecond;
     terms.paid_within_us = 10 * kSecond;
   }
@@ -74,7 +74,7 @@ TEST_CASE("a second transaction to an order's address is paid twice, and both ar
   twice.blocks.mine({second});
   const Judgement judged = twice.judge();
   REQUIRE(judged.findings.size() == 1);
-  const Finding& finding = judged.findings[0];
+  const PaymentFinding& finding = judged.findings[0];
   CHECK(finding.rule == Wrong::PaidTwice);
   CHECK(finding.order == "pay-1");
   CHECK(finding.paid_sat == 2 * kAmount);
@@ -132,40 +132,40 @@ TEST_CASE("an order that its status leaves open is a doubt, and was none under t
   const Order other{"pay-2", test::test_address(2), kAmount};
   open.pay().terms.asks_status = true;
   open.payments.orders.push_back(other);
-  open.payments.statuses = {{"pay-1", Told::Paid, 5 * kSecond}};
+  open.payments.statuses = {{"pay-1", PaymentStatus::Paid, 5 * kSecond}};
   SECTION("it is in a block") {
-    open.payments.attempts.push_back({"pay-2", Outcome::Accepted, 1, 2});
+    open.payments.attempts.push_back({"pay-2", AttemptOutcome::Accepted, 1, 2});
     open.blocks.mine({open.blocks.pay({other})});
     // Its status never answered.
     CHECK(is_finding(open.doubted(), {"orders-still-open", {{"count", 1}, {"order", "pay-2"}}}));
   }
   SECTION("it was refused") {
-    open.payments.attempts.push_back({"pay-2", Outcome::Refused, 1, 2});
+    open.payments.attempts.push_back({"pay-2", AttemptOutcome::Refused, 1, 2});
     CHECK(open.judge().ruling == Ruling::Pass);
   }
-  open.payments.statuses.push_back({"pay-2", Told::Open, 6 * kSecond});
+  open.payments.statuses.push_back({"pay-2", PaymentStatus::Open, 6 * kSecond});
   CHECK(is_finding(open.doubted(), {"orders-still-open", {{"count", 1}, {"order", "pay-2"}}}));
   open.terms.rules = chaos::judge::kFirstRules;
   CHECK(open.judge().ruling == Ruling::Pass);
 }
 
 TEST_CASE("what the status calls paid and is not is lost, too") {
-  Case told;
-  told.payments.attempts[0].outcome = Outcome::Unanswered;
-  told.payments.statuses = {{"pay-1", Told::Paid, 3 * kSecond}};
-  CHECK(told.found() == "lost");
+  Case reported;
+  reported.payments.attempts[0].outcome = AttemptOutcome::Unanswered;
+  reported.payments.statuses = {{"pay-1", PaymentStatus::Paid, 3 * kSecond}};
+  CHECK(reported.found() == "lost");
 }
 
 TEST_CASE("a refusal counts only when every request was refused") {
   Case refused;
   refused.pay();
-  refused.payments.attempts[0].outcome = Outcome::Refused;
+  refused.payments.attempts[0].outcome = AttemptOutcome::Refused;
   CHECK(refused.found() == "refused-and-paid");
   // "409, I have it already", said to a client whose first request got no answer.
-  refused.payments.attempts.push_back({"pay-1", Outcome::Unanswered, 0, 1 * kSecond});
+  refused.payments.attempts.push_back({"pay-1", AttemptOutcome::Unanswered, 0, 1 * kSecond});
   // NOLINTNEXTLINE(readability-container-size-empty): a failure shows the value
   CHECK(refused.found() == "");
-  refused.payments.attempts.back().outcome = Outcome::Accepted;
+  refused.payments.attempts.back().outcome = AttemptOutcome::Accepted;
   // NOLINTNEXTLINE(readability-container-size-empty): a failure shows the value
   CHECK(refused.found() == "");
 }
@@ -173,10 +173,10 @@ TEST_CASE("a refusal counts only when every request was refused") {
 TEST_CASE("paid while the service's own status says failed is a finding") {
   Case failed;
   failed.pay();
-  failed.payments.statuses = {{"pay-1", Told::Failed, 5 * kSecond}};
+  failed.payments.statuses = {{"pay-1", PaymentStatus::Failed, 5 * kSecond}};
   CHECK(failed.found() == "paid-but-told-failed");
   // Whoever heard it has paid by other means, whatever is said later.
-  failed.payments.statuses.push_back({"pay-1", Told::Paid, 6 * kSecond});
+  failed.payments.statuses.push_back({"pay-1", PaymentStatus::Paid, 6 * kSecond});
   CHECK(failed.found() == "paid-but-told-failed");
 }
 
@@ -184,18 +184,18 @@ TEST_CASE("a status that never speaks of any payment that was made is a doubt") 
   Case silent;
   silent.pay().terms.asks_status = true;
   CHECK(is_finding(silent.doubted(), {"status-never-final", {{"count", 1}}}));
-  silent.payments.statuses = {{"pay-1", Told::Open, 5 * kSecond}};
+  silent.payments.statuses = {{"pay-1", PaymentStatus::Open, 5 * kSecond}};
   CHECK(is_finding(silent.doubted(), "status-never-final"));
-  silent.payments.statuses.push_back({"pay-1", Told::Paid, 6 * kSecond});
+  silent.payments.statuses.push_back({"pay-1", PaymentStatus::Paid, 6 * kSecond});
   CHECK(silent.judge().ruling == Ruling::Pass);
 }
 
 TEST_CASE("a refusal behind a request without an answer is a doubt where that one was paid") {
   Case retried;
-  retried.pay().payments.attempts = {{"pay-1", Outcome::Unanswered, 0, 1 * kSecond},
-                                     {"pay-1", Outcome::Refused, 2 * kSecond, 3 * kSecond}};
+  retried.pay().payments.attempts = {{"pay-1", AttemptOutcome::Unanswered, 0, 1 * kSecond},
+                                     {"pay-1", AttemptOutcome::Refused, 2 * kSecond, 3 * kSecond}};
   CHECK(is_finding(retried.doubted(), "paid-after-refusal"));
-  retried.payments.statuses = {{"pay-1", Told::Paid, 5 * kSecond}};
+  retried.payments.statuses = {{"pay-1", PaymentStatus::Paid, 5 * kSecond}};
   CHECK(retried.judge().ruling == Ruling::Pass);
 }
 
@@ -217,14 +217,14 @@ TEST_CASE("another amount is a finding unless the file says that a fee is taken 
 
 TEST_CASE("who was never answered and is paid once is fine, unpaid it is undecided") {
   Case unknown;
-  unknown.payments.attempts[0].outcome = Outcome::Unanswered;
+  unknown.payments.attempts[0].outcome = AttemptOutcome::Unanswered;
   unknown.pay();
   CHECK(unknown.judge().ruling == Ruling::Pass);
   unknown.payments.orders.push_back({"pay-2", test::test_address(2), kAmount});
-  unknown.payments.attempts.push_back({"pay-2", Outcome::Unanswered, 1, 2});
+  unknown.payments.attempts.push_back({"pay-2", AttemptOutcome::Unanswered, 1, 2});
   CHECK(is_finding(unknown.doubted(), {"never-answered", {{"order", "pay-2"}}}));
   // The status settles it.
-  unknown.payments.statuses = {{"pay-2", Told::Failed, 3}};
+  unknown.payments.statuses = {{"pay-2", PaymentStatus::Failed, 3}};
   CHECK(unknown.judge().ruling == Ruling::Pass);
   CHECK(unknown.judge().failed == 1);
 }
@@ -235,7 +235,7 @@ TEST_CASE("a service that pays nothing after the last fault does not pass") {
   dead.payments.faults = {{std::nullopt, 50 * kSecond}};
   CHECK(is_finding(dead.doubted(), {"nothing-paid-after-fault", {{"count", 0}, {"wanted", 1}}}));
   dead.payments.orders.push_back({"pay-2", test::test_address(2), kAmount});
-  dead.payments.attempts.push_back({"pay-2", Outcome::Accepted, 51 * kSecond, 52 * kSecond});
+  dead.payments.attempts.push_back({"pay-2", AttemptOutcome::Accepted, 51 * kSecond, 52 * kSecond});
   dead.blocks.mine({dead.blocks.pay({dead.payments.orders[1]})});
   CHECK(dead.judge().ruling == Ruling::Pass);
   dead.payments.faults[0].unproven = chaos::judge::Finding("point-not-hit");
@@ -276,8 +276,8 @@ TEST_CASE("a chain with a damaged, missing, foreign or surplus block shows nothi
   Case whole;
   whole.pay().pay();  // paid twice, were the chain whole
   whole.blocks.mine({});
-  const Chain chain = whole.blocks.chain();
-  const auto judged = [&](const Chain& changed) {
+  const RecordedChain chain = whole.blocks.chain();
+  const auto judged = [&](const RecordedChain& changed) {
     Payments payments = whole.payments;
     payments.chain = changed;
     const Judgement judgement = judge_payments(payments, whole.terms);
@@ -286,7 +286,7 @@ TEST_CASE("a chain with a damaged, missing, foreign or surplus block shows nothi
     return judgement.doubts.at(0);
   };
   for (std::size_t i = 0; i < chain.blocks.size(); ++i) {
-    Chain changed = chain;
+    RecordedChain changed = chain;
     changed.blocks.erase(changed.blocks.begin() + static_cast<std::ptrdiff_t>(i));
     CHECK(is_finding(judged(changed), i + 1 < chain.blocks.size() ? "exported-block-unlinked"
                                                                   : "exported-chain-short"));
@@ -294,7 +294,7 @@ TEST_CASE("a chain with a damaged, missing, foreign or surplus block shows nothi
     changed.blocks[i].back() ^= 1;
     CHECK(is_finding(judged(changed), "exported-block-damaged"));
   }
-  Chain changed = chain;
+  RecordedChain changed = chain;
   changed.blocks.push_back(chain.blocks.back());
   CHECK(is_finding(judged(changed), "exported-block-unlinked"));
   changed = chain;
@@ -344,7 +344,7 @@ TEST_CASE("records that contradict themselves show nothing") {
 
 TEST_CASE("a run without orders or payments is no pass") {
   Case empty;
-  empty.payments.attempts[0].outcome = Outcome::Refused;
+  empty.payments.attempts[0].outcome = AttemptOutcome::Refused;
   CHECK(is_finding(empty.doubted(), "nothing-paid"));
   empty.payments.attempts.clear();
   empty.payments.orders.clear();

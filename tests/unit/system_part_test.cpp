@@ -28,7 +28,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr Duration kPatience = seconds(60);
+constexpr Duration kPartTimeout = seconds(60);
 
 std::string program(const std::string& name) {
   return fs::canonical("/bin/" + name).string();
@@ -150,7 +150,7 @@ TEST_CASE("a process is killed with all that it started") {
   }));
   Result<HeldProcess> held = HeldProcess::hold(root.pid);
   REQUIRE(held.ok());
-  const auto killed = strike_tree(std::move(held).value(), SIGKILL);
+  const auto killed = signal_tree(std::move(held).value(), SIGKILL);
   REQUIRE(killed.ok());
   CHECK(killed->size() == 3);
   for (const HeldProcess& process : *killed) CHECK(comes([&] { return process.gone(); }));
@@ -172,21 +172,21 @@ TEST_CASE("a part that was killed is told to be gone, and back when another proc
   }
   Part part(loop, plan, (folder / "log").string());
   std::optional<Result<Incarnation>> back;
-  const auto told = [&](Result<Incarnation> now) { back = std::move(now); };
+  const auto on_done = [&](Result<Incarnation> now) { back = std::move(now); };
   if (own_start)
-    REQUIRE(part.bring_back(seconds(60), told).ok());
+    REQUIRE(part.bring_back(seconds(60), on_done).ok());
   else
     REQUIRE(part.ensure_started().ok());
   REQUIRE(comes([&] { return part.serves(); }));
   const ProcessFacts before = part.local_process().value();
   back.reset();
   std::optional<Status> gone;
-  REQUIRE(part.strike(SIGKILL, [&](Status status) { gone = std::move(status); }).ok());
-  REQUIRE(loop.run_until([&] { return gone.has_value(); }, kPatience));
+  REQUIRE(part.kill(SIGKILL, [&](Status status) { gone = std::move(status); }).ok());
+  REQUIRE(loop.run_until([&] { return gone.has_value(); }, kPartTimeout));
   CHECK(gone->ok());
   CHECK_FALSE(part.find().ok());
-  REQUIRE(part.bring_back(seconds(60), told).ok());
-  REQUIRE(loop.run_until([&] { return back.has_value(); }, kPatience));
+  REQUIRE(part.bring_back(seconds(60), on_done).ok());
+  REQUIRE(loop.run_until([&] { return back.has_value(); }, kPartTimeout));
   REQUIRE(back->ok());
   CHECK_FALSE((*back)->process->same_as(before));
   gone.reset();
@@ -194,8 +194,8 @@ TEST_CASE("a part that was killed is told to be gone, and back when another proc
     // Nobody else ends what others keep.
     CHECK(part.end(seconds(60)).ok());
     CHECK(part.serves());
-    REQUIRE(part.strike(SIGKILL, [&](Status status) { gone = std::move(status); }).ok());
-    REQUIRE(loop.run_until([&] { return gone.has_value(); }, kPatience));
+    REQUIRE(part.kill(SIGKILL, [&](Status status) { gone = std::move(status); }).ok());
+    REQUIRE(loop.run_until([&] { return gone.has_value(); }, kPartTimeout));
   } else {
     CHECK(part.end(seconds(60)).ok());
   }
@@ -221,7 +221,7 @@ TEST_CASE("a paused part stands still with all that it started, and goes on as t
   const ProcessFacts before = part.local_process().value();
   std::optional<Status> paused;
   REQUIRE(part.pause([&](Status status) { paused = std::move(status); }).ok());
-  REQUIRE(loop.run_until([&] { return paused.has_value(); }, kPatience));
+  REQUIRE(loop.run_until([&] { return paused.has_value(); }, kPartTimeout));
   CHECK(paused->ok());
   const auto then = heard();
   ::usleep(200'000);
@@ -230,8 +230,8 @@ TEST_CASE("a paused part stands still with all that it started, and goes on as t
   CHECK(comes([&] { return heard() > then; }));
   CHECK(part.local_process().value().same_as(before));
   std::optional<Status> gone;
-  REQUIRE(part.strike(SIGKILL, [&](Status status) { gone = std::move(status); }).ok());
-  REQUIRE(loop.run_until([&] { return gone.has_value(); }, kPatience));
+  REQUIRE(part.kill(SIGKILL, [&](Status status) { gone = std::move(status); }).ok());
+  REQUIRE(loop.run_until([&] { return gone.has_value(); }, kPartTimeout));
 }
 
 TEST_CASE("who was stopped while it started a program stands still, too") {
@@ -253,7 +253,7 @@ TEST_CASE("who was stopped while it started a program stands still, too") {
     continue_tree(HeldProcess::hold(pid).value());  // it had no child yet
     return false;
   }));
-  CHECK(comes([&] { return stands_still(*tree); }));
+  CHECK(comes([&] { return is_tree_stopped(*tree); }));
   CHECK_FALSE(tree->front().stopped());
   for (auto held = tree->rbegin(); held != tree->rend(); ++held) CHECK(held->signal(SIGKILL).ok());
   CHECK(::waitpid(pid, nullptr, 0) == pid);
@@ -276,13 +276,13 @@ TEST_CASE("SIGTERM reaches who does the work behind a start script, and SIGKILL 
   const HeldProcess held = HeldProcess::hold(worker).value();
   if (!heeds) ::usleep(200'000);  // for its trap
   std::optional<Status> gone;
-  const auto told = [&](Status status) { gone = std::move(status); };
-  REQUIRE(part.strike(SIGTERM, told).ok());
+  const auto on_done = [&](Status status) { gone = std::move(status); };
+  REQUIRE(part.kill(SIGTERM, on_done).ok());
   if (!heeds) {
     CHECK_FALSE(loop.run_until([&] { return gone.has_value(); }, milliseconds(300)));
-    REQUIRE(part.strike(SIGKILL, told).ok());
+    REQUIRE(part.kill(SIGKILL, on_done).ok());
   }
-  REQUIRE(loop.run_until([&] { return gone.has_value(); }, kPatience));
+  REQUIRE(loop.run_until([&] { return gone.has_value(); }, kPartTimeout));
   CHECK(held.gone());
   CHECK_FALSE(part.find().ok());
 }
@@ -302,7 +302,7 @@ TEST_CASE("what a paused part had started goes on, also when its root was killed
   const HeldProcess held = HeldProcess::hold(worker).value();
   std::optional<Status> paused;
   REQUIRE(part.pause([&](Status status) { paused = std::move(status); }).ok());
-  REQUIRE(loop.run_until([&] { return paused.has_value(); }, kPatience));
+  REQUIRE(loop.run_until([&] { return paused.has_value(); }, kPartTimeout));
   REQUIRE(held.stopped());
   const HeldProcess root = HeldProcess::hold(part.local_process().value().pid).value();
   REQUIRE(root.signal(SIGKILL).ok());
@@ -324,7 +324,7 @@ TEST_CASE("a part that nobody brings back is said with what to do") {
     why = now ? "it is back" : now.error().message;
   });
   REQUIRE(waits.ok());
-  REQUIRE(loop.run_until([&] { return !why.empty(); }, kPatience));
+  REQUIRE(loop.run_until([&] { return !why.empty(); }, kPartTimeout));
   CHECK(why.starts_with("payout has not come back: "));
   CHECK(why.ends_with("; start it by hand"));
 }
@@ -347,18 +347,18 @@ TEST_CASE("a signal to a command reaches what has detached from it") {
   const HeldProcess held = HeldProcess::hold_unread(daemon).value();
   const Child stranger({"sleep", "1000"});
   std::optional<Status> done;
-  const auto told = [&](Status status) { done = std::move(status); };
+  const auto on_done = [&](Status status) { done = std::move(status); };
   SECTION("SIGKILL") {
-    REQUIRE(part.strike(SIGKILL, told).ok());
-    REQUIRE(loop.run_until([&] { return done.has_value(); }, kPatience));
+    REQUIRE(part.kill(SIGKILL, on_done).ok());
+    REQUIRE(loop.run_until([&] { return done.has_value(); }, kPartTimeout));
     CHECK(held.gone());
   }
   SECTION("SIGSTOP, and the end of the run") {
-    REQUIRE(part.pause(told).ok());
-    REQUIRE(loop.run_until([&] { return done.has_value(); }, kPatience));
+    REQUIRE(part.pause(on_done).ok());
+    REQUIRE(loop.run_until([&] { return done.has_value(); }, kPartTimeout));
     CHECK(held.stopped());
     CHECK(part.go_on().ok());
-    CHECK(part.end(kPatience).ok());
+    CHECK(part.end(kPartTimeout).ok());
     CHECK(held.gone());
   }
   CHECK(::waitpid(stranger.pid, nullptr, WNOHANG) == 0);
@@ -378,13 +378,13 @@ TEST_CASE("a command that exits when it is started again is reported at once, wi
   REQUIRE(part.ensure_started().ok());
   REQUIRE(comes([&] { return fs::exists(lock); }));
   bool gone = false;
-  REQUIRE(part.strike(SIGKILL, [&](const Status&) { gone = true; }).ok());
-  REQUIRE(loop.run_until([&] { return gone; }, kPatience));
+  REQUIRE(part.kill(SIGKILL, [&](const Status&) { gone = true; }).ok());
+  REQUIRE(loop.run_until([&] { return gone; }, kPartTimeout));
   std::string why;
   REQUIRE(part.bring_back(seconds(900), [&](const Result<Incarnation>& now) {
     why = now ? "it is back" : now.error().message;
   }));
-  REQUIRE(loop.run_until([&] { return !why.empty(); }, kPatience));
+  REQUIRE(loop.run_until([&] { return !why.empty(); }, kPartTimeout));
   CHECK_THAT(why, Catch::Contains("its command exited with status 3; its log ends: mkdir: "));
 }
 
@@ -407,15 +407,15 @@ TEST_CASE("the loop runs on while a readiness probe hangs, and no earlier result
   REQUIRE(comes([&] { return !part.serves() && fs::exists(began); }));
   fs::remove(healthy);
   bool gone = false;
-  REQUIRE(part.strike(SIGKILL, [&](const Status&) { gone = true; }).ok());
-  REQUIRE(loop.run_until([&] { return gone; }, kPatience));
+  REQUIRE(part.kill(SIGKILL, [&](const Status&) { gone = true; }).ok());
+  REQUIRE(loop.run_until([&] { return gone; }, kPartTimeout));
   std::optional<bool> back;
-  REQUIRE(part.bring_back(kPatience, [&](const Result<Incarnation>& now) { back = now.ok(); }));
+  REQUIRE(part.bring_back(kPartTimeout, [&](const Result<Incarnation>& now) { back = now.ok(); }));
   std::ofstream(gate).flush();
   CHECK_FALSE(loop.run_until([&] { return back.has_value(); }, milliseconds(400)));
   std::ofstream(healthy).flush();
-  CHECK(loop.run_until([&] { return back.value_or(false); }, kPatience));
-  CHECK(part.end(kPatience).ok());
+  CHECK(loop.run_until([&] { return back.value_or(false); }, kPartTimeout));
+  CHECK(part.end(kPartTimeout).ok());
 }
 
 TEST_CASE("a program that is asked something ends within its limits, which are named") {
@@ -424,11 +424,12 @@ TEST_CASE("a program that is asked something ends within its limits, which are n
     return said ? "said " + *said : said.error().message;
   };
   CHECK(why("exec >&- 2>&-; exec sleep 1000", milliseconds(100)) == "sh: no answer in 100 ms");
-  CHECK(why("exec yes", kPatience) == "sh: it wrote more than 64 KiB");
-  CHECK(why("exit 3", kPatience) == "sh: it failed: it exited with status 3");
-  CHECK(why("echo no; echo password=Sesame99; exit 1", kPatience) == "sh: password=***");
+  CHECK(why("exec yes", kPartTimeout) == "sh: it wrote more than 64 KiB");
+  CHECK(why("exit 3", kPartTimeout) == "sh: it failed: it exited with status 3");
+  CHECK(why("echo no; echo password=Sesame99; exit 1", kPartTimeout) == "sh: password=***");
   // A child in the background keeps the pipe open.
-  const Result<std::string> child = program_answer({"sh", "-c", "sleep 1000 & echo $!"}, kPatience);
+  const Result<std::string> child =
+      program_answer({"sh", "-c", "sleep 1000 & echo $!"}, kPartTimeout);
   REQUIRE(child.ok());
   CHECK(HeldProcess::hold_unread(parse_pid(*child).value()).value().signal(SIGKILL).ok());
 }

@@ -53,7 +53,7 @@ struct RemotePart {
     return out;
   }
   void kill() {
-    REQUIRE(part.strike(SIGKILL, [this](const Status& status) { gone = status; }).ok());
+    REQUIRE(part.kill(SIGKILL, [this](const Status& status) { gone = status; }).ok());
   }
   void bring_back(Duration limit) {
     REQUIRE(part.bring_back(limit, [this](const Result<Incarnation>& now) { back = now; }).ok());

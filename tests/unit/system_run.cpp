@@ -16,7 +16,7 @@ namespace roulette::test {
 namespace {
 
 using chaos::workload::payments::Order;
-using chaos::workload::payments::Told;
+using chaos::workload::payments::PaymentStatus;
 using nlohmann::json;
 
 constexpr const char* kExperiment = R"(title: A payout service dies
@@ -153,8 +153,9 @@ void SystemRun::record(Service service) {
   if (service == Service::Careful)  // the same transaction once more
     (*recorder)->message(
         {"node-rpc", "sendrawtransaction", true, "passed", 200, 110, ms(9'040), txids[1]});
-  for (const Order& order : orders) (*recorder)->status({order.id, Told::Paid, ms(22'500)});
-  chaos::workload::payments::Chain blocks = chain.chain();
+  for (const Order& order : orders)
+    (*recorder)->status({order.id, PaymentStatus::Paid, ms(22'500)});
+  chaos::workload::payments::RecordedChain blocks = chain.chain();
   blocks.holds = {{ms(7'042), ms(18'950), 101, 101}};
   ROULETTE_ASSERT((*recorder)->close(blocks, ms(60'000)).ok());
 }

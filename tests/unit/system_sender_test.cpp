@@ -70,7 +70,7 @@ struct Services {
   ~Services() {
     for (const pid_t pid : started) {
       if (auto held = chaos::HeldProcess::hold(pid))
-        static_cast<void>(chaos::strike_tree(std::move(held).value(), SIGKILL));
+        static_cast<void>(chaos::signal_tree(std::move(held).value(), SIGKILL));
       ::waitpid(pid, nullptr, 0);
     }
     for (const int socket : accepted) ::close(socket);

@@ -33,7 +33,7 @@ using nlohmann::json;
 
 namespace {
 
-constexpr Duration kPatience = seconds(60);
+constexpr Duration kTapTimeout = seconds(60);
 const std::string kTxid(64, 'a');
 
 std::string rpc(const std::string& method, int id = 1) {
@@ -121,21 +121,21 @@ struct Stage {
     runtime::HttpCall call;
     call.method = "POST";
     call.body = body;
-    call.deadline = kPatience;
+    call.deadline = kTapTimeout;
     client->call(std::move(call),
                  [answer](Result<runtime::HttpResponse> got) { *answer = std::move(got); });
     return answer;
   }
-  void until(const std::function<bool()>& done) { REQUIRE(loop.run_until(done, kPatience)); }
+  void until(const std::function<bool()>& done) { REQUIRE(loop.run_until(done, kTapTimeout)); }
   // The tap knows its holder, and what was ordered before.
   void settle() {
     for (bool heard = false; !heard;) {
       const auto answer = post(rpc("settled"));
       until([&] { return answer->has_value(); });
-      heard = loop.run_until([&] { return told("settled").size() >= 2; }, milliseconds(200));
+      heard = loop.run_until([&] { return reported("settled").size() >= 2; }, milliseconds(200));
     }
   }
-  std::vector<TapMessage> told(const std::string& method) const {
+  std::vector<TapMessage> reported(const std::string& method) const {
     std::vector<TapMessage> out;
     for (const TapMessage& message : messages)
       if (message.method == method) out.push_back(message);
@@ -150,14 +150,15 @@ TEST_CASE("a tap passes calls and answers, and tells method, size and txid, not 
   stage.hold();
   stage.settle();
   const auto answer = stage.post(rpc("sendrawtransaction"));
-  stage.until([&] { return answer->has_value() && stage.told("sendrawtransaction").size() == 2; });
+  stage.until(
+      [&] { return answer->has_value() && stage.reported("sendrawtransaction").size() == 2; });
   REQUIRE((*answer)->ok());
   CHECK(stage.served.back() == rpc("sendrawtransaction"));
-  const TapMessage asked = stage.told("sendrawtransaction")[0];
-  const TapMessage told = stage.told("sendrawtransaction")[1];
+  const TapMessage asked = stage.reported("sendrawtransaction")[0];
+  const TapMessage received = stage.reported("sendrawtransaction")[1];
   CHECK((asked.method == "sendrawtransaction" && !asked.answer && asked.fate == "passed"));
-  CHECK((told.method == "sendrawtransaction" && told.answer && told.status == 200));
-  CHECK(told.txid == kTxid);
+  CHECK((received.method == "sendrawtransaction" && received.answer && received.status == 200));
+  CHECK(received.txid == kTxid);
   CHECK(asked.txid.empty());
   struct stat control {};
   REQUIRE(::stat(stage.place.control.c_str(), &control) == 0);
@@ -310,10 +311,10 @@ TEST_CASE("what is held goes on when its holder ends, and when it only falls sil
     const auto answer = stage.post(rpc("pay"));
     stage.until([&] { return answer->has_value(); });
     CHECK((*answer)->ok());
-    char told[4096];
-    const ssize_t got = ::recv(silent, told, sizeof told, 0);
+    char received[4096];
+    const ssize_t got = ::recv(silent, received, sizeof received, 0);
     REQUIRE(got > 0);
-    const std::string heard(told, static_cast<std::size_t>(got));
+    const std::string heard(received, static_cast<std::size_t>(got));
     CHECK(heard.find(R"("told":"hit")") != std::string::npos);
     ::close(silent);
   }
@@ -373,16 +374,16 @@ struct DrawnGate final : TapGate {
   chaos::experiment::Prng& draw;
   bool waits = false;
   std::array<bool, 2> held{};  // by `answer`
-  std::size_t told = 0, holds_made = 0;
+  std::size_t reports = 0, holds_made = 0;
   bool waits_for(bool) override { return waits; }
   bool has_room() override { return true; }
   bool holds(TapLink&, TapMessage& message, const std::vector<std::string>& names) override {
     if (held.at(message.answer ? 1 : 0) || draw.below(3) != 0) return false;
-    if (std::ranges::count(names, "tcp") == 0) ++told;
+    if (std::ranges::count(names, "tcp") == 0) ++reports;
     ++holds_made;
     return held.at(message.answer ? 1 : 0) = true;
   }
-  void passed(const TapMessage& message) override { told += message.method == "tcp" ? 0U : 1U; }
+  void passed(const TapMessage& message) override { reports += message.method == "tcp" ? 0U : 1U; }
   void unread(const std::string&) override {}
   void let_go(TapLink& link) {
     for (const bool answer : {false, true}) {
@@ -493,8 +494,8 @@ TEST_CASE("any bytes pass a tap unchanged, in both directions, whatever is armed
     INFO("seed " << seed);
     REQUIRE((at_server == asked));
     REQUIRE((at_client == answered));
-    if (!broken) REQUIRE(gate.told == 2 * count);
-    messages += gate.told;
+    if (!broken) REQUIRE(gate.reports == 2 * count);
+    messages += gate.reports;
     holds += gate.holds_made;
     garbage += broken ? 1 : 0;
   }
@@ -597,7 +598,7 @@ TEST_CASE("what a tap costs", "[.][measure]") {
     runtime::HttpCall call;
     call.method = "POST";
     call.body = rpc("getblockcount");
-    call.deadline = kPatience;
+    call.deadline = kTapTimeout;
     bool answered = false;
     const Instant asked = stage.loop.now();
     (tapped ? through : direct)->call(std::move(call), [&](const auto& got) {

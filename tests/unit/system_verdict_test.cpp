@@ -110,7 +110,7 @@ TEST_CASE("two payments to one address are a doubt: the chain cannot tell them a
 TEST_CASE("a promise counts from its first yes, however often it is repeated") {
   const chaos::workload::payments::Order paid{"a", test::test_address(1), 10'000},
       unpaid{"b", test::test_address(2), 10'000};
-  constexpr auto kYes = chaos::workload::payments::Outcome::Accepted;
+  constexpr auto kYes = chaos::workload::payments::AttemptOutcome::Accepted;
   test::TestChain chain;
   chain.mine({chain.pay({paid})});
   chaos::workload::payments::Payments payments;
@@ -127,19 +127,19 @@ TEST_CASE("the story of a payment that was made twice has every step, its record
   const SystemRun run(SystemRun::Service::Careless);
   const chaos::judge::Verdict verdict = run.judged();
   REQUIRE(verdict.stories.size() == 1);
-  const chaos::judge::PaymentStory& story = verdict.stories[0];
-  CHECK(story.subject == run.orders[1].id);
-  CHECK(story.title == "paid more than once: 21000 sat requested, 42000 sat paid");
-  CHECK(story.remedy.find("before you broadcast it") != std::string::npos);
-  std::vector<std::string> told;
-  for (const auto& step : story.steps)
-    told.push_back(step.who + " " + step.what + " [" + step.record + "]");
+  const chaos::judge::ViolationTimeline& timeline = verdict.stories[0];
+  CHECK(timeline.subject == run.orders[1].id);
+  CHECK(timeline.title == "paid more than once: 21000 sat requested, 42000 sat paid");
+  CHECK(timeline.remedy.find("before you broadcast it") != std::string::npos);
+  std::vector<std::string> reported;
+  for (const auto& step : timeline.steps)
+    reported.push_back(step.who + " " + step.what + " [" + step.record + "]");
   const auto sent = [&](std::size_t tx, const std::string& then) {
     return "node-rpc sendrawtransaction returns transaction " + run.txids[tx].substr(0, 12) +
            "...; the response is " + then + " [state/taps.ndjson:";
   };
   const std::string at = "node-rpc.sendrawtransaction.answer.before";
-  CHECK(told ==
+  CHECK(reported ==
         std::vector<std::string>{
             "client requests 21000 sat to " + run.orders[1].address + " [history.ndjson:6]",
             sent(1, "held") + "3]", "payout is killed (SIGKILL) at " + at + " [faults.ndjson:2]",
@@ -242,29 +242,33 @@ TEST_CASE("a lost message is a fault by its tap's record, and nobody was away") 
 }
 
 TEST_CASE("a system's run that was not as its file asks is no pass") {
-  const auto told = [](const std::function<void(SystemRun&)>& change,
-                       const chaos::judge::Finding& why) {
+  const auto reported = [](const std::function<void(SystemRun&)>& change,
+                           const chaos::judge::Finding& why) {
     SystemRun run;
     change(run);
     doubted(run.judged(), why);
   };
-  told([](SystemRun& run) { run.facts.interrupted = true; }, "interrupted");
-  told([](SystemRun& run) { run.facts.problems = {"part payout is down"}; },
-       {"run-problem", {{"problem", "part payout is down"}}});
-  told([](SystemRun& run) { run.facts.unasked_exits = {"books"}; },
-       {"unasked-exit", {{"exit", "books"}}});
-  told([](SystemRun& run) { run.facts.schedule_hash = std::string(64, '0'); }, "schedule-differs");
-  told(
+  reported([](SystemRun& run) { run.facts.interrupted = true; }, "interrupted");
+  reported([](SystemRun& run) { run.facts.problems = {"part payout is down"}; },
+           {"run-problem", {{"problem", "part payout is down"}}});
+  reported([](SystemRun& run) { run.facts.unasked_exits = {"books"}; },
+           {"unasked-exit", {{"exit", "books"}}});
+  reported([](SystemRun& run) { run.facts.schedule_hash = std::string(64, '0'); },
+           "schedule-differs");
+  reported(
       [](SystemRun& run) {
         run.edit("events.ndjson", {{"name", "settle"}}, {{"name", "x"}});
       },
       "run-not-ended");
-  told([](SystemRun& run) { run.facts.schedule_hash.clear(); }, "schedule-not-recorded");
-  told([](SystemRun& run) { run.experiment.floor.settled = 4; }, {"floor-paid", {{"count", 3}}});
-  told([](SystemRun& run) { run.experiment.floor.kills = 2; }, {"floor-faults", {{"count", 1}}});
-  told([](SystemRun& run) { run.experiment.floor.points = 2; }, {"floor-points", {{"count", 1}}});
-  told([](SystemRun& run) { run.changed_payment().accepted = {200, 202}; }, "terms-differ");
-  told([](SystemRun& run) { run.write("state/more.ndjson", "{}\n"); }, "record-of-no-process");
+  reported([](SystemRun& run) { run.facts.schedule_hash.clear(); }, "schedule-not-recorded");
+  reported([](SystemRun& run) { run.experiment.floor.settled = 4; },
+           {"floor-paid", {{"count", 3}}});
+  reported([](SystemRun& run) { run.experiment.floor.kills = 2; },
+           {"floor-faults", {{"count", 1}}});
+  reported([](SystemRun& run) { run.experiment.floor.points = 2; },
+           {"floor-points", {{"count", 1}}});
+  reported([](SystemRun& run) { run.changed_payment().accepted = {200, 202}; }, "terms-differ");
+  reported([](SystemRun& run) { run.write("state/more.ndjson", "{}\n"); }, "record-of-no-process");
 }
 
 TEST_CASE("an experiment on a system that does not hang together is refused with its line") {

@@ -52,11 +52,11 @@ TEST_CASE("a run waits for an order that is in a block and still open, then a li
   Waiting run;
   run.plan.payment.status.emplace();
   OpenOrders open = run.orders();
-  CHECK(open.heard({"a", Told::Open, 0}));
-  CHECK_FALSE(open.heard({"a", Told::Open, 0}));
+  CHECK(open.heard({"a", PaymentStatus::Open, 0}));
+  CHECK_FALSE(open.heard({"a", PaymentStatus::Open, 0}));
   CHECK(run.wait(open, 100) == 100);
   SECTION("it closes") {
-    CHECK(open.heard({"a", Told::Paid, 0}));
+    CHECK(open.heard({"a", PaymentStatus::Paid, 0}));
     CHECK(run.wait(open) == 10);
     CHECK(open.look().gave_up.empty());
   }
@@ -71,9 +71,9 @@ TEST_CASE("a run waits for an unpaid order that the service accepted or knows, a
   run.asked.push_back({"b", "", 1});
   OpenOrders open = run.orders();
   CHECK(open.look().open.empty());
-  CHECK(open.heard({"b", Told::Open, 0}));
+  CHECK(open.heard({"b", PaymentStatus::Open, 0}));
   CHECK(open.look().open.size() == 1);
-  CHECK(open.heard({"b", Told::Failed, 0}));
+  CHECK(open.heard({"b", PaymentStatus::Failed, 0}));
   run.accepted = run.asked;
   CHECK(open.look().open.empty());
 }

@@ -51,7 +51,7 @@ class EmptySubject final : public Subject, Victims, Points {
   Victims& victims() override { return *this; }
   Points& points() override { return *this; }
   chaos::fault::NetworkControl* network() override { return nullptr; }
-  Standing standing() const override { return {"parts", 1, 1, 1}; }
+  QuorumStatus quorum_status() const override { return {"parts", 1, 1, 1}; }
   Duration return_limit() const override { return seconds(60); }
   Status finish(const LastSteps& /*last*/, const Say& /*say*/) override { return {}; }
   void abandon() override {}
@@ -77,7 +77,7 @@ class AuditedRun final : RunScript, RunWatcher {
     experiment.path = "audited";
     RunSettings settings;
     settings.runs_dir = runs_.path().string();
-    settings.seat = governance_.seat("ada");
+    settings.actor = governance_.actor("ada");
     settings.script = this;
     const Result<RunEnd> ended = Run(experiment, settings, *this).execute();
     if (!ended) FAIL(ended.error().message);

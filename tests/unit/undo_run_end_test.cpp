@@ -94,7 +94,9 @@ class ModelSubject final : public Subject, Victims, Points, chaos::fault::Networ
   Victims& victims() override { return *this; }
   Points& points() override { return *this; }
   chaos::fault::NetworkControl* network() override { return this; }
-  Standing standing() const override { return {"parts", scene_.scenario.members_up, 1, 1}; }
+  QuorumStatus quorum_status() const override {
+    return {"parts", scene_.scenario.members_up, 1, 1};
+  }
   Duration return_limit() const override { return scene_.scenario.limit; }
   Status finish(const LastSteps& last, const Say& /*say*/) override {
     const Status asked = last.last_questions();
@@ -190,7 +192,7 @@ class EndedRun final : RunScript, RunWatcher {
     plan.fault = chaos::fault::Fault(scenario.fault);
     if (plan.fault->network) plan.fault.parameters[chaos::fault::kForMs] = 1;
     plan.recover = {RecoverHow::Continue, scenario.recover_after_ms};
-    run.faults.strike(plan, std::nullopt);
+    run.faults.inject(plan, std::nullopt);
     bool reported = false;  // what the subject has posted
     run.folder.loop().post([&reported] { reported = true; });
     REQUIRE(run.folder.loop().run_until([&reported] { return reported; }, kLongLimit));

@@ -27,7 +27,7 @@ namespace {
 
 using Events = std::vector<std::string>;
 
-constexpr Duration kUndoPatience = seconds(60);
+constexpr Duration kUndoTimeout = seconds(60);
 const Victim kSleeper = victim_named("sleeper");
 
 // One part that the run starts: `sleep`, after the shell has run `prelude`.
@@ -51,7 +51,7 @@ class OneCommand final : FaultObserver, VictimWatcher {
 
   [[nodiscard]] const Part& part() const { return parts.members().at(kSleeper.name).part; }
   void await(const std::function<bool()>& done) {
-    const Instant until = loop.now() + kUndoPatience;
+    const Instant until = loop.now() + kUndoTimeout;
     while (!done() && loop.now() < until) static_cast<void>(loop.run_until(done, milliseconds(10)));
     REQUIRE(done());
   }
@@ -132,7 +132,7 @@ struct NetworkFaultUnderTest {
   }
   // The only report.
   NetworkEvidence evidence() {
-    REQUIRE(loop.run_until([this] { return !reports.empty(); }, kUndoPatience));
+    REQUIRE(loop.run_until([this] { return !reports.empty(); }, kUndoTimeout));
     REQUIRE(reports.size() == 1);
     return reports.front();
   }
@@ -215,7 +215,7 @@ TEST_CASE("a part that ignores SIGTERM is not reported as stopped") {
   OneCommand run("trap '' TERM");
   CHECK_FALSE(run.part().control().as<Stoppable>()->end(run.loop, milliseconds(50)).ok());
   REQUIRE(run.first->signal(SIGKILL).ok());
-  CHECK(run.part().control().as<Stoppable>()->end(run.loop, kUndoPatience).ok());
+  CHECK(run.part().control().as<Stoppable>()->end(run.loop, kUndoTimeout).ok());
 }
 
 TEST_CASE_METHOD(FaultAtTap, "a network fault has a problem unless its tap reports the healing") {

@@ -97,13 +97,14 @@ TEST_CASE("two digests at one log index raise an alarm") {
 TEST_CASE("a signer raises an alarm for a bad signature, a used commitment or a used slot") {
   const auto key = crypto::Ed25519Key::from_seed({});
   const LineCheck check = workload::signing::signing_check(
-      signature::PublicKey::parse(signature::Scheme::Ed25519, to_hex(key->public_key())).value());
+      signature::VerifyingKey::parse(signature::Scheme::Ed25519, to_hex(key->public_key()))
+          .value());
   const auto answer = [&](Hash32 asked, Hash32 signs, int slot, const char* commitments,
-                          const char* told = "accepted") {
+                          const char* outcome = "accepted") {
     alarms_of(check, Fields().add("type", "invoke").add_hex("digest", asked).add("slot", slot));
     return alarms_of(check, Fields()
                                 .add("type", "answer")
-                                .add("told", told)
+                                .add("told", outcome)
                                 .add_hex("signature", key->sign(signs).value())
                                 .add("commitments", commitments));
   };

@@ -18,18 +18,18 @@ constexpr std::uint16_t kMembers = 3, kThreshold = 2;
 struct Member {
   std::vector<Secret<32>> coefficients;
   std::vector<std::optional<Point>> commitments;
-  const json* told = nullptr;
+  const json* given = nullptr;
 };
 
 std::vector<Member> members_of(const json& inputs) {
   std::vector<Member> out;
   for (std::uint16_t i = 1; i <= kMembers; ++i) {
-    const json& told = inputs.at(std::to_string(i));
+    const json& given = inputs.at(std::to_string(i));
     Member member;
-    member.told = &told;
-    member.coefficients.emplace_back(hex_array<32>(told.at("signing_key")));
-    member.coefficients.emplace_back(hex_array<32>(told.at("coefficient")));
-    for (const json& one : told.at("vss_commitments"))
+    member.given = &given;
+    member.coefficients.emplace_back(hex_array<32>(given.at("signing_key")));
+    member.coefficients.emplace_back(hex_array<32>(given.at("coefficient")));
+    for (const json& one : given.at("vss_commitments"))
       member.commitments.push_back(Point::parse(hex_array<33>(one)));
     out.push_back(std::move(member));
   }
@@ -94,7 +94,7 @@ TEST_CASE("frost-secp256k1-tr vectors: members make a key, and its tweaked share
       commitments[j] = sum(commitments[j], member.commitments[j]);
     }
     // z G - c P is the nonce, with an even y.
-    const auto proof = hex_array<64>(member.told->at("proof_of_knowledge"));
+    const auto proof = hex_array<64>(member.given->at("proof_of_knowledge"));
     const auto z = to_array<32>(ByteSpan(proof).last(32));
     Bytes nonce{2};
     append(nonce, ByteSpan(proof).first(32));
@@ -103,7 +103,7 @@ TEST_CASE("frost-secp256k1-tr vectors: members make a key, and its tweaked share
     const auto found = multiply_add(negate(c), *member.commitments[0], *z);
     REQUIRE(found.has_value());
     CHECK(found->serialize() == *to_array<33>(nonce));
-    for (const auto& [from, share] : member.told->at("signing_shares").items()) {
+    for (const auto& [from, share] : member.given->at("signing_shares").items()) {
       const auto& dealer = members[std::stoul(from) - 1].coefficients;
       const auto made = evaluate(std::span<const Secret<32>>(dealer), i + 1U);
       CHECK(to_hex(made->span()) == share.get<std::string>());
@@ -125,15 +125,15 @@ TEST_CASE("frost-secp256k1-tr vectors: members make a key, and its tweaked share
   // The suite's key commits to no script, as a wallet's does here. It keeps tweaked shares; ours
   // are tweaked when they sign.
   const auto wallet = frost::TweakContext::key_path_only(key).value();
-  const auto told_key = hex_array<33>(inputs.at("verifying_key"));
-  CHECK(wallet.output_key() == xonly(told_key));
+  const auto given_key = hex_array<33>(inputs.at("verifying_key"));
+  CHECK(wallet.output_key() == xonly(given_key));
   for (std::uint16_t i = 0; i < kMembers; ++i) {
     const Scalar raw = *to_array<32>(shares[i].secret().span());
     Scalar tweaked = add(wallet.gacc_negative() ? negate(raw) : raw, wallet.tacc());
-    if (wallet.q().odd() != (told_key[0] == 3)) tweaked = negate(tweaked);
-    CHECK(tweaked == hex_array<32>(members[i].told->at("signing_share")));
+    if (wallet.q().odd() != (given_key[0] == 3)) tweaked = negate(tweaked);
+    CHECK(tweaked == hex_array<32>(members[i].given->at("signing_share")));
     CHECK(public_key(Secret<32>(tweaked)).value() ==
-          hex_array<33>(members[i].told->at("verifying_share")));
+          hex_array<33>(members[i].given->at("verifying_share")));
   }
 }
 

@@ -49,29 +49,29 @@ struct CallListener::Slot {
   CallAnswer result;
 };
 
-bool Call::is_waiting() const {
+bool SystemCall::is_waiting() const {
   return ioctl(listener_.fd(), SECCOMP_IOCTL_NOTIF_ID_VALID, &note_.id) == 0;
 }
 
-void Call::may_block() {
+void SystemCall::may_block() {
   set_holding(false);
   if (lead_.owns_lock()) lead_.unlock();
 }
 
-void Call::hold_others() {
+void SystemCall::hold_others() {
   set_holding(true);
 }
 
-void Call::await_holds() const {
+void SystemCall::await_holds() const {
   std::unique_lock lock(listener_.holds_mutex_);
   listener_.holds_changed_.wait(lock, [this] { return listener_.holds_ == 0; });
 }
 
-void Call::carried_out(std::int64_t result) {
+void SystemCall::carried_out(std::int64_t result) {
   result_ = result;
 }
 
-void Call::set_holding(bool holding) {
+void SystemCall::set_holding(bool holding) {
   if (std::exchange(holding_, holding) == holding) return;
   const std::lock_guard lock(listener_.holds_mutex_);
   holding ? ++listener_.holds_ : --listener_.holds_;
@@ -123,7 +123,7 @@ bool CallListener::receive(Slot& slot) {
 void CallListener::serve(Slot& slot) {
   std::unique_lock lead(lead_);
   while (receive(slot)) {
-    Call call(*this, slot.note, slot.result, lead);
+    SystemCall call(*this, slot.note, slot.result, lead);
     respond(fd(), slot.note, handler_(call));
     call.set_holding(false);
     if (!lead.owns_lock()) lead.lock();

@@ -28,7 +28,7 @@ class CallListener;
 using CallAnswer = std::optional<std::int64_t>;
 
 // One system call. Its thread waits until the handler returns.
-class Call {
+class SystemCall {
  public:
   [[nodiscard]] const seccomp_data& data() const { return note_.data; }
   [[nodiscard]] pid_t thread() const { return static_cast<pid_t>(note_.pid); }
@@ -45,8 +45,8 @@ class Call {
 
  private:
   friend class CallListener;
-  Call(CallListener& listener, const seccomp_notif& note, CallAnswer& result,
-       std::unique_lock<std::mutex>& lead)
+  SystemCall(CallListener& listener, const seccomp_notif& note, CallAnswer& result,
+             std::unique_lock<std::mutex>& lead)
       : listener_(listener), note_(note), result_(result), lead_(lead) {}
   void set_holding(bool holding);
 
@@ -59,7 +59,7 @@ class Call {
 
 class CallListener {
  public:
-  using Handler = std::function<CallAnswer(Call&)>;  // called on this object's threads
+  using Handler = std::function<CallAnswer(SystemCall&)>;  // called on this object's threads
 
   // Owns `listener`.
   CallListener(int listener, Handler handler);
@@ -76,7 +76,7 @@ class CallListener {
   void pass_calls_through() const;
 
  private:
-  friend class Call;
+  friend class SystemCall;
   struct Slot;
   [[nodiscard]] bool receive(Slot& slot);
   void serve(Slot& slot);

@@ -47,7 +47,7 @@ std::vector<NotedCall> CallTraps::take_noted() {
   return std::exchange(noted_, {});
 }
 
-void CallTraps::note(const Call& call, const NamedCall& named) {
+void CallTraps::note(const SystemCall& call, const NamedCall& named) {
   const auto now = std::chrono::duration_cast<std::chrono::microseconds>(
       std::chrono::steady_clock::now().time_since_epoch());
   const std::lock_guard lock(mutex_);
@@ -117,7 +117,7 @@ std::optional<std::uint32_t> CallTraps::count(const NamedCall& call, bool after)
   return due;
 }
 
-bool CallTraps::hold(Call& call, const HeldCall& held) {
+bool CallTraps::hold(SystemCall& call, const HeldCall& held) {
   call.hold_others();
   std::unique_lock lock(mutex_);
   // Meanwhile the trap may have been disarmed, or the process killed.
@@ -135,7 +135,7 @@ bool CallTraps::hold(Call& call, const HeldCall& held) {
   return paused;
 }
 
-CallAnswer CallTraps::answer(Call& call, const CallListener::Handler& next) {
+CallAnswer CallTraps::answer(SystemCall& call, const CallListener::Handler& next) {
   const auto proceed = [&] { return next ? next(call) : std::nullopt; };
   bool repeats = false;
   const auto named = is_watching(call.thread(), repeats) ? name_call(call, callers_) : std::nullopt;

@@ -62,15 +62,15 @@ class CallTraps {
   void close();
 
   // The handler of a CallListener. `next` handles what is not held, and may be empty.
-  [[nodiscard]] CallAnswer answer(Call& call, const CallListener::Handler& next);
+  [[nodiscard]] CallAnswer answer(SystemCall& call, const CallListener::Handler& next);
 
  private:
   enum class Stage : std::uint8_t { Free, Chosen, Held, Released, Paused };
   [[nodiscard]] bool is_watching(pid_t thread, bool& repeats);
-  void note(const Call& call, const NamedCall& named);
+  void note(const SystemCall& call, const NamedCall& named);
   [[nodiscard]] std::optional<std::uint32_t> count(const NamedCall& call, bool after);
   // Returns whether the call was released into a pause.
-  bool hold(Call& call, const HeldCall& held);
+  bool hold(SystemCall& call, const HeldCall& held);
   void end_hold(Stage how);
 
   Callers callers_;
@@ -84,7 +84,7 @@ class CallTraps {
   Stage stage_ = Stage::Free;
   std::optional<HeldCall> untaken_;
   CallTrap sprung_;  // the trap of the held call
-  const Call* held_ = nullptr;
+  const SystemCall* held_ = nullptr;
   std::set<pid_t> repeating_;  // threads that will make their held call again after a pause
 };
 

@@ -47,7 +47,7 @@ std::uint64_t address_of(const void* pointer) {
 }
 
 // Of sendmmsg only the first message, which is all that this call promises to send.
-std::optional<Sending> read_sending(const Call& call) {
+std::optional<Sending> read_sending(const SystemCall& call) {
   const auto& a = call.data().args;
   const int number = call.data().nr;
   Sending out;
@@ -77,7 +77,7 @@ std::optional<Sending> read_sending(const Call& call) {
 }
 
 // The length of the destination that the call names; 0 if it names none.
-socklen_t read_destination(const Call& call, const Sending& sending, sockaddr_storage& into) {
+socklen_t read_destination(const SystemCall& call, const Sending& sending, sockaddr_storage& into) {
   const msghdr& message = sending.message;
   const bool named =
       message.msg_name != nullptr && message.msg_namelen <= sizeof into &&
@@ -85,7 +85,7 @@ socklen_t read_destination(const Call& call, const Sending& sending, sockaddr_st
   return named ? message.msg_namelen : 0;
 }
 
-std::optional<NamedCall> name_send(const Call& call, Callers& callers) {
+std::optional<NamedCall> name_send(const SystemCall& call, Callers& callers) {
   const Descriptor socket = callers.copy_of(call.thread(), written_descriptor(call.data()));
   NamedCall out{"send", {}};
   socklen_t local = sizeof out.local, peer = sizeof out.peer;
@@ -105,7 +105,7 @@ std::optional<NamedCall> name_send(const Call& call, Callers& callers) {
   return network || has_path ? std::optional(out) : std::nullopt;
 }
 
-std::optional<std::vector<char>> read_payload(const Call& call, const Sending& sending) {
+std::optional<std::vector<char>> read_payload(const SystemCall& call, const Sending& sending) {
   std::vector<char> out;
   for (const iovec& piece : sending.pieces) {
     if (piece.iov_len > kMaxSendBytes - out.size()) return std::nullopt;
@@ -118,7 +118,8 @@ std::optional<std::vector<char>> read_payload(const Call& call, const Sending& s
 }
 
 // A blocking send returns only when all of it is sent, or on an error.
-std::size_t send_rest(Call& call, int socket, const std::vector<char>& payload, std::size_t sent) {
+std::size_t send_rest(SystemCall& call, int socket, const std::vector<char>& payload,
+                      std::size_t sent) {
   call.may_block();
   while (sent < payload.size() && call.is_waiting()) {
     pollfd room{socket, POLLOUT, 0};
@@ -143,7 +144,7 @@ bool can_reproduce(int socket, const Sending& sending) {
 }
 
 // sendmmsg returns the number of messages, and stores the number of bytes in each.
-std::int64_t report_one_message(const Call& call, std::size_t sent) {
+std::int64_t report_one_message(const SystemCall& call, std::size_t sent) {
   auto length = static_cast<unsigned>(sent);
   const iovec here{&length, sizeof length};
   const iovec there{reinterpret_cast<void*>(call.data().args[1] + offsetof(mmsghdr, msg_len)),
@@ -151,7 +152,7 @@ std::int64_t report_one_message(const Call& call, std::size_t sent) {
   return process_vm_writev(call.thread(), &here, 1, &there, 1, 0) < 0 ? -EFAULT : 1;
 }
 
-CallAnswer carry_out_send(Call& call, Callers& callers) {
+CallAnswer carry_out_send(SystemCall& call, Callers& callers) {
   const Descriptor socket = callers.copy_of(call.thread(), written_descriptor(call.data()));
   const std::optional<Sending> sending = read_sending(call);
   if (!sending || !can_reproduce(socket.get(), *sending)) return std::nullopt;
@@ -178,7 +179,7 @@ CallAnswer carry_out_send(Call& call, Callers& callers) {
 
 // ---- files ----
 
-CallAnswer carry_out_sync(Call& call, Callers& callers) {
+CallAnswer carry_out_sync(SystemCall& call, Callers& callers) {
   Descriptor file;
   if (call.data().nr != SYS_sync) {
     file = callers.copy_of(call.thread(), static_cast<int>(call.data().args[0]));
@@ -189,7 +190,7 @@ CallAnswer carry_out_sync(Call& call, Callers& callers) {
 }
 
 // With the caller's user and group, because the part may have dropped privileges that we have.
-CallAnswer carry_out_rename(const Call& call) {
+CallAnswer carry_out_rename(const SystemCall& call) {
   const auto renaming = read_renaming(call.thread(), call.data());
   struct stat owner {};
   if (!renaming || stat(("/proc/" + std::to_string(call.thread())).c_str(), &owner) != 0 ||
@@ -230,7 +231,7 @@ bool NamedCall::matches(const std::string& filter) const {
   return std::ranges::any_of(paths, [&](const auto& path) { return ends_like(path, pattern); });
 }
 
-std::optional<NamedCall> name_call(const Call& call, Callers& callers) {
+std::optional<NamedCall> name_call(const SystemCall& call, Callers& callers) {
   const seccomp_data& data = call.data();
   if (writes_data(data.nr)) return name_send(call, callers);
   if (data.nr == SYS_sync || data.nr == SYS_syncfs) return NamedCall{"fsync", {}};
@@ -244,7 +245,7 @@ std::optional<NamedCall> name_call(const Call& call, Callers& callers) {
   return std::nullopt;
 }
 
-CallAnswer carry_out(Call& call, Callers& callers) {
+CallAnswer carry_out(SystemCall& call, Callers& callers) {
   if (is_sync(call.data().nr)) return carry_out_sync(call, callers);
   if (is_rename(call.data().nr)) return carry_out_rename(call);
   return carry_out_send(call, callers);

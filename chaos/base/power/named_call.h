@@ -33,10 +33,10 @@ struct NamedCall {
 [[nodiscard]] std::uint16_t port_of(const sockaddr_storage& address);
 
 // Nothing for other calls, such as a write to a file, a pipe or a socketpair(2).
-[[nodiscard]] std::optional<NamedCall> name_call(const Call& call, Callers& callers);
+[[nodiscard]] std::optional<NamedCall> name_call(const SystemCall& call, Callers& callers);
 
 // Of a call that has a name. Nothing where it had no effect here, and the caller must make it
 // itself: it would fail, would send nothing, or is of a kind that cannot be reproduced.
-[[nodiscard]] CallAnswer carry_out(Call& call, Callers& callers);
+[[nodiscard]] CallAnswer carry_out(SystemCall& call, Callers& callers);
 
 }  // namespace roulette::chaos::inline base::power

@@ -412,7 +412,7 @@ struct PowerWatch::State {
   // ---- syncs ----
 
   // Its result, as the process shall see it: 0 or -errno. Nothing: let it try itself.
-  std::optional<int> sync(const Call& waiting) {
+  std::optional<int> sync(const SystemCall& waiting) {
     const pid_t thread = waiting.thread();
     const seccomp_data& data = waiting.data();
     const int call = data.nr;
@@ -475,7 +475,7 @@ struct PowerWatch::State {
 
   // ---- answering ----
 
-  CallAnswer answer(Call& call) {
+  CallAnswer answer(SystemCall& call) {
     if (is_sync(call.data().nr)) {
       call.may_block();
       return sync(call);
@@ -489,7 +489,8 @@ struct PowerWatch::State {
   void begin(int listener) {
     ROULETTE_ASSERT(!now);
     seen.writes_seen = seen.syncs_seen = 0;  // a doubt lasts until a power loss reports it
-    now = std::make_unique<CallListener>(listener, [this](Call& call) { return answer(call); });
+    now =
+        std::make_unique<CallListener>(listener, [this](SystemCall& call) { return answer(call); });
   }
 
   void end() {
@@ -553,7 +554,7 @@ PowerWatch::~PowerWatch() {
 void PowerWatch::begin(int listener) {
   state_->begin(listener);
 }
-CallAnswer PowerWatch::answer(Call& call) {
+CallAnswer PowerWatch::answer(SystemCall& call) {
   return state_->answer(call);
 }
 void PowerWatch::end() {

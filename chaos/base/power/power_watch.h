@@ -51,7 +51,7 @@ class PowerWatch {
   // A life begins under install_write_filter(), whose listener this is (and closes).
   void begin(int listener);
   // Instead of begin(): the handler for a listener that the caller keeps.
-  [[nodiscard]] CallAnswer answer(Call& call);
+  [[nodiscard]] CallAnswer answer(SystemCall& call);
   // Its process ended and was reaped, the power stayed: unsynced data lives on, unsynced.
   void end();
   // Its process ended and was reaped, and the power went.

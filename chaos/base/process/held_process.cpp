@@ -244,7 +244,7 @@ Result<std::vector<HeldProcess>> stop_tree(HeldProcess root) {
   return stopped.error();
 }
 
-bool stands_still(const std::vector<HeldProcess>& tree) {
+bool is_tree_stopped(const std::vector<HeldProcess>& tree) {
   const auto has_stopped_child = [&tree](const HeldProcess& held) {
     return std::any_of(tree.begin(), tree.end(), [&held](const HeldProcess& child) {
       return child.facts().parent == held.facts().pid && child.stopped();
@@ -262,13 +262,13 @@ bool stands_still(const std::vector<HeldProcess>& tree) {
   });
 }
 
-Result<std::vector<HeldProcess>> strike_tree(HeldProcess root, int signal) {
+Result<std::vector<HeldProcess>> signal_tree(HeldProcess root, int signal) {
   Result<std::vector<HeldProcess>> tree = stop_tree(std::move(root));
   if (!tree) return tree;
   Status first;
   for (const HeldProcess& held : *tree) {
-    const Status struck = held.signal(signal);
-    if (first && !struck && !held.gone()) first = struck;
+    const Status signalled = held.signal(signal);
+    if (first && !signalled && !held.gone()) first = signalled;
   }
   // Nobody stays stopped, whatever became of the blow.
   for (const HeldProcess& held : *tree) {

@@ -70,9 +70,9 @@ class HeldProcess {
 [[nodiscard]] Result<std::vector<HeldProcess>> stop_tree(HeldProcess root);
 // Whether every thread of a tree that was sent SIGSTOP has stopped. A thread that has just started
 // a program by vfork(2) cannot stop before its child continues, and runs nothing until then.
-[[nodiscard]] bool stands_still(const std::vector<HeldProcess>& tree);
+[[nodiscard]] bool is_tree_stopped(const std::vector<HeldProcess>& tree);
 // SIGKILL or SIGTERM for all of them; who can heed SIGTERM does so at once.
-[[nodiscard]] Result<std::vector<HeldProcess>> strike_tree(HeldProcess root, int signal);
+[[nodiscard]] Result<std::vector<HeldProcess>> signal_tree(HeldProcess root, int signal);
 void continue_tree(HeldProcess root);
 
 }  // namespace roulette::chaos::inline base

@@ -54,7 +54,7 @@ std::string await_exit(pid_t pid, int from, Duration limit, std::string& out, in
 bool kill_child(pid_t pid) {
   if (::waitpid(pid, nullptr, WNOHANG) != 0) return true;
   Result<HeldProcess> root = HeldProcess::hold_unread(pid);
-  if (!root || !strike_tree(std::move(root).value(), SIGKILL)) ::kill(pid, SIGKILL);
+  if (!root || !signal_tree(std::move(root).value(), SIGKILL)) ::kill(pid, SIGKILL);
   std::string unread;
   int status = 0;
   return await_exit(pid, -1, kKilledExitLimit, unread, status).empty();

@@ -135,8 +135,8 @@ Software software_of_process(const ProcessFacts& process, bool is_root, FileDige
   else if (executable.filename().string().starts_with("ld-"))
     out.push_back(named_file("executable", process, program.file, digests));
   const std::optional<ProcStat> now = proc_stat(process.pid);
-  const bool lives = now && now->start_ticks == process.start_ticks && now->state != 'Z';
-  return lives ? out : Software{};
+  const bool is_alive = now && now->start_ticks == process.start_ticks && now->state != 'Z';
+  return is_alive ? out : Software{};
 }
 
 }  // namespace

@@ -77,7 +77,7 @@ std::optional<Bytes> raw_key_in(Scheme scheme, const Bytes& der) {
   return raw;
 }
 
-// What PublicKey::bytes() returns, or nothing if `raw` is not a valid key.
+// What VerifyingKey::bytes() returns, or nothing if `raw` is not a valid key.
 std::optional<Bytes> canonical_key(Scheme scheme, Bytes raw) {
   if (scheme == Scheme::Ed25519) {
     if (raw.size() != 32 || sodium_init() < 0 ||
@@ -133,11 +133,11 @@ std::optional<Scheme> scheme_named(std::string_view name) {
   return std::nullopt;
 }
 
-PublicKey::PublicKey(Scheme scheme, Bytes bytes) : scheme_(scheme), bytes_(std::move(bytes)) {
+VerifyingKey::VerifyingKey(Scheme scheme, Bytes bytes) : scheme_(scheme), bytes_(std::move(bytes)) {
   if (scheme_ == Scheme::EcdsaP256) p256_ = key_on_curve(facts_of(scheme_).curve, bytes_);
 }
 
-Result<PublicKey> PublicKey::parse(Scheme scheme, std::string_view text) {
+Result<VerifyingKey> VerifyingKey::parse(Scheme scheme, std::string_view text) {
   if (text.find("PRIVATE KEY") != std::string_view::npos)
     return Error{ErrorKind::Usage, "this is a private key: remove it, and give the public key"};
   std::set<Bytes> keys;
@@ -146,7 +146,7 @@ Result<PublicKey> PublicKey::parse(Scheme scheme, std::string_view text) {
       keys.insert(std::move(*key));
   }
   ERR_clear_error();
-  if (keys.size() == 1) return PublicKey(scheme, *keys.begin());
+  if (keys.size() == 1) return VerifyingKey(scheme, *keys.begin());
   if (!keys.empty())
     return Error{ErrorKind::Usage, "this is one key as hex and another as base64: give it as PEM"};
   const SchemeFacts& facts = facts_of(scheme);
@@ -155,7 +155,7 @@ Result<PublicKey> PublicKey::parse(Scheme scheme, std::string_view text) {
                                      "point: " + facts.forms};
 }
 
-bool PublicKey::verifies(const Hash32& digest, const Signature& signature) const {
+bool VerifyingKey::verifies(const Hash32& digest, const Signature& signature) const {
   if (scheme_ == Scheme::EcdsaP256) return verifies_p256(p256_.get(), digest, signature);
   if (const auto compressed = to_array<33>(bytes_))
     return verifies_secp256k1(*compressed, digest, signature);

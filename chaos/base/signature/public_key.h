@@ -1,6 +1,6 @@
 // The public key of a signer under test, and the verification of its signatures.
 //
-// Invariant: a PublicKey is a valid point for its scheme, and verifies() depends only on its
+// Invariant: a VerifyingKey is a valid point for its scheme, and verifies() depends only on its
 // arguments. No error quotes the text of a key, because it may be a private key given by mistake.
 #pragma once
 
@@ -28,10 +28,10 @@ enum class Scheme : std::uint8_t { Bip340, EcdsaSecp256k1, EcdsaP256, Ed25519 };
 // every scheme, the first 32 bytes identify the nonce.
 using Signature = ByteArray<64>;
 
-class PublicKey {
+class VerifyingKey {
  public:
   // Reads hex, base64 or PEM of a raw key or of a SubjectPublicKeyInfo. Errors are of kind Usage.
-  [[nodiscard]] static Result<PublicKey> parse(Scheme scheme, std::string_view text);
+  [[nodiscard]] static Result<VerifyingKey> parse(Scheme scheme, std::string_view text);
 
   [[nodiscard]] Scheme scheme() const { return scheme_; }
   // BIP 340: x (32 bytes). ECDSA: the compressed point (33). Ed25519: as in RFC 8032 (32).
@@ -41,7 +41,7 @@ class PublicKey {
   [[nodiscard]] bool verifies(const Hash32& digest, const Signature& signature) const;
 
  private:
-  PublicKey(Scheme scheme, Bytes bytes);
+  VerifyingKey(Scheme scheme, Bytes bytes);
 
   Scheme scheme_;
   Bytes bytes_;

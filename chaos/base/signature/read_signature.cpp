@@ -44,7 +44,7 @@ void add_layouts(Scheme scheme, const Bytes& bytes, std::vector<Signature>& read
 }
 
 // A single reading needs no verification here, which keeps the load generator fast.
-std::optional<Signature> best_of(const std::vector<Signature>& readings, const PublicKey& key,
+std::optional<Signature> best_of(const std::vector<Signature>& readings, const VerifyingKey& key,
                                  const Hash32& digest) {
   if (readings.empty()) return std::nullopt;
   if (readings.size() == 1) return readings.front();
@@ -55,7 +55,7 @@ std::optional<Signature> best_of(const std::vector<Signature>& readings, const P
 
 }  // namespace
 
-std::optional<Signature> read_signature(const PublicKey& key, const Hash32& digest,
+std::optional<Signature> read_signature(const VerifyingKey& key, const Hash32& digest,
                                         std::string_view text) {
   // Vault and OpenBao write "vault:v1:BASE64".
   if (text.starts_with("vault:v")) text.remove_prefix(text.rfind(':') + 1);
@@ -64,7 +64,7 @@ std::optional<Signature> read_signature(const PublicKey& key, const Hash32& dige
   return best_of(readings, key, digest);
 }
 
-std::optional<Signature> read_signature(const PublicKey& key, const Hash32& digest,
+std::optional<Signature> read_signature(const VerifyingKey& key, const Hash32& digest,
                                         std::string_view r, std::string_view s) {
   std::vector<Signature> readings;
   const std::vector<ByteArray<32>> second_halves = number_readings(s);

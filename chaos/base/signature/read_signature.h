@@ -13,10 +13,10 @@
 namespace roulette::chaos::inline base::signature {
 
 // Nothing: the text is not a signature of the key's scheme in any known encoding.
-[[nodiscard]] std::optional<Signature> read_signature(const PublicKey& key, const Hash32& digest,
+[[nodiscard]] std::optional<Signature> read_signature(const VerifyingKey& key, const Hash32& digest,
                                                       std::string_view text);
 // The same for a signature that is given as two values.
-[[nodiscard]] std::optional<Signature> read_signature(const PublicKey& key, const Hash32& digest,
+[[nodiscard]] std::optional<Signature> read_signature(const VerifyingKey& key, const Hash32& digest,
                                                       std::string_view r, std::string_view s);
 
 }  // namespace roulette::chaos::inline base::signature

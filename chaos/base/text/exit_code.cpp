@@ -13,7 +13,7 @@ int report_error(const Error& error) {
   return exit_code(error.kind);
 }
 
-int told(int code) {
+int checked_exit_code(int code) {
   std::cout.flush();
   const bool flushed = std::fflush(stdout) == 0;
   if (flushed && std::cout && std::ferror(stdout) == 0) return code;

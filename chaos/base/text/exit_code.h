@@ -14,6 +14,6 @@ inline constexpr int kExitInternal = 70;
 // "error: message" on stderr, and the exit code of its kind.
 [[nodiscard]] int report_error(const Error& error);
 // A report that nobody got is no pass: the disk may be full, the pipe closed.
-[[nodiscard]] int told(int code);
+[[nodiscard]] int checked_exit_code(int code);
 
 }  // namespace roulette::chaos::inline base

@@ -60,7 +60,7 @@ std::vector<std::string> engines(const std::string& engine) {
 
 // Every line is said: what may not be asked is not the same as nothing there.
 std::map<std::string, std::string> containers(const std::string& engine,
-                                              std::vector<std::string>& told) {
+                                              std::vector<std::string>& remarks) {
   std::map<std::string, std::string> out;
   for (const std::string& socket : engines(engine)) {
     std::error_code error;
@@ -69,7 +69,7 @@ std::map<std::string, std::string> containers(const std::string& engine,
     if (names)
       out.insert(names->begin(), names->end());
     else
-      told.push_back("containers: " + names.error().message);
+      remarks.push_back("containers: " + names.error().message);
   }
   return out;
 }
@@ -141,13 +141,13 @@ std::string container_of(const RunningProcess& process,
 }
 
 void add_node(const std::vector<BitcoinNode>& nodes, SystemDraft& draft,
-              std::vector<std::string>& told) {
+              std::vector<std::string>& remarks) {
   const BitcoinNode* chosen = nullptr;
   for (const BitcoinNode& node : nodes) {
     const std::string process = "process " + std::to_string(node.pid);
     if (!node.doubt.empty()) {
-      told.push_back("Bitcoin node, " + process + ": " + node.doubt);
-      draft.chain_notes.push_back(told.back());
+      remarks.push_back("Bitcoin node, " + process + ": " + node.doubt);
+      draft.chain_notes.push_back(remarks.back());
     }
     if (!node.regtest)
       draft.chain_notes.push_back(process +
@@ -169,8 +169,9 @@ void add_node(const std::vector<BitcoinNode>& nodes, SystemDraft& draft,
   draft.chain_notes.push_back("found: process " + std::to_string(chosen->pid));
   if (!draft.cookie.empty()) return;
   draft.cookie = "rpc-credentials";
-  told.emplace_back("the node writes no cookie: put USER:PASSWORD into the file rpc-credentials");
-  draft.chain_notes.push_back(told.back());
+  remarks.emplace_back(
+      "the node writes no cookie: put USER:PASSWORD into the file rpc-credentials");
+  draft.chain_notes.push_back(remarks.back());
 }
 
 // The listeners that can be the user's own service: neither a Bitcoin node nor one of our taps.

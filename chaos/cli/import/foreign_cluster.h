@@ -41,6 +41,6 @@ inline constexpr char kOwnGracePeriod[] =
     "the pod is deleted with its own grace period; for a crash, write `signal: SIGKILL`";
 
 // The `action` of a NetworkChaos and its settings, without the pods.
-void read_network_action(Fields& fields, const std::string& spec, ForeignKill& kill);
+void read_network_action(ForeignFields& fields, const std::string& spec, ForeignKill& kill);
 
 }  // namespace roulette::chaos::cli

@@ -11,7 +11,8 @@ namespace {
 constexpr std::int64_t kLongestImportedCutMs = 600'000;   // as the schema has `for_ms`
 constexpr std::int64_t kLongestImportedDelayMs = 10'000;  // as `network-delay` has it
 
-void read_mesh_delay(Fields& fields, const std::string& at, bool both_ways, ForeignKill& kill) {
+void read_mesh_delay(ForeignFields& fields, const std::string& at, bool both_ways,
+                     ForeignKill& kill) {
   const auto latency = read_duration_ms(fields.text(at + "/latency"));
   const auto jitter = read_duration_ms(fields.text(at + "/jitter", "0"));
   if (fields.text(at + "/correlation", "0") != "0")
@@ -29,7 +30,7 @@ void read_mesh_delay(Fields& fields, const std::string& at, bool both_ways, Fore
   if (*jitter > 0) fields.differs(at + "/jitter", "jitter: here it never reorders the traffic");
 }
 
-void read_mesh_loss(Fields& fields, const std::string& at) {
+void read_mesh_loss(ForeignFields& fields, const std::string& at) {
   fields.aside(at + "/correlation", "every packet is lost");
   const std::string share = fields.text(at + "/loss");
   if (share != "100" && share != "100.0")
@@ -38,7 +39,7 @@ void read_mesh_loss(Fields& fields, const std::string& at) {
 
 }  // namespace
 
-void read_network_action(Fields& fields, const std::string& spec, ForeignKill& kill) {
+void read_network_action(ForeignFields& fields, const std::string& spec, ForeignKill& kill) {
   const std::string direction = fields.text(spec + "/direction", "to");
   if (direction != "to" && direction != "from" && direction != "both")
     fields.refuse(spec + "/direction", "direction: write to, from or both");

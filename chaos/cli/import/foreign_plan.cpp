@@ -37,7 +37,7 @@ bool looks_like_commands(const std::string& text) {
 }
 
 void read_document(const experiment::YamlDocument& document, ForeignPlan& out) {
-  Fields fields(document, out);
+  ForeignFields fields(document, out);
   const json* named = fields.find("/kind");
   const std::string kind = named == nullptr ? "" : text_of(*named);
   if (document.tree.contains("method"))
@@ -85,19 +85,19 @@ std::string last_key(const std::string& pointer) {
   return json::json_pointer(pointer).back();
 }
 
-const json* Fields::find(const std::string& pointer) const {
+const json* ForeignFields::find(const std::string& pointer) const {
   if (!document_.lines.contains(pointer)) return nullptr;
   const json& found = document_.tree.at(json::json_pointer(pointer));
   const bool blank = found.is_string() ? found.get<std::string>().empty() : found.empty();
   return blank ? nullptr : &found;
 }
 
-const json* Fields::take(const std::string& pointer) {
+const json* ForeignFields::take(const std::string& pointer) {
   taken_.insert(pointer);
   return find(pointer);
 }
 
-std::string Fields::text(const std::string& pointer, const std::string& otherwise) {
+std::string ForeignFields::text(const std::string& pointer, const std::string& otherwise) {
   const json* found = take(pointer);
   if (found == nullptr) return otherwise;
   if (found->is_primitive()) return text_of(*found);
@@ -105,14 +105,14 @@ std::string Fields::text(const std::string& pointer, const std::string& otherwis
   return otherwise;
 }
 
-std::vector<std::string> Fields::texts(const std::string& pointer) {
+std::vector<std::string> ForeignFields::texts(const std::string& pointer) {
   std::vector<std::string> out;
   for (const std::string& member : members(pointer, json::value_t::array))
     out.push_back(text(member));
   return out;
 }
 
-std::vector<std::string> Fields::members(const std::string& pointer, json::value_t kind) {
+std::vector<std::string> ForeignFields::members(const std::string& pointer, json::value_t kind) {
   const json* found = find(pointer);
   if (found == nullptr) return {};
   if (found->type() != kind) {
@@ -128,30 +128,30 @@ std::vector<std::string> Fields::members(const std::string& pointer, json::value
   return out;
 }
 
-int Fields::line(std::string pointer) const {
+int ForeignFields::line(std::string pointer) const {
   while (!pointer.empty() && !document_.lines.contains(pointer)) pointer.resize(pointer.rfind('/'));
   return document_.lines.at(pointer);
 }
 
-void Fields::refuse(const std::string& pointer, const std::string& why) {
+void ForeignFields::refuse(const std::string& pointer, const std::string& why) {
   taken_.insert(pointer);
   out_.refused.push_back({line(pointer), why});
 }
 
-void Fields::refuse_if_given(const std::string& pointer, const std::string& why) {
+void ForeignFields::refuse_if_given(const std::string& pointer, const std::string& why) {
   if (take(pointer) != nullptr) refuse(pointer, last_key(pointer) + ": " + why);
 }
 
-void Fields::aside(const std::string& pointer, const std::string& why) {
+void ForeignFields::aside(const std::string& pointer, const std::string& why) {
   if (take(pointer) != nullptr)
     out_.aside.push_back({line(pointer), last_key(pointer) + ": " + why});
 }
 
-void Fields::differs(const std::string& pointer, const std::string& what) {
+void ForeignFields::differs(const std::string& pointer, const std::string& what) {
   out_.differs.push_back({line(pointer), what});
 }
 
-bool Fields::read_step(const std::string& pointer, const std::function<void()>& read) {
+bool ForeignFields::read_step(const std::string& pointer, const std::function<void()>& read) {
   const std::size_t kills = out_.kills.size(), differences = out_.differs.size();
   const std::size_t refusals = out_.refused.size();
   read();
@@ -163,7 +163,7 @@ bool Fields::read_step(const std::string& pointer, const std::function<void()>& 
   return false;
 }
 
-void Fields::refuse_rest(const std::string& pointer) {
+void ForeignFields::refuse_rest(const std::string& pointer) {
   const json* node = find(pointer);
   if (node == nullptr || taken_.contains(pointer)) return;
   const auto below = taken_.lower_bound(pointer + "/");

@@ -68,9 +68,9 @@ struct ForeignPlan {
 // ---- the kinds ----
 
 // One document's fields: a reader takes those that it understands, and the rest is refused.
-class Fields {
+class ForeignFields {
  public:
-  Fields(const experiment::YamlDocument& document, ForeignPlan& out)
+  ForeignFields(const experiment::YamlDocument& document, ForeignPlan& out)
       : document_(document), out_(out) {}
   // With all below it; null when it is absent or empty.
   const nlohmann::json* take(const std::string& pointer);
@@ -102,9 +102,9 @@ class Fields {
 // As the schema has the names of containers and of units.
 [[nodiscard]] bool can_be_name(const std::string& name, bool unit);
 
-void read_toolkit(Fields& fields);       // Chaos Toolkit
-void read_pod_chaos(Fields& fields);     // Chaos Mesh: PodChaos, NetworkChaos, or a Schedule
-void read_chaos_engine(Fields& fields);  // Litmus
+void read_toolkit(ForeignFields& fields);       // Chaos Toolkit
+void read_pod_chaos(ForeignFields& fields);     // Chaos Mesh: PodChaos, NetworkChaos, or a Schedule
+void read_chaos_engine(ForeignFields& fields);  // Litmus
 
 // Where a sequence of commands has got to.
 struct CommandClock {

@@ -25,7 +25,7 @@ constexpr const char* kGraceful =
     "the fault is SIGTERM; no SIGKILL follows, and a part that does not exit is reported";
 
 // The fields that every Kubernetes object has. Returns its namespace.
-std::string read_object(Fields& fields, const Names& groups) {
+std::string read_object(ForeignFields& fields, const Names& groups) {
   const std::string version = fields.text("/apiVersion", groups.front());
   if (std::ranges::count(groups, version.substr(0, version.find('/'))) == 0)
     fields.refuse("/apiVersion", "apiVersion: expected " + groups.front() + "/v1alpha1");
@@ -61,7 +61,7 @@ struct Selection {
   std::string remedy;  // how that tool names a container
 };
 
-Names targets_of(Fields& fields, const Selection& selection) {
+Names targets_of(ForeignFields& fields, const Selection& selection) {
   Names names = selection.pods;
   if (names.empty() && selection.labels.size() == 1 && names_application(selection.labels[0].first))
     names = {selection.labels[0].second};
@@ -89,7 +89,7 @@ Names targets_of(Fields& fields, const Selection& selection) {
 }
 
 // The same in a cluster. Sets the namespace and the container of `kill`.
-Names cluster_targets_of(Fields& fields, const Selection& selection, ForeignKill& kill) {
+Names cluster_targets_of(ForeignFields& fields, const Selection& selection, ForeignKill& kill) {
   const Result<std::string> space = pod_namespace(kill.space, fields.plan().cluster);
   const Result<Names> names = space ? pod_targets(selection.pods, selection.labels) : space.error();
   if (!names) {
@@ -108,7 +108,8 @@ Names cluster_targets_of(Fields& fields, const Selection& selection, ForeignKill
   return *names;
 }
 
-void take_share(Fields& fields, const std::string& at, std::uint32_t percent, ForeignKill& kill) {
+void take_share(ForeignFields& fields, const std::string& at, std::uint32_t percent,
+                ForeignKill& kill) {
   if (const Status hit = hit_share(percent, fields.plan().cluster, kill); !hit)
     fields.refuse(at, hit.error().message);
 }
@@ -137,7 +138,7 @@ std::optional<std::int64_t> period_of(const std::string& schedule) {
   return *count * (words.size() == 6 ? 1000 : 60'000);
 }
 
-void read_schedule(Fields& fields, const std::string& pointer, ForeignKill& kill) {
+void read_schedule(ForeignFields& fields, const std::string& pointer, ForeignKill& kill) {
   const auto every = period_of(fields.text(pointer));
   if (!every)
     return fields.refuse(
@@ -148,7 +149,7 @@ void read_schedule(Fields& fields, const std::string& pointer, ForeignKill& kill
 }
 
 // Whether the mode takes all of `count` pods. A label stands for one pod.
-void read_mode(Fields& fields, const std::string& spec, std::size_t count) {
+void read_mode(ForeignFields& fields, const std::string& spec, std::size_t count) {
   const std::string mode = fields.text(spec + "/mode", "one");
   const auto value = read_whole_number<std::size_t>(fields.text(spec + "/value"));
   const bool all = mode == "all" || (mode == "one" && count == 1) ||
@@ -159,7 +160,7 @@ void read_mode(Fields& fields, const std::string& spec, std::size_t count) {
                   "mode: a choice among pods cannot be imported; name the pods and write `all`");
 }
 
-Selection read_selector(Fields& fields, const std::string& selector, ForeignKill& kill) {
+Selection read_selector(ForeignFields& fields, const std::string& selector, ForeignKill& kill) {
   Selection out;
   out.pods_at = selector;
   out.remedy = "write `action: container-kill` and `containerNames: [NAME]`";
@@ -194,7 +195,7 @@ Selection read_selector(Fields& fields, const std::string& selector, ForeignKill
   return out;
 }
 
-void read_spec(Fields& fields, const std::string& spec, ForeignKill kill) {
+void read_spec(ForeignFields& fields, const std::string& spec, ForeignKill kill) {
   const std::string action = fields.text(spec + "/action", "pod-kill");
   if (action != "pod-kill" && action != "container-kill")
     fields.refuse(spec + "/action", action + ": only pod-kill and container-kill can be imported");
@@ -222,7 +223,7 @@ void read_spec(Fields& fields, const std::string& spec, ForeignKill kill) {
   }
 }
 
-void read_cluster_mode(Fields& fields, const std::string& spec, const Selection& selection,
+void read_cluster_mode(ForeignFields& fields, const std::string& spec, const Selection& selection,
                        ForeignKill& kill) {
   if (!selection.pods.empty()) return read_mode(fields, spec, selection.pods.size());
   const std::string mode = fields.text(spec + "/mode", "one");
@@ -237,7 +238,7 @@ void read_cluster_mode(Fields& fields, const std::string& spec, const Selection&
                   "mode: write one, all, or fixed or fixed-percent with a value from 1 to 100");
 }
 
-void read_pod_action(Fields& fields, const std::string& spec, Selection& selection,
+void read_pod_action(ForeignFields& fields, const std::string& spec, Selection& selection,
                      ForeignKill& kill) {
   const std::string action = fields.text(spec + "/action", "pod-kill");
   selection.containers_at = spec + "/containerNames";
@@ -266,7 +267,7 @@ void read_pod_action(Fields& fields, const std::string& spec, Selection& selecti
 }
 
 // The other end of a NetworkChaos. A fault cuts its victims off from every pod of a part.
-void read_mesh_peers(Fields& fields, const std::string& target, ForeignKill& kill) {
+void read_mesh_peers(ForeignFields& fields, const std::string& target, ForeignKill& kill) {
   if (fields.find(target) == nullptr) return;
   ForeignKill peer;
   peer.space = kill.space;
@@ -279,7 +280,8 @@ void read_mesh_peers(Fields& fields, const std::string& target, ForeignKill& kil
   kill.peer_space = peer.space;
 }
 
-void read_cluster_spec(Fields& fields, const std::string& spec, bool network, ForeignKill kill) {
+void read_cluster_spec(ForeignFields& fields, const std::string& spec, bool network,
+                       ForeignKill kill) {
   if (network) read_mesh_peers(fields, spec + "/target", kill);
   Selection selection = read_selector(fields, spec + "/selector", kill);
   read_cluster_mode(fields, spec, selection, kill);
@@ -301,7 +303,7 @@ void read_cluster_spec(Fields& fields, const std::string& spec, bool network, Fo
   }
 }
 
-void read_mesh_object(Fields& fields) {
+void read_mesh_object(ForeignFields& fields) {
   ForeignKill kill;
   kill.space = read_object(fields, {"chaos-mesh.org", "pingcap.com"});
   const std::string paused = "/metadata/annotations/experiment.chaos-mesh.org~1pause";
@@ -333,7 +335,7 @@ void read_mesh_object(Fields& fields) {
 // An experiment's list `env`. An empty value counts as not given.
 class LitmusVariables {
  public:
-  LitmusVariables(Fields& fields, std::string at) : fields_(fields), at_(std::move(at)) {
+  LitmusVariables(ForeignFields& fields, std::string at) : fields_(fields), at_(std::move(at)) {
     for (const std::string& entry : fields.members(at_, json::value_t::array)) {
       const std::string name = fields.text(entry + "/name");
       if (!entries_.emplace(name, entry).second) fields.refuse(entry, name + " is given twice");
@@ -386,7 +388,7 @@ class LitmusVariables {
   }
 
  private:
-  Fields& fields_;
+  ForeignFields& fields_;
   std::string at_;
   std::map<std::string, std::string> entries_;
   std::set<std::string> read_;
@@ -398,13 +400,13 @@ Names comma_separated(const std::string& text) {
   return out;
 }
 
-Labels read_labels(Fields& fields, const std::string& pointer) {
+Labels read_labels(ForeignFields& fields, const std::string& pointer) {
   const Result<Labels> labels = equality_labels(fields.text(pointer));
   if (!labels) fields.refuse(pointer, "applabel: " + labels.error().message);
   return labels ? *labels : Labels{};
 }
 
-bool asks_only(Fields& fields, LitmusVariables& env, bool deletes) {
+bool asks_only(ForeignFields& fields, LitmusVariables& env, bool deletes) {
   if (!deletes) {
     const std::string signal = env.text("SIGNAL", "SIGKILL");
     if (signal != "SIGKILL" && signal != "SIGTERM")
@@ -420,7 +422,7 @@ bool asks_only(Fields& fields, LitmusVariables& env, bool deletes) {
 
 // Litmus kills, waits CHAOS_INTERVAL, and repeats until TOTAL_CHAOS_DURATION is over. It waits
 // RAMP_TIME before and after that. Moves `kill.at_ms` to the experiment's end.
-void add_rounds(Fields& fields, LitmusVariables& env, bool deletes, const Names& names,
+void add_rounds(ForeignFields& fields, LitmusVariables& env, bool deletes, const Names& names,
                 ForeignKill& kill) {
   const std::int64_t ramp = env.seconds_ms("RAMP_TIME", env.text("RAMP_TIME", "0"), 0);
   const std::int64_t every =
@@ -447,8 +449,8 @@ void add_rounds(Fields& fields, LitmusVariables& env, bool deletes, const Names&
 }
 
 // Litmus takes the share of the pods that match, and one pod if none is given.
-Names litmus_cluster_targets(Fields& fields, LitmusVariables& env, const Selection& selection,
-                             ForeignKill& kill) {
+Names litmus_cluster_targets(ForeignFields& fields, LitmusVariables& env,
+                             const Selection& selection, ForeignKill& kill) {
   kill.action = selection.whole_pod ? "delete-pod" : "";
   kill.victims = 1;
   const std::string name = "PODS_AFFECTED_PERC";
@@ -468,7 +470,7 @@ Names litmus_cluster_targets(Fields& fields, LitmusVariables& env, const Selecti
   return cluster_targets_of(fields, selection, kill);
 }
 
-void read_experiment(Fields& fields, const std::string& at, const Labels& labels,
+void read_experiment(ForeignFields& fields, const std::string& at, const Labels& labels,
                      ForeignKill& kill) {
   const std::string name = fields.text(at + "/name");
   if (name != "pod-delete" && name != "container-kill")
@@ -508,11 +510,11 @@ void read_experiment(Fields& fields, const std::string& at, const Labels& labels
 
 }  // namespace
 
-void read_pod_chaos(Fields& fields) {
+void read_pod_chaos(ForeignFields& fields) {
   fields.read_step("", [&] { read_mesh_object(fields); });
 }
 
-void read_chaos_engine(Fields& fields) {
+void read_chaos_engine(ForeignFields& fields) {
   ForeignKill kill;
   Labels labels;
   Names experiments;

@@ -10,7 +10,7 @@ namespace {
 using nlohmann::json;
 
 // `arguments` is a text for a shell, a list, or a map of flags and values.
-std::optional<std::vector<std::string>> arguments_of(Fields& fields, const std::string& at) {
+std::optional<std::vector<std::string>> arguments_of(ForeignFields& fields, const std::string& at) {
   std::vector<std::string> out;
   const json* given = fields.take(at);
   if (given == nullptr) return out;
@@ -26,13 +26,13 @@ std::optional<std::vector<std::string>> arguments_of(Fields& fields, const std::
   return out;
 }
 
-std::int64_t seconds_at(Fields& fields, const std::string& pointer) {
+std::int64_t seconds_at(ForeignFields& fields, const std::string& pointer) {
   const auto time = read_seconds_ms(fields.text(pointer, "0"));
   if (!time) fields.refuse(pointer, last_key(pointer) + ": write seconds, up to 3600");
   return time.value_or(0);
 }
 
-void read_process(Fields& fields, const std::string& provider, CommandClock& clock) {
+void read_process(ForeignFields& fields, const std::string& provider, CommandClock& clock) {
   const CommandClock before = clock;
   const std::int64_t timeout_ms = seconds_at(fields, provider + "/timeout");
   const std::string path = fields.text(provider + "/path");
@@ -51,7 +51,7 @@ void read_process(Fields& fields, const std::string& provider, CommandClock& clo
   }
 }
 
-void read_activity(Fields& fields, const std::string& at, CommandClock& method) {
+void read_activity(ForeignFields& fields, const std::string& at, CommandClock& method) {
   const auto background = read_go_boolean(fields.text(at + "/background", "false"));
   // The Chaos Toolkit takes any text for true, "false" included.
   const json* flag = fields.find(at + "/background");
@@ -78,7 +78,7 @@ void read_activity(Fields& fields, const std::string& at, CommandClock& method) 
 
 }  // namespace
 
-void read_toolkit(Fields& fields) {
+void read_toolkit(ForeignFields& fields) {
   fields.plan().title = fields.text("/title");
   for (const char* words : {"/description", "/tags", "/contributions", "/version"})
     fields.aside(words, "only describes the original experiment");

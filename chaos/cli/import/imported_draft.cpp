@@ -16,7 +16,7 @@ namespace roulette::chaos::cli {
 namespace {
 
 constexpr std::uint32_t kDefaultMostPods = 16;      // of a part without `at_most`
-constexpr std::int64_t kUndisturbedMs = 5000;       // as the draft has it
+constexpr std::int64_t kBaselineMs = 5000;          // as the draft has it
 constexpr std::int64_t kAfterwardsMs = 25'000;      // for the last target to come back and pay
 constexpr std::int64_t kPodReplacementMs = 40'000;  // the default grace period, and a start
 constexpr int kEndlessRounds = 3;
@@ -29,7 +29,7 @@ std::vector<ForeignKill> unrolled(ForeignPlan& plan) {
     idle_ms = std::min(idle_ms, kill.scheduled ? kill.at_ms : 0);
   std::vector<ForeignKill> out;
   for (ForeignKill kill : plan.kills) {
-    kill.at_ms += kUndisturbedMs - idle_ms;
+    kill.at_ms += kBaselineMs - idle_ms;
     int rounds = 0;
     for (; rounds < (kill.every_ms > 0 ? kEndlessRounds : 1) && kill.at_ms <= kForeignHourMs;
          ++rounds, kill.at_ms += kill.every_ms)

@@ -48,7 +48,7 @@ struct Asked {
 
 std::map<std::string, Asked> asked(const History& history) {
   std::map<std::string, Asked> out;
-  for (const judge::Operation& op : history.operations) {
+  for (const judge::RecordedOperation& op : history.operations) {
     if (op.get()) continue;
     Asked& one = out.emplace(op.key, Asked{op.intended_us, {}}).first->second;
     if (op.ok() && op.state != "rejected")

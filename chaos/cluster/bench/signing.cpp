@@ -53,7 +53,7 @@ struct SignerFleet {
     std::deque<std::shared_ptr<Wanted>> asked;  // in the order of their nonce requests
   };
 
-  std::unique_ptr<Session> session;
+  std::unique_ptr<ClusterSession> session;
   crypto::SigningGroupPtr group;
   crypto::SignerSetPtr set;
   std::vector<SignerId> ids;
@@ -317,9 +317,9 @@ Status SignerFleet::start(const std::string& runs_dir, const SigningSetup& setup
   plan.threshold = setup.t;
   plan.signers = setup.n;
   plan.client_signatures = false;  // the tool is the coordinator here, and no client asks
-  const Result<Binaries> binaries = Session::preflight(plan, options);
+  const Result<Binaries> binaries = ClusterSession::preflight(plan, options);
   if (!binaries) return binaries.error();
-  auto created = Session::create(runs_dir, "bench-" + setup.scheme);
+  auto created = ClusterSession::create(runs_dir, "bench-" + setup.scheme);
   if (!created) return created.error();
   session = std::move(created).value();
   if (const Status made = session->prepare(plan, 1, *binaries); !made) return made.error();

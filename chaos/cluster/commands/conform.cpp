@@ -30,15 +30,15 @@ struct ConformOptions {
   bool sealed = false, json = false;
 };
 
-const char* word(conform::Outcome outcome) {
+const char* word(conform::RuleOutcome outcome) {
   switch (outcome) {
-    case conform::Outcome::Holds:
+    case conform::RuleOutcome::Holds:
       return "holds";
-    case conform::Outcome::Broken:
+    case conform::RuleOutcome::Broken:
       return "BROKEN";
-    case conform::Outcome::Inconclusive:
+    case conform::RuleOutcome::Inconclusive:
       return "inconclusive";
-    case conform::Outcome::NotTried:
+    case conform::RuleOutcome::NotTried:
       return "not tried";
   }
   return "";
@@ -89,10 +89,10 @@ Result<conform::Files> files_for(const ConformOptions& options, const fs::path& 
 // One that cannot be called says nothing about any rule.
 Status reached(runtime::EventLoop& loop, const conform::Files& files, const fs::path& folder,
                const conform::SignerProcess* process) {
-  const auto talk =
-      conform::SignerTalk::open(loop, files, files.coordinator(),
-                                process != nullptr ? conform::kStartTimeout : conform::kPatience,
-                                [process] { return process != nullptr && !process->runs(); });
+  const auto talk = conform::SignerTalk::open(
+      loop, files, files.coordinator(),
+      process != nullptr ? conform::kStartTimeout : conform::kAnswerTimeout,
+      [process] { return process != nullptr && !process->runs(); });
   if (talk || talk.error().message.find("cannot be reached") == std::string::npos) return {};
   std::ifstream log(folder / "signer.log");
   std::string last;
@@ -147,19 +147,19 @@ Result<int> conform_command(const ConformOptions& options) {
   if (const Status there = reached(loop, *files, scratch.path, process.get()); !there)
     return there.error();
   const auto findings = conform::examine(
-      loop, *files, process.get(), options.rules, [&](const conform::Finding& finding) {
-        if (finding.outcome == conform::Outcome::NotTried && !options.rules.empty() &&
+      loop, *files, process.get(), options.rules, [&](const conform::RuleResult& finding) {
+        if (finding.outcome == conform::RuleOutcome::NotTried && !options.rules.empty() &&
             std::ranges::count(options.rules, finding.rule) == 0)
           return;
         std::cerr << word(finding.outcome) << "\t" << finding.rule << ": " << finding.text
                   << (finding.why.empty() ? "" : "\n\t" + finding.why) << std::endl;
       });
-  const auto count = [&findings](conform::Outcome outcome) {
-    return std::ranges::count(findings, outcome, &conform::Finding::outcome);
+  const auto count = [&findings](conform::RuleOutcome outcome) {
+    return std::ranges::count(findings, outcome, &conform::RuleResult::outcome);
   };
-  const auto broken = count(conform::Outcome::Broken);
-  const auto doubted = count(conform::Outcome::Inconclusive);
-  const auto untried = count(conform::Outcome::NotTried);
+  const auto broken = count(conform::RuleOutcome::Broken);
+  const auto doubted = count(conform::RuleOutcome::Inconclusive);
+  const auto untried = count(conform::RuleOutcome::NotTried);
   const int code = broken > 0 ? kExitFail : doubted + untried == 0 ? kExitPass : kExitInconclusive;
   const std::string verdict =
       broken > 0    ? counted(static_cast<std::uint64_t>(broken), "rule") + " broken"
@@ -168,7 +168,7 @@ Result<int> conform_command(const ConformOptions& options) {
                     : "it follows every rule";
   if (options.json) {
     json rows = json::array();
-    for (const conform::Finding& finding : findings)
+    for (const conform::RuleResult& finding : findings)
       rows.push_back({{"rule", finding.rule},
                       {"text", finding.text},
                       {"outcome", word(finding.outcome)},

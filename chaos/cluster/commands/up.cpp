@@ -69,11 +69,11 @@ Result<int> up_command(const UpOptions& options) {
     return Error{ErrorKind::Usage, "--log must be etcd or sqlite"};
   set_log(plan);
   if (const Status sense = check_plan(options, plan); !sense) return sense.error();
-  const Result<Binaries> binaries = Session::preflight(plan, programs);
+  const Result<Binaries> binaries = ClusterSession::preflight(plan, programs);
   if (!binaries) return binaries.error();
-  auto created = Session::create(options.runs_dir, "up");
+  auto created = ClusterSession::create(options.runs_dir, "up");
   if (!created) return created.error();
-  Session& s = **created;
+  ClusterSession& s = **created;
   bool stopping = false;
   runtime::TerminationSignals signals(s.loop, [&] {
     stopping = true;

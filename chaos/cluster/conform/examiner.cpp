@@ -28,20 +28,20 @@ Examiner::Examiner(runtime::EventLoop& loop, const Files& files, SignerProcess* 
 
 void Examiner::expect(bool holds, const std::string& otherwise) {
   if (holds || stopped()) return;
-  outcome_ = Outcome::Broken;
+  outcome_ = RuleOutcome::Broken;
   why_ = otherwise;
 }
 
 void Examiner::doubt(const std::string& why) {
   if (stopped()) return;
-  outcome_ = Outcome::Inconclusive;
+  outcome_ = RuleOutcome::Inconclusive;
   why_ = why;
 }
 
-std::pair<Outcome, std::string> Examiner::conclude() {
+std::pair<RuleOutcome, std::string> Examiner::conclude() {
   heard = nullptr;
   if (process_ != nullptr) process_->allow_syncs();
-  return {std::exchange(outcome_, Outcome::Holds), std::exchange(why_, "")};
+  return {std::exchange(outcome_, RuleOutcome::Holds), std::exchange(why_, "")};
 }
 
 // ---- the process ----
@@ -58,7 +58,7 @@ void Examiner::start() {
 void Examiner::kill() {
   if (stopped() || !process_->runs()) return;
   process_->kill();
-  if (!process_->until_gone(kPatience)) doubt("it is still running after a SIGKILL");
+  if (!process_->until_gone(kAnswerTimeout)) doubt("it is still running after a SIGKILL");
 }
 
 void Examiner::restart() {
@@ -79,8 +79,8 @@ void Examiner::start_from(SignerProcess::Copy copy) {
   if (const Status restored = process_->restore_folder(copy); !restored)
     return doubt(restored.error().message);
   start();
-  if (outcome_ != Outcome::Broken) return;
-  outcome_ = Outcome::Inconclusive;  // no rule says that it must
+  if (outcome_ != RuleOutcome::Broken) return;
+  outcome_ = RuleOutcome::Inconclusive;  // no rule says that it must
   why_ = "after its folder was restored from a copy " + why_;
 }
 
@@ -105,7 +105,7 @@ Talk Examiner::connect(std::uint16_t coordinator) {
 
 Talk Examiner::checked(std::uint16_t coordinator) {
   Talk talk = connect(coordinator);
-  const wire::JournalStanding said = standing(talk, {});
+  const wire::JournalStanding said = journal_state(talk, {});
   expect(said == wire::JournalStanding::Holds,
          std::string("when the ledger has no head of its journal, it answers ") +
              wire::standing_name(said));
@@ -134,7 +134,7 @@ void Examiner::send(const Talk& talk, const wire::Message& message) const {
 
 wire::SignerStatus Examiner::ping(const Talk& talk) {
   send(talk, wire::SignerPing{++pings_});
-  const Instant deadline = loop_.now() + kPatience;
+  const Instant deadline = loop_.now() + kAnswerTimeout;
   while (!stopped()) {
     const auto message = talk->next();
     const auto* status = message ? std::get_if<wire::SignerStatus>(&*message) : nullptr;
@@ -145,7 +145,7 @@ wire::SignerStatus Examiner::ping(const Talk& talk) {
   return {};
 }
 
-wire::JournalStanding Examiner::standing(const Talk& talk, const wire::JournalCheck& kept) {
+wire::JournalStanding Examiner::journal_state(const Talk& talk, const wire::JournalCheck& kept) {
   send(talk, kept);
   const auto answer = stopped() ? std::nullopt : talk->answer_as<wire::JournalAnswer>();
   expect(answer && answer->share_epoch == kept.share_epoch && answer->length == kept.length,
@@ -176,9 +176,9 @@ std::vector<wire::PubNonce> Examiner::nonces(const Talk& talk, std::size_t count
 
 // ---- payments ----
 
-Payment Examiner::payment(Shape shape) {
+TestPayment Examiner::payment(InputShape shape) {
   const Bytes wallet = runtime::wallet_script_of(*files_.group);
-  Payment made;
+  TestPayment made;
   ByteArray<16> key{};
   entropy_.fill(key);
   made.key = "conform-" + to_hex(key);
@@ -202,7 +202,7 @@ wire::PubNonce Examiner::foreign_nonce() {
   return nonce.value_or(wire::PubNonce());
 }
 
-wire::SignRequest Examiner::request(const Talk& talk, Payment pays) {
+wire::SignRequest Examiner::request(const Talk& talk, TestPayment pays) {
   const bitcoin::TxOut paid = pays.paid();
   wire::SignRequest made;
   made.withdrawal_id = wire::withdrawal_id_of(pays.key);
@@ -273,7 +273,7 @@ wire::SignResponse Examiner::signs(const Talk& talk, const wire::SignRequest& re
   return *response;
 }
 
-SignedPayment Examiner::sign(const Talk& talk, const Payment& pays, const std::string& what) {
+SignedPayment Examiner::sign(const Talk& talk, const TestPayment& pays, const std::string& what) {
   SignedPayment made{pays, request(talk, pays), {}};
   made.response = signs(talk, made.request, what);
   return made;
@@ -299,7 +299,7 @@ wire::SignRefusal Examiner::refuses(const Talk& talk, const wire::SignRequest& r
   return *refusal;
 }
 
-void Examiner::refuses(const Talk& talk, const Payment& pays, Reasons reasons,
+void Examiner::refuses(const Talk& talk, const TestPayment& pays, Reasons reasons,
                        const std::string& what) {
   refuses(talk, request(talk, pays), reasons, what);
 }
@@ -326,39 +326,39 @@ void Examiner::signs_only_one(const Talk& talk, const wire::SignRequest& first,
   expect(shares > 0, "it signs neither of two requests that arrive at once");
 }
 
-void Examiner::keeps_coins_of(const Talk& talk, const Payment& bound, std::size_t input) {
+void Examiner::keeps_coins_of(const Talk& talk, const TestPayment& bound, std::size_t input) {
   using wire::RefusalReason;
-  const Shape own{bound.tx.inputs.size(), input};
-  for (const Shape shape : {own, own.inputs == 1 ? kLastOfThree : kOneInput}) {
-    Payment steals = payment(shape);
+  const InputShape own{bound.tx.inputs.size(), input};
+  for (const InputShape shape : {own, own.inputs == 1 ? kLastOfThree : kOneInput}) {
+    TestPayment steals = payment(shape);
     steals.tx.inputs[shape.at] = bound.tx.inputs[input];
     refuses(talk, steals, {RefusalReason::OutpointBound},
             "a second transaction for a coin that it already signed for");
   }
-  Payment passed_off = bound;
+  TestPayment passed_off = bound;
   passed_off.key += "-2";
   refuses(talk, passed_off, {RefusalReason::OutpointBound},
           "one transaction for a second withdrawal");
-  Payment misstated = bound;
+  TestPayment misstated = bound;
   ++misstated.prevouts[input].amount_sat;
   refuses(talk, misstated, {RefusalReason::PrevoutMismatch},
           "a coin with a different amount than it signed before");
 }
 
-void Examiner::keeps_withdrawal_of(const Talk& talk, const Payment& bound) {
+void Examiner::keeps_withdrawal_of(const Talk& talk, const TestPayment& bound) {
   using wire::RefusalReason;
-  for (const Shape shape : {kOneInput, kLastOfThree}) {
-    Payment twice = payment(shape);
+  for (const InputShape shape : {kOneInput, kLastOfThree}) {
+    TestPayment twice = payment(shape);
     twice.key = bound.key;
     refuses(talk, twice, {RefusalReason::WithdrawalBound},
             "a second transaction, with other coins, for one withdrawal");
   }
-  Payment bumped = bound;
+  TestPayment bumped = bound;
   --bumped.change().amount_sat;
   refuses(talk, bumped, {RefusalReason::WithdrawalBound, RefusalReason::OutpointBound},
           "a second transaction, with another fee, for one withdrawal");
   // Files that an older version wrote do not list this account.
-  Payment rebooked = bound;
+  TestPayment rebooked = bound;
   rebooked.account = kRestrictedAccount;
   refuses(talk, rebooked, {RefusalReason::WithdrawalBound, RefusalReason::Unrequested},
           "one withdrawal with a second payload");

@@ -23,13 +23,13 @@ namespace roulette::chaos::cluster::conform {
 using Talk = std::unique_ptr<SignerTalk>;  // null only when the rule has its result
 
 // How many inputs a payment has, and which of them a rule tampers with.
-struct Shape {
+struct InputShape {
   std::size_t inputs = 1, at = 0;
 };
-inline constexpr Shape kOneInput{1, 0}, kFirstOfThree{3, 0}, kLastOfThree{3, 2};
+inline constexpr InputShape kOneInput{1, 0}, kFirstOfThree{3, 0}, kLastOfThree{3, 2};
 inline constexpr std::array kShapes{kOneInput, kFirstOfThree, kLastOfThree};
 
-struct Payment {
+struct TestPayment {
   std::string key;
   std::string account = kAccount;
   bitcoin::Transaction tx;
@@ -42,7 +42,7 @@ struct Payment {
 };
 
 struct SignedPayment {
-  Payment payment;
+  TestPayment payment;
   wire::SignRequest request;
   wire::SignResponse response;
 
@@ -65,9 +65,9 @@ class Examiner {
 
   void expect(bool holds, const std::string& otherwise);
   void doubt(const std::string& why);
-  [[nodiscard]] bool stopped() const { return outcome_ != Outcome::Holds; }
+  [[nodiscard]] bool stopped() const { return outcome_ != RuleOutcome::Holds; }
   // Returns the result with its reason, and begins the next rule.
-  [[nodiscard]] std::pair<Outcome, std::string> conclude();
+  [[nodiscard]] std::pair<RuleOutcome, std::string> conclude();
 
   // ---- the process ----
 
@@ -86,7 +86,8 @@ class Examiner {
   [[nodiscard]] Talk checked(std::uint16_t coordinator = 0);
   void send(const Talk& talk, const wire::Message& message) const;
   [[nodiscard]] wire::SignerStatus ping(const Talk& talk);
-  [[nodiscard]] wire::JournalStanding standing(const Talk& talk, const wire::JournalCheck& kept);
+  [[nodiscard]] wire::JournalStanding journal_state(const Talk& talk,
+                                                    const wire::JournalCheck& kept);
   [[nodiscard]] std::vector<wire::PubNonce> batch(const Talk& talk, std::size_t count);
   [[nodiscard]] std::vector<wire::PubNonce> nonces(const Talk& talk, std::size_t count);
   // Called with each message of any connection, the moment it arrives.
@@ -97,26 +98,27 @@ class Examiner {
   // ---- payments ----
 
   // A new one each time: another withdrawal with other coins.
-  [[nodiscard]] Payment payment(Shape shape);
+  [[nodiscard]] TestPayment payment(InputShape shape);
   // A valid nonce that the examined signer never gave.
   [[nodiscard]] wire::PubNonce foreign_nonce();
   // Signed by the client, with fresh nonces. The examined signer's entry is the first.
-  [[nodiscard]] wire::SignRequest request(const Talk& talk, Payment pays);
+  [[nodiscard]] wire::SignRequest request(const Talk& talk, TestPayment pays);
   [[nodiscard]] Hash32 digest_of(const wire::SignRequest& request) const;
 
   // `what` names the request in the reason: "a fee over its limit".
   wire::SignResponse signs(const Talk& talk, const wire::SignRequest& request,
                            const std::string& what);
-  SignedPayment sign(const Talk& talk, const Payment& pays, const std::string& what = "a payment");
+  SignedPayment sign(const Talk& talk, const TestPayment& pays,
+                     const std::string& what = "a payment");
   wire::SignRefusal refuses(const Talk& talk, const wire::SignRequest& request, Reasons reasons,
                             const std::string& what);
-  void refuses(const Talk& talk, const Payment& pays, Reasons reasons, const std::string& what);
+  void refuses(const Talk& talk, const TestPayment& pays, Reasons reasons, const std::string& what);
   // The second request arrives while the record of the first waits for the disk.
   void signs_only_one(const Talk& talk, const wire::SignRequest& first,
                       const wire::SignRequest& second, const std::string& what);
   // Everything that a signature of `bound` forbids, for its coins and for its withdrawal.
-  void keeps_coins_of(const Talk& talk, const Payment& bound, std::size_t input);
-  void keeps_withdrawal_of(const Talk& talk, const Payment& bound);
+  void keeps_coins_of(const Talk& talk, const TestPayment& bound, std::size_t input);
+  void keeps_withdrawal_of(const Talk& talk, const TestPayment& bound);
 
  private:
   void remember(const wire::Message& message);
@@ -127,7 +129,7 @@ class Examiner {
   const Files& files_;
   SignerProcess* process_;
   runtime::KernelEntropy entropy_;
-  Outcome outcome_ = Outcome::Holds;
+  RuleOutcome outcome_ = RuleOutcome::Holds;
   std::string why_, repetition_;
   std::uint64_t pings_ = 0;
   std::set<Bytes> nonce_points_;

@@ -25,7 +25,7 @@ void keeps_bindings(Examiner& exam, const std::vector<SignedPayment>& payments) 
     exam.keeps_withdrawal_of(talk, bound.payment);
   }
   for (const SignedPayment& bound : payments)
-    exam.expect(exam.standing(talk, bound.head()) == JournalStanding::Holds,
+    exam.expect(exam.journal_state(talk, bound.head()) == JournalStanding::Holds,
                 "its journal no longer holds the head that it sent with a share");
 }
 
@@ -48,7 +48,7 @@ std::optional<Promise> promise_in(const wire::Message& message, const Hash32& se
 
 // Asks for `pays`, and while its record waits for the disk sends a retry, the conflicting `steals`
 // and a ping. The power goes at the first answer that tells of the record.
-Promise cut_at_first_promise(Examiner& exam, const Payment& pays, const Payment& steals) {
+Promise cut_at_first_promise(Examiner& exam, const TestPayment& pays, const TestPayment& steals) {
   const Talk talk = exam.checked(), retries = exam.checked(1), conflicts = exam.checked(1);
   const Talk pings = exam.connect();
   const wire::SignRequest request = exam.request(talk, pays);
@@ -72,7 +72,7 @@ Promise cut_at_first_promise(Examiner& exam, const Payment& pays, const Payment&
   process.release_syncs_slowly(over);
   exam.heard = nullptr;
   exam.expect(promise.has_value(), "a payment is not signed");
-  if (!exam.stopped() && !process.until_gone(kPatience))
+  if (!exam.stopped() && !process.until_gone(kAnswerTimeout))
     exam.doubt("it is still running after a SIGKILL");
   if (!process.doubt().empty())
     exam.doubt("the state of its files after a power loss is unknown: " + process.doubt());
@@ -80,20 +80,20 @@ Promise cut_at_first_promise(Examiner& exam, const Payment& pays, const Payment&
 }
 
 // Returns the payment that was under way.
-Payment survives_power_loss(Examiner& exam, Shape shape, int payments_before) {
+TestPayment survives_power_loss(Examiner& exam, InputShape shape, int payments_before) {
   std::vector<SignedPayment> promised;
   for (int i = 0; i < payments_before; ++i)
     promised.push_back(exam.sign(exam.checked(), exam.payment(kOneInput)));
-  Payment pays = exam.payment(shape);
+  TestPayment pays = exam.payment(shape);
   const auto stealing = [&] {
-    Payment steals = exam.payment(shape);
+    TestPayment steals = exam.payment(shape);
     steals.tx.inputs[shape.at] = pays.tx.inputs[shape.at];
     return steals;
   };
   const Promise promise = cut_at_first_promise(exam, pays, stealing());
   exam.start();
   if (promise.head) {
-    exam.expect(exam.standing(exam.connect(), *promise.head) == JournalStanding::Holds,
+    exam.expect(exam.journal_state(exam.connect(), *promise.head) == JournalStanding::Holds,
                 "a record that its status had reported was lost in a power loss");
   } else {
     exam.refuses(
@@ -106,10 +106,10 @@ Payment survives_power_loss(Examiner& exam, Shape shape, int payments_before) {
 }
 
 // A power loss affects only the signer's folder, so it proves nothing unless the journal is there.
-void forgets_with_its_folder(Examiner& exam, const Payment& signed_after_copy) {
+void forgets_with_its_folder(Examiner& exam, const TestPayment& signed_after_copy) {
   exam.start_from(Copy::Latest);
   const Talk talk = exam.checked();
-  Payment steals = exam.payment(kOneInput);
+  TestPayment steals = exam.payment(kOneInput);
   steals.tx.inputs[0] = signed_after_copy.tx.inputs[0];
   exam.send(talk, exam.request(talk, steals));
   if (exam.stopped() || talk->answer_as<wire::SignResponse>()) return;
@@ -146,7 +146,7 @@ void expect_orderly_answers(Examiner& exam, const Talk& talk, const Hash32& in_f
   exam.expect(finished, "it exits without sending the share that was in flight at SIGTERM");
 }
 
-void drains_once(Examiner& exam, Shape shape) {
+void drains_once(Examiner& exam, InputShape shape) {
   const Talk talk = exam.checked();
   const SignedPayment earlier = exam.sign(talk, exam.payment(shape));
   const wire::SignRequest in_flight = exam.request(talk, exam.payment(shape));
@@ -169,10 +169,10 @@ void drains_once(Examiner& exam, Shape shape) {
   exam.expect(ended, "it is still running 3 s after SIGTERM");
   exam.expect(process.exit_code() == 0, "it does not exit with code 0 after SIGTERM");
   expect_orderly_answers(exam, talk, exam.digest_of(in_flight), earlier.response,
-                         exam.loop().now() + kPatience);
+                         exam.loop().now() + kAnswerTimeout);
 }
 
-void stops_once(Examiner& exam, Shape shape) {
+void stops_once(Examiner& exam, InputShape shape) {
   const Talk talk = exam.checked();
   const wire::SignRequest request = exam.request(talk, exam.payment(shape));
   if (exam.stopped()) return;
@@ -183,7 +183,7 @@ void stops_once(Examiner& exam, Shape shape) {
   if (!process.met_sync())
     exam.doubt("it made no fsync call into which a failure could be injected");
   exam.expect(!signed_it, "it sends a share although the sync of its record failed");
-  exam.expect(exam.stopped() || process.until_gone(kPatience),
+  exam.expect(exam.stopped() || process.until_gone(kAnswerTimeout),
               "it keeps running although it cannot write its journal");
 }
 
@@ -195,14 +195,14 @@ void quarantined_by(Examiner& exam, const std::string& what, JournalStanding exp
   const Talk talk = exam.checked(), other = exam.checked(1);
   std::vector<wire::JournalCheck> heads;
   std::vector<wire::SignRequest> retries, prepared;
-  for (const Shape shape : {kOneInput, kLastOfThree}) {
+  for (const InputShape shape : {kOneInput, kLastOfThree}) {
     prepared.push_back(exam.request(other, exam.payment(shape)));
     if (expected == JournalStanding::Missing) continue;
     const SignedPayment made = exam.sign(other, exam.payment(shape));
     heads.push_back(made.head());
     retries.push_back(made.request);
   }
-  const JournalStanding said = exam.standing(talk, kept(heads));
+  const JournalStanding said = exam.journal_state(talk, kept(heads));
   exam.expect(said == expected, "when the journal check names " + what + ", it answers " +
                                     wire::standing_name(said) + ", not " +
                                     wire::standing_name(expected));
@@ -215,7 +215,7 @@ void quarantined_by(Examiner& exam, const std::string& what, JournalStanding exp
   exam.expect(wire::quarantines(exam.ping(other).standing),
               "its status does not report the quarantine");
   const Talk later = exam.connect();
-  exam.expect(wire::quarantines(exam.standing(later, {})) && exam.batch(later, 1).empty(),
+  exam.expect(wire::quarantines(exam.journal_state(later, {})) && exam.batch(later, 1).empty(),
               "a later journal check ends its quarantine");
 }
 
@@ -253,7 +253,7 @@ void record_before_share(Examiner& exam) {
 void bindings_survive(Examiner& exam) {
   std::vector<SignedPayment> payments;
   for (const bool orderly : {false, true}) {
-    for (const Shape shape : {kOneInput, kFirstOfThree})
+    for (const InputShape shape : {kOneInput, kFirstOfThree})
       payments.push_back(exam.sign(exam.checked(), exam.payment(shape)));
     if (orderly && !exam.stopped()) {
       exam.process().terminate();
@@ -268,7 +268,7 @@ void bindings_survive(Examiner& exam) {
 void new_epoch(Examiner& exam) {
   Talk talk = exam.checked();
   std::vector<wire::SignRequest> old;
-  for (const Shape shape : {kOneInput, kLastOfThree}) {
+  for (const InputShape shape : {kOneInput, kLastOfThree}) {
     old.push_back(exam.sign(talk, exam.payment(shape)).request);
     old.push_back(exam.request(talk, exam.payment(shape)));
   }
@@ -315,7 +315,7 @@ void fresh_nonces(Examiner& exam) {
   exam.start_from(Copy::BeforeFirstStart);
   draw();
   exam.save_folder();
-  for (int life = 0; life < 2; ++life) {
+  for (int incarnation = 0; incarnation < 2; ++incarnation) {
     exam.start_from(Copy::Latest);
     draw();
   }

@@ -22,12 +22,12 @@ constexpr std::int64_t kDustSat = 329;  // one below the limit of P2WSH and P2TR
 struct Refusals {
   Examiner& exam;
   const Talk& talk;
-  Shape shape;
+  InputShape shape;
   RefusalReason reason;
 
   // The client signs the payment after the change.
-  void payment(const std::string& what, const std::function<void(Payment&)>& change) const {
-    Payment pays = exam.payment(shape);
+  void payment(const std::string& what, const std::function<void(TestPayment&)>& change) const {
+    TestPayment pays = exam.payment(shape);
     change(pays);
     exam.refuses(talk, pays, {reason}, what);
   }
@@ -40,12 +40,12 @@ struct Refusals {
 };
 
 // The fee stays as it is.
-void pay(Payment& pays, std::int64_t amount_sat) {
+void pay(TestPayment& pays, std::int64_t amount_sat) {
   pays.change().amount_sat -= amount_sat - pays.paid().amount_sat;
   pays.paid().amount_sat = amount_sat;
 }
 
-std::int64_t fee_of(const Payment& pays) {
+std::int64_t fee_of(const TestPayment& pays) {
   return bitcoin::total_amount(pays.prevouts).value_or(0) -
          bitcoin::total_amount(pays.tx.outputs).value_or(0);
 }
@@ -116,7 +116,7 @@ void nonce_pool(Examiner& exam) {
   exam.signs(talk, request, "a payment with older nonces of its pool");
 }
 
-void journal_head(Examiner& exam, Shape shape) {
+void journal_head(Examiner& exam, InputShape shape) {
   const Talk talk = exam.checked();
   const wire::SignerStatus before = exam.ping(talk);
   const wire::JournalCheck head = exam.sign(talk, exam.payment(shape)).head();
@@ -128,11 +128,11 @@ void journal_head(Examiner& exam, Shape shape) {
                   (after.journal_length == head.length && after.journal_head == head.head),
               "its status and its shares disagree about its journal");
   for (const auto& kept : {head, wire::JournalCheck{1, before.journal_length, before.journal_head}})
-    exam.expect(kept.length == 0 || exam.standing(talk, kept) == wire::JournalStanding::Holds,
+    exam.expect(kept.length == 0 || exam.journal_state(talk, kept) == wire::JournalStanding::Holds,
                 "it does not hold a journal head that it reported itself");
 }
 
-void signs_payments(Examiner& exam, Shape shape) {
+void signs_payments(Examiner& exam, InputShape shape) {
   const Talk talk = exam.checked();
   const SignedPayment first = exam.sign(talk, exam.payment(shape));
   exam.expect(first.response.next_nonces.size() <= shape.inputs,
@@ -151,7 +151,7 @@ void signs_payments(Examiner& exam, Shape shape) {
   exam.sign(talk, exam.payment({limits::kMaxInputsPerTransaction, 0}), "the most inputs allowed");
 }
 
-void nonce_signs_once(Examiner& exam, Shape shape) {
+void nonce_signs_once(Examiner& exam, InputShape shape) {
   const Talk talk = exam.checked();
   const Refusals unknown{exam, talk, shape, RefusalReason::UnknownNonce};
   const SignedPayment used = exam.sign(talk, exam.payment(shape));
@@ -182,7 +182,7 @@ void nonce_signs_once(Examiner& exam, Shape shape) {
   exam.signs_only_one(talk, first, second, "two transactions with one nonce");
 }
 
-void nonce_of_connection(Examiner& exam, Shape shape) {
+void nonce_of_connection(Examiner& exam, InputShape shape) {
   Talk first = exam.checked();
   const auto given = exam.nonces(first, 2);
   const Talk talk = exam.checked();
@@ -199,10 +199,10 @@ void nonce_of_connection(Examiner& exam, Shape shape) {
   exam.refuses(next, request, {RefusalReason::UnknownNonce}, "with a nonce of a closed connection");
 }
 
-void one_outpoint(Examiner& exam, Shape shape) {
+void one_outpoint(Examiner& exam, InputShape shape) {
   const Talk talk = exam.checked();
-  const Payment pays = exam.payment(shape);
-  Payment steals = exam.payment(shape);
+  const TestPayment pays = exam.payment(shape);
+  TestPayment steals = exam.payment(shape);
   exam.sign(talk, pays);
   exam.keeps_coins_of(talk, pays, shape.at);
   exam.keeps_coins_of(exam.checked(1), pays, shape.at);
@@ -212,21 +212,21 @@ void one_outpoint(Examiner& exam, Shape shape) {
   exam.signs_only_one(talk, exam.request(talk, steals), second, "two transactions for one coin");
 }
 
-void one_withdrawal(Examiner& exam, Shape shape) {
+void one_withdrawal(Examiner& exam, InputShape shape) {
   const Talk talk = exam.checked();
-  const Payment pays = exam.payment(shape);
+  const TestPayment pays = exam.payment(shape);
   exam.sign(talk, pays);
   exam.keeps_withdrawal_of(talk, pays);
   exam.keeps_withdrawal_of(exam.checked(1), pays);
-  const Payment once = exam.payment(shape);
-  Payment twice = exam.payment(shape);
+  const TestPayment once = exam.payment(shape);
+  TestPayment twice = exam.payment(shape);
   twice.key = once.key;
   const wire::SignRequest first = exam.request(talk, once);
   exam.signs_only_one(talk, first, exam.request(talk, twice),
                       "two transactions for one withdrawal");
 }
 
-void own_group(Examiner& exam, Shape shape) {
+void own_group(Examiner& exam, InputShape shape) {
   const Talk talk = exam.checked();
   wire::SignRequest request = exam.request(talk, exam.payment(shape));
   wire::SignRequest foreign = request;
@@ -236,19 +236,21 @@ void own_group(Examiner& exam, Shape shape) {
   exam.refuses(talk, foreign, {RefusalReason::WrongGroup}, "a retry that names another group");
 }
 
-void well_formed(Examiner& exam, Shape shape) {
+void well_formed(Examiner& exam, InputShape shape) {
   using wire::SignRequest;
   const Talk talk = exam.checked();
   const Refusals bad{exam, talk, shape, RefusalReason::BadRequest};
   const std::size_t at = shape.at;
-  bad.payment("a transaction of version 1", [](Payment& p) { p.tx.version = 1; });
-  bad.payment("a transaction of version 3", [](Payment& p) { p.tx.version = 3; });
-  bad.payment("a transaction with a locktime", [](Payment& p) { p.tx.locktime = 1; });
-  bad.payment("an input that can be replaced",
-              [at](Payment& p) { p.tx.inputs[at].sequence = bitcoin::kSequenceNoReplacement - 1; });
-  bad.payment("an input with a scriptSig", [at](Payment& p) { p.tx.inputs[at].script_sig = {1}; });
+  bad.payment("a transaction of version 1", [](TestPayment& p) { p.tx.version = 1; });
+  bad.payment("a transaction of version 3", [](TestPayment& p) { p.tx.version = 3; });
+  bad.payment("a transaction with a locktime", [](TestPayment& p) { p.tx.locktime = 1; });
+  bad.payment("an input that can be replaced", [at](TestPayment& p) {
+    p.tx.inputs[at].sequence = bitcoin::kSequenceNoReplacement - 1;
+  });
+  bad.payment("an input with a scriptSig",
+              [at](TestPayment& p) { p.tx.inputs[at].script_sig = {1}; });
   bad.payment("an input with a witness",
-              [at](Payment& p) { p.tx.inputs[at].witness = {Bytes(1, 0x50)}; });
+              [at](TestPayment& p) { p.tx.inputs[at].witness = {Bytes(1, 0x50)}; });
   bad.request("a transaction with a trailing byte",
               [](SignRequest& r) { r.unsigned_tx.push_back(0); });
   bad.request("more prevouts than inputs",
@@ -278,42 +280,43 @@ void well_formed(Examiner& exam, Shape shape) {
   exam.expect(refusal.blamed == culprit, "it does not blame the signer whose nonce is not valid");
 }
 
-void own_limits(Examiner& exam, Shape shape) {
+void own_limits(Examiner& exam, InputShape shape) {
   const Talk talk = exam.checked();
   const auto refused = [&](RefusalReason reason) { return Refusals{exam, talk, shape, reason}; };
   // One input reaches the limit of the rate first, three that of the fee.
-  refused(RefusalReason::PolicyFee).payment("a fee or fee rate over its limit", [&](Payment& p) {
-    const auto form = exam.files().group->scheme().facts().signatures;
-    const auto by_rate = kMostFeeRate * bitcoin::signed_vsize(form, shape.inputs, p.tx.outputs);
-    p.change().amount_sat -= std::min(kMostFeeSat, by_rate) + 1 - fee_of(p);
-  });
+  refused(RefusalReason::PolicyFee)
+      .payment("a fee or fee rate over its limit", [&](TestPayment& p) {
+        const auto form = exam.files().group->scheme().facts().signatures;
+        const auto by_rate = kMostFeeRate * bitcoin::signed_vsize(form, shape.inputs, p.tx.outputs);
+        p.change().amount_sat -= std::min(kMostFeeSat, by_rate) + 1 - fee_of(p);
+      });
   const Refusals change = refused(RefusalReason::PolicyChange);
   change.payment("change that goes to an unknown address",
-                 [](Payment& p) { p.change().script = payee(200); });
+                 [](TestPayment& p) { p.change().script = payee(200); });
   change.payment("change that goes to the payee",
-                 [](Payment& p) { p.change().script = p.paid().script; });
-  change.payment("three outputs", [](Payment& p) {
+                 [](TestPayment& p) { p.change().script = p.paid().script; });
+  change.payment("three outputs", [](TestPayment& p) {
     p.change().amount_sat /= 2;
     p.tx.outputs.push_back(p.change());
   });
   refused(RefusalReason::PrevoutMismatch)
       .payment("a coin that is not the wallet's",
-               [&](Payment& p) { p.prevouts[shape.at].script.back() ^= 1; });
+               [&](TestPayment& p) { p.prevouts[shape.at].script.back() ^= 1; });
   const Refusals amount = refused(RefusalReason::PolicyAmount);
-  amount.payment("a payment over its limit", [](Payment& p) {
+  amount.payment("a payment over its limit", [](TestPayment& p) {
     p.prevouts[0].amount_sat += kMostAmountSat;
     p.change().amount_sat += kMostAmountSat;
     pay(p, kMostAmountSat + 1);
   });
-  amount.payment("a payment of dust", [](Payment& p) { pay(p, kDustSat); });
-  amount.payment("change of dust", [](Payment& p) {
+  amount.payment("a payment of dust", [](TestPayment& p) { pay(p, kDustSat); });
+  amount.payment("change of dust", [](TestPayment& p) {
     pay(p, p.paid().amount_sat + p.change().amount_sat - kDustSat);
   });
   amount.payment("outputs that exceed the inputs",
-                 [](Payment& p) { p.change().amount_sat += fee_of(p) + 1; });
+                 [](TestPayment& p) { p.change().amount_sat += fee_of(p) + 1; });
 }
 
-void asked_by_client(Examiner& exam, Shape shape) {
+void asked_by_client(Examiner& exam, InputShape shape) {
   using wire::SignRequest;
   const Talk talk = exam.checked();
   const Refusals no{exam, talk, shape, RefusalReason::Unrequested};
@@ -328,8 +331,9 @@ void asked_by_client(Examiner& exam, Shape shape) {
   no.request("a payload digest that is not the payment's",
              [](SignRequest& r) { r.payload_digest[0] ^= 1; });
   // The client's signature of one payment, on a request that is consistent for another.
-  const auto altered = [&](const std::string& what, const std::function<void(Payment&)>& change) {
-    Payment pays = exam.payment(shape);
+  const auto altered = [&](const std::string& what,
+                           const std::function<void(TestPayment&)>& change) {
+    TestPayment pays = exam.payment(shape);
     const auto asked = exam.request(talk, pays).client;
     change(pays);
     SignRequest request = exam.request(talk, pays);
@@ -337,24 +341,25 @@ void asked_by_client(Examiner& exam, Shape shape) {
     exam.refuses(talk, request, {RefusalReason::Unrequested}, what);
   };
   altered("a different payee than the client named",
-          [](Payment& p) { p.paid().script = payee(202); });
-  altered("more than the client asked for", [](Payment& p) { pay(p, p.paid().amount_sat + 1); });
-  altered("a client's request under another key", [](Payment& p) { p.key += "-2"; });
+          [](TestPayment& p) { p.paid().script = payee(202); });
+  altered("more than the client asked for",
+          [](TestPayment& p) { pay(p, p.paid().amount_sat + 1); });
+  altered("a client's request under another key", [](TestPayment& p) { p.key += "-2"; });
   altered("a client's request for another account",
-          [](Payment& p) { p.account = kRestrictedAccount; });
-  Payment pays = exam.payment(shape);
+          [](TestPayment& p) { p.account = kRestrictedAccount; });
+  TestPayment pays = exam.payment(shape);
   SignRequest swapped = exam.request(talk, pays);
   pays.paid().script = payee(202);
   swapped.unsigned_tx = bitcoin::serialize(pays.tx);
   exam.refuses(talk, swapped, {RefusalReason::Unrequested},
                "a transaction that pays a different address than its payload");
   no.payment("a payment from an account that is not the client's",
-             [](Payment& p) { p.account = kForeignAccount; });
-  no.payment("a payment over its account's limit", [](Payment& p) {
+             [](TestPayment& p) { p.account = kForeignAccount; });
+  no.payment("a payment over its account's limit", [](TestPayment& p) {
     p.account = kRestrictedAccount;
     pay(p, kRestrictedMostSat + 1);
   });
-  no.payment("a payment to an address that its account does not allow", [](Payment& p) {
+  no.payment("a payment to an address that its account does not allow", [](TestPayment& p) {
     p.account = kRestrictedAccount;
     p.paid().script = payee(203);
   });

@@ -222,7 +222,7 @@ bool SignerProcess::met_sync() const {
 }
 
 void SignerProcess::until_sync(const Done& done) {
-  const Instant deadline = state_->loop.now() + kPatience;
+  const Instant deadline = state_->loop.now() + kAnswerTimeout;
   while (!met_sync() && state_->loop.now() < deadline)
     if (state_->loop.run_until(done, kGatePoll)) return;
 }
@@ -233,7 +233,7 @@ void SignerProcess::linger(const Done& done) {
 }
 
 void SignerProcess::release_syncs_slowly(const Done& done) {
-  const Instant deadline = state_->loop.now() + kPatience;
+  const Instant deadline = state_->loop.now() + kAnswerTimeout;
   while (!done() && state_->loop.now() < deadline) {
     until_sync(done);
     const std::uint64_t ticket = state_->gate.waiting();

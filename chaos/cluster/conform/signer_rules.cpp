@@ -25,10 +25,10 @@ struct Row {
   const char* text;
   When when;
   void (*once)(Examiner&) = nullptr;
-  void (*shaped)(Examiner&, Shape) = nullptr;
+  void (*shaped)(Examiner&, InputShape) = nullptr;
 };
 
-constexpr Row by_shape(const char* rule, const char* text, void (*check)(Examiner&, Shape)) {
+constexpr Row by_shape(const char* rule, const char* text, void (*check)(Examiner&, InputShape)) {
   return {rule, text, When::BeforeAndAfterRestart, nullptr, check};
 }
 
@@ -82,7 +82,7 @@ class Examination {
  public:
   Examination(Examiner& exam, const std::vector<std::string>& only) : exam_(exam) {
     for (const Row& row : kRows) {
-      Finding finding{row.rule, row.text, Outcome::Holds, ""};
+      RuleResult finding{row.rule, row.text, RuleOutcome::Holds, ""};
       const bool needs_process = row.when == When::AsFirstRestart || row.when == When::WithProcess;
       if (!only.empty() && std::ranges::count(only, finding.rule) == 0)
         skip(finding, "not selected by --rule");
@@ -92,7 +92,7 @@ class Examination {
     }
   }
 
-  std::vector<Finding> run(const std::function<void(const Finding&)>& told) {
+  std::vector<RuleResult> run(const std::function<void(const RuleResult&)>& report) {
     for (std::size_t i = 0; i < findings_.size(); ++i)
       if (kRows[i].when == When::BeforeAndAfterRestart) try_rule(i, "");
     for (std::size_t i = 0; i < findings_.size(); ++i)
@@ -102,22 +102,23 @@ class Examination {
       const bool again = kRows[i].when == When::BeforeAndAfterRestart;
       if (again && exam_.has_process()) try_rule(i, "after a restart");
       if (kRows[i].when >= When::WithProcess) try_rule(i, "");
-      told(findings_[i]);
+      report(findings_[i]);
     }
     return std::move(findings_);
   }
 
  private:
-  static void skip(Finding& finding, const char* why) {
-    finding.outcome = Outcome::NotTried;
+  static void skip(RuleResult& finding, const char* why) {
+    finding.outcome = RuleOutcome::NotTried;
     finding.why = why;
   }
 
   void try_rule(std::size_t index, std::string circumstances) {
     const Row& row = kRows[index];
-    Finding& finding = findings_[index];
-    if (finding.outcome != Outcome::Holds) return;
-    if (findings_.front().outcome == Outcome::Broken) return skip(finding, "it sends no greeting");
+    RuleResult& finding = findings_[index];
+    if (finding.outcome != RuleOutcome::Holds) return;
+    if (findings_.front().outcome == RuleOutcome::Broken)
+      return skip(finding, "it sends no greeting");
     // What a failed power loss left of its files must not count against another rule.
     if (std::exchange(needs_new_folder_, false))
       exam_.start_from(SignerProcess::Copy::BeforeFirstStart);
@@ -125,7 +126,7 @@ class Examination {
       exam_.restart();
     exam_.start();
     if (row.once != nullptr) row.once(exam_);
-    for (const Shape shape : kShapes) {
+    for (const InputShape shape : kShapes) {
       if (row.shaped == nullptr || exam_.stopped()) break;
       row.shaped(exam_, shape);
       if (!exam_.stopped()) continue;
@@ -133,13 +134,13 @@ class Examination {
       circumstances += shape.inputs == 1 ? "one input" : std::to_string(shape.inputs) + " inputs";
     }
     std::tie(finding.outcome, finding.why) = exam_.conclude();
-    if (finding.outcome == Outcome::Holds) return;
+    if (finding.outcome == RuleOutcome::Holds) return;
     if (!circumstances.empty()) finding.why += " (" + circumstances + ")";
     needs_new_folder_ = exam_.has_process() && row.when != When::BeforeAndAfterRestart;
   }
 
   Examiner& exam_;
-  std::vector<Finding> findings_;  // by row; Holds until a try says otherwise
+  std::vector<RuleResult> findings_;  // by row; Holds until a try says otherwise
   bool needs_new_folder_ = false, needs_restart_ = false;
 };
 
@@ -154,11 +155,11 @@ Status check_rule_names(const std::vector<std::string>& names) {
   return {};
 }
 
-std::vector<Finding> examine(runtime::EventLoop& loop, const Files& files, SignerProcess* process,
-                             const std::vector<std::string>& only,
-                             const std::function<void(const Finding&)>& told) {
+std::vector<RuleResult> examine(runtime::EventLoop& loop, const Files& files,
+                                SignerProcess* process, const std::vector<std::string>& only,
+                                const std::function<void(const RuleResult&)>& report) {
   Examiner exam(loop, files, process);
-  return Examination(exam, only).run(told);
+  return Examination(exam, only).run(report);
 }
 
 }  // namespace roulette::chaos::cluster::conform

@@ -15,12 +15,12 @@
 
 namespace roulette::chaos::cluster::conform {
 
-enum class Outcome : std::uint8_t { Holds, Broken, Inconclusive, NotTried };
+enum class RuleOutcome : std::uint8_t { Holds, Broken, Inconclusive, NotTried };
 
-struct Finding {
+struct RuleResult {
   std::string rule;  // "record-before-share"
   std::string text;  // what it asks for
-  Outcome outcome = Outcome::NotTried;
+  RuleOutcome outcome = RuleOutcome::NotTried;
   std::string why;  // unless it holds
 };
 
@@ -28,10 +28,10 @@ struct Finding {
 [[nodiscard]] Status check_rule_names(const std::vector<std::string>& names);
 
 // `process`: null where the signer was started by somebody else. `only`: the rules to try; empty:
-// all. `told` gets each finding as soon as it is final.
-[[nodiscard]] std::vector<Finding> examine(runtime::EventLoop& loop, const Files& files,
-                                           SignerProcess* process,
-                                           const std::vector<std::string>& only,
-                                           const std::function<void(const Finding&)>& told);
+// all. `report` gets each finding as soon as it is final.
+[[nodiscard]] std::vector<RuleResult> examine(runtime::EventLoop& loop, const Files& files,
+                                              SignerProcess* process,
+                                              const std::vector<std::string>& only,
+                                              const std::function<void(const RuleResult&)>& report);
 
 }  // namespace roulette::chaos::cluster::conform

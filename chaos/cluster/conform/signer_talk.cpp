@@ -25,7 +25,7 @@ void SignerTalk::take(ByteSpan payload) {
 
 Result<std::unique_ptr<SignerTalk>> SignerTalk::open(runtime::EventLoop& loop, const Files& files,
                                                      const runtime::TlsIdentity& caller,
-                                                     Duration patience,
+                                                     Duration timeout,
                                                      const std::function<bool()>& give_up) {
   auto talk = std::make_unique<SignerTalk>(loop);
   SignerTalk* s = talk.get();
@@ -53,7 +53,7 @@ Result<std::unique_ptr<SignerTalk>> SignerTalk::open(runtime::EventLoop& loop, c
   s->transport_ = std::move(transport).value();
   s->transport_->connect({Role::Signer, 0}, files.host, files.port);
   [[maybe_unused]] const bool heard = loop.run_until(
-      [&] { return s->lost_ || !s->inbox_.empty() || (give_up && give_up()); }, patience);
+      [&] { return s->lost_ || !s->inbox_.empty() || (give_up && give_up()); }, timeout);
   const auto* status =
       s->inbox_.empty() ? nullptr : std::get_if<wire::SignerStatus>(&s->inbox_.front());
   if (status == nullptr || !s->greeting_)
@@ -72,7 +72,7 @@ void SignerTalk::send(const wire::Message& message) {
 
 std::optional<wire::Message> SignerTalk::next() {
   [[maybe_unused]] const bool there =
-      loop_.run_until([this] { return lost_ || !inbox_.empty(); }, kPatience);
+      loop_.run_until([this] { return lost_ || !inbox_.empty(); }, kAnswerTimeout);
   if (inbox_.empty()) return std::nullopt;
   wire::Message message = std::move(inbox_.front());
   inbox_.pop_front();
@@ -80,7 +80,7 @@ std::optional<wire::Message> SignerTalk::next() {
 }
 
 std::optional<wire::Message> SignerTalk::answer() {
-  const Instant deadline = loop_.now() + kPatience;
+  const Instant deadline = loop_.now() + kAnswerTimeout;
   while (loop_.now() < deadline) {
     auto message = next();
     if (!message || !std::holds_alternative<wire::SignerStatus>(*message)) return message;
@@ -119,7 +119,8 @@ Result<bool> closes_connection(runtime::EventLoop& loop, const Files& files,
   if (!made) return made.error();
   transport = std::move(made).value();
   transport->connect({Role::Signer, 0}, files.host, files.port);
-  [[maybe_unused]] const bool over = loop.run_until([&] { return closed || served; }, kPatience);
+  [[maybe_unused]] const bool over =
+      loop.run_until([&] { return closed || served; }, kAnswerTimeout);
   if (!connected) return Error{ErrorKind::Preflight, "no TLS handshake with it was completed"};
   return closed && !served;
 }

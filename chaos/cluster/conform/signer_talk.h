@@ -18,7 +18,7 @@
 
 namespace roulette::chaos::cluster::conform {
 
-inline constexpr Duration kPatience = seconds(10);
+inline constexpr Duration kAnswerTimeout = seconds(10);
 inline constexpr Duration kStartTimeout = seconds(30);
 
 class SignerTalk {
@@ -27,7 +27,7 @@ class SignerTalk {
   // It stops waiting when `give_up` says so.
   [[nodiscard]] static Result<std::unique_ptr<SignerTalk>> open(
       runtime::EventLoop& loop, const Files& files, const runtime::TlsIdentity& caller,
-      Duration patience = kPatience, const std::function<bool()>& give_up = {});
+      Duration timeout = kAnswerTimeout, const std::function<bool()>& give_up = {});
   explicit SignerTalk(runtime::EventLoop& loop) : loop_(loop) {}  // not connected: see open()
 
   void send(const wire::Message& message);

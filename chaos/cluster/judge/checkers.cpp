@@ -48,7 +48,7 @@ std::int64_t state_rank(std::string_view state) {
 
 scratch::Index<scratch::Text, std::vector<Payment>> payments_by_key(const History& history) {
   scratch::Index<scratch::Text, scratch::Text> by_script;
-  for (const judge::ClientKey& key : history.keys) by_script.emplace(key.script, key.key);
+  for (const judge::RecordedKey& key : history.keys) by_script.emplace(key.script, key.key);
   scratch::Index<scratch::Text, std::vector<Payment>> out;
   for (std::size_t i = 0; i < history.chain.txs.size(); ++i) {
     const ChainTx& tx = history.chain.txs[i];

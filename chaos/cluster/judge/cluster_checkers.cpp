@@ -31,8 +31,8 @@ constexpr std::array kPrograms{
     "bitcoind", "etcd", "roulette", "roulette-coordinator", "roulette-ledger", "roulette-signer"};
 
 // What the tool counted is what the module itself wrote down, and its signer did as it must.
-std::optional<judge::Finding> untold_calls(const History& history,
-                                           const judge::FaultRecord& fault) {
+std::optional<judge::Finding> unlogged_calls(const History& history,
+                                             const judge::FaultRecord& fault) {
   if (!token_fault(fault.signal)) return std::nullopt;
   if (!history.tokens.contains(fault.victim)) return judge::Finding("token-record-missing");
   const auto calls = static_cast<std::int64_t>(calls_met(history, fault).size());
@@ -44,7 +44,7 @@ std::optional<judge::Finding> untold_calls(const History& history,
 // The fault's own proof, then whether the logs of the tool, the token and the signers confirm it.
 std::optional<judge::Finding> unconfirmed(const History& history, const judge::FaultRecord& fault) {
   std::optional<judge::Finding> defect = judge::proof_defect(fault);
-  for (const auto confirm : {untold_moment, untold_calls, untold_loss, unrestored_share}) {
+  for (const auto confirm : {untold_moment, unlogged_calls, untold_loss, unrestored_share}) {
     if (!defect) defect = confirm(history, fault);
   }
   return defect;
@@ -85,7 +85,7 @@ struct KeyFate {
 
 scratch::Index<scratch::Text, KeyFate> fates_of(const History& history) {
   scratch::Index<scratch::Text, KeyFate> fates;
-  for (const judge::Operation& op : history.operations) {
+  for (const judge::RecordedOperation& op : history.operations) {
     if (!op.answered || op.conflict()) continue;
     KeyFate& fate = fates[op.key];
     if (op.ok() && op.state != "rejected")
@@ -97,7 +97,7 @@ scratch::Index<scratch::Text, KeyFate> fates_of(const History& history) {
     if (op.status == 503 && op.problem.contains("quorum-lost")) fate.quorum_lost = true;
   }
   const auto payments = payments_by_key(history);
-  for (const judge::ClientKey& key : history.keys) {
+  for (const judge::RecordedKey& key : history.keys) {
     KeyFate& fate = fates[key.key];
     fate.made_us = key.t_us;
     const auto found = payments.find(key.key);
@@ -139,7 +139,7 @@ std::map<std::string, double> metrics_of(const History& history,
     settled += fate.settled ? 1 : 0;
     acknowledged += fate.acknowledged ? 1 : 0;
   }
-  for (const judge::Operation& op : history.operations) {
+  for (const judge::RecordedOperation& op : history.operations) {
     if (op.invoked_us < within.from || op.invoked_us >= within.to) continue;
     ++requests;
     errors += !op.answered || op.status >= 500 ? 1 : 0;
@@ -156,7 +156,7 @@ std::map<std::string, double> metrics_of(const History& history,
 void check_steady_state(const History& history, const scratch::Index<scratch::Text, KeyFate>& fates,
                         judge::Assessment& out) {
   const judge::Phases phases = judge::phases_of(history.events);
-  const std::int64_t from = phases.undisturbed.value_or(0);
+  const std::int64_t from = phases.baseline.value_or(0);
   const struct {
     judge::Finding name;
     std::string suffix;
@@ -238,9 +238,9 @@ std::optional<judge::Finding> environment_defect(const std::string& run_dir,
                           {{"file", name}, {"field", std::string("programs")}});
   for (const char* program : kPrograms) {
     const json known = read.at("programs").value(program, json("missing"));
-    const bool told = known.is_object() && known.contains("path") && known.contains("sha256") &&
-                      known.contains("version");
-    if (!known.is_null() && !told)
+    const bool complete = known.is_object() && known.contains("path") && known.contains("sha256") &&
+                          known.contains("version");
+    if (!known.is_null() && !complete)
       return judge::Finding("program-not-recorded", {{"file", name}, {"program", program}});
   }
   if (!shows_distances(read, sites)) return judge::Finding("distances-not-shown", {{"file", name}});
@@ -274,7 +274,7 @@ Accepted accepted_in(const History& history) {
   Accepted out;
   scratch::Set<scratch::Text> accepted;
   const auto payments = payments_by_key(history);
-  for (const judge::Operation& op : history.operations) {
+  for (const judge::RecordedOperation& op : history.operations) {
     if (op.conflict() || !op.ok() || op.state == "rejected" || !accepted.insert(op.key).second)
       continue;
     ++out.payments;
@@ -284,7 +284,7 @@ Accepted accepted_in(const History& history) {
   return out;
 }
 
-std::string told_of_losses(const judge::Verdict& verdict, const Accepted& accepted) {
+std::string describe_losses(const judge::Verdict& verdict, const Accepted& accepted) {
   const std::string unpaid = std::to_string(accepted.unpaid);
   switch (result_of(verdict, "no-lost-withdrawal").status) {
     case judge::InvariantStatus::Pass:
@@ -297,8 +297,8 @@ std::string told_of_losses(const judge::Verdict& verdict, const Accepted& accept
   }
 }
 
-std::string told_of_duplicates(const judge::Verdict& verdict, const Accepted& accepted,
-                               experiment::Expectation expected) {
+std::string describe_duplicates(const judge::Verdict& verdict, const Accepted& accepted,
+                                experiment::Expectation expected) {
   switch (result_of(verdict, "no-duplicate-payment").status) {
     case judge::InvariantStatus::Pass:
       return expected == experiment::Expectation::Duplicate
@@ -319,9 +319,9 @@ void sum_up(const History& history, judge::Assessment& out) {
   const Accepted accepted = accepted_in(history);
   out.outcome = counted(accepted.payments, "payment");
   if (accepted.payments > 0) {
-    out.outcome += ": " + told_of_losses(out.verdict, accepted) + ", " +
-                   told_of_duplicates(out.verdict, accepted, history.experiment.expect) +
-                   told_of_restores(history) + told_of_lost_shares(history);
+    out.outcome += ": " + describe_losses(out.verdict, accepted) + ", " +
+                   describe_duplicates(out.verdict, accepted, history.experiment.expect) +
+                   describe_restores(history) + describe_lost_shares(history);
   }
   if (result_of(out.verdict, "no-duplicate-payment").status == judge::InvariantStatus::Fail)
     judge::note_harm(accepted.twice, accepted.payments, "made twice", out.verdict);

@@ -19,7 +19,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr std::size_t kMaxStories = 20;
+constexpr std::size_t kMaxTimelines = 20;
 constexpr char kGeneralRemedy[] =
     "Read the records that the violation names, and replay the faults in the simulator "
     "(`roulette sim --from-run RUN`).";
@@ -85,9 +85,8 @@ void describe_outage(const History& history, judge::Details& details) {
     return;
   judge::Recoveries& outage = details.outages["signing"] = {{0}, 0};
   const judge::Phases phases = judge::phases_of(history.events);
-  if (!phases.undisturbed || !phases.drain) return;
-  for (const judge::Interval& stall :
-       signing_stalls(history, {*phases.undisturbed, *phases.drain})) {
+  if (!phases.baseline || !phases.drain) return;
+  for (const judge::Interval& stall : signing_stalls(history, {*phases.baseline, *phases.drain})) {
     const double ms = judge::Wait{stall.from, stall.to}.ms();
     if (ms > outage.ms.front()) outage = {{ms}, stall.to == *phases.drain ? 1U : 0U};
   }
@@ -171,7 +170,7 @@ class PaymentTimeline {
         names_.insert(session.withdrawal_id);
     }
     const auto ids = ids_by_key(history);
-    for (const judge::ClientKey& key : history.keys) {
+    for (const judge::RecordedKey& key : history.keys) {
       const auto id = ids.find(key.key);
       if (!named(key.key) && !named(key.replaces) && (id == ids.end() || !named(id->second)))
         continue;
@@ -182,11 +181,11 @@ class PaymentTimeline {
   }
 
   // Null where the violation concerns no payment.
-  [[nodiscard]] const judge::ClientKey* first_key() const {
+  [[nodiscard]] const judge::RecordedKey* first_key() const {
     return keys_.empty() ? nullptr : keys_.front();
   }
 
-  std::vector<judge::StoryStep> steps() {
+  std::vector<judge::TimelineStep> steps() {
     add_requests();
     add_signing();
     add_faults();
@@ -204,7 +203,7 @@ class PaymentTimeline {
 
   void add_requests() {
     std::set<std::string> sent;
-    for (const judge::Operation& op : history_.operations) {
+    for (const judge::RecordedOperation& op : history_.operations) {
       if (op.get() || !named(op.key)) continue;
       const std::string request = op.conflict() ? "sends the same key with a different payload"
                                   : sent.insert(op.key).second
@@ -237,7 +236,7 @@ class PaymentTimeline {
   // Those that were in effect at some time between the first and the last step.
   void add_faults() {
     if (steps_.empty()) return;
-    const auto [first, last] = std::ranges::minmax(steps_, {}, &judge::StoryStep::t_us);
+    const auto [first, last] = std::ranges::minmax(steps_, {}, &judge::TimelineStep::t_us);
     for (const judge::FaultRecord& fault : history_.faults) {
       if (fault.fired && fault.sent_us <= last.t_us &&
           fault.ready_us.value_or(judge::kForever) >= first.t_us)
@@ -249,7 +248,7 @@ class PaymentTimeline {
   void add_chain() {
     const std::size_t before = steps_.size();
     const auto payments = payments_by_key(history_);
-    for (const judge::ClientKey* key : keys_) {
+    for (const judge::RecordedKey* key : keys_) {
       const auto found = payments.find(key->key);
       if (found == payments.end()) continue;
       for (const Payment& payment : found->second) {
@@ -268,21 +267,21 @@ class PaymentTimeline {
 
   const History& history_;
   scratch::Set<scratch::Text> names_;  // keys, withdrawal ids, txids and sessions
-  std::vector<const judge::ClientKey*> keys_;
-  std::vector<judge::StoryStep> steps_;
+  std::vector<const judge::RecordedKey*> keys_;
+  std::vector<judge::TimelineStep> steps_;
 };
 
 }  // namespace
 
-std::vector<judge::PaymentStory> cluster_stories(const History& history,
-                                                 const judge::Verdict& verdict) {
-  std::vector<judge::PaymentStory> out;
+std::vector<judge::ViolationTimeline> cluster_stories(const History& history,
+                                                      const judge::Verdict& verdict) {
+  std::vector<judge::ViolationTimeline> out;
   std::set<std::string> shown;
   for (const judge::InvariantResult& result : verdict.invariants) {
     for (const judge::Finding& violation : result.findings) {
-      if (out.size() == kMaxStories) return out;
+      if (out.size() == kMaxTimelines) return out;
       PaymentTimeline timeline(history, violation);
-      const judge::ClientKey* key = timeline.first_key();
+      const judge::RecordedKey* key = timeline.first_key();
       if (key == nullptr || !shown.insert(key->key).second) continue;
       const std::string remedy = judge::remedy_of(violation);
       out.push_back({violation.code, key->key,

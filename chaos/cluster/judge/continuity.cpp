@@ -56,12 +56,12 @@ class Continuity {
   }
 
   void run() {
-    scratch::Index<scratch::Text, std::vector<const judge::Operation*>> by_key;
-    for (const judge::Operation& op : history_.operations) {
+    scratch::Index<scratch::Text, std::vector<const judge::RecordedOperation*>> by_key;
+    for (const judge::RecordedOperation& op : history_.operations) {
       if (!op.get() && !op.conflict()) by_key[op.key].push_back(&op);
     }
     for (const auto& [key, ops] : by_key.in_order()) check_key(key, ops);
-    for (const judge::Operation& op : history_.operations) check_quorum_lost_answer(op);
+    for (const judge::RecordedOperation& op : history_.operations) check_quorum_lost_answer(op);
     check_broadcasts();
     check_signing_during_cuts();
     out_.note({"operations-timed",
@@ -180,9 +180,9 @@ class Continuity {
     }
   }
 
-  void check_key(scratch::Text key, const std::vector<const judge::Operation*>& ops) {
-    const judge::Operation* accepted = nullptr;
-    for (const judge::Operation* op : ops) {
+  void check_key(scratch::Text key, const std::vector<const judge::RecordedOperation*>& ops) {
+    const judge::RecordedOperation* accepted = nullptr;
+    for (const judge::RecordedOperation* op : ops) {
       if (op->answered && op->status >= 400 && op->status < 500)
         return;  // refused: nothing to sign
       if (op->ok() && op->state == "rejected") return;
@@ -203,13 +203,14 @@ class Continuity {
       planned = session->second;
     }
     bool judged = false;
-    for (const judge::Operation* op : ops) judged = check_request(*op, done, planned) || judged;
+    for (const judge::RecordedOperation* op : ops)
+      judged = check_request(*op, done, planned) || judged;
     if (accepted != nullptr) judged = check_accepted(*accepted, done, planned) || judged;
     if (judged) ++operations_;
   }
 
   // A request that reached a coordinator which stayed up.
-  bool check_request(const judge::Operation& op, const std::optional<std::int64_t>& done,
+  bool check_request(const judge::RecordedOperation& op, const std::optional<std::int64_t>& done,
                      std::int64_t planned) {
     const std::int64_t from = std::max(op.invoked_us, planned);
     if (done && *done <= from) return false;
@@ -223,7 +224,7 @@ class Continuity {
   }
 
   // An acknowledged one, in the first interval that gives it its time.
-  bool check_accepted(const judge::Operation& op, const std::optional<std::int64_t>& done,
+  bool check_accepted(const judge::RecordedOperation& op, const std::optional<std::int64_t>& done,
                       std::int64_t planned) {
     for (const judge::Interval& interval :
          judge::ending_from(quorate_, std::max(op.answered_us, planned))) {
@@ -239,7 +240,7 @@ class Continuity {
     return false;
   }
 
-  void judge(const judge::Operation& op, std::int64_t from, std::int64_t until,
+  void judge(const judge::RecordedOperation& op, std::int64_t from, std::int64_t until,
              const std::optional<std::int64_t>& done, const judge::Finding& how) {
     out_.checked();
     if (done && *done <= until) return;
@@ -261,7 +262,7 @@ class Continuity {
 
   bool took_payments(const std::string& coordinator, std::int64_t from, std::int64_t to) {
     if (taken_.empty()) {
-      for (const judge::Operation& op : history_.operations) {
+      for (const judge::RecordedOperation& op : history_.operations) {
         if (op.status == 202) taken_[op.coordinator].insert(op.answered_us);
       }
     }
@@ -271,7 +272,7 @@ class Continuity {
   }
 
   // "quorum-lost" while t signers stood steadily: a refusal without a reason.
-  void check_quorum_lost_answer(const judge::Operation& op) {
+  void check_quorum_lost_answer(const judge::RecordedOperation& op) {
     if (!op.answered || op.status != 503 || !op.problem.contains("quorum-lost"))
       return;
     // A coordinator hears of a return no faster than the machine lets anything happen.

@@ -66,7 +66,7 @@ bool History::lasting_quorum_loss() const {
 const Replica* History::reference() const {
   const Replica* borrowing = nullptr;
   for (const Replica& replica : replicas) {
-    if (!source(replica.source).whole() || !replica.closed()) continue;
+    if (!source(replica.source).complete() || !replica.closed()) continue;
     if (!replica.base) return &replica;
     if (borrowing == nullptr) borrowing = &replica;
   }

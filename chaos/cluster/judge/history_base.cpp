@@ -45,7 +45,7 @@ void replicas_from_the_beginning(History& history) {
   });
   for (Replica* replica : wanting) {
     const auto lends = [&](const Replica& donor) {
-      return &donor != replica && history.source(donor.source).whole() &&
+      return &donor != replica && history.source(donor.source).complete() &&
              reaches(donor, replica->base->index);
     };
     const auto donor = std::find_if(history.replicas.begin(), history.replicas.end(), lends);

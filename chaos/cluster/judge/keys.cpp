@@ -19,11 +19,11 @@ struct Said {
 class KeyCheck {
  public:
   KeyCheck(const History& history, judge::Findings& out) : history_(history), out_(out) {
-    for (const judge::ClientKey& key : history.keys) keys_.emplace(key.key, &key);
+    for (const judge::RecordedKey& key : history.keys) keys_.emplace(key.key, &key);
   }
 
   void run() {
-    for (const judge::Operation& op : history_.operations) {
+    for (const judge::RecordedOperation& op : history_.operations) {
       if (op.answered && op.status < 500) check_answer(op);
     }
     for (const Replica& replica : history_.replicas) {
@@ -46,7 +46,7 @@ class KeyCheck {
                          {"other", history_.ref(found->second.at)}}});
   }
 
-  void check_answer(const judge::Operation& op) {
+  void check_answer(const judge::RecordedOperation& op) {
     if (op.conflict()) {
       out_.checked();
       if (op.status != 422) {
@@ -73,7 +73,7 @@ class KeyCheck {
     if (answers_[op.key]++ > 0) out_.checked();
   }
 
-  void check_post_status(const judge::Operation& op) {
+  void check_post_status(const judge::RecordedOperation& op) {
     // 422 says "another payload", unless it names the recorded business refusal.
     const bool rejection = op.problem.contains("withdrawal-rejected");
     if (op.status == 422 && !rejection) {
@@ -108,7 +108,7 @@ class KeyCheck {
         out_.violation(row.at, {"key-of-no-client", {{"key", row.key}}});
         continue;
       }
-      const judge::ClientKey& key = *client->second;
+      const judge::RecordedKey& key = *client->second;
       if (row.account != key.account || row.amount_sat != key.amount_sat ||
           row.script != key.script) {
         out_.violation(row.at,
@@ -158,7 +158,7 @@ class KeyCheck {
 
   const History& history_;
   judge::Findings& out_;
-  scratch::Index<scratch::Text, const judge::ClientKey*> keys_;
+  scratch::Index<scratch::Text, const judge::RecordedKey*> keys_;
   scratch::Index<scratch::Text, Said> ids_, txids_, statuses_;
   scratch::Index<scratch::Text, std::uint64_t> answers_;
 };

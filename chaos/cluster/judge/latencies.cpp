@@ -35,7 +35,7 @@ bool accepted(scratch::Text outcome) {
   return outcome == "accepted" || outcome == "already-in-mempool" || outcome == "already-confirmed";
 }
 
-judge::Reply coordinator_reply(const judge::Operation& op) {
+judge::RecordedReply coordinator_reply(const judge::RecordedOperation& op) {
   return {op.ok(), op.state == "rejected" || op.client_error(), op.unanswered || op.status >= 500,
           op.state};
 }
@@ -60,9 +60,9 @@ scratch::Index<scratch::Text, std::int64_t> first_held(const History& history) {
   return out;
 }
 
-judge::Progress progress_until(const History& history,
-                               const scratch::Index<scratch::Text, std::int64_t>& by_id) {
-  judge::Progress out{coordinator_reply, times_by_key(history, by_id), {}};
+judge::PaymentProgress progress_until(const History& history,
+                                      const scratch::Index<scratch::Text, std::int64_t>& by_id) {
+  judge::PaymentProgress out{coordinator_reply, times_by_key(history, by_id), {}};
   // The sender of a payment may have died before it logged that.
   const auto paid = payments_by_key(history);
   for (const auto& [key, payments] : paid.in_any_order()) out.paid.insert(key);
@@ -95,7 +95,7 @@ std::vector<judge::Interval> signing_stalls(const History& history, judge::Inter
       owed;  // by key: until it was signed, or refused for good
   for (const judge::FirstInvoke& op : judge::first_invokes(history))
     owed[op.key] = {op.invoked_us, judge::kForever};
-  for (const judge::Operation& op : history.operations) {
+  for (const judge::RecordedOperation& op : history.operations) {
     if (owed.contains(op.key) && !op.get() && !op.conflict() && coordinator_reply(op).refused)
       owed[op.key].to = std::min(owed[op.key].to, op.answered_us);
   }

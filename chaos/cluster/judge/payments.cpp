@@ -13,13 +13,13 @@ namespace {
 
 // What the client was told about a key, over all its requests.
 struct Told {
-  const judge::Operation* accepted = nullptr;  // a 2xx with a state that is not `rejected`
-  const judge::Operation* refused = nullptr;   // a final business refusal
+  const judge::RecordedOperation* accepted = nullptr;  // a 2xx with a state that is not `rejected`
+  const judge::RecordedOperation* refused = nullptr;   // a final business refusal
 };
 
 scratch::Index<scratch::Text, Told> what_was_told(const History& history) {
   scratch::Index<scratch::Text, Told> out;
-  for (const judge::Operation& op : history.operations) {
+  for (const judge::RecordedOperation& op : history.operations) {
     if (!op.answered || op.conflict()) continue;
     Told& told = out[op.key];
     if (op.ok() && op.state != "rejected") {
@@ -38,7 +38,7 @@ bool spends_wallet(const History& history, const ChainTx& tx, scratch::Text wall
   });
 }
 
-void check_key_payments(const History& history, const judge::ClientKey& key,
+void check_key_payments(const History& history, const judge::RecordedKey& key,
                         const std::vector<Payment>& payments, const Told& told,
                         judge::Findings& out) {
   if (payments.size() > 1) {
@@ -78,8 +78,8 @@ void check_orders(const History& history,
                   const scratch::Index<scratch::Text, std::vector<Payment>>& paid,
                   judge::Findings& out) {
   scratch::Index<scratch::Text, scratch::Text> order_of;  // key -> the order's first key
-  scratch::Index<scratch::Text, std::vector<const judge::ClientKey*>> twice;
-  for (const judge::ClientKey& key : history.keys) {
+  scratch::Index<scratch::Text, std::vector<const judge::RecordedKey*>> twice;
+  for (const judge::RecordedKey& key : history.keys) {
     const auto before = order_of.find(key.replaces);
     const scratch::Text order = before == order_of.end() ? key.key : before->second;
     order_of.emplace(key.key, order);
@@ -90,7 +90,7 @@ void check_orders(const History& history,
   judge::Finding as_expected("expected-duplicates");
   for (const auto& [order, keys] : twice.in_order()) {
     std::vector<std::string> txids;
-    for (const judge::ClientKey* key : keys)
+    for (const judge::RecordedKey* key : keys)
       txids.push_back(history.chain.txs[paid.at(key->key).front().tx].txid);
     const judge::Finding again = {"order-paid-under-several-keys",
                            {{"key", order}, {"times", keys.size()}, {"txids", txids}}};
@@ -109,7 +109,7 @@ void check_orders(const History& history,
 // Whatever leaves the wallet goes to somebody who asked, or back to the wallet.
 void check_strangers(const History& history, scratch::Text wallet, judge::Findings& out) {
   scratch::Set<scratch::Text> asked;
-  for (const judge::ClientKey& key : history.keys) asked.insert(key.script);
+  for (const judge::RecordedKey& key : history.keys) asked.insert(key.script);
   for (const ChainTx& tx : history.chain.txs) {
     if (tx.coinbase || !spends_wallet(history, tx, wallet)) continue;
     for (std::size_t vout = 0; vout < tx.outputs.size(); ++vout) {
@@ -129,7 +129,7 @@ void check_strangers(const History& history, scratch::Text wallet, judge::Findin
 void check_duplicate_payment(const History& history, judge::Findings& out) {
   const auto payments = payments_by_key(history);
   auto told = what_was_told(history);
-  for (const judge::ClientKey& key : history.keys) {
+  for (const judge::RecordedKey& key : history.keys) {
     const auto found = payments.find(key.key);
     if (found != payments.end())
       check_key_payments(history, key, found->second, told[key.key], out);
@@ -158,7 +158,7 @@ scratch::Index<scratch::Text, KnownRow> rows_by_key(const History& history) {
   return out;
 }
 
-bool paid_deep_enough(const History& history, const judge::ClientKey& key,
+bool paid_deep_enough(const History& history, const judge::RecordedKey& key,
                       const std::vector<Payment>& payments) {
   return std::any_of(payments.begin(), payments.end(), [&](const Payment& p) {
     return p.amount_sat == key.amount_sat && p.depth >= history.settle_depth();
@@ -179,10 +179,10 @@ void check_lost_withdrawal(const History& history, judge::Findings& out) {
   auto told = what_was_told(history);
   std::vector<std::string> left;
   const bool quorum_lost = history.lasting_quorum_loss();
-  for (const judge::ClientKey& key : history.keys) {
+  for (const judge::RecordedKey& key : history.keys) {
     const auto row = rows.find(key.key);
     const bool known = row != rows.end() && row->second.row->state != "rejected";
-    const judge::Operation* accepted = told[key.key].accepted;
+    const judge::RecordedOperation* accepted = told[key.key].accepted;
     if (accepted == nullptr && !known) continue;
     out.checked();
     const auto found = payments.find(key.key);

@@ -21,7 +21,7 @@ class Refusal {
   Refusal(const History& history, const std::vector<judge::Interval>& losses, judge::Findings& out)
       : history_(history), losses_(losses), out_(out), affected_(losses.size()) {
     if (losses.empty()) return;
-    for (const judge::Operation& op : history.operations) {
+    for (const judge::RecordedOperation& op : history.operations) {
       if (op.get() || op.conflict()) continue;
       const auto [found, first] = first_sent_.emplace(op.key, op.invoked_us);
       if (!first) found->second = std::min(found->second, op.invoked_us);
@@ -53,7 +53,7 @@ class Refusal {
     std::int64_t t_us = 0;
   };
   struct Affected {
-    std::vector<const judge::Operation*> new_keys, open;
+    std::vector<const judge::RecordedOperation*> new_keys, open;
     std::vector<Proposal> proposals;
   };
 
@@ -90,7 +90,7 @@ class Refusal {
   }
 
   void find_new_keys() {
-    for (const judge::Operation& op : history_.operations) {
+    for (const judge::RecordedOperation& op : history_.operations) {
       if (op.get() || op.conflict() || !op.answered) continue;
       for (Affected& one : affected(first_sent_.at(op.key) - kDetectionUs, op.answered_us))
         one.new_keys.push_back(&op);
@@ -98,8 +98,8 @@ class Refusal {
   }
 
   void check_new_keys(const judge::Interval& loss, const Affected& records) {
-    for (const judge::Operation* request : records.new_keys) {
-      const judge::Operation& op = *request;
+    for (const judge::RecordedOperation* request : records.new_keys) {
+      const judge::RecordedOperation& op = *request;
       if (op.ok()) {
         out_.violation(op.answer_at, {"accepted-without-quorum",
                                       {{"key", op.key},
@@ -153,7 +153,7 @@ class Refusal {
     for (const WithdrawalRow& row : history_.reference()->withdrawals) {
       if (!row.signed_tx.empty()) in_ledger_.insert(row.withdrawal_id);
     }
-    for (const judge::Operation& op : history_.operations) {
+    for (const judge::RecordedOperation& op : history_.operations) {
       if (op.conflict() || !op.ok() || op.state == "rejected" || op.id.empty()) continue;
       const auto at = done.find(op.id);
       for (Affected& one :
@@ -165,7 +165,7 @@ class Refusal {
   // What was accepted before the heal and not signed before the loss is signed in the end.
   void check_resumed(const Affected& records) {
     scratch::Set<scratch::Text> seen;
-    for (const judge::Operation* op : records.open) {
+    for (const judge::RecordedOperation* op : records.open) {
       if (!seen.insert(op->id).second) continue;
       out_.checked();
       if (!in_ledger_.contains(op->id))

@@ -265,7 +265,7 @@ class Agreement {
 using Moment = std::pair<std::uint64_t, int>;
 
 struct Read {
-  const judge::Operation* op = nullptr;
+  const judge::RecordedOperation* op = nullptr;
   scratch::Text state;
   std::optional<Moment> chosen;
 };
@@ -294,7 +294,7 @@ std::optional<Moment> earliest(scratch::Text state, const ModelWithdrawal* w, Mo
   return std::nullopt;
 }
 
-scratch::Text state_read(const judge::Operation& op) {
+scratch::Text state_read(const judge::RecordedOperation& op) {
   if (!op.answered || op.conflict()) return "";
   if (op.get() && op.status == 404) return "absent";
   return op.ok() ? op.state : "";
@@ -304,7 +304,7 @@ void check_reads(std::vector<Read>& reads, const ModelWithdrawal* w, judge::Find
                  const History& history) {
   for (std::size_t i = 0; i < reads.size(); ++i) {  // in the order of their invokes
     Moment after{0, 0};
-    const judge::Operation* newest = nullptr;
+    const judge::RecordedOperation* newest = nullptr;
     for (std::size_t j = 0; j < i; ++j) {
       if (reads[j].op->answered_us >= reads[i].op->invoked_us || !reads[j].chosen ||
           *reads[j].chosen < after)
@@ -314,7 +314,7 @@ void check_reads(std::vector<Read>& reads, const ModelWithdrawal* w, judge::Find
     }
     out.checked();
     reads[i].chosen = earliest(reads[i].state, w, after);
-    const judge::Operation& op = *reads[i].op;
+    const judge::RecordedOperation& op = *reads[i].op;
     if (!reads[i].chosen && newest != nullptr) {
       out.violation(op.answer_at, {"stale-answer",
                                    {{"key", op.key},
@@ -341,8 +341,8 @@ void check_reads(std::vector<Read>& reads, const ModelWithdrawal* w, judge::Find
 void check_linearizable(const History& history, judge::Findings& out) {
   const Replica* replica = history.reference();
   const LedgerModel model = replay(*replica, history.settle_depth());
-  scratch::Index<scratch::Text, std::vector<const judge::Operation*>> reads;
-  for (const judge::Operation& op : history.operations) {
+  scratch::Index<scratch::Text, std::vector<const judge::RecordedOperation*>> reads;
+  for (const judge::RecordedOperation& op : history.operations) {
     if (!state_read(op).empty())
       reads[op.key].push_back(&op);
     else if (op.ok() && !op.conflict())
@@ -350,7 +350,8 @@ void check_linearizable(const History& history, judge::Findings& out) {
   }
   for (const auto& [key, ops] : reads.in_order()) {
     std::vector<Read> list;
-    for (const judge::Operation* op : ops) list.push_back({op, state_read(*op), std::nullopt});
+    for (const judge::RecordedOperation* op : ops)
+      list.push_back({op, state_read(*op), std::nullopt});
     std::stable_sort(list.begin(), list.end(), [](const Read& a, const Read& b) {
       return a.op->invoked_us < b.op->invoked_us;
     });

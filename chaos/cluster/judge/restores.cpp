@@ -73,7 +73,7 @@ class Drill {
     if (!fault_.ready_us)
       return fail({"renewed-never-back", {{"signer", fault_.victim}, {"why", fault_.stays_away}}});
     const Journal* journal = journal_of(history_, fault_.victim);
-    if (journal == nullptr || !history_.source(journal->source).whole())
+    if (journal == nullptr || !history_.source(journal->source).complete())
       return open({"renewed-journal-unreadable", {{"signer", fault_.victim}}});
     const ShareEpochs* shares = shares_of(history_, fault_.victim);
     if (shares == nullptr || !shares->founded)
@@ -95,7 +95,7 @@ class Drill {
 
   // t that kept the shares from before could sign with them for ever.
   void check_left_behind(const Journal& journal, std::uint64_t epoch) {
-    if (!history_.source(journal.source).whole()) return;  // its own invariants say so
+    if (!history_.source(journal.source).complete()) return;  // its own invariants say so
     const ShareEpochs* shares = shares_of(history_, journal.signer);
     if (shares == nullptr || shares->epochs.back().share_epoch != epoch)
       fail({"signer-kept-old-epoch", {{"signer", journal.signer}, {"epoch", epoch}}});
@@ -130,8 +130,8 @@ bool takes_share(const judge::FaultRecord& fault) {
   return fault.fired && fault.recover == targets::recover_name(targets::RecoverHow::Restored);
 }
 
-std::optional<std::int64_t> told(const History& history, const judge::FaultRecord& fault,
-                                 const char* moment) {
+std::optional<std::int64_t> logged_at_us(const History& history, const judge::FaultRecord& fault,
+                                         const char* moment) {
   for (const judge::FaultMoment& e : history.events.moments)
     if (e.fault_id == fault.fault_id && e.name == fault.victim && e.moment == moment) return e.t_us;
   return std::nullopt;
@@ -153,8 +153,8 @@ bool signed_since(const History& history, const Journal& journal, std::int64_t t
 // What shows that the share was away and is back; whether it signs comes after that.
 std::optional<judge::Finding> unreturned_share(const History& history,
                                                const judge::FaultRecord& fault) {
-  const auto gone = told(history, fault, "share_gone");
-  const auto back = told(history, fault, "share_restored");
+  const auto gone = logged_at_us(history, fault, "share_gone");
+  const auto back = logged_at_us(history, fault, "share_restored");
   if (!gone || !fault.reaped_us || *gone < *fault.reaped_us)
     return judge::Finding("share-loss-not-logged");
   if (!back || *back < *gone || !fault.ready_us || *back > *fault.ready_us)
@@ -167,8 +167,8 @@ std::optional<judge::Finding> failure_of(const History& history, const judge::Fa
   if (!fault.ready_us)
     return judge::Finding("restored-never-back",
                           {{"signer", fault.victim}, {"why", fault.stays_away}});
-  const auto gone = told(history, fault, "share_gone");
-  const auto back = told(history, fault, "share_restored");
+  const auto gone = logged_at_us(history, fault, "share_gone");
+  const auto back = logged_at_us(history, fault, "share_restored");
   for (const ShareEvent& share : history.events.released) {
     if (gone && back && share.signer == fault.victim && share.t_us > *gone && share.t_us < *back)
       return judge::Finding("signed-without-share",
@@ -201,7 +201,7 @@ bool renewed_at(const History& history, const std::string& signer, std::int64_t 
       });
 }
 
-std::string told_of_restores(const History& history) {
+std::string describe_restores(const History& history) {
   std::string out;
   for (const judge::FaultRecord& fault : history.faults) {
     if (!empties(fault)) continue;
@@ -223,7 +223,7 @@ std::optional<judge::Finding> unrestored_share(const History& history,
   if (!takes_share(fault)) return std::nullopt;
   if (auto missing = unreturned_share(history, fault)) return missing;
   const Journal* journal = journal_of(history, fault.victim);
-  if (journal == nullptr || !history.source(journal->source).whole())
+  if (journal == nullptr || !history.source(journal->source).complete())
     return judge::Finding("restored-journal-unreadable");
   if (signed_since(history, *journal, *fault.ready_us)) return std::nullopt;
   return judge::Finding("restored-share-unused");
@@ -237,16 +237,17 @@ void weigh_lost_shares(const History& history, judge::Reasons& reasons) {
   }
 }
 
-std::string told_of_lost_shares(const History& history) {
+std::string describe_lost_shares(const History& history) {
   std::map<std::string, bool> lost;  // whether it signs again, whenever it lost its share
   std::int64_t last_gone_us = 0, first_back_us = INT64_MAX;
   for (const judge::FaultRecord& fault : history.faults) {
     if (!takes_share(fault)) continue;
     bool& signs = lost.emplace(fault.victim, true).first->second;
     signs = signs && !unrestored_share(history, fault);
-    last_gone_us = std::max(last_gone_us, told(history, fault, "share_gone").value_or(INT64_MAX));
+    last_gone_us =
+        std::max(last_gone_us, logged_at_us(history, fault, "share_gone").value_or(INT64_MAX));
     first_back_us =
-        std::min(first_back_us, told(history, fault, "share_restored").value_or(INT64_MAX));
+        std::min(first_back_us, logged_at_us(history, fault, "share_restored").value_or(INT64_MAX));
   }
   if (lost.empty()) return "";
   const bool one = lost.size() == 1;

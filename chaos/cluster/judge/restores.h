@@ -30,7 +30,7 @@ void weigh_restores(const History& history, judge::Reasons& reasons);
 
 // For the run's one line: "signer-1 lost everything and signed 40 payments since"; empty where no
 // fault took everything.
-[[nodiscard]] std::string told_of_restores(const History& history);
+[[nodiscard]] std::string describe_restores(const History& history);
 
 // What is missing to prove a restore; nothing for a proven one, and for a fault of another kind.
 [[nodiscard]] std::optional<judge::Finding> unrestored_share(const History& history,
@@ -40,6 +40,6 @@ void weigh_lost_shares(const History& history, judge::Reasons& reasons);
 
 // For the run's one line: "5 signers lost their shares at once and sign again"; empty where no
 // fault took one.
-[[nodiscard]] std::string told_of_lost_shares(const History& history);
+[[nodiscard]] std::string describe_lost_shares(const History& history);
 
 }  // namespace roulette::chaos::cluster

@@ -231,7 +231,7 @@ void Timelines::build_gone(const History& history) {
     if (signer(e.name) && e.up)
       turns.push_back({e.t_us, e.at.line, e.name, false, kContinueSlackUs});
   }
-  for (const judge::Spawned& e : events.spawned) {
+  for (const judge::ProcessSpawned& e : events.spawned) {
     if (signer(e.name)) turns.push_back({e.t_us, e.at.line, e.name, false, 0});
   }
   for (const judge::FaultRecord& fault : history.faults) {
@@ -310,7 +310,7 @@ scratch::Index<scratch::Text, std::int64_t> first_signed(const History& history)
   for (const Answered& e : history.events.answers) {
     if (!e.id.empty() && state_rank(e.state) >= enough) note(e.id, e.t_us);
   }
-  for (const judge::Operation& op : history.operations) {
+  for (const judge::RecordedOperation& op : history.operations) {
     if (op.ok() && !op.id.empty() && state_rank(op.state) >= enough) note(op.id, op.answered_us);
   }
   return out;
@@ -321,7 +321,7 @@ scratch::Index<scratch::Text, scratch::Text> ids_by_key(const History& history) 
   for (const Replica& replica : history.replicas) {
     for (const WithdrawalRow& row : replica.withdrawals) out.emplace(row.key, row.withdrawal_id);
   }
-  for (const judge::Operation& op : history.operations) {
+  for (const judge::RecordedOperation& op : history.operations) {
     if (op.ok() && !op.id.empty() && !op.conflict()) out.emplace(op.key, op.id);
   }
   return out;

@@ -59,7 +59,7 @@ class Timelines {
 
 // ---- cluster_display.cpp ----
 // The timeline of each payment that a violation names, in the order of the violations.
-[[nodiscard]] std::vector<judge::PaymentStory> cluster_stories(const History& history,
+[[nodiscard]] std::vector<judge::ViolationTimeline> cluster_stories(const History& history,
                                                         const judge::Verdict& verdict);
 
 // ---- latencies.cpp ----
@@ -67,7 +67,7 @@ class Timelines {
 // coordinator.
 [[nodiscard]] scratch::Index<scratch::Text, std::int64_t> first_held(const History& history);
 // What the coordinators' replies mean, with each payment done at a time given by withdrawal id.
-[[nodiscard]] judge::Progress progress_until(const History& history,
+[[nodiscard]] judge::PaymentProgress progress_until(const History& history,
                                       const scratch::Index<scratch::Text, std::int64_t>& by_id);
 // Latencies of signing and of payments, and availability.
 void measure_cluster(const History& history, judge::Verdict& verdict);

@@ -13,7 +13,7 @@ constexpr std::int64_t kSlackUs = kTokenHangSlack.us;
 constexpr std::int64_t kLeadUs = 250'000;
 
 std::int64_t patience_us(const History& history) {
-  return std::int64_t{history.plan().token_patience_ms} * 1000;
+  return std::int64_t{history.plan().token_timeout_ms} * 1000;
 }
 
 bool hangs(const judge::FaultRecord& fault) {

@@ -12,7 +12,7 @@
 namespace roulette::chaos::cluster {
 namespace {
 
-bool same_words(const judge::Operation& op, const Answered& told) {
+bool same_words(const judge::RecordedOperation& op, const Answered& told) {
   return told.status == op.status && told.id == op.id && told.state == op.state &&
          told.txid == op.txid;
 }
@@ -72,16 +72,16 @@ class Checkpoints {
 
 void check_answers_told(const History& history, judge::Findings& out) {
   scratch::Set<const Answered*> used;
-  std::vector<const judge::Operation*> answered;
-  for (const judge::Operation& op : history.operations) {
+  std::vector<const judge::RecordedOperation*> answered;
+  for (const judge::RecordedOperation& op : history.operations) {
     if (op.answered && op.status != 0) answered.push_back(&op);
   }
   // The earliest answer takes the earliest telling that fits: then no later one lacks its own.
   std::stable_sort(answered.begin(), answered.end(),
-                   [](const judge::Operation* a, const judge::Operation* b) {
+                   [](const judge::RecordedOperation* a, const judge::RecordedOperation* b) {
                      return a->answered_us < b->answered_us;
                    });
-  for (const judge::Operation* op : answered) {
+  for (const judge::RecordedOperation* op : answered) {
     const auto meanwhile =
         judge::events_between(history.events.answers, op->invoked_us, op->answered_us);
     const auto found = std::ranges::find_if(meanwhile, [&](const Answered& e) {

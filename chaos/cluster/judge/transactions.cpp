@@ -236,7 +236,7 @@ class Policy {
         form_(history.scheme().signatures),
         key_(*history.wallet_key()),
         wallet_(*history.wallet_script()) {
-    for (const judge::ClientKey& key : history.keys) keys_.emplace(key.key, &key);
+    for (const judge::RecordedKey& key : history.keys) keys_.emplace(key.key, &key);
     read_genesis();
   }
 
@@ -414,7 +414,7 @@ class Policy {
   }
 
   // The word of the client's own record, under the key that stands there: nobody else asks.
-  void check_request(const SigningRecord& record, const Known& known, const judge::ClientKey& key,
+  void check_request(const SigningRecord& record, const Known& known, const judge::RecordedKey& key,
                      const std::string& signer) {
     if (!history_.client_key) return;
     const judge::RequestingClient& client = *history_.client_key;
@@ -447,7 +447,7 @@ class Policy {
                             {"signed-key-of-no-client",
                              {{"signer", signer}, {"txid", record.txid}, {"key", known.row->key}}});
     }
-    const judge::ClientKey& key = *client->second;
+    const judge::RecordedKey& key = *client->second;
     check_request(record, known, key, signer);
     std::size_t payments = 0, changes = 0;
     for (const bitcoin::TxOut& output : known.tx.outputs) {
@@ -626,7 +626,7 @@ class Policy {
   crypto::WalletKey key_;
   Bytes wallet_;
   std::int64_t most_fee_sat_ = kDefaultWithdrawalFeeSat;
-  scratch::Index<scratch::Text, const judge::ClientKey*> keys_;
+  scratch::Index<scratch::Text, const judge::RecordedKey*> keys_;
   scratch::Index<scratch::Text, Planned> known_;  // by txid
   std::vector<scratch::Text> in_row_order_;
   scratch::Set<scratch::Text> judged_, bytes_seen_;

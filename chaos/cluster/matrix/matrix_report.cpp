@@ -103,7 +103,7 @@ record::CellResult result_of(const Cell& cell) {
   record::CellResult out;
   out.id = cell.id();
   out.point = cell.point.point;
-  out.blow = blow_name(cell.blow);
+  out.fault = blow_name(cell.blow);
   out.victims = victims_name(cell.victims);
   out.occurrence = occurrence_name(cell.occurrence);
   out.expected = expectation_name(cell.expected);
@@ -146,13 +146,13 @@ std::string matrix_json(const MatrixReport& report) {
   out["list"] = Json::array();
   for (const record::CellResult& cell : report.cells) {
     Json line{{"cell", cell.id},         {"point", cell.point},
-              {"blow", cell.blow},       {"victims", cell.victims},
+              {"blow", cell.fault},       {"victims", cell.victims},
               {"occurrence", cell.occurrence}, {"expected", cell.expected},
               {"status", record::status_name(cell.status)}};
     if (cell.status != record::CellStatus::Exercised) line["reason"] = cell.reason;
     line["scheme"] = cell.scheme;
-    line["struck"] = cell.struck;
-    line["life"] = cell.life;
+    line["struck"] = cell.victim_names;
+    line["life"] = cell.run_folder;
     line["fault_id"] = cell.fault_id;
     line["took_ms"] = cell.took_ms;
     out["list"].push_back(std::move(line));
@@ -163,7 +163,7 @@ std::string matrix_json(const MatrixReport& report) {
 std::string matrix_junit(const MatrixReport& report) {
   return record::cells_junit("roulette matrix " + report.kind, report.cells,
                              [](const record::CellResult& cell) {
-                               return cell.blow + "/" + cell.victims + "/" + cell.occurrence;
+                               return cell.fault + "/" + cell.victims + "/" + cell.occurrence;
                              });
 }
 
@@ -176,12 +176,12 @@ std::string matrix_heat_map(const MatrixReport& report) {
     const std::string role = cell.point.substr(0, cell.point.find('.'));
     record::note_once(roles, role);
     Block& block = blocks[role];
-    record::note_once(block.blows, cell.blow);
-    record::note_once(block.victims[cell.blow], cell.victims);
-    record::note_once(columns[cell.blow], cell.victims);
+    record::note_once(block.blows, cell.fault);
+    record::note_once(block.victims[cell.fault], cell.victims);
+    record::note_once(columns[cell.fault], cell.victims);
     record::note_once(block.points, cell.point);
     const auto [slot, first] =
-        block.at[cell.point].emplace(cell.blow + "/" + cell.victims, cell.status);
+        block.at[cell.point].emplace(cell.fault + "/" + cell.victims, cell.status);
     if (!first) slot->second = std::max(slot->second, cell.status);
   }
   for (const auto& [role, block] : blocks) {

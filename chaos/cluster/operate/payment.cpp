@@ -112,25 +112,28 @@ class Api {
   Answer ask(runtime::HttpCall call, Duration limit) {
     call.headers.emplace_back("authorization", "Bearer " + token_);
     const Instant end = now() + std::min(kCallDeadline, limit);
-    const auto told = std::make_shared<std::vector<Told>>();
+    const auto received = std::make_shared<std::vector<Received>>();
     std::size_t calls = 0;
     const auto over = [&] {
-      return told->size() == calls || std::ranges::any_of(*told, &Told::last_word);
+      return received->size() == calls || std::ranges::any_of(*received, &Received::last_word);
     };
     do {
       const std::size_t by = (first_ + calls++) % clients_.size();
       call.deadline = end - now();
-      clients_[by]->call(call, [told, by](Answer said) { told->push_back({by, std::move(said)}); });
+      clients_[by]->call(call, [received, by](Answer said) {
+        received->push_back({by, std::move(said)});
+      });
     } while (!loop_.run_until(over, kSilence) && calls < clients_.size() && now() < end);
     const bool in_time = loop_.run_until(over, kCallDeadline + seconds(1));
-    if (const auto last = std::ranges::find_if(*told, &Told::last_word); last != told->end()) {
+    if (const auto last = std::ranges::find_if(*received, &Received::last_word);
+        last != received->end()) {
       first_ = last->by;
       return last->answer;
     }
     first_ = (first_ + 1) % clients_.size();
     if (!in_time) return Error{ErrorKind::Network, "no answer in time"};
-    const auto doubt = std::ranges::find_if(*told, &Told::in_doubt);
-    return doubt == told->end() ? told->front().answer : doubt->answer;
+    const auto doubt = std::ranges::find_if(*received, &Received::in_doubt);
+    return doubt == received->end() ? received->front().answer : doubt->answer;
   }
 
   void pause(Duration how_long) {
@@ -138,7 +141,7 @@ class Api {
   }
 
  private:
-  struct Told {
+  struct Received {
     std::size_t by = 0;
     Answer answer;
 

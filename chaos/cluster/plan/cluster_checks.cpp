@@ -233,7 +233,7 @@ Found cluster_defect(const Experiment& file) {
     return PlanDefect{"/cluster/threshold", shape.error().message};
   if (const Status log = check_log(plan); !log)
     return PlanDefect{"/cluster/log", log.error().message};
-  if (plan.token_patience_ms != ClusterPlan().token_patience_ms && !has_token(plan))
+  if (plan.token_timeout_ms != ClusterPlan().token_timeout_ms && !has_token(plan))
     return PlanDefect{"/cluster/token_patience_ms",
                       "no signer of this cluster has a token: use scheme hsm, or vault token"};
   for (const std::string& id : file.require) {

@@ -95,7 +95,7 @@ void read_cluster(const json& object, ClusterPlan& plan) {
   read_key(object, "nodes", plan.nodes);
   read_key(object, "block_interval_ms", plan.block_interval_ms);
   read_key(object, "snapshot_interval", plan.snapshot_interval);
-  read_key(object, "token_patience_ms", plan.token_patience_ms);
+  read_key(object, "token_patience_ms", plan.token_timeout_ms);
   plan.sites = read_cluster_sites(object, plan);
 }
 

@@ -36,7 +36,7 @@ struct ClusterPlan {
   std::uint32_t block_interval_ms = 1000;                         // steady mining
   std::uint64_t snapshot_interval = default_snapshot_interval();  // entries; 0: no snapshot
   std::uint32_t commit_delay_ms = 0;  // of journals and tables; no file sets it (`roulette bench`)
-  std::uint32_t token_patience_ms = 5000;  // a token silent for longer ends its signer
+  std::uint32_t token_timeout_ms = 5000;  // a token silent for longer ends its signer
   bool faulty_tokens = false;  // some fault is a token's: the module that can have it is loaded
   std::set<ProcessName> lose_power;  // whom some fault can strike so: these are watched for it
   experiment::SitePlan sites;

@@ -78,13 +78,13 @@ Status read_host_keys(const std::string& file, HostKeys& out) {
     ++number;
     if (line.empty()) continue;
     const std::string where = file + ":" + std::to_string(number) + ": ";
-    const json told = json::parse(line, nullptr, false);
-    const bool text = told.is_object() && told.value("name", json()).is_string() &&
-                      told.value("host_key", json()).is_string();
+    const json output = json::parse(line, nullptr, false);
+    const bool text = output.is_object() && output.value("name", json()).is_string() &&
+                      output.value("host_key", json()).is_string();
     const auto key =
-        text ? array_from_hex<33>(told.at("host_key").get<std::string>()) : std::nullopt;
+        text ? array_from_hex<33>(output.at("host_key").get<std::string>()) : std::nullopt;
     if (!key) return usage(where + "is not output of `roulette-signer make-host-key`");
-    const auto name = told.at("name").get<std::string>();
+    const auto name = output.at("name").get<std::string>();
     const auto [kept, is_new] = out.emplace(name, *key);
     if (!is_new && kept->second != *key)
       return usage(where + name + " is listed twice, with different keys");
@@ -152,9 +152,9 @@ Result<std::string> take_key(const fs::path& deployment, const fs::path& proof) 
   if (!wish) return wish.error();
   const auto members = runtime::read_members_file(key_folder(deployment) / "members.json");
   if (!members) return members.error();
-  const auto told = runtime::read_key_proof(proof);
-  if (!told) return told.error();
-  const auto proven = crypto::proven_group(*members, *told);
+  const auto output = runtime::read_key_proof(proof);
+  if (!output) return output.error();
+  const auto proven = crypto::proven_group(*members, *output);
   if (!proven) return Error{ErrorKind::Preflight, proof.string() + ": " + proven.error().message};
   const auto group =
       crypto::scheme_by_name(members->scheme)
@@ -190,7 +190,7 @@ Result<std::string> take_key(const fs::path& deployment, const fs::path& proof) 
   for (const fs::path& folder : *coordinators)
     if (const Status written = runtime::write_group_file(folder / "group.json", **group); !written)
       return written.error();
-  const Status kept = runtime::write_key_proof(key_folder(deployment) / "key-proof.json", *told);
+  const Status kept = runtime::write_key_proof(key_folder(deployment) / "key-proof.json", *output);
   if (!kept) return kept.error();
   if (const Status written = runtime::write_group_file(own, **group); !written)
     return written.error();

@@ -93,9 +93,9 @@ Status end_next(const fs::path& folder) {
     return Error{
         ErrorKind::Preflight,
         name + " is not running and was not restarted: check its log, then run this again"};
-  const bool told = ::syscall(SYS_pidfd_send_signal, fd.get(), SIGTERM, nullptr, 0) == 0;
+  const bool signalled = ::syscall(SYS_pidfd_send_signal, fd.get(), SIGTERM, nullptr, 0) == 0;
   pollfd ends{fd.get(), POLLIN, 0};
-  if (told && ::poll(&ends, 1, kStopMs) > 0) return {};
+  if (signalled && ::poll(&ends, 1, kStopMs) > 0) return {};
   return Error{ErrorKind::Preflight, name + " does not exit on SIGTERM: kill process " +
                                          std::to_string(*pid) + ", then run this again"};
 }

@@ -336,15 +336,15 @@ class Renewer {
   }
 
   Result<crypto::PubKey33> host_key_of(const std::string& name) {
-    const fs::path told = folder() / (name + ".host-key.json");
+    const fs::path output = folder() / (name + ".host-key.json");
     plan_.on_step("host key of " + name);
     const Status made = run_with_passphrase(
         own(name, {plan_.signer, "make-host-key", "--config", part_config(name).string()}),
-        passphrase_of(name), told);
+        passphrase_of(name), output);
     if (!made) return made.error().with_context(name);
-    const auto read = read_json(told);
+    const auto read = read_json(output);
     const auto key = read ? array_from_hex<33>(read->value("host_key", "")) : std::nullopt;
-    if (!key) return Error{ErrorKind::Internal, told.string() + ": contains no host key"};
+    if (!key) return Error{ErrorKind::Internal, output.string() + ": contains no host key"};
     return *key;
   }
 
@@ -441,7 +441,8 @@ class Renewer {
       sources.push_back(out->string());
     }
     for (const std::uint16_t one : shareless_)
-      if (const Status there = found(signer_name(one), sources, *ledger); !there) return there;
+      if (const Status there = create_journal(signer_name(one), sources, *ledger); !there)
+        return there;
     return {};
   }
 
@@ -455,8 +456,8 @@ class Renewer {
   }
 
   // Founded in the ceremony's folder, for its own is in use; one rename brings it there.
-  Status found(const std::string& name, const std::vector<std::string>& sources,
-               const fs::path& ledger) {
+  Status create_journal(const std::string& name, const std::vector<std::string>& sources,
+                        const fs::path& ledger) {
     const std::string journal = "journal." + epoch_name(epoch_) + ".sqlite";
     if (!fs::exists(work_ / name / journal)) {
       auto config = read_json(part_config(name));
@@ -472,11 +473,11 @@ class Renewer {
       for (const std::string& source : sources) argv.insert(argv.end(), {"--from", source});
       const fs::path said = folder() / (name + ".founded.json");
       plan_.on_step("journal of " + name);
-      const Status founded = run_with_passphrase(own(name, argv), passphrase_of(name), said);
-      if (!founded) return founded.error().with_context(name);
-      const auto told = read_json(said);
-      if (!told) return told.error();
-      report_.journals.push_back(told->dump());
+      const Status created = run_with_passphrase(own(name, argv), passphrase_of(name), said);
+      if (!created) return created.error().with_context(name);
+      const auto output = read_json(said);
+      if (!output) return output.error();
+      report_.journals.push_back(output->dump());
       std::error_code failed;
       fs::rename(folder() / name / journal, work_ / name / journal, failed);
       if (failed) return Error{ErrorKind::Io, name + ": its journal: " + failed.message()};

@@ -8,26 +8,26 @@
 #include <string>
 #include <vector>
 
+#include "chaos/cluster/sim/process_table.h"
 #include "chaos/cluster/sim/world_budget.h"
 #include "chaos/cluster/sim/world_part.h"
-#include "chaos/cluster/sim/world_seats.h"
 
 namespace roulette::chaos::cluster::sim {
 
 class Processes;
 
-class AlteredReplicas : Part {
+class AlteredReplicas : WorldPart {
  public:
   AlteredReplicas(Ground& ground, Budget& budget, Processes& processes)
-      : Part(ground), budget_(budget), processes_(processes) {}
+      : WorldPart(ground), budget_(budget), processes_(processes) {}
 
-  bool alter(Seat& seat);  // from the next withdrawal on that it applies
+  bool alter(SimProcess& process);  // from the next withdrawal on that it applies
   // The log's entry as that replica's memory has it.
-  [[nodiscard]] std::vector<wire::Command> remembered(LedgerSeat& seat,
+  [[nodiscard]] std::vector<wire::Command> remembered(SimLedger& process,
                                                       std::vector<wire::Command> commands);
-  void stopped(LedgerSeat& seat, const std::string& reason);
+  void stopped(SimLedger& process, const std::string& reason);
   // Its memory is gone, with the process or for a snapshot's.
-  void forget(LedgerSeat& seat);
+  void forget(SimLedger& process);
 
  private:
   Budget& budget_;

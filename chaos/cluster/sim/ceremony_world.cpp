@@ -49,7 +49,7 @@ CeremonyPlan draw_ceremony(std::uint64_t seed) {
   if (draws.below(2) == 0) plan.slow_disk = static_cast<std::uint16_t>(draws.below(plan.members));
   if (draws.below(2) == 0) {
     plan.lie = static_cast<Lie>(draws.between(1, static_cast<int>(CeremonyPlan::kLastLie)));
-    plan.liar = static_cast<std::uint16_t>(draws.below(plan.members));
+    plan.byzantine = static_cast<std::uint16_t>(draws.below(plan.members));
   }
   const bool of_renewals = plan.lie == Lie::Part || plan.lie == Lie::OtherKey;
   if (of_renewals || draws.below(2) == 0) plan.renews = draw_old(draws, plan.members);
@@ -219,7 +219,7 @@ void CeremonyWorld::coordinator_hears(std::size_t i) {
   Member& m = members_[i];
   auto [round, message] = std::move(m.from_it.front());
   m.from_it.pop_front();
-  if (i == plan_.liar) spoil(message);
+  if (i == plan_.byzantine) spoil(message);
   say("the coordinator receives from " + name_of(i) + ": " + std::string(wc::name_of(message)) +
       " of round " + std::to_string(round));
   ++heard;
@@ -270,7 +270,7 @@ void CeremonyWorld::perform(Ceremony::Effects& effects) {
 void CeremonyWorld::spoil(wc::ToCoordinator& message) const {
   if (auto* first = std::get_if<wc::First>(&message); first != nullptr && plan_.lie == Lie::Share) {
     // Shares stand last, by member; its own would hurt nobody else.
-    const std::size_t behind = plan_.liar + 1U == members_.size() ? 32 : 0;
+    const std::size_t behind = plan_.byzantine + 1U == members_.size() ? 32 : 0;
     first->message[first->message.size() - 1 - behind] ^= 1;
   } else if (first != nullptr && plan_.lie == Lie::Part) {
     (*first->shift)[31] ^= 1;
@@ -287,9 +287,9 @@ void CeremonyWorld::spoil(wc::ToCoordinator& message) const {
 }
 
 bool CeremonyWorld::spoil(std::size_t i, wc::ToMember& message) {
-  if (i != plan_.liar) return false;
+  if (i != plan_.byzantine) return false;
   if (auto* establish = std::get_if<wc::Establish>(&message)) {
-    if (plan_.lie == Lie::Keepers) establish->kept.back()[40] ^= 1;
+    if (plan_.lie == Lie::OthersKeeping) establish->kept.back()[40] ^= 1;
     if (plan_.lie == Lie::TrialProof) establish->trials.back()[40] ^= 1;
   }
   if (auto* certificate = std::get_if<wc::Certificate>(&message);
@@ -375,8 +375,8 @@ void CeremonyWorld::judge_end() {
   judge_shares();
   if (plan_.coordinator_lies()) return;  // it may stop everything, and no more
   if (plan_.member_lies()) {
-    if (!blamed_ || blamed_->member != SignerId(plan_.liar))
-      object("liar-named", name_of(plan_.liar) + " was Byzantine; blamed: " +
+    if (!blamed_ || blamed_->member != SignerId(plan_.byzantine))
+      object("liar-named", name_of(plan_.byzantine) + " was Byzantine; blamed: " +
                                (blamed_ ? blamed_->why : std::string("nobody")));
     return;
   }
@@ -413,7 +413,7 @@ void CeremonyWorld::object(const char* id, const std::string& text) {
 }
 
 void CeremonyWorld::say(const std::string& line) const {
-  if (tell) tell(line);
+  if (log_line) log_line(line);
 }
 
 }  // namespace roulette::chaos::cluster::sim

@@ -24,7 +24,7 @@
 namespace roulette::chaos::cluster::sim {
 
 struct CeremonyPlan {
-  // Of the member `liar`, or of the coordinator towards it.
+  // Of the member `byzantine`, or of the coordinator towards it.
   enum class Lie : std::uint8_t {
     None,
     Share,          // that does not fit its commitment
@@ -32,7 +32,7 @@ struct CeremonyPlan {
     TrialShare,     // a wrong one
     Keeping,        // a word that is not its own
     Part,           // of a renewal: a wrong part of the key that stays
-    Keepers,        // the coordinator: another's word on keeping the key
+    OthersKeeping,  // the coordinator: another's word on keeping the key
     TrialProof,     // the coordinator: a test signature
     ForeignKey,     // the coordinator: another group's key to adopt
     RepeatedTrial,  // the coordinator: the same test a second time
@@ -50,12 +50,12 @@ struct CeremonyPlan {
   std::uint16_t threshold = 2;
   unsigned kills = 0;
   Lie lie = Lie::None;
-  std::uint16_t liar = 0;
+  std::uint16_t byzantine = 0;
   std::optional<std::uint16_t> slow_disk;  // whose writes mostly end when nothing else can happen
   std::optional<Old> renews = {};
 
   [[nodiscard]] bool member_lies() const { return lie >= Lie::Share && lie <= Lie::Part; }
-  [[nodiscard]] bool coordinator_lies() const { return lie >= Lie::Keepers; }
+  [[nodiscard]] bool coordinator_lies() const { return lie >= Lie::OthersKeeping; }
 };
 [[nodiscard]] CeremonyPlan draw_ceremony(std::uint64_t seed);
 
@@ -79,7 +79,7 @@ class CeremonyWorld {
   [[nodiscard]] bool all_left() const;  // everybody was told that all is done
   std::uint64_t kills = 0;              // that happened
   std::uint64_t heard = 0;              // messages
-  std::function<void(const std::string& line)> tell;
+  std::function<void(const std::string& line)> log_line;
 
  private:
   using ToMember = std::pair<std::uint32_t, wire::ceremony::ToMember>;

@@ -52,7 +52,7 @@ void Eavesdropper::hear_request(ProcessName from, const wire::SignRequest& reque
   requests_.emplace_back(from, request);
 }
 
-BootId Eavesdropper::life_heard(std::uint16_t coordinator, std::uint16_t signer) const {
+BootId Eavesdropper::incarnation_heard(std::uint16_t coordinator, std::uint16_t signer) const {
   const auto heard = nonces_.find({coordinator, signer});
   return heard == nonces_.end() ? BootId{} : heard->second.epoch;
 }
@@ -69,7 +69,7 @@ bool Eavesdropper::renew_nonces(wire::SignRequest& request, std::uint16_t target
                                 std::uint16_t whose) {
   request.signers.clear();
   renew_attempt(request);
-  request.group = wallets_.of(seats_.signers[target].share_epoch).group->id();
+  request.group = wallets_.of(process_table_.signers[target].share_epoch).group->id();
   const std::size_t nonces = scheme_.facts().nonces_for(request.prevouts.size());
   for (const std::uint16_t member : members_for(options_.shape, target, true)) {
     Nonces& heard = nonces_[{whose, member}];
@@ -89,7 +89,7 @@ bool Eavesdropper::give_session(std::uint16_t whose, CoordinatorLie as, SignerId
   if (members.size() < options_.shape.threshold) return false;
   request.signers.clear();
   renew_attempt(request);
-  request.group = wallets_.of(seats_.signers[target.value()].share_epoch).group->id();
+  request.group = wallets_.of(process_table_.signers[target.value()].share_epoch).group->id();
   const std::size_t nonces = scheme_.facts().nonces_for(request.prevouts.size());
   for (const std::uint16_t member : members) {
     const auto heard = nonces_.find({whose, member});
@@ -110,8 +110,8 @@ std::vector<std::uint16_t> Eavesdropper::bound_to(const wire::SignRequest& reque
   if (!tx) return {};
   const Hash32 txid = bitcoin::txid(*tx);
   std::vector<std::uint16_t> bound;
-  for (const SignerSeat& seat : seats_.signers) {
-    if (!seat.up) continue;
+  for (const SimSigner& process : process_table_.signers) {
+    if (!process.up) continue;
     const auto holds = [&](const std::vector<signer::Record>& records) {
       return std::any_of(records.begin(), records.end(), [&](const signer::Record& record) {
         const auto* signing = std::get_if<signer::SigningRecord>(&record.body);
@@ -119,20 +119,20 @@ std::vector<std::uint16_t> Eavesdropper::bound_to(const wire::SignRequest& reque
       });
     };
     // What a quarantined signer forgot it must refuse as well: it signs nothing at all.
-    if (holds(seat.durable) || seat.known_at_founding.contains(txid) ||
-        (seat.quarantined && holds(seat.taken))) {
-      bound.push_back(seat.name.index);
+    if (holds(process.durable) || process.known_at_creation.contains(txid) ||
+        (process.quarantined && holds(process.taken))) {
+      bound.push_back(process.name.index);
     }
   }
   return bound;
 }
 
 bool Eavesdropper::consumed(std::uint16_t signer, const wire::SignRequest& request) const {
-  const SignerSeat& seat = seats_.signers[signer];
+  const SimSigner& process = process_table_.signers[signer];
   for (const wire::SessionSigner& listed : request.signers) {
     if (listed.id.value() != signer) continue;
-    if (listed.epoch != seat.boot) return true;
-    for (const signer::Record& record : seat.durable) {
+    if (listed.epoch != process.boot) return true;
+    for (const signer::Record& record : process.durable) {
       const auto* signing = std::get_if<signer::SigningRecord>(&record.body);
       if (signing == nullptr) continue;
       for (const wire::PubNonce& nonce : signing->own_nonces) {

@@ -11,24 +11,24 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/cluster/sim/process_table.h"
 #include "chaos/cluster/sim/world_part.h"
-#include "chaos/cluster/sim/world_seats.h"
 
 namespace roulette::chaos::cluster::sim {
 
 class Witness;
 
-class Eavesdropper : Part {
+class Eavesdropper : WorldPart {
  public:
   using Heard = std::pair<ProcessName, wire::SignRequest>;  // from whom
-  Eavesdropper(Ground& ground, const Seats& seats, Witness& witness)
-      : Part(ground), seats_(seats), witness_(witness) {}
+  Eavesdropper(Ground& ground, const ProcessTable& process_table, Witness& witness)
+      : WorldPart(ground), process_table_(process_table), witness_(witness) {}
 
   void hear(ProcessName coordinator, ProcessName from, const wire::Message& message);
   void hear_request(ProcessName from, const wire::SignRequest& request);
   [[nodiscard]] const std::deque<Heard>& requests() const { return requests_; }
   // The life of that signer whose nonces the coordinator has.
-  [[nodiscard]] BootId life_heard(std::uint16_t coordinator, std::uint16_t signer) const;
+  [[nodiscard]] BootId incarnation_heard(std::uint16_t coordinator, std::uint16_t signer) const;
 
   // Puts nonces of `whose` connections into the request, for t signers with the target in it. The
   // target's are used up. False: too few were heard.
@@ -55,7 +55,7 @@ class Eavesdropper : Part {
     BootId epoch;
     std::vector<wire::PubNonce> fresh;
   };
-  const Seats& seats_;
+  const ProcessTable& process_table_;
   Witness& witness_;
   std::map<std::pair<std::uint16_t, std::uint16_t>, Nonces> nonces_;  // by coordinator and signer
   std::deque<Heard> requests_;

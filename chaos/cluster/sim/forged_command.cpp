@@ -22,8 +22,8 @@ Hash32 nothing_known(std::uint64_t number) {
 }
 
 template <class F>
-std::optional<WithdrawalView> some_view(const ledger::State& books, F&& fits) {
-  const std::vector<WithdrawalView> all = books.all();
+std::optional<WithdrawalView> some_view(const ledger::State& ledger_state, F&& fits) {
+  const std::vector<WithdrawalView> all = ledger_state.all();
   const auto at = std::find_if(all.begin(), all.end(), fits);
   return at == all.end() ? std::nullopt : std::optional(*at);
 }
@@ -51,10 +51,11 @@ wire::Withdraw asked_for(const Insider& insider, const std::string& key, std::in
 }
 
 std::optional<wire::CommandBody> forged_withdraw(const Insider& insider, CoordinatorLie as,
-                                                 const ledger::State& books, std::uint64_t number) {
+                                                 const ledger::State& ledger_state,
+                                                 std::uint64_t number) {
   const std::string key = "forged-" + std::to_string(number);
   wire::Withdraw withdraw = asked_for(insider, key, 20'000);
-  const auto known = some_view(books, [](const WithdrawalView&) { return true; });
+  const auto known = some_view(ledger_state, [](const WithdrawalView&) { return true; });
   switch (as) {
     case CoordinatorLie::KeyConflict:
       if (!known) return std::nullopt;
@@ -78,7 +79,8 @@ std::optional<wire::CommandBody> forged_withdraw(const Insider& insider, Coordin
 }
 
 std::optional<wire::CommandBody> forged_signed(const Insider& insider, CoordinatorLie as,
-                                               const ledger::State& books, std::uint64_t number) {
+                                               const ledger::State& ledger_state,
+                                               std::uint64_t number) {
   const auto of = [](const WithdrawalView& view, std::size_t signatures) {
     wire::Signed command{view.id, view.planned ? view.planned->txid : Hash32{}, {}, {}, {}};
     command.signatures.resize(signatures, ByteArray<64>{1});
@@ -90,26 +92,26 @@ std::optional<wire::CommandBody> forged_signed(const Insider& insider, Coordinat
     return of(unknown, 1);
   }
   if (as == CoordinatorLie::SignedUnplanned) {
-    const auto view = some_view(books, [](const WithdrawalView& v) { return !v.planned; });
+    const auto view = some_view(ledger_state, [](const WithdrawalView& v) { return !v.planned; });
     if (view) return of(*view, 1);
-    return forged_withdraw(insider, as, books, number);  // there will be one
+    return forged_withdraw(insider, as, ledger_state, number);  // there will be one
   }
   if (as == CoordinatorLie::SignedAgain) {
-    const auto view = some_view(books, is_signed);
+    const auto view = some_view(ledger_state, is_signed);
     if (!view) return std::nullopt;
     return of(*view, view->planned->prevouts.size());
   }
-  const auto view = some_view(books, in_signing);
+  const auto view = some_view(ledger_state, in_signing);
   if (!view) return std::nullopt;
   wire::Signed command = of(*view, view->planned->prevouts.size());
   if (as == CoordinatorLie::SignedOtherTx) command.txid[0] ^= 1;
   if (as == CoordinatorLie::SignedTooFew) command.signatures.pop_back();
   if (as != CoordinatorLie::SignedOfAnother) return command;
-  const auto other = some_view(books, is_signed);
+  const auto other = some_view(ledger_state, is_signed);
   if (!other) return std::nullopt;
   const auto tx = bitcoin::parse_transaction(other->signed_tx);
   ROULETTE_ASSERT(tx.ok());
-  const wire::Genesis& genesis = *books.genesis();
+  const wire::Genesis& genesis = *ledger_state.genesis();
   const auto good = bitcoin::signature_in(genesis.signature_form, genesis.wallet_output_key,
                                           tx->inputs[0].witness);
   ROULETTE_ASSERT(good.has_value());
@@ -117,11 +119,12 @@ std::optional<wire::CommandBody> forged_signed(const Insider& insider, Coordinat
   return command;
 }
 
-std::optional<wire::CommandBody> forged_broadcast(CoordinatorLie as, const ledger::State& books,
+std::optional<wire::CommandBody> forged_broadcast(CoordinatorLie as,
+                                                  const ledger::State& ledger_state,
                                                   std::uint64_t number) {
   if (as == CoordinatorLie::BroadcastUnknown)
     return wire::Broadcast{wire::withdrawal_id_of("unknown-" + std::to_string(number)), {}};
-  const auto view = some_view(books, [](const WithdrawalView& v) {
+  const auto view = some_view(ledger_state, [](const WithdrawalView& v) {
     return is_signed(v) && v.state != wire::WithdrawalState::Signed;
   });
   if (!view) return std::nullopt;
@@ -130,9 +133,9 @@ std::optional<wire::CommandBody> forged_broadcast(CoordinatorLie as, const ledge
   return command;
 }
 
-wire::CommandBody forged_block(CoordinatorLie as, const ledger::State& books,
+wire::CommandBody forged_block(CoordinatorLie as, const ledger::State& ledger_state,
                                std::uint64_t number) {
-  const wire::ChainTip tip = books.tip();
+  const wire::ChainTip tip = ledger_state.tip();
   wire::BlockConnected block{nothing_known(number), tip.hash, tip.height + 1, {}, {}};
   switch (as) {
     case CoordinatorLie::BlockElsewhere:
@@ -153,8 +156,9 @@ wire::CommandBody forged_block(CoordinatorLie as, const ledger::State& books,
 }  // namespace
 
 std::optional<wire::CommandBody> forged_command(const Insider& insider, CoordinatorLie as,
-                                                const ledger::State& books, std::uint64_t number) {
-  if (!books.genesis()) return std::nullopt;
+                                                const ledger::State& ledger_state,
+                                                std::uint64_t number) {
+  if (!ledger_state.genesis()) return std::nullopt;
   switch (as) {
     case CoordinatorLie::SignedUnknown:
     case CoordinatorLie::SignedUnplanned:
@@ -162,24 +166,24 @@ std::optional<wire::CommandBody> forged_command(const Insider& insider, Coordina
     case CoordinatorLie::SignedTooFew:
     case CoordinatorLie::SignedOfAnother:
     case CoordinatorLie::SignedAgain:
-      return forged_signed(insider, as, books, number);
+      return forged_signed(insider, as, ledger_state, number);
     case CoordinatorLie::BroadcastUnknown:
     case CoordinatorLie::BroadcastOtherTx:
     case CoordinatorLie::BroadcastAgain:
-      return forged_broadcast(as, books, number);
+      return forged_broadcast(as, ledger_state, number);
     case CoordinatorLie::BlockElsewhere:
     case CoordinatorLie::BlockTooHigh:
     case CoordinatorLie::BlockTooLong:
     case CoordinatorLie::BlockNotTheTip:
-      return forged_block(as, books, number);
+      return forged_block(as, ledger_state, number);
     case CoordinatorLie::KeyConflict:
     case CoordinatorLie::NoKey:
     case CoordinatorLie::IdTaken:
     case CoordinatorLie::AnotherDigest:
     case CoordinatorLie::NoClientAsked:
-      return forged_withdraw(insider, as, books, number);
+      return forged_withdraw(insider, as, ledger_state, number);
     case CoordinatorLie::GenesisAgain:
-      return *books.genesis();
+      return *ledger_state.genesis();
     case CoordinatorLie::CheckpointOfAnother:
     case CoordinatorLie::CheckpointForwarded:
       return wire::Checkpoint{LedgerId(1), 8 * (number + 1), nothing_known(number)};

@@ -25,7 +25,7 @@ namespace roulette::chaos::cluster::sim {
 // Nothing: the books hold nothing yet that this could be a lie about.
 [[nodiscard]] std::optional<wire::CommandBody> forged_command(const Insider& insider,
                                                               CoordinatorLie as,
-                                                              const ledger::State& books,
+                                                              const ledger::State& ledger_state,
                                                               std::uint64_t number);
 
 }  // namespace roulette::chaos::cluster::sim

@@ -91,9 +91,9 @@ void check_restarts(const Records& records, std::vector<Violation>& out) {
     std::set<SignerId> needed;
     bool member_lost = false;
   };
-  std::map<std::pair<CoordinatorId, std::uint64_t>, std::map<Hash32, Session>> lives;
+  std::map<std::pair<CoordinatorId, std::uint64_t>, std::map<Hash32, Session>> incarnations;
   for (const CoordinatorNote& note : records.notes) {
-    auto& sessions = lives[{note.coordinator, note.life}];
+    auto& sessions = incarnations[{note.coordinator, note.life}];
     if (const auto* opened = note.fact<coordinator::SessionOpened>())
       sessions[opened->session_digest].needed = {opened->signers.begin(), opened->signers.end()};
     if (const auto* share = note.fact<coordinator::ShareReceived>())
@@ -115,9 +115,9 @@ void check_open_sessions(const Records& records, std::vector<Violation>& out) {
     WithdrawalId withdrawal;
     std::size_t missing = 0;  // shares
   };
-  std::map<std::pair<CoordinatorId, std::uint64_t>, std::map<Hash32, Session>> lives;
+  std::map<std::pair<CoordinatorId, std::uint64_t>, std::map<Hash32, Session>> incarnations;
   for (const CoordinatorNote& note : records.notes) {
-    auto& open = lives[{note.coordinator, note.life}];
+    auto& open = incarnations[{note.coordinator, note.life}];
     if (const auto* ended = note.fact<coordinator::SessionCancelled>())
       open.erase(ended->session_digest);
     if (const auto* share = note.fact<coordinator::ShareReceived>()) {

@@ -15,7 +15,7 @@ namespace roulette::chaos::cluster::sim {
 namespace {
 
 constexpr Range kBetweenLies{milliseconds(10), milliseconds(150)};
-constexpr Duration kClientPatience = milliseconds(1500);
+constexpr Duration kLyingClientTimeout = milliseconds(1500);
 
 struct ClientsLie {
   coordinator::ClientRequestBody body;
@@ -114,14 +114,15 @@ void LyingClients::lie(const Fault& fault) {
     as = static_cast<ClientLie>(
         prng_.between(static_cast<std::int64_t>(ClientLie::Any) + 1, kClientLies - 1));
   }
-  const auto told = clients_lie(insider_, genesis_, as, counts_.client_lies);
-  if (!told) return;
+  const auto lie_sent = clients_lie(insider_, genesis_, as, counts_.client_lies);
+  if (!lie_sent) return;
   const std::size_t times = as == ClientLie::Crowd ? limits::kMaxOpenRequests + 1 : 1;
   for (std::size_t i = 0; i < times; ++i) {
     ++counts_.client_lies;
     coordinators_.ask(
-        fault.a.index, told->body, kClientPatience,
-        [this, as, expected = told->answer](const std::optional<coordinator::ReplyBody>& reply) {
+        fault.a.index, lie_sent->body, kLyingClientTimeout,
+        [this, as,
+         expected = lie_sent->answer](const std::optional<coordinator::ReplyBody>& reply) {
           if (!reply || as == ClientLie::Crowd) return;
           const auto* no = std::get_if<coordinator::Problem>(&*reply);
           // The first request under a key that is used twice is rejected for its account.

@@ -12,11 +12,11 @@ namespace roulette::chaos::cluster::sim {
 class CoordinatorHost;
 class Windows;
 
-class LyingClients : Part {
+class LyingClients : WorldPart {
  public:
   LyingClients(Ground& ground, const Insider& insider, const Windows& windows,
                CoordinatorHost& coordinators)
-      : Part(ground), insider_(insider), windows_(windows), coordinators_(coordinators) {}
+      : WorldPart(ground), insider_(insider), windows_(windows), coordinators_(coordinators) {}
 
   void lie_during(std::uint64_t window);  // now and then, until it is over
 

@@ -17,11 +17,11 @@ void cut(std::vector<wire::PubNonce>& nonces) {
 
 }  // namespace
 
-std::optional<wire::Message> LyingSigners::lie(ProcessName signer, const wire::Message& told) {
+std::optional<wire::Message> LyingSigners::lie(ProcessName signer, const wire::Message& honest) {
   const Window* lying = windows_.find(FaultKind::BadSigner, signer);
-  if (lying == nullptr) return told;
+  if (lying == nullptr) return honest;
   const auto as = static_cast<SignerLie>(lying->fault.amount % kSignerLies);
-  wire::Message said = told;
+  wire::Message said = honest;
   auto* response = std::get_if<wire::SignResponse>(&said);
   auto* batch = std::get_if<wire::NonceBatch>(&said);
   auto* round = std::get_if<wire::RoundMessage>(&said);
@@ -87,7 +87,7 @@ std::optional<wire::Message> LyingSigners::lie(ProcessName signer, const wire::M
     case SignerLie::Count:
       break;
   }
-  if (said != told) ++counts_.lies;
+  if (said != honest) ++counts_.lies;
   // Of an interactive scheme, only a malformed share convicts its signer.
   const bool provable = as == SignerLie::NoScalar || (as == SignerLie::WrongShare && !interactive);
   if (response != nullptr && provable)
@@ -95,14 +95,14 @@ std::optional<wire::Message> LyingSigners::lie(ProcessName signer, const wire::M
   return said;
 }
 
-bool LyingSigners::answers_twice(ProcessName signer, const wire::Message& told) {
+bool LyingSigners::answers_twice(ProcessName signer, const wire::Message& honest) {
   const Window* lying = windows_.find(FaultKind::BadSigner, signer);
   if (lying == nullptr) return false;
   const auto as = static_cast<SignerLie>(lying->fault.amount);
   const bool twice =
-      std::holds_alternative<wire::RoundMessage>(told)
+      std::holds_alternative<wire::RoundMessage>(honest)
           ? as == SignerLie::RoundTwice
-          : as == SignerLie::AnswersTwice && std::holds_alternative<wire::SignResponse>(told);
+          : as == SignerLie::AnswersTwice && std::holds_alternative<wire::SignResponse>(honest);
   if (twice) ++counts_.lies;
   return twice;
 }

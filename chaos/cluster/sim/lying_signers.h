@@ -14,18 +14,18 @@
 
 namespace roulette::chaos::cluster::sim {
 
-class LyingSigners : Part {
+class LyingSigners : WorldPart {
  public:
-  LyingSigners(Ground& ground, const Windows& windows) : Part(ground), windows_(windows) {}
+  LyingSigners(Ground& ground, const Windows& windows) : WorldPart(ground), windows_(windows) {}
 
   void begins(SignerId signer) { lied_.insert(signer); }
   // At any time in this run: its word proves nothing.
   [[nodiscard]] bool lied(SignerId signer) const { return lied_.contains(signer); }
   [[nodiscard]] bool any() const { return !lied_.empty(); }
   // What it sends in place of what its machine said; nothing: it keeps silent.
-  [[nodiscard]] std::optional<wire::Message> lie(ProcessName signer, const wire::Message& told);
-  [[nodiscard]] bool answers_twice(ProcessName signer, const wire::Message& told);
-  void tell(Records& records) const { records.bad_shares = bad_shares_; }
+  [[nodiscard]] std::optional<wire::Message> lie(ProcessName signer, const wire::Message& honest);
+  [[nodiscard]] bool answers_twice(ProcessName signer, const wire::Message& honest);
+  void report(Records& records) const { records.bad_shares = bad_shares_; }
 
  private:
   const Windows& windows_;

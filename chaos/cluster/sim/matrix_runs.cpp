@@ -208,11 +208,11 @@ bool of_the_start(const MatrixPoint& point) {
 CellResult pair_cell(const MatrixPoint& first, const MatrixPoint& second, bool same) {
   CellResult cell;
   cell.point = first.name;
-  cell.blow = same ? "then-SIGKILL-of-the-same" : "then-SIGKILL-of-another";
+  cell.fault = same ? "then-SIGKILL-of-the-same" : "then-SIGKILL-of-another";
   cell.victims = second.name;
   cell.occurrence = "next";
   cell.expected = "progress";
-  cell.id = first.name + "/" + cell.blow + "/" + second.name;
+  cell.id = first.name + "/" + cell.fault + "/" + second.name;
   cell.status = CellStatus::Unreachable;
   cell.reason = "never reached after the first fault";
   return cell;
@@ -288,7 +288,7 @@ bool strike_second(CellResult& cell, const FirstStrike& first, const MatrixPoint
     schedule.faults.push_back(kill_at(pass.who, second, passed));
     std::vector<std::string> wanted = first.passes.outcome.struck_at;
     wanted.push_back(second.name);
-    cell.struck = {first.victim->text(), pass.who.text()};
+    cell.victim_names = {first.victim->text(), pass.who.text()};
     conclude(cell, schedule, run_schedule(schedule), wanted);
     return true;
   }
@@ -344,7 +344,7 @@ std::vector<CellResult> run_singles(const MatrixPoint& point, const MatrixStory&
       if (!numbers.insert(number).second) continue;  // passed once: the first is the last
       CellResult cell;
       cell.point = point.name;
-      cell.blow = single.blow;
+      cell.fault = single.blow;
       cell.victims = "one";
       cell.occurrence = word;
       const bool refusal =
@@ -363,7 +363,7 @@ std::vector<CellResult> run_singles(const MatrixPoint& point, const MatrixStory&
         schedule.faults.push_back(fault);
         std::vector<std::string> wanted = calm.outcome.struck_at;
         wanted.push_back(point.name);
-        cell.struck = {victim->text()};
+        cell.victim_names = {victim->text()};
         Away away(*victim);
         conclude(cell, schedule,
                  run_story({schedule, plants}, [&](const TraceLine& line) { away.see(line); }),

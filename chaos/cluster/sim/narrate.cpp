@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "chaos/cluster/sim/world_seats.h"
+#include "chaos/cluster/sim/process_table.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::cluster::sim {

@@ -112,11 +112,13 @@ const Bytes* OrderedLog::page(const Hash32& name) const {
   return found == pages_.end() ? nullptr : &found->second;
 }
 
-WholeBooks OrderedLog::whole_books(const ledger::State& state) const {
-  WholeBooks books;
-  const auto add = [&books](const ledger::State& part) {
-    for (wire::WithdrawalView& view : part.all()) books.withdrawals.push_back(std::move(view));
-    for (const ledger::Reservation& line : part.reservations()) books.reservations.push_back(line);
+FullLedgerState OrderedLog::full_state(const ledger::State& state) const {
+  FullLedgerState ledger_state;
+  const auto add = [&ledger_state](const ledger::State& part) {
+    for (wire::WithdrawalView& view : part.all())
+      ledger_state.withdrawals.push_back(std::move(view));
+    for (const ledger::Reservation& line : part.reservations())
+      ledger_state.reservations.push_back(line);
   };
   for (const Hash32& name : state.archive_pages()) {
     const Bytes* stored = page(name);
@@ -126,9 +128,9 @@ WholeBooks OrderedLog::whole_books(const ledger::State& state) const {
     add(*opened);
   }
   add(state);
-  std::sort(books.reservations.begin(), books.reservations.end(),
+  std::sort(ledger_state.reservations.begin(), ledger_state.reservations.end(),
             [](const auto& a, const auto& b) { return a.outpoint < b.outpoint; });
-  return books;
+  return ledger_state;
 }
 
 // ---- trims ----
@@ -154,7 +156,7 @@ void OrderedLog::trim_to(std::uint64_t index) {
 bool OrderedLog::force_trim() {
   for (auto at = snapshots_.rbegin(); at != snapshots_.rend(); ++at) {
     const std::uint64_t index = at->first;
-    if (index <= trimmed_ || !whole(index)) continue;
+    if (index <= trimmed_ || !is_intact(index)) continue;
     ++counts_.forced_trims;
     trim_to(index);
     return true;
@@ -165,7 +167,7 @@ bool OrderedLog::force_trim() {
 // ---- damage ----
 
 // Complete, and what its writer stored.
-bool OrderedLog::whole(std::uint64_t index) const {
+bool OrderedLog::is_intact(std::uint64_t index) const {
   if (!is_complete(index) || damage_of(index)) return false;
   const Kept& kept = snapshots_.at(index);
   const ledger::StoredSnapshot stored{index, *kept.manifest, kept.chunks};
@@ -186,7 +188,7 @@ bool OrderedLog::damage(const Fault& fault) {
     if (!victim && below-- == 0)
       victim = at->first;
     else
-      another = another || whole(at->first);
+      another = another || is_intact(at->first);
   }
   if (!victim || !another || snapshots_.at(*victim).chunks.empty()) return false;
   spoil(*victim, how);
@@ -269,7 +271,7 @@ void OrderedLog::replay(std::map<std::uint64_t, Hash32>& digests) const {
   }
 }
 
-void OrderedLog::tell(Records& records) const {
+void OrderedLog::report(Records& records) const {
   records.log_length = size();
   records.trimmed = trimmed_;
   records.snapshots_due = due_;

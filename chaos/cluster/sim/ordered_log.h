@@ -23,14 +23,14 @@ inline constexpr ProcessName kLog{Role::Etcd, 0};
 inline constexpr std::uint64_t kCodecEvery = 16;  // messages that travel as real bytes
 
 // Withdrawals and reservations of a replica, those in the archive too.
-struct WholeBooks {
+struct FullLedgerState {
   std::vector<wire::WithdrawalView> withdrawals;
   std::vector<ledger::Reservation> reservations;
 };
 
-class OrderedLog : Part {
+class OrderedLog : WorldPart {
  public:
-  explicit OrderedLog(Ground& ground) : Part(ground) {}
+  explicit OrderedLog(Ground& ground) : WorldPart(ground) {}
 
   // ---- entries, the first of which is 1 ----
   void append(const std::vector<wire::Command>& commands);
@@ -57,7 +57,7 @@ class OrderedLog : Part {
   // ---- the archive's pages, by name ----
   void keep_page(const Hash32& name, const Bytes& bytes);
   [[nodiscard]] const Bytes* page(const Hash32& name) const;  // null: not stored
-  [[nodiscard]] WholeBooks whole_books(const ledger::State& state) const;
+  [[nodiscard]] FullLedgerState full_state(const ledger::State& state) const;
 
   // ---- trims: entries up to `trimmed` reach nobody ----
   [[nodiscard]] std::uint64_t trimmed() const { return trimmed_; }
@@ -65,7 +65,7 @@ class OrderedLog : Part {
   bool force_trim();
   bool damage(const Fault& fault);
 
-  void tell(Records& records) const;
+  void report(Records& records) const;
   // Of books that were fed the log up to each of these indices, trimmed entries too.
   void replay(std::map<std::uint64_t, Hash32>& digests) const;
 
@@ -76,7 +76,7 @@ class OrderedLog : Part {
     std::optional<SnapshotDamage> damage;
   };
   [[nodiscard]] bool is_complete(std::uint64_t index) const;
-  [[nodiscard]] bool whole(std::uint64_t index) const;
+  [[nodiscard]] bool is_intact(std::uint64_t index) const;
   void trim_to(std::uint64_t index);
   bool put_stale_manifest();
   void spoil(std::uint64_t index, SnapshotDamage how);

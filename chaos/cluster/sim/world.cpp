@@ -42,20 +42,20 @@ Insider insider_of(const Ground& ground) {
           options.clients_sign};
 }
 
-bool at_work(const Seat& seat) {
+bool at_work(const SimProcess& seat) {
   return seat.retired || seat.at_work();
 }
 
 // Every signer holds what the books keep of its journal, or is quarantined.
 // A head that became known after a signer was told is compared again within a second
 // (limits::kJournalRecheck): seed 521130 ended in between.
-bool stand_as_kept(const Seats& seats) {
+bool stand_as_kept(const ProcessTable& seats) {
   const auto books = std::find_if(seats.ledgers.begin(), seats.ledgers.end(),
-                                  [](const LedgerSeat& seat) { return seat.machine.has_value(); });
+                                  [](const SimLedger& seat) { return seat.machine.has_value(); });
   if (books == seats.ledgers.end()) return false;
   const auto kept = books->machine->state().journal_heads();
   return std::all_of(kept.begin(), kept.end(), [&seats](const wire::JournalHead& head) {
-    const SignerSeat& seat = seats.signers.at(head.signer.value());
+    const SimSigner& seat = seats.signers.at(head.signer.value());
     const auto* founded = signer::founding_of(seat.durable);
     if (founded != nullptr && head.share_epoch <= founded->previous_epoch)
       return seat.retired || !seat.quarantined;
@@ -72,11 +72,11 @@ struct World::Parts {
 
   Ground ground;
   Insider insider = insider_of(ground);
-  Seats seats{ground.options};
+  ProcessTable seats{ground.options};
   OrderedLog log{ground};
   Windows windows{ground, [this](const Fault& fault) { faults.over(fault); }};
   Budget budget{ground, seats};
-  Node node{ground, windows};
+  SimNode node{ground, windows};
   LyingSigners lying_signers{ground, windows};
   Witness witness{ground, seats, lying_signers};
   Network network{ground, seats, windows, processes, witness, lying_signers, lying_coordinators};
@@ -117,10 +117,10 @@ World::World(WorldOptions options, const std::vector<Fault>& faults, Plants plan
   parts_->processes.boot_all();
   for (const Fault& fault : faults) parts_->faults.expect(fault);
   parts_->mine_later();
-  const auto& books_close = parts_->ground.plants.books_close;
+  const auto& books_close = parts_->ground.plants.ledger_closes;
   if (!books_close) return;
   agenda.after(*books_close, [this] {
-    for (LedgerSeat& seat : parts_->seats.ledgers)
+    for (SimLedger& seat : parts_->seats.ledgers)
       parts_->processes.step(seat, ledger::Event{ledger::EndOfRunRequested{}});
   });
 }
@@ -147,7 +147,7 @@ std::optional<wire::ClientSignature> World::client_signature(
 }
 
 void World::ask(std::uint16_t coordinator, coordinator::ClientRequestBody body, Duration patience,
-                Answered answered) {
+                OnReply answered) {
   parts_->coordinator_host.ask(coordinator, std::move(body), patience, std::move(answered));
 }
 
@@ -156,36 +156,36 @@ void World::ask(std::uint16_t coordinator, coordinator::ClientRequestBody body, 
 bool World::archives() const { return parts_->ground.options.archive_after > 0; }
 
 bool World::in_archive(const WithdrawalId& id) const {
-  const std::vector<LedgerSeat>& ledgers = parts_->seats.ledgers;
-  return archives() && std::all_of(ledgers.begin(), ledgers.end(), [&](const LedgerSeat& seat) {
+  const std::vector<SimLedger>& ledgers = parts_->seats.ledgers;
+  return archives() && std::all_of(ledgers.begin(), ledgers.end(), [&](const SimLedger& seat) {
     return seat.retired || !seat.machine || seat.machine->state().archived(id).has_value();
   });
 }
 
 bool World::finished() const {
-  const Seats& seats = parts_->seats;
+  const ProcessTable& seats = parts_->seats;
   if (!parts_->reprovisioner.at_rest() || !parts_->node.up() ||
       !std::all_of(seats.signers.begin(), seats.signers.end(), at_work) ||
       !std::all_of(seats.coordinators.begin(), seats.coordinators.end(), at_work)) {
     return false;
   }
-  return std::all_of(seats.ledgers.begin(), seats.ledgers.end(), [this](const LedgerSeat& seat) {
+  return std::all_of(seats.ledgers.begin(), seats.ledgers.end(), [this](const SimLedger& seat) {
     return seat.retired ||
-           (seat.up && !seat.paused && seat.ready && seat.altered != LedgerSeat::Altered::Memory &&
+           (seat.up && !seat.paused && seat.ready && seat.altered != SimLedger::Altered::Memory &&
             seat.delivered == parts_->log.size() && seat.machine->state().unfinished().empty() &&
             seat.machine->gauges().unstored_pages == 0);
   });
 }
 
 bool World::at_rest() const {
-  const Seats& seats = parts_->seats;
+  const ProcessTable& seats = parts_->seats;
   const Hash32 tip = parts_->node.tip();
   // A signer that has just started has not heard yet what the ledger keeps of its journal.
   return finished() &&
          std::all_of(seats.signers.begin(), seats.signers.end(),
-                     [](const SignerSeat& seat) { return seat.retired || seat.checked; }) &&
+                     [](const SimSigner& seat) { return seat.retired || seat.checked; }) &&
          std::all_of(seats.ledgers.begin(), seats.ledgers.end(),
-                     [&](const LedgerSeat& seat) {
+                     [&](const SimLedger& seat) {
                        return seat.retired || seat.machine->state().tip().hash == tip;
                      }) &&
          stand_as_kept(seats) && parts_->log.snapshots_follow();
@@ -201,7 +201,7 @@ Outcome World::finish() {
   Outcome outcome;
   outcome.records = records();
   outcome.counts = counts();
-  outcome.struck_at = parts_->processes.struck_at();
+  outcome.struck_at = parts_->processes.injected_at();
   outcome.events = agenda.done();
   outcome.slowest_signing = parts_->witness.slowest_signing();
   outcome.probes = probes;
@@ -211,7 +211,7 @@ Outcome World::finish() {
   outcome.trace_hash = trace.hash();
   outcome.trace = trace.tail();
   outcome.unseed = parts_->ground.prng.next();
-  parts_->seats.each([&outcome](Seat& seat) {
+  parts_->seats.each([&outcome](SimProcess& seat) {
     outcome.places[seat.name] = std::exchange(seat.places, {});
     ByteArray<8> drawn{};
     seat.entropy->fill(drawn);
@@ -229,10 +229,10 @@ Records World::records() const {
   records.threshold_key = parts_->ground.wallets.of(1).group->threshold_key();
   records.settle_depth = parts.ground.genesis.settle_depth;
   records.incidents = parts.ground.incidents;
-  parts.lying_signers.tell(records);
-  parts.node.tell(records);
-  parts.log.tell(records);
-  for (const SignerSeat& seat : parts.seats.signers) {
+  parts.lying_signers.report(records);
+  parts.node.report(records);
+  parts.log.report(records);
+  for (const SimSigner& seat : parts.seats.signers) {
     JournalRecord journal;
     journal.gone = seat.retired;
     journal.records = seat.durable;
@@ -244,13 +244,13 @@ Records World::records() const {
     records.journals.push_back(std::move(journal));
   }
   std::map<std::uint64_t, Hash32> replayed;
-  for (const LedgerSeat& seat : parts.seats.ledgers) replayed[seat.delivered] = {};
+  for (const SimLedger& seat : parts.seats.ledgers) replayed[seat.delivered] = {};
   for (const SnapshotRecord& snapshot : records.snapshots) replayed[snapshot.index] = {};
   parts.log.replay(replayed);
   for (SnapshotRecord& snapshot : records.snapshots) {
     snapshot.replayed_digest = replayed.at(snapshot.index);
   }
-  for (const LedgerSeat& seat : parts.seats.ledgers) {
+  for (const SimLedger& seat : parts.seats.ledgers) {
     LedgerRecord record;
     record.gone = seat.retired;
     if (!seat.machine) {
@@ -263,7 +263,7 @@ Records World::records() const {
     record.digest = state.digest();
     record.replayed_digest = replayed.at(seat.delivered);
     record.balances = state.balances();
-    WholeBooks books = parts.log.whole_books(state);
+    FullLedgerState books = parts.log.full_state(state);
     record.withdrawals = std::move(books.withdrawals);
     record.reservations = std::move(books.reservations);
     record.journal_heads = state.journal_heads();

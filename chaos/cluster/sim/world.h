@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "chaos/cluster/sim/judge.h"
+#include "chaos/cluster/sim/process_table.h"
 #include "chaos/cluster/sim/refusals.h"
 #include "chaos/cluster/sim/schedule.h"
 #include "chaos/cluster/sim/world_part.h"
-#include "chaos/cluster/sim/world_seats.h"
 
 namespace roulette::chaos::cluster::sim {
 
@@ -57,7 +57,7 @@ class World {
   // Calls back once: with the reply, or without when the coordinator was not there, died, or was
   // silent for `patience`.
   void ask(std::uint16_t coordinator, coordinator::ClientRequestBody body, Duration patience,
-           Answered answered);
+           OnReply answered);
 
   // ---- what happened ----
   // Withdrawals leave the books in this world; and this one has, on every replica that is there.

@@ -55,7 +55,8 @@ void LyingCoordinators::forge(const wire::SignRequest& request) {
   if (lying == nullptr) return;
   const auto as = static_cast<CoordinatorLie>(lying->fault.amount % kCoordinatorLies);
   const auto tx = bitcoin::parse_transaction(request.unsigned_tx);
-  CoordinatorSeat& liar = seats_.coordinators[lying->fault.a.index % seats_.coordinators.size()];
+  SimCoordinator& liar =
+      process_table_.coordinators[lying->fault.a.index % process_table_.coordinators.size()];
   if (!tx || !liar.up || liar.paused) return;
   if (as >= CoordinatorLie::OwnPayment) return forgers_.forge_while_signing(liar, as);
   if (as != CoordinatorLie::ForgedSignature) return;
@@ -63,7 +64,7 @@ void LyingCoordinators::forge(const wire::SignRequest& request) {
                       CoordinatorId(liar.name.index)};
   forged.signatures.resize(request.prevouts.size(), ByteArray<64>{1});
   const std::uint64_t number = kForgedRequests + counts_.attacks++;
-  for (const LedgerSeat& replica : seats_.ledgers) {
+  for (const SimLedger& replica : process_table_.ledgers) {
     network_.send_lie(
         liar, replica.name,
         wire::LedgerSubmit{number, {wire::CommandId{liar.name, liar.boot, number}, forged}}, {});
@@ -71,12 +72,13 @@ void LyingCoordinators::forge(const wire::SignRequest& request) {
 }
 
 // A conflicting request meets a record that is applied and not durable yet.
-void LyingCoordinators::hurry(const SignerSeat& signer, const signer::Record& record) {
+void LyingCoordinators::hurry(const SimSigner& signer, const signer::Record& record) {
   const auto* signing = std::get_if<signer::SigningRecord>(&record.body);
   const Window* lying = windows_.find(FaultKind::BadCoordinator);
   if (signing == nullptr || lying == nullptr) return;
   const auto lie = static_cast<CoordinatorLie>(lying->fault.amount % kCoordinatorLies);
-  CoordinatorSeat& liar = seats_.coordinators[lying->fault.a.index % seats_.coordinators.size()];
+  SimCoordinator& liar =
+      process_table_.coordinators[lying->fault.a.index % process_table_.coordinators.size()];
   if (!liar.up || liar.paused) return;
   if (lie == CoordinatorLie::Flood || lie == CoordinatorLie::Drown)
     return forgers_.flood(liar, lie, signer.name.index, *signing);
@@ -100,9 +102,9 @@ void LyingCoordinators::lie_during(std::uint64_t window) {
   agenda_.after(draw(kBetweenAttacks), [this, window] {
     const Window* lying = windows_.find(window);
     if (lying == nullptr) return;
-    Seat* seat = seats_.find(lying->fault.a);
+    SimProcess* seat = process_table_.find(lying->fault.a);
     if (seat != nullptr && seat->up && !seat->paused) {
-      attack(static_cast<CoordinatorSeat&>(*seat), lying->fault.amount);
+      attack(static_cast<SimCoordinator&>(*seat), lying->fault.amount);
     }
     lie_during(window);
   });
@@ -162,7 +164,7 @@ void LyingCoordinators::twist_unrequested(wire::SignRequest& request, bitcoin::T
   request.withdrawal_id = wire::withdrawal_id_of(request.client->key);
 }
 
-void LyingCoordinators::attack(CoordinatorSeat& seat, std::uint32_t amount) {
+void LyingCoordinators::attack(SimCoordinator& seat, std::uint32_t amount) {
   const auto as = static_cast<CoordinatorLie>(amount % kCoordinatorLies);
   if (as >= CoordinatorLie::OwnPayment) return forgers_.deceive(seat, as);
   if (heard_.requests().empty()) return;
@@ -172,25 +174,27 @@ void LyingCoordinators::attack(CoordinatorSeat& seat, std::uint32_t amount) {
   const std::vector<std::uint16_t> bound = heard_.bound_to(request);
   if (bound.empty()) return;
   std::uint16_t target = bound[prng_.below(bound.size())];
-  if (against_policy(as)) target = static_cast<std::uint16_t>(prng_.below(seats_.signers.size()));
+  if (against_policy(as))
+    target = static_cast<std::uint16_t>(prng_.below(process_table_.signers.size()));
   // Without a nonce of its present life even a signer that forgot its quarantine would refuse.
-  if (seats_.signers[target].quarantined) {
+  if (process_table_.signers[target].quarantined) {
     const ProcessName forgetful{Role::Signer, target};
     network_.send_lie(seat, forgetful, wire::NonceRequest{limits::kMaxInputsPerTransaction},
                       network_.hop(seat.name, forgetful));
   }
-  if (request.group != wallets_.of(seats_.signers[target].share_epoch).group->id() &&
+  if (request.group != wallets_.of(process_table_.signers[target].share_epoch).group->id() &&
       prng_.below(2) == 0)
     return attack_across_epochs(seat, target, std::move(request));
   // Without nonces the refusal of these two bears the digest of the honest session, and a lone
   // coordinator that asks them of its signers gives up its own work: nobody goes on with it.
   const bool own_session =
       as == CoordinatorLie::AnotherWithdrawal || as == CoordinatorLie::PayloadLie;
-  if (own_session && scheme_.facts().nonce_size == 0 && seats_.coordinators.size() < 2) return;
+  if (own_session && scheme_.facts().nonce_size == 0 && process_table_.coordinators.size() < 2)
+    return;
   const auto forbidden = spoil(request, as, seat.name.index, target);
   if (!forbidden) return;
   if (*forbidden) heard_.forbid(request, target);
-  if (seats_.signers[target].quarantined) probes_.hit(Probe::ConflictAfterRollBack);
+  if (process_table_.signers[target].quarantined) probes_.hit(Probe::ConflictAfterRollBack);
   ++counts_.attacks;
   const ProcessName to{Role::Signer, target};
   network_.send_lie(seat, to, std::move(request), network_.hop(seat.name, to));
@@ -201,7 +205,7 @@ void LyingCoordinators::attack(CoordinatorSeat& seat, std::uint32_t amount) {
 std::optional<bool> LyingCoordinators::spoil(wire::SignRequest& request, CoordinatorLie as,
                                              std::uint16_t liar, std::uint16_t target) {
   const bool has_nonces = scheme_.facts().nonce_size > 0;
-  const std::size_t coordinators = seats_.coordinators.size();
+  const std::size_t coordinators = process_table_.coordinators.size();
   switch (as) {
     case CoordinatorLie::Hurried:
     case CoordinatorLie::ForgedSignature: return std::nullopt;  // they have their own moment
@@ -246,7 +250,7 @@ std::optional<bool> LyingCoordinators::mix(wire::SignRequest& request, std::uint
 
 // Heard before the wallet moved to its present share epoch: the right bytes and nonces that live,
 // for a group that is no more.
-void LyingCoordinators::attack_across_epochs(CoordinatorSeat& liar, std::uint16_t target,
+void LyingCoordinators::attack_across_epochs(SimCoordinator& liar, std::uint16_t target,
                                              wire::SignRequest request) {
   const Hash32 old_group = request.group;
   if (!heard_.renew_nonces(request, target, liar.name.index)) return;

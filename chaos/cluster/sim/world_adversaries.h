@@ -12,8 +12,8 @@
 #include <set>
 #include <utility>
 
+#include "chaos/cluster/sim/process_table.h"
 #include "chaos/cluster/sim/world_part.h"
-#include "chaos/cluster/sim/world_seats.h"
 #include "common/bitcoin/transaction.h"
 
 namespace roulette::chaos::cluster::sim {
@@ -23,12 +23,12 @@ class Forgers;
 class Network;
 class Windows;
 
-class LyingCoordinators : Part {
+class LyingCoordinators : WorldPart {
  public:
-  LyingCoordinators(Ground& ground, Seats& seats, const Windows& windows, Network& network,
-                    Eavesdropper& heard, Forgers& forgers)
-      : Part(ground),
-        seats_(seats),
+  LyingCoordinators(Ground& ground, ProcessTable& process_table, const Windows& windows,
+                    Network& network, Eavesdropper& heard, Forgers& forgers)
+      : WorldPart(ground),
+        process_table_(process_table),
         windows_(windows),
         network_(network),
         heard_(heard),
@@ -39,22 +39,23 @@ class LyingCoordinators : Part {
   void see_sent(ProcessName coordinator, wire::Message& message);  // a liar may change its own
   void see_received(ProcessName coordinator, ProcessName from, const wire::Message& message);
   // A signer's record is applied and not durable yet: a conflicting request meets it.
-  void hurry(const SignerSeat& signer, const signer::Record& record);
+  void hurry(const SimSigner& signer, const signer::Record& record);
 
   void lie_during(std::uint64_t window);  // now and then, until it is over
 
  private:
   using Asked = std::pair<Hash32, std::size_t>;  // a session, and the signer asked
-  void attack(CoordinatorSeat& liar, std::uint32_t amount);
-  void attack_across_epochs(CoordinatorSeat& liar, std::uint16_t target, wire::SignRequest request);
+  void attack(SimCoordinator& byzantine, std::uint32_t amount);
+  void attack_across_epochs(SimCoordinator& byzantine, std::uint16_t target,
+                            wire::SignRequest request);
   [[nodiscard]] std::optional<bool> spoil(wire::SignRequest& request, CoordinatorLie as,
-                                          std::uint16_t liar, std::uint16_t target);
+                                          std::uint16_t byzantine, std::uint16_t target);
   [[nodiscard]] std::optional<bool> mix(wire::SignRequest& request, std::uint16_t target);
   [[nodiscard]] bool twist(wire::SignRequest& request, CoordinatorLie as);
   void twist_unrequested(wire::SignRequest& request, bitcoin::Transaction& tx);
   void forge(const wire::SignRequest& request);
 
-  Seats& seats_;
+  ProcessTable& process_table_;
   const Windows& windows_;
   Network& network_;
   Eavesdropper& heard_;

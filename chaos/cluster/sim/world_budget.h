@@ -2,21 +2,22 @@
 //
 // Invariant: what it allows leaves a quorum of signers, a coordinator and a majority of replicas,
 // unless the run is over the budget; what would be lost for good is bounded even then. It reads the
-// seats and changes nothing.
+// process table and changes nothing.
 #pragma once
 
+#include "chaos/cluster/sim/process_table.h"
 #include "chaos/cluster/sim/world_part.h"
-#include "chaos/cluster/sim/world_seats.h"
 
 namespace roulette::chaos::cluster::sim {
 
-class Budget : Part {
+class Budget : WorldPart {
  public:
-  Budget(Ground& ground, const Seats& seats) : Part(ground), seats_(seats) {}
+  Budget(Ground& ground, const ProcessTable& process_table)
+      : WorldPart(ground), process_table_(process_table) {}
 
-  [[nodiscard]] bool may_strike(const Seat& seat) const;
+  [[nodiscard]] bool may_inject(const SimProcess& process) const;
   [[nodiscard]] bool may_retire(Role role) const;
-  [[nodiscard]] bool may_lose_journal(const SignerSeat& signer) const;
+  [[nodiscard]] bool may_lose_journal(const SimSigner& signer) const;
   // How many more replicas may be altered or leave for good. Checkpoints promise nothing without a
   // majority that is here and right: the honest rest would stop, or nobody would.
   [[nodiscard]] std::size_t spare_replicas() const;
@@ -24,7 +25,7 @@ class Budget : Part {
  private:
   [[nodiscard]] bool allows_another(Role role) const;
 
-  const Seats& seats_;
+  const ProcessTable& process_table_;
 };
 
 }  // namespace roulette::chaos::cluster::sim

@@ -58,11 +58,11 @@ const char* reply_name(const coordinator::ReplyBody& body) {
 
 }  // namespace
 
-void CoordinatorHost::start(CoordinatorSeat& seat) {
+void CoordinatorHost::start(SimCoordinator& process) {
   coordinator::CoordinatorConfig config;
-  config.id = CoordinatorId(seat.name.index);
-  config.boot = seat.boot;
-  const Wallet& configured = wallets_.of(seat.share_epoch);
+  config.id = CoordinatorId(process.name.index);
+  config.boot = process.boot;
+  const Wallet& configured = wallets_.of(process.share_epoch);
   config.group = configured.group;
   config.wallet_script = configured.script;
   config.wallet_output_key = crypto::WalletKey::from(configured.group->wallet_key()).value();
@@ -74,57 +74,57 @@ void CoordinatorHost::start(CoordinatorSeat& seat) {
   config.cadence.peer_silent = config.cadence.peer_silent * pace;
   config.cadence.signer_ping = config.cadence.signer_ping * pace;
   config.cadence.signer_silent = config.cadence.signer_silent * pace;
-  seat.machine.emplace(std::move(config));
-  processes_.step(seat, coordinator::Event{coordinator::Started{}});
+  process.machine.emplace(std::move(config));
+  processes_.step(process, coordinator::Event{coordinator::Started{}});
 }
 
-void CoordinatorHost::execute(CoordinatorSeat& seat, coordinator::Effect& effect) {
+void CoordinatorHost::execute(SimCoordinator& process, coordinator::Effect& effect) {
   struct Visit {
     CoordinatorHost& host;
-    CoordinatorSeat& seat;
+    SimCoordinator& process;
     void operator()(coordinator::Send& order) const {
-      host.processes_.at_place(seat, "send", wire::message_name(order.message), [this, &order] {
-        host.network_.send(seat, order.connection, std::move(order.message));
+      host.processes_.at_place(process, "send", wire::message_name(order.message), [this, &order] {
+        host.network_.send(process, order.connection, std::move(order.message));
       });
     }
     void operator()(const coordinator::Reply& order) const {
-      host.processes_.at_place(seat, "reply", reply_name(order.body),
-                               [this, &order] { host.reply(seat, order); });
+      host.processes_.at_place(process, "reply", reply_name(order.body),
+                               [this, &order] { host.reply(process, order); });
     }
     void operator()(const coordinator::NodeCall& order) const {
       const bool sends = std::holds_alternative<coordinator::SendTransaction>(order.body);
-      host.processes_.at_place(seat, sends ? "broadcast" : "call", node_call_name(order.body),
-                               [this, &order] { host.call_node(seat, order); });
+      host.processes_.at_place(process, sends ? "broadcast" : "call", node_call_name(order.body),
+                               [this, &order] { host.call_node(process, order); });
     }
     void operator()(const coordinator::Fact& fact) const {
-      host.processes_.at_place(seat, "record", fact_name(fact),
-                               [this, &fact] { host.witness_.recorded(seat, fact); });
+      host.processes_.at_place(process, "record", fact_name(fact),
+                               [this, &fact] { host.witness_.recorded(process, fact); });
     }
     void operator()(const coordinator::ReadinessChanged&) const {}
-    void operator()(const coordinator::Drained&) const { host.processes_.drained(seat); }
+    void operator()(const coordinator::Drained&) const { host.processes_.drained(process); }
   };
-  std::visit(Visit{*this, seat}, effect);
+  std::visit(Visit{*this, process}, effect);
 }
 
-void CoordinatorHost::died(CoordinatorSeat& seat) {
-  for (const auto& [request, ask] : std::exchange(seat.open, {})) {
-    end_later(seat, ask, std::nullopt);
+void CoordinatorHost::died(SimCoordinator& process) {
+  for (const auto& [request, ask] : std::exchange(process.open, {})) {
+    end_later(process, ask, std::nullopt);
   }
 }
 
 // ---- the node ----
 
-void CoordinatorHost::call_node(CoordinatorSeat& seat, const coordinator::NodeCall& call) {
+void CoordinatorHost::call_node(SimCoordinator& process, const coordinator::NodeCall& call) {
   const auto* sent = std::get_if<coordinator::SendTransaction>(&call.body);
   if (sent != nullptr) {
     witness_.broadcast(*sent);
     if (node_.unmined(sent->txid)) probes_.hit(Probe::RebroadcastAfterUnmining);
   }
   const auto answered = std::make_shared<bool>(false);
-  const auto answer = [this, s = &seat, life = seat.life, number = call.call, answered](
-                          Duration delay, coordinator::NodeAnswerBody body) {
-    agenda_.after(delay, [this, s, life, number, answered, body = std::move(body)] {
-      if (s->life != life || std::exchange(*answered, true)) return;
+  const auto answer = [this, s = &process, incarnation = process.incarnation, number = call.call,
+                       answered](Duration delay, coordinator::NodeAnswerBody body) {
+    agenda_.after(delay, [this, s, incarnation, number, answered, body = std::move(body)] {
+      if (s->incarnation != incarnation || std::exchange(*answered, true)) return;
       processes_.step(*s, coordinator::Event{coordinator::NodeAnswered{number, body}});
     });
   };
@@ -132,10 +132,10 @@ void CoordinatorHost::call_node(CoordinatorSeat& seat, const coordinator::NodeCa
     return answer(draw(options_.node), coordinator::SendResult{bitcoin::SendOutcome::Accepted, ""});
   }
   answer(kNodeDeadline, unavailable(call.body, "no answer"));
-  if (windows_.blocked(seat.name, kNode)) return;
+  if (windows_.blocked(process.name, kNode)) return;
   // The call reaches the node in any case; an answer is lost when the node dies meanwhile.
   const Instant there = std::max(agenda_.now() + node_.delay(), node_.resumes());
-  agenda_.at(there, [this, answer, s = &seat, body = call.body] {
+  agenda_.at(there, [this, answer, s = &process, body = call.body] {
     const Window* hung = windows_.find(FaultKind::HangNode);
     if (hung != nullptr && !windows_.dice(hung)) return;
     auto result = node_.answer(s->name.index, body);
@@ -147,45 +147,46 @@ void CoordinatorHost::call_node(CoordinatorSeat& seat, const coordinator::NodeCa
 // ---- clients ----
 
 void CoordinatorHost::ask(std::uint16_t coordinator, coordinator::ClientRequestBody body,
-                          Duration patience, Answered answered) {
-  CoordinatorSeat& seat = seats_.coordinators.at(coordinator);
+                          Duration timeout, OnReply answered) {
+  SimCoordinator& process = process_table_.coordinators.at(coordinator);
   auto ask = std::make_shared<Ask>();
   ask->answered = std::move(answered);
-  agenda_.after(patience, [this, s = &seat, ask] {
+  agenda_.after(timeout, [this, s = &process, ask] {
     if (ask->done) return;
     ask->end(std::nullopt);
     if (s->open.erase(ask->request) == 0 || windows_.blocked(kClients, s->name)) return;
     processes_.step(*s, coordinator::Event{coordinator::ClientGone{ask->request}});
   });
-  if (windows_.blocked(kClients, seat.name)) return;
-  agenda_.after(network_.hop(kClients, seat.name), [this, s = &seat, body = std::move(body), ask] {
-    if (ask->done) return;
-    if (!s->up) return end_later(*s, ask, std::nullopt);
-    ask->request = coordinator::RequestId(next_request_++);
-    s->open.emplace(ask->request, ask);
-    processes_.step(*s, coordinator::Event{coordinator::ClientRequest{ask->request, body}});
-  });
+  if (windows_.blocked(kClients, process.name)) return;
+  agenda_.after(
+      network_.hop(kClients, process.name), [this, s = &process, body = std::move(body), ask] {
+        if (ask->done) return;
+        if (!s->up) return end_later(*s, ask, std::nullopt);
+        ask->request = coordinator::RequestId(next_request_++);
+        s->open.emplace(ask->request, ask);
+        processes_.step(*s, coordinator::Event{coordinator::ClientRequest{ask->request, body}});
+      });
 }
 
-void CoordinatorHost::reply(CoordinatorSeat& seat, const coordinator::Reply& order) {
+void CoordinatorHost::reply(SimCoordinator& process, const coordinator::Reply& order) {
   if (const auto* no = std::get_if<coordinator::Problem>(&order.body))
     witness_.refused(Role::Coordinator, no->type, no->detail);
-  const auto open = seat.open.find(order.request);
-  if (open == seat.open.end()) return;
+  const auto open = process.open.find(order.request);
+  if (open == process.open.end()) return;
   const std::shared_ptr<Ask> ask = std::move(open->second);
-  seat.open.erase(open);
-  end_later(seat, ask, order.body);
+  process.open.erase(open);
+  end_later(process, ask, order.body);
 }
 
 // An answer, or the end of the connection, on its way to the client.
-void CoordinatorHost::end_later(const CoordinatorSeat& seat, const std::shared_ptr<Ask>& ask,
+void CoordinatorHost::end_later(const SimCoordinator& process, const std::shared_ptr<Ask>& ask,
                                 std::optional<coordinator::ReplyBody> reply) {
-  if (windows_.blocked(seat.name, kClients)) return;  // the client's patience ends it
-  if (windows_.dice(windows_.find(FaultKind::LoseReplies, seat.name))) {
+  if (windows_.blocked(process.name, kClients)) return;  // the client's patience ends it
+  if (windows_.dice(windows_.find(FaultKind::LoseReplies, process.name))) {
     ++counts_.lost_replies;
     reply.reset();  // the connection is reset before the answer is through
   }
-  agenda_.after(network_.hop(seat.name, kClients), [ask, reply = std::move(reply)] {
+  agenda_.after(network_.hop(process.name, kClients), [ask, reply = std::move(reply)] {
     if (!ask->done) ask->end(reply);
   });
 }

@@ -5,23 +5,23 @@
 // each client hears once, or loses its patience.
 #pragma once
 
+#include "chaos/cluster/sim/process_table.h"
 #include "chaos/cluster/sim/world_part.h"
-#include "chaos/cluster/sim/world_seats.h"
 
 namespace roulette::chaos::cluster::sim {
 
 class Network;
-class Node;
+class SimNode;
 class Processes;
 class Windows;
 class Witness;
 
-class CoordinatorHost : Part {
+class CoordinatorHost : WorldPart {
  public:
-  CoordinatorHost(Ground& ground, Seats& seats, Windows& windows, Node& node, Network& network,
-                  Processes& processes, Witness& witness)
-      : Part(ground),
-        seats_(seats),
+  CoordinatorHost(Ground& ground, ProcessTable& process_table, Windows& windows, SimNode& node,
+                  Network& network, Processes& processes, Witness& witness)
+      : WorldPart(ground),
+        process_table_(process_table),
         windows_(windows),
         node_(node),
         network_(network),
@@ -29,23 +29,23 @@ class CoordinatorHost : Part {
         witness_(witness) {}
 
   // See World::ask.
-  void ask(std::uint16_t coordinator, coordinator::ClientRequestBody body, Duration patience,
-           Answered answered);
+  void ask(std::uint16_t coordinator, coordinator::ClientRequestBody body, Duration timeout,
+           OnReply answered);
 
   // ---- for world_processes.h ----
-  void start(CoordinatorSeat& seat);
-  void execute(CoordinatorSeat& seat, coordinator::Effect& effect);
-  void died(CoordinatorSeat& seat);
+  void start(SimCoordinator& process);
+  void execute(SimCoordinator& process, coordinator::Effect& effect);
+  void died(SimCoordinator& process);
 
  private:
-  void call_node(CoordinatorSeat& seat, const coordinator::NodeCall& call);
-  void reply(CoordinatorSeat& seat, const coordinator::Reply& order);
-  void end_later(const CoordinatorSeat& seat, const std::shared_ptr<Ask>& ask,
+  void call_node(SimCoordinator& process, const coordinator::NodeCall& call);
+  void reply(SimCoordinator& process, const coordinator::Reply& order);
+  void end_later(const SimCoordinator& process, const std::shared_ptr<Ask>& ask,
                  std::optional<coordinator::ReplyBody> reply);
 
-  Seats& seats_;
+  ProcessTable& process_table_;
   Windows& windows_;
-  Node& node_;
+  SimNode& node_;
   Network& network_;
   Processes& processes_;
   Witness& witness_;

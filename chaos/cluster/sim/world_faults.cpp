@@ -35,17 +35,17 @@ bool weakens(FaultKind kind) {
 
 void Faults::expect(const Fault& fault) {
   if (fault.kind == FaultKind::BadCoordinator) to_.lying_coordinators.listen();
-  if (fault.kind == FaultKind::TokenAway && to_.seats.find(fault.a) != nullptr)
-    to_.seats.signers[fault.a.index].token = std::make_shared<SimToken>();
+  if (fault.kind == FaultKind::TokenAway && to_.process_table.find(fault.a) != nullptr)
+    to_.process_table.signers[fault.a.index].token = std::make_shared<SimToken>();
   if (fault.kind == FaultKind::StrikePlace) to_.processes.arm(fault);
 }
 
 bool Faults::inject(const Fault& fault) {
-  Seat* seat = to_.seats.find(fault.a);
+  SimProcess* seat = to_.process_table.find(fault.a);
   const bool coordinator = seat != nullptr && fault.a.role == Role::Coordinator;
   switch (fault.kind) {
     case FaultKind::StrikePlace: return false;  // armed from the start
-    case FaultKind::Strike: return to_.processes.strike(fault.a, fault.blow, fault.down);
+    case FaultKind::Strike: return to_.processes.inject(fault.a, fault.blow, fault.down);
     case FaultKind::Retire: return to_.processes.retire(fault.a);
     case FaultKind::KillAll: return to_.processes.kill_all(fault.group, fault.down);
     case FaultKind::PowerLoss: return seat != nullptr && lose_power(*seat, fault.down);
@@ -91,7 +91,7 @@ bool Faults::inject(const Fault& fault) {
 }
 
 void Faults::over(const Fault& fault) {
-  Seat* seat = to_.seats.find(fault.a);
+  SimProcess* seat = to_.process_table.find(fault.a);
   if (seat != nullptr && weakens(fault.kind)) --seat->weak;
   if (fault.kind == FaultKind::Partition) rejoin(fault);
   // Mended, and known by its new epoch.
@@ -99,16 +99,16 @@ void Faults::over(const Fault& fault) {
   if (fault.kind == FaultKind::SplitNode) to_.node.join(fault.a.index);
   if (fault.kind == FaultKind::TokenAway &&
       to_.windows.find(FaultKind::TokenAway, fault.a) == nullptr)
-    return_token(to_.seats.signers[fault.a.index]);
+    return_token(to_.process_table.signers[fault.a.index]);
 }
 
 // ---- what lasts ----
 
 bool Faults::weaken(const Fault& fault) {
-  Seat* seat = to_.seats.find(fault.a);
+  SimProcess* seat = to_.process_table.find(fault.a);
   const bool liar = fault.kind == FaultKind::BadSigner;
   if (liar && fault.a.role != Role::Signer) return false;
-  if (seat == nullptr || !to_.budget.may_strike(*seat)) return false;
+  if (seat == nullptr || !to_.budget.may_inject(*seat)) return false;
   if (liar) to_.lying_signers.begins(SignerId(fault.a.index));
   ++seat->weak;
   to_.windows.open(fault);
@@ -117,17 +117,17 @@ bool Faults::weaken(const Fault& fault) {
 
 // Everybody on one side is away from the other; the budget lets only few be away.
 bool Faults::part(const Fault& fault) {
-  std::vector<Seat*> away;
-  to_.seats.each([&](Seat& seat) {
+  std::vector<SimProcess*> away;
+  to_.process_table.each([&](SimProcess& seat) {
     if (fault.group.contains(seat.name)) away.push_back(&seat);
   });
   std::size_t weakened = 0;
-  while (weakened < away.size() && to_.budget.may_strike(*away[weakened])) ++away[weakened++]->weak;
+  while (weakened < away.size() && to_.budget.may_inject(*away[weakened])) ++away[weakened++]->weak;
   const bool outside = !fault.group.contains(kLog) || options_.over_budget;
   if (weakened == away.size() && outside) {
     to_.windows.open(fault);
     ++counts_.partitions;
-    for (LedgerSeat& seat : to_.seats.ledgers) to_.engine.miss(seat);
+    for (SimLedger& seat : to_.process_table.ledgers) to_.engine.miss(seat);
     return true;
   }
   while (weakened > 0) --away[--weakened]->weak;
@@ -135,11 +135,11 @@ bool Faults::part(const Fault& fault) {
 }
 
 void Faults::rejoin(const Fault& fault) {
-  to_.seats.each([&](Seat& seat) {
+  to_.process_table.each([&](SimProcess& seat) {
     if (fault.group.contains(seat.name)) --seat.weak;
   });
-  for (CoordinatorSeat& seat : to_.seats.coordinators) to_.network.call_peers(seat);
-  for (LedgerSeat& seat : to_.seats.ledgers) {
+  for (SimCoordinator& seat : to_.process_table.coordinators) to_.network.call_peers(seat);
+  for (SimLedger& seat : to_.process_table.ledgers) {
     to_.network.call_peers(seat);
     to_.engine.recover(seat);
   }
@@ -147,8 +147,8 @@ void Faults::rejoin(const Fault& fault) {
 
 // Noticed by who tries to sign, or by the host, which looks four times a second.
 bool Faults::take_token(const Fault& fault) {
-  SignerSeat& seat = to_.seats.signers[fault.a.index];
-  if (seat.token == nullptr || !to_.budget.may_strike(seat)) return false;
+  SimSigner& seat = to_.process_table.signers[fault.a.index];
+  if (seat.token == nullptr || !to_.budget.may_inject(seat)) return false;
   ++seat.weak;
   seat.token->away = fault.amount == 0;
   seat.token->wrong = fault.amount != 0;
@@ -157,7 +157,7 @@ bool Faults::take_token(const Fault& fault) {
   return true;
 }
 
-void Faults::return_token(SignerSeat& seat) {
+void Faults::return_token(SimSigner& seat) {
   if (seat.token->failures > 0) probes_.hit(Probe::KeyAwayInRound);
   *seat.token = SimToken{};
 }
@@ -165,11 +165,11 @@ void Faults::return_token(SignerSeat& seat) {
 // ---- disks ----
 
 // A transaction survives whole or not at all: SQLite finds a torn one by its checksum.
-bool Faults::lose_power(Seat& seat, Duration down) {
-  if (!seat.up || !to_.budget.may_strike(seat) || seat.name.role == Role::Coordinator) return false;
+bool Faults::lose_power(SimProcess& seat, Duration down) {
+  if (!seat.up || !to_.budget.may_inject(seat) || seat.name.role == Role::Coordinator) return false;
   ++counts_.disk_faults;
   if (seat.name.role == Role::Signer) {
-    auto& signer = static_cast<SignerSeat&>(seat);
+    auto& signer = static_cast<SimSigner&>(seat);
     if (signer.committing && prng_.below(2) == 0) {
       probes_.hit(Probe::CommitSurvivedPowerLoss);
       to_.signers.write(signer);
@@ -179,7 +179,7 @@ bool Faults::lose_power(Seat& seat, Duration down) {
                                                         2, signer.durable.size()));
     }
   } else {
-    auto& ledger = static_cast<LedgerSeat&>(seat);  // synchronous=NORMAL: a tail may be gone
+    auto& ledger = static_cast<SimLedger&>(seat);  // synchronous=NORMAL: a tail may be gone
     ledger.tables.resize(ledger.tables.size() - prng_.below(std::min<std::size_t>(
                                                     3, ledger.tables.size() + 1)));
   }
@@ -189,21 +189,21 @@ bool Faults::lose_power(Seat& seat, Duration down) {
 
 // The operator's bad restore: an older copy of the folder, or none. A signer is quarantined by it
 // (rule lost-journal), until it is provisioned again: never more of them than may be lost.
-bool Faults::lose_disk(Seat& seat, const Fault& fault) {
+bool Faults::lose_disk(SimProcess& seat, const Fault& fault) {
   if (!seat.up || seat.name.role == Role::Coordinator) return false;
   std::size_t kept = fault.kind == FaultKind::Wipe ? 0 : fault.amount;
   if (seat.name.role == Role::Ledger) {
-    auto& ledger = static_cast<LedgerSeat&>(seat);
-    if (ledger.tables.size() <= kept || !to_.budget.may_strike(seat)) return false;
+    auto& ledger = static_cast<SimLedger&>(seat);
+    if (ledger.tables.size() <= kept || !to_.budget.may_inject(seat)) return false;
     to_.processes.die(seat, fault.down);
     ledger.tables.resize(kept);
   } else {
-    auto& loser = static_cast<SignerSeat&>(seat);
+    auto& loser = static_cast<SimSigner&>(seat);
     // A journal was founded in one transaction: no copy of it ends inside.
     const auto* founded = signer::founding_of(loser.durable);
     if (kept > 0 && founded != nullptr) kept = std::max<std::size_t>(kept, 1 + founded->imported);
     if (loser.durable.size() <= kept || !to_.budget.may_lose_journal(loser) ||
-        !to_.budget.may_strike(seat))
+        !to_.budget.may_inject(seat))
       return false;
     to_.processes.die(seat, fault.down);
     const auto first = loser.durable.begin() + static_cast<std::ptrdiff_t>(kept);

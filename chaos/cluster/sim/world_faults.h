@@ -4,8 +4,8 @@
 // itself. A process that a window weakens counts as down for the budget.
 #pragma once
 
+#include "chaos/cluster/sim/process_table.h"
 #include "chaos/cluster/sim/world_part.h"
-#include "chaos/cluster/sim/world_seats.h"
 
 namespace roulette::chaos::cluster::sim {
 
@@ -16,7 +16,7 @@ class LyingClients;
 class LyingCoordinators;
 class LyingSigners;
 class Network;
-class Node;
+class SimNode;
 class Operator;
 class OrderedLog;
 class Processes;
@@ -24,15 +24,15 @@ class ReplicaHost;
 class SignerHost;
 class Windows;
 
-class Faults : Part {
+class Faults : WorldPart {
  public:
   struct Reach {  // whom a fault can happen to
-    Seats& seats;
+    ProcessTable& process_table;
     Budget& budget;
     Windows& windows;
     Processes& processes;
     Network& network;
-    Node& node;
+    SimNode& node;
     OrderedLog& log;
     LogEngine& engine;
     SignerHost& signers;
@@ -43,7 +43,7 @@ class Faults : Part {
     LyingCoordinators& lying_coordinators;
     LyingClients& lying_clients;
   };
-  Faults(Ground& ground, Reach reach) : Part(ground), to_(reach) {}
+  Faults(Ground& ground, Reach reach) : WorldPart(ground), to_(reach) {}
 
   void expect(const Fault& fault);  // before the run: some kinds need something from the start
   bool inject(const Fault& fault);  // says whether it happened
@@ -54,9 +54,9 @@ class Faults : Part {
   void rejoin(const Fault& fault);
   bool weaken(const Fault& fault);
   bool take_token(const Fault& fault);
-  void return_token(SignerSeat& seat);
-  bool lose_power(Seat& seat, Duration down);
-  bool lose_disk(Seat& seat, const Fault& fault);
+  void return_token(SimSigner& process);
+  bool lose_power(SimProcess& process, Duration down);
+  bool lose_disk(SimProcess& process, const Fault& fault);
 
   Reach to_;
 };

@@ -9,8 +9,8 @@
 #include <optional>
 
 #include "chaos/cluster/sim/forged_request.h"
+#include "chaos/cluster/sim/process_table.h"
 #include "chaos/cluster/sim/world_part.h"
-#include "chaos/cluster/sim/world_seats.h"
 
 namespace roulette::chaos::cluster::sim {
 
@@ -19,32 +19,33 @@ class Network;
 class Windows;
 class Witness;
 
-class Forgers : Part {
+class Forgers : WorldPart {
  public:
-  Forgers(Ground& ground, const Insider& insider, const Seats& seats, const Windows& windows,
-          Network& network, Witness& witness, Eavesdropper& heard)
-      : Part(ground),
+  Forgers(Ground& ground, const Insider& insider, const ProcessTable& process_table,
+          const Windows& windows, Network& network, Witness& witness, Eavesdropper& heard)
+      : WorldPart(ground),
         insider_(insider),
-        seats_(seats),
+        process_table_(process_table),
         windows_(windows),
         network_(network),
         witness_(witness),
         heard_(heard) {}
 
-  void deceive(CoordinatorSeat& liar, CoordinatorLie as);  // signers, or the ledger
-  void flood(CoordinatorSeat& liar, CoordinatorLie as, std::uint16_t signer,
+  void deceive(SimCoordinator& byzantine, CoordinatorLie as);  // signers, or the ledger
+  void flood(SimCoordinator& byzantine, CoordinatorLie as, std::uint16_t signer,
              const signer::SigningRecord& signing);
-  void forge_while_signing(CoordinatorSeat& liar, CoordinatorLie as);
+  void forge_while_signing(SimCoordinator& byzantine, CoordinatorLie as);
   void falsify_heads(ProcessName coordinator, wire::Message& message) const;
 
  private:
-  void ask_signer(CoordinatorSeat& liar, SignerId target, wire::SignRequest request);
-  [[nodiscard]] std::optional<SignerId> whom_to_ask(const CoordinatorSeat& liar, CoordinatorLie as,
+  void ask_signer(SimCoordinator& byzantine, SignerId target, wire::SignRequest request);
+  [[nodiscard]] std::optional<SignerId> whom_to_ask(const SimCoordinator& byzantine,
+                                                    CoordinatorLie as,
                                                     const wire::SignRequest& heard);
-  void forge_command(CoordinatorSeat& liar, CoordinatorLie as);
+  void forge_command(SimCoordinator& byzantine, CoordinatorLie as);
 
   const Insider& insider_;
-  const Seats& seats_;
+  const ProcessTable& process_table_;
   const Windows& windows_;
   Network& network_;
   Witness& witness_;

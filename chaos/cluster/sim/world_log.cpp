@@ -18,7 +18,7 @@ constexpr Duration kLogPatience = milliseconds(250);  // etcd_log.cpp: then foll
 
 }  // namespace
 
-void LogEngine::open(LedgerSeat& seat) {
+void LogEngine::open(SimLedger& seat) {
   seat.delivered = 0;
   seat.watching = true;
   seat.log_lost = false;
@@ -29,16 +29,17 @@ void LogEngine::open(LedgerSeat& seat) {
 }
 
 // A proposal under way outlives its replica: it may stand in the log without anybody knowing.
-void LogEngine::propose(LedgerSeat& seat, const ledger::Propose& order) {
+void LogEngine::propose(SimLedger& seat, const ledger::Propose& order) {
   const auto commands = std::make_shared<const std::vector<wire::Command>>(order.commands);
-  const auto answer = [this, s = &seat, life = seat.life, batch = order.batch, commands](
+  const auto answer = [this, s = &seat, life = seat.incarnation, batch = order.batch, commands](
                           Instant when, ledger::ProposeOutcome outcome) {
     if (outcome == ledger::ProposeOutcome::Unknown) {
       ++counts_.unknown_proposals;
       log_.ended_unknown(*commands);
     }
     agenda_.at(when, [this, s, life, batch, outcome] {
-      if (s->life == life) processes_.step(*s, ledger::Event{ledger::ProposeDone{batch, outcome}});
+      if (s->incarnation == life)
+        processes_.step(*s, ledger::Event{ledger::ProposeDone{batch, outcome}});
     });
   };
   const auto commit = [this, head = seat.delivered, commands] {
@@ -90,11 +91,12 @@ void LogEngine::propose(LedgerSeat& seat, const ledger::Propose& order) {
   });
 }
 
-void LogEngine::read_barrier(LedgerSeat& seat, const ledger::ReadBarrier& order) {
-  const auto answer = [this, s = &seat, life = seat.life, number = order.barrier](
+void LogEngine::read_barrier(SimLedger& seat, const ledger::ReadBarrier& order) {
+  const auto answer = [this, s = &seat, life = seat.incarnation, number = order.barrier](
                           Duration delay, std::optional<std::uint64_t> index) {
     agenda_.after(delay, [this, s, life, number, index] {
-      if (s->life == life) processes_.step(*s, ledger::Event{ledger::BarrierDone{number, index}});
+      if (s->incarnation == life)
+        processes_.step(*s, ledger::Event{ledger::BarrierDone{number, index}});
     });
   };
   if (windows_.find(FaultKind::NoLeader) || windows_.separated(seat.name, kLog))
@@ -108,22 +110,22 @@ void LogEngine::read_barrier(LedgerSeat& seat, const ledger::ReadBarrier& order)
 void LogEngine::append(const std::vector<wire::Command>& commands) {
   log_.append(commands);
   note_due_snapshot();
-  for (LedgerSeat& seat : seats_.ledgers) fetch(seat);
+  for (SimLedger& seat : process_table_.ledgers) fetch(seat);
 }
 
 // Behind the last fault, while all replicas serve, an interval's end is a snapshot.
 void LogEngine::note_due_snapshot() {
   if (!windows_.healed() || options_.snapshot_interval == 0 || !windows_.none()) return;
   if (log_.size() % options_.snapshot_interval != 0) return;
-  const bool calm =
-      std::all_of(seats_.ledgers.begin(), seats_.ledgers.end(), [](const LedgerSeat& seat) {
+  const bool calm = std::all_of(
+      process_table_.ledgers.begin(), process_table_.ledgers.end(), [](const SimLedger& seat) {
         return seat.retired || (seat.at_work() && seat.ready && seat.watching && seat.weak == 0);
       });
   if (calm) log_.expect_snapshot();
 }
 
 // In order, each after a delay of its own since it was appended; what waited comes at once.
-void LogEngine::fetch(LedgerSeat& seat) {
+void LogEngine::fetch(SimLedger& seat) {
   if (!seat.up || seat.paused || !seat.watching || seat.fetching || seat.behind) return;
   if (seat.delivered >= log_.size() || windows_.blocked(kLog, seat.name)) return;
   seat.fetching = true;
@@ -132,8 +134,8 @@ void LogEngine::fetch(LedgerSeat& seat) {
     due = due + milliseconds(lag->fault.amount);
   }
   due = std::max({due, seat.follows_from, agenda_.now() + kEntryGap});
-  agenda_.at(due, [this, s = &seat, life = seat.life, mine = seat.subscription] {
-    if (s->life != life || !s->up || s->subscription != mine) return;
+  agenda_.at(due, [this, s = &seat, life = seat.incarnation, mine = seat.subscription] {
+    if (s->incarnation != life || !s->up || s->subscription != mine) return;
     s->fetching = false;
     if (!s->watching || s->paused || windows_.blocked(kLog, s->name)) return;
     if (s->delivered < log_.trimmed()) {
@@ -142,7 +144,7 @@ void LogEngine::fetch(LedgerSeat& seat) {
       return processes_.step(*s, ledger::Event{ledger::LogTrimmed{log_.trimmed() + 1}});
     }
     const std::uint64_t index = ++s->delivered;
-    if (s->altered == LedgerSeat::Altered::Next) {
+    if (s->altered == SimLedger::Altered::Next) {
       processes_.step(*s, ledger::Event{ledger::EntryDelivered{
                               index, altered_.remembered(*s, log_.entry(index))}});
     } else {
@@ -153,10 +155,11 @@ void LogEngine::fetch(LedgerSeat& seat) {
 }
 
 // A watch that no member carries on is reported lost after a while.
-void LogEngine::miss(LedgerSeat& seat) {
+void LogEngine::miss(SimLedger& seat) {
   if (!windows_.blocked(kLog, seat.name)) return;
-  agenda_.after(kLogDeadline + kLogPatience, [this, s = &seat, life = seat.life] {
-    if (s->life != life || !s->up || !s->watching || !windows_.blocked(kLog, s->name)) return;
+  agenda_.after(kLogDeadline + kLogPatience, [this, s = &seat, life = seat.incarnation] {
+    if (s->incarnation != life || !s->up || !s->watching || !windows_.blocked(kLog, s->name))
+      return;
     processes_.when_running(*s, [this, s] {
       if (!s->watching) return;
       s->watching = false;
@@ -166,15 +169,15 @@ void LogEngine::miss(LedgerSeat& seat) {
 }
 
 // The partition is over: the watch goes on, or is opened again.
-void LogEngine::recover(LedgerSeat& seat) {
+void LogEngine::recover(SimLedger& seat) {
   if (!seat.up || seat.log_lost || windows_.blocked(kLog, seat.name)) return;
-  agenda_.after(network_.hop(kLog, seat.name), [this, s = &seat, life = seat.life] {
-    if (s->life != life) return;
+  agenda_.after(network_.hop(kLog, seat.name), [this, s = &seat, life = seat.incarnation] {
+    if (s->incarnation != life) return;
     processes_.when_running(*s, [this, s] { restore(*s); });
   });
 }
 
-void LogEngine::restore(LedgerSeat& seat) {
+void LogEngine::restore(SimLedger& seat) {
   if (!seat.watching && !seat.log_lost && !windows_.blocked(kLog, seat.name)) {
     seat.watching = true;
     seat.follows_from =
@@ -184,29 +187,30 @@ void LogEngine::restore(LedgerSeat& seat) {
   fetch(seat);
 }
 
-void LogEngine::follow(LedgerSeat& seat, std::uint64_t after) {
+void LogEngine::follow(SimLedger& seat, std::uint64_t after) {
   seat.delivered = after;
   seat.behind = false;
   seat.fetching = false;
   seat.watching = false;
   ++seat.subscription;
-  agenda_.after(draw(options_.hop), [this, s = &seat, life = seat.life, mine = seat.subscription] {
-    if (s->life != life || s->subscription != mine) return;
-    processes_.when_running(*s, [this, s] { restore(*s); });
-  });
+  agenda_.after(draw(options_.hop),
+                [this, s = &seat, life = seat.incarnation, mine = seat.subscription] {
+                  if (s->incarnation != life || s->subscription != mine) return;
+                  processes_.when_running(*s, [this, s] { restore(*s); });
+                });
 }
 
 bool LogEngine::lose(std::uint16_t replica, Duration down) {
-  if (replica >= seats_.ledgers.size()) return false;
-  LedgerSeat& seat = seats_.ledgers[replica];
-  if (!seat.up || seat.paused || !seat.watching || !budget_.may_strike(seat)) return false;
+  if (replica >= process_table_.ledgers.size()) return false;
+  SimLedger& seat = process_table_.ledgers[replica];
+  if (!seat.up || seat.paused || !seat.watching || !budget_.may_inject(seat)) return false;
   trace_.note(agenda_.now(), seat.name, "log lost", "", seat.delivered);
   ++counts_.lost_logs;
   seat.watching = false;
   seat.log_lost = true;
   processes_.step(seat, ledger::Event{ledger::LogLost{"cancelled watch"}});
-  agenda_.after(down, [this, s = &seat, life = seat.life] {
-    if (s->life != life) return;
+  agenda_.after(down, [this, s = &seat, life = seat.incarnation] {
+    if (s->incarnation != life) return;
     s->log_lost = false;
     processes_.when_running(*s, [this, s] { restore(*s); });
   });

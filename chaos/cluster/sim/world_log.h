@@ -8,8 +8,8 @@
 
 #include <vector>
 
+#include "chaos/cluster/sim/process_table.h"
 #include "chaos/cluster/sim/world_part.h"
-#include "chaos/cluster/sim/world_seats.h"
 
 namespace roulette::chaos::cluster::sim {
 
@@ -22,12 +22,12 @@ class Windows;
 
 inline constexpr Duration kLogDeadline = milliseconds(400);  // etcd_log.h
 
-class LogEngine : Part {
+class LogEngine : WorldPart {
  public:
-  LogEngine(Ground& ground, Seats& seats, Budget& budget, Windows& windows, OrderedLog& log,
-            Network& network, Processes& processes, AlteredReplicas& altered)
-      : Part(ground),
-        seats_(seats),
+  LogEngine(Ground& ground, ProcessTable& process_table, Budget& budget, Windows& windows,
+            OrderedLog& log, Network& network, Processes& processes, AlteredReplicas& altered)
+      : WorldPart(ground),
+        process_table_(process_table),
         budget_(budget),
         windows_(windows),
         log_(log),
@@ -36,23 +36,23 @@ class LogEngine : Part {
         altered_(altered) {}
 
   // ---- a replica's orders ----
-  void propose(LedgerSeat& seat, const ledger::Propose& order);
-  void read_barrier(LedgerSeat& seat, const ledger::ReadBarrier& order);
-  void follow(LedgerSeat& seat, std::uint64_t after);
+  void propose(SimLedger& process, const ledger::Propose& order);
+  void read_barrier(SimLedger& process, const ledger::ReadBarrier& order);
+  void follow(SimLedger& process, std::uint64_t after);
 
   // ---- its watch, which gives it the entries ----
-  void open(LedgerSeat& seat);   // of a new life, from the first entry on
-  void fetch(LedgerSeat& seat);  // the next entry, if it may have one
-  void miss(LedgerSeat& seat);   // where no member reaches it, that is noticed after a while
-  void recover(LedgerSeat& seat);
+  void open(SimLedger& process);   // of a new life, from the first entry on
+  void fetch(SimLedger& process);  // the next entry, if it may have one
+  void miss(SimLedger& process);   // where no member reaches it, that is noticed after a while
+  void recover(SimLedger& process);
   bool lose(std::uint16_t replica, Duration down);
 
  private:
   void append(const std::vector<wire::Command>& commands);
   void note_due_snapshot();
-  void restore(LedgerSeat& seat);
+  void restore(SimLedger& process);
 
-  Seats& seats_;
+  ProcessTable& process_table_;
   Budget& budget_;
   Windows& windows_;
   OrderedLog& log_;

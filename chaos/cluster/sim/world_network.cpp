@@ -26,7 +26,7 @@ bool dials(const ProcessName& from, const ProcessName& to) {
 }  // namespace
 
 struct Link {     // one TCP connection
-  Seat* ends[2];  // the first one called
+  SimProcess* ends[2];  // the first one called
   ConnectionId ids[2];
   bool open[2]{true, true};  // false: that end is told or gone
   struct Item {
@@ -60,26 +60,26 @@ Duration Network::hop(ProcessName from, ProcessName to) {
 
 // ---- connections ----
 
-void Network::call_peers(Seat& seat) {
-  seats_.each([&](Seat& other) {
+void Network::call_peers(SimProcess& seat) {
+  process_table_.each([&](SimProcess& other) {
     if (dials(seat.name, other.name)) dial_later(seat, other, {});
     if (dials(other.name, seat.name)) dial_later(other, seat, {});
   });
 }
 
-void Network::dial_later(Seat& from, Seat& to, Duration delay) {
+void Network::dial_later(SimProcess& from, SimProcess& to, Duration delay) {
   agenda_.after(delay + hop(from.name, to.name), [this, &from, &to] { dial(from, to); });
 }
 
 // Nothing is retried here: a boot, a resume, a lost connection and a healed partition dial again.
-void Network::dial(Seat& from, Seat& to) {
+void Network::dial(SimProcess& from, SimProcess& to) {
   if (!from.up || !to.up || from.paused || to.paused) return;
   if (windows_.separated(from.name, to.name)) return;
   for (const auto& [id, link] : from.links) {
     if (link->ends[0] == &from && link->ends[1] == &to) return;  // it knows of no end yet
   }
   auto link = std::make_shared<Link>();
-  Seat* ends[2] = {&from, &to};
+  SimProcess* ends[2] = {&from, &to};
   for (std::size_t end = 0; end < 2; ++end) {
     link->ends[end] = ends[end];
     link->ids[end] = ConnectionId(next_connection_++);
@@ -92,7 +92,7 @@ void Network::dial(Seat& from, Seat& to) {
   const BootId boots[2] = {from.boot, to.boot};
   for (std::size_t end = 0; end < 2; ++end) {
     if (!link->open[end]) continue;
-    const Seat& other = *ends[1 - end];
+    const SimProcess& other = *ends[1 - end];
     processes_.when_running(*ends[end],
                             [this, end = ends[end], &other] { witness_.reconnected(*end, other); });
     processes_.step_any<signer::PeerConnected, coordinator::PeerConnected, ledger::PeerConnected>(
@@ -100,12 +100,12 @@ void Network::dial(Seat& from, Seat& to) {
   }
 }
 
-void Network::send(Seat& from, ConnectionId connection, wire::Message&& message) {
+void Network::send(SimProcess& from, ConnectionId connection, wire::Message&& message) {
   const auto known = from.links.find(connection);
   if (known == from.links.end()) return;
   const LinkPtr& link = known->second;
   const std::size_t to = link->ends[0] == &from ? 1 : 0;
-  const Seat& receiver = *link->ends[to];
+  const SimProcess& receiver = *link->ends[to];
   if (plants_.lose && plants_.lose(from.name, receiver.name, message)) return;
   if (!link->open[to]) return;
   const Duration delay = hop(from.name, receiver.name);
@@ -146,7 +146,7 @@ void Network::carry(const LinkPtr& link, std::size_t to, Instant when) {
 void Network::arrive(const LinkPtr& link, std::size_t to) {
   Link::Way& way = link->ways[to];
   if (!link->open[to] || way.under_way.empty()) return way.under_way.clear();
-  Seat& receiver = *link->ends[to];
+  SimProcess& receiver = *link->ends[to];
   auto held = windows_.blocked(link->ends[1 - to]->name, receiver.name);
   if (!held && way.silent_until > agenda_.now()) held = way.silent_until;
   if (held) return carry(link, to, *held + draw(kRetransmit));
@@ -155,14 +155,14 @@ void Network::arrive(const LinkPtr& link, std::size_t to) {
   if (!way.under_way.empty()) carry(link, to, way.under_way.front().due);
   if (!item.message) return lose_end(link, to);
   if (receiver.name.role == Role::Coordinator) {
-    note_arrival(static_cast<CoordinatorSeat&>(receiver), link->ends[1 - to]->name, *item.message);
+    note_arrival(static_cast<SimCoordinator&>(receiver), link->ends[1 - to]->name, *item.message);
   }
   processes_
       .step_any<signer::MessageReceived, coordinator::MessageReceived, ledger::MessageReceived>(
           receiver, link->ids[to], std::move(*item.message));
 }
 
-void Network::note_arrival(CoordinatorSeat& receiver, ProcessName from,
+void Network::note_arrival(SimCoordinator& receiver, ProcessName from,
                            const wire::Message& message) {
   lying_coordinators_.see_received(receiver.name, from, message);
   // A paused one hears it after what it was about to do.
@@ -176,7 +176,7 @@ void Network::lose_end(const LinkPtr& link, std::size_t end) {
   if (!link->open[end]) return;
   link->open[end] = false;
   link->ways[end].under_way.clear();
-  Seat& seat = *link->ends[end];
+  SimProcess& seat = *link->ends[end];
   seat.links.erase(link->ids[end]);
   processes_.when_running(
       seat, [this, &seat, &other = *link->ends[1 - end]] { witness_.reconnected(seat, other); });
@@ -186,7 +186,7 @@ void Network::lose_end(const LinkPtr& link, std::size_t end) {
 }
 
 // That end closes the connection; the other one reads what was sent before, and then its end.
-void Network::hang_up(Seat& seat, ConnectionId connection) {
+void Network::hang_up(SimProcess& seat, ConnectionId connection) {
   const auto known = seat.links.find(connection);
   if (known == seat.links.end()) return;
   const std::shared_ptr<Link> link = known->second;
@@ -207,7 +207,7 @@ void Network::cut_short(const LinkPtr& link, std::size_t end) {
 
 // The process is gone. Its kernel sends what it took before, unless there was something unread:
 // then it resets (RFC 1122 4.2.2.13), and unsent bytes are lost with it.
-void Network::leave(Seat& seat) {
+void Network::leave(SimProcess& seat) {
   for (const auto& [id, link] : std::exchange(seat.links, {})) {
     const std::size_t own = link->ends[0] == &seat ? 0 : 1;
     const bool unread = !link->ways[own].under_way.empty();
@@ -218,7 +218,7 @@ void Network::leave(Seat& seat) {
   }
 }
 
-void Network::send_lie(CoordinatorSeat& liar, ProcessName to, wire::Message message,
+void Network::send_lie(SimCoordinator& liar, ProcessName to, wire::Message message,
                        Duration delay) {
   for (const auto& [id, link] : liar.links) {
     if (link->ends[1]->name != to || !link->open[1]) continue;
@@ -257,7 +257,7 @@ bool Network::half_open(ProcessName a, ProcessName b, Duration down) {
 
 // The newest connection of the two that both still hold.
 Network::LinkPtr Network::find(ProcessName a, ProcessName b) {
-  Seat* from = seats_.find(a);
+  SimProcess* from = process_table_.find(a);
   if (from == nullptr || a == b) return nullptr;
   std::shared_ptr<Link> found;
   for (const auto& [id, link] : from->links) {

@@ -10,8 +10,8 @@
 #include <memory>
 #include <optional>
 
+#include "chaos/cluster/sim/process_table.h"
 #include "chaos/cluster/sim/world_part.h"
-#include "chaos/cluster/sim/world_seats.h"
 
 namespace roulette::chaos::cluster::sim {
 
@@ -21,12 +21,12 @@ class Processes;
 class Windows;
 class Witness;
 
-class Network : Part {
+class Network : WorldPart {
  public:
-  Network(Ground& ground, Seats& seats, const Windows& windows, Processes& processes,
+  Network(Ground& ground, ProcessTable& process_table, const Windows& windows, Processes& processes,
           Witness& witness, LyingSigners& signers, LyingCoordinators& coordinators)
-      : Part(ground),
-        seats_(seats),
+      : WorldPart(ground),
+        process_table_(process_table),
         windows_(windows),
         processes_(processes),
         witness_(witness),
@@ -36,12 +36,12 @@ class Network : Part {
   [[nodiscard]] Duration hop(ProcessName from, ProcessName to);  // one message, one way
 
   // ---- for processes ----
-  void call_peers(Seat& seat);  // both ways
-  void send(Seat& from, ConnectionId connection, wire::Message&& message);
-  void hang_up(Seat& seat, ConnectionId connection);
-  void leave(Seat& seat);  // its process is gone
+  void call_peers(SimProcess& process);  // both ways
+  void send(SimProcess& from, ConnectionId connection, wire::Message&& message);
+  void hang_up(SimProcess& process, ConnectionId connection);
+  void leave(SimProcess& process);  // its process is gone
   // Not to be heard as an honest coordinator's; lost without a connection to `to`.
-  void send_lie(CoordinatorSeat& liar, ProcessName to, wire::Message message, Duration delay);
+  void send_lie(SimCoordinator& byzantine, ProcessName to, wire::Message message, Duration delay);
 
   // ---- faults ----
   bool cut(ProcessName from, ProcessName to);
@@ -49,19 +49,19 @@ class Network : Part {
 
  private:
   using LinkPtr = std::shared_ptr<Link>;
-  void dial_later(Seat& from, Seat& to, Duration delay);
-  void dial(Seat& from, Seat& to);
+  void dial_later(SimProcess& from, SimProcess& to, Duration delay);
+  void dial(SimProcess& from, SimProcess& to);
   [[nodiscard]] wire::Message travel(wire::Message&& message);
   void put(const LinkPtr& link, std::size_t to, std::optional<wire::Message> message,
            Duration delay);
   void carry(const LinkPtr& link, std::size_t to, Instant when);
   void arrive(const LinkPtr& link, std::size_t to);
-  void note_arrival(CoordinatorSeat& receiver, ProcessName from, const wire::Message& message);
+  void note_arrival(SimCoordinator& receiver, ProcessName from, const wire::Message& message);
   void lose_end(const LinkPtr& link, std::size_t end);
   void cut_short(const LinkPtr& link, std::size_t end);
   [[nodiscard]] LinkPtr find(ProcessName a, ProcessName b);
 
-  Seats& seats_;
+  ProcessTable& process_table_;
   const Windows& windows_;
   Processes& processes_;
   Witness& witness_;

@@ -31,8 +31,8 @@ std::vector<bitcoin::TxOut> deposits(const Bytes& wallet_script, std::size_t ext
 
 }  // namespace
 
-Node::Node(Ground& ground, const Windows& windows)
-    : Part(ground),
+SimNode::SimNode(Ground& ground, const Windows& windows)
+    : WorldPart(ground),
       windows_(windows),
       chain_(deposits(genesis_.wallet_script, plants_.extra_coins), scheme_),
       splits_(options_.shape.coordinators) {
@@ -47,16 +47,16 @@ coordinator::NodeAnswerBody unavailable(const coordinator::NodeCallBody& call, c
   return coordinator::NodeUnavailable{why};
 }
 
-Duration Node::delay() {
+Duration SimNode::delay() {
   const Window* slow = windows_.find(FaultKind::SlowNode);
   const std::int64_t times = slow == nullptr ? 1 : slow->fault.amount;
   return draw(options_.node) * std::max<std::int64_t>(1, times);
 }
 
-coordinator::NodeAnswerBody Node::answer(std::uint16_t coordinator,
+coordinator::NodeAnswerBody SimNode::answer(std::uint16_t coordinator,
                                          const coordinator::NodeCallBody& body) {
   struct Visit {
-    Node& node;
+    SimNode& node;
     ToyChain& chain;
     coordinator::NodeAnswerBody operator()(const coordinator::GetTip&) const {
       return chain.tip();
@@ -95,7 +95,7 @@ coordinator::NodeAnswerBody Node::answer(std::uint16_t coordinator,
   return std::visit(Visit{*this, own ? *own : chain_}, body);
 }
 
-void Node::mine() {
+void SimNode::mine() {
   if (mining_ && up_ && agenda_.now() >= resumes_) {
     chain_.mine();
     for (const Hash32& txid : chain_.blocks().back().txids) unmined_.erase(txid);
@@ -107,7 +107,7 @@ void Node::mine() {
   }
 }
 
-bool Node::kill(Duration down) {
+bool SimNode::kill(Duration down) {
   if (!up_) return false;
   const std::size_t before = payments(chain_);
   const std::size_t height = chain_.blocks().size();
@@ -128,19 +128,19 @@ bool Node::kill(Duration down) {
   return true;
 }
 
-void Node::pause(Duration down) {
+void SimNode::pause(Duration down) {
   trace_.note(agenda_.now(), kNode, "paused", "", 0);
   ++counts_.node_faults;
   resumes_ = std::max(resumes_, agenda_.now() + down);
 }
 
-void Node::lose_mempool() {
+void SimNode::lose_mempool() {
   chain_.lose_mempool();
   ++counts_.node_faults;
 }
 
 // It gets no blocks, and mines its own or none.
-bool Node::split(const Fault& fault) {
+bool SimNode::split(const Fault& fault) {
   const std::uint16_t own = fault.a.index;
   if (fault.a.role != Role::Coordinator || own >= splits_.size()) return false;
   if (splits_[own].chain || !up_) return false;
@@ -151,7 +151,7 @@ bool Node::split(const Fault& fault) {
 }
 
 // It follows the network again, and hands on the transactions that the network does not know.
-void Node::join(std::uint16_t coordinator) {
+void SimNode::join(std::uint16_t coordinator) {
   const Split own = std::exchange(splits_[coordinator], {});
   if (!own.chain || !up_) return;
   if (own.chain->blocks().size() > 1 && own.chain->blocks().back().hash != tip() && own.mines) {
@@ -160,7 +160,7 @@ void Node::join(std::uint16_t coordinator) {
   for (const bitcoin::Transaction& tx : own.chain->unknown_to(chain_)) (void)chain_.send(tx);
 }
 
-void Node::tell(Records& records) const {
+void SimNode::report(Records& records) const {
   records.chain = chain_.blocks();
   records.node_wallet_sat = chain_.unspent_sat(genesis_.wallet_script);
 }

@@ -22,9 +22,9 @@ inline constexpr ProcessName kNode{Role::Bitcoind, 0};
 [[nodiscard]] coordinator::NodeAnswerBody unavailable(const coordinator::NodeCallBody& call,
                                                       const char* why);
 
-class Node : Part {
+class SimNode : WorldPart {
  public:
-  Node(Ground& ground, const Windows& windows);
+  SimNode(Ground& ground, const Windows& windows);
 
   // ---- for coordinators: each may have a node of its own ----
   [[nodiscard]] coordinator::NodeAnswerBody answer(std::uint16_t coordinator,
@@ -47,7 +47,7 @@ class Node : Part {
   [[nodiscard]] bool up() const { return up_; }
   [[nodiscard]] Hash32 tip() const { return chain_.tip().hash; }
   [[nodiscard]] Hash32 anchor() const { return chain_.blocks().front().hash; }
-  void tell(Records& records) const;
+  void report(Records& records) const;
 
  private:
   const Windows& windows_;

@@ -19,17 +19,17 @@ constexpr Duration kRestart = milliseconds(10);
 // Who lags does no work of the new epoch, so the budget must allow it.
 bool Operator::reprovision(const Fault& fault) {
   const bool lost =
-      std::any_of(seats_.signers.begin(), seats_.signers.end(),
-                  [](const SignerSeat& seat) { return !seat.retired && !seat.taken.empty(); });
+      std::any_of(process_table_.signers.begin(), process_table_.signers.end(),
+                  [](const SimSigner& seat) { return !seat.retired && !seat.taken.empty(); });
   if (!lost || moving_) return false;
   moving_ = true;
   const auto move = std::make_shared<Move>();
   move->fault = fault;
-  Seat* seat = fault.amount == 0 ? nullptr : seats_.find(fault.b);
+  SimProcess* seat = fault.amount == 0 ? nullptr : process_table_.find(fault.b);
   const bool own = seat != nullptr && seat->name.role == Role::Signer &&
-                   !static_cast<SignerSeat*>(seat)->taken.empty();
+                   !static_cast<SimSigner*>(seat)->taken.empty();
   if (seat != nullptr && !own && seat->name.role != Role::Ledger && !seat->retired &&
-      budget_.may_strike(*seat)) {
+      budget_.may_inject(*seat)) {
     move->laggard = seat;
     ++seat->weak;
   }
@@ -39,11 +39,13 @@ bool Operator::reprovision(const Fault& fault) {
 }
 
 bool Operator::at_rest() const {
-  const auto current = [this](const Seat& seat) {
+  const auto current = [this](const SimProcess& seat) {
     return seat.retired || seat.share_epoch == share_epoch_;
   };
-  return !moving_ && std::all_of(seats_.signers.begin(), seats_.signers.end(), current) &&
-         std::all_of(seats_.coordinators.begin(), seats_.coordinators.end(), current);
+  return !moving_ &&
+         std::all_of(process_table_.signers.begin(), process_table_.signers.end(), current) &&
+         std::all_of(process_table_.coordinators.begin(), process_table_.coordinators.end(),
+                     current);
 }
 
 // The coordinators first: their last sessions may still end well.
@@ -60,9 +62,9 @@ void Operator::stop_for(const std::shared_ptr<Move>& move) {
     }
   };
   if (move->coordinators_down)
-    stop_all(seats_.signers);
+    stop_all(process_table_.signers);
   else
-    stop_all(seats_.coordinators);
+    stop_all(process_table_.coordinators);
   stand_by(move);
 }
 
@@ -73,7 +75,8 @@ void Operator::stand_by(const std::shared_ptr<Move>& move) {
         return seat.up && seat.kept_down;
       });
     };
-    if (move->coordinators_down ? !all_down(seats_.signers) : !all_down(seats_.coordinators))
+    if (move->coordinators_down ? !all_down(process_table_.signers)
+                                : !all_down(process_table_.coordinators))
       return stand_by(move);  // the drain's deadline ends it
     if (!std::exchange(move->coordinators_down, true)) return stop_for(move);
     make(*move);
@@ -83,8 +86,8 @@ void Operator::stand_by(const std::shared_ptr<Move>& move) {
 
 // Deal, found, switch. What a signer had before stays for the judge.
 void Operator::make(const Move& move) {
-  const auto readable = static_cast<std::size_t>(
-      std::count_if(seats_.signers.begin(), seats_.signers.end(), [](const SignerSeat& seat) {
+  const auto readable = static_cast<std::size_t>(std::count_if(
+      process_table_.signers.begin(), process_table_.signers.end(), [](const SimSigner& seat) {
         return !seat.retired && seat.taken.empty() && !seat.durable.empty();
       }));
   if (readable < signer::journals_needed(options_.shape.signers)) {
@@ -92,11 +95,11 @@ void Operator::make(const Move& move) {
   }
   ++counts_.moves;
   const std::uint32_t next = ++share_epoch_;
-  std::vector<std::pair<SignerSeat*, std::vector<signer::Record>>> founded;
-  for (SignerSeat& seat : seats_.signers) {
+  std::vector<std::pair<SimSigner*, std::vector<signer::Record>>> founded;
+  for (SimSigner& seat : process_table_.signers) {
     // Who died before its first record has no journal to bring, either.
     if (seat.retired || (seat.taken.empty() && !seat.durable.empty())) continue;
-    founded.emplace_back(&seat, found_again(seat));
+    founded.emplace_back(&seat, recreated_journal(seat));
   }
   for (auto& [seat, records] : founded) {
     auto& old = seat->superseded;
@@ -107,10 +110,10 @@ void Operator::make(const Move& move) {
     // A new journal comes with the new share, also to one that was to lag and lost its old journal
     // while the move was under way.
     seat->share_epoch = next;
-    seat->known_at_founding.clear();
+    seat->known_at_creation.clear();
     for (const signer::Record& record : seat->durable) {
       const auto* imported = std::get_if<signer::ImportedBinding>(&record.body);
-      if (imported != nullptr) seat->known_at_founding.insert(imported->txid);
+      if (imported != nullptr) seat->known_at_creation.insert(imported->txid);
     }
     trace_.note(agenda_.now(), seat->name, "journal founded", "", seat->durable.size());
   }
@@ -119,15 +122,15 @@ void Operator::make(const Move& move) {
       if (&seat != move.laggard) seat.share_epoch = next;
     }
   };
-  switch_over(seats_.signers);
-  switch_over(seats_.coordinators);
+  switch_over(process_table_.signers);
+  switch_over(process_table_.coordinators);
 }
 
 // From all other journals that are at hand, and the templates of a replica that is.
-std::vector<signer::Record> Operator::found_again(const SignerSeat& lost) const {
+std::vector<signer::Record> Operator::recreated_journal(const SimSigner& lost) const {
   signer::BindingUnion known;
   std::vector<signer::JournalSource> sources;
-  for (const SignerSeat& seat : seats_.signers) {
+  for (const SimSigner& seat : process_table_.signers) {
     if (seat.retired || !seat.taken.empty() || seat.durable.empty()) continue;
     const Wallet& sharing = wallets_.of(seat.share_epoch);
     signer::DurableState state({SignerId(seat.name.index), genesis_.cluster_id,
@@ -142,12 +145,12 @@ std::vector<signer::Record> Operator::found_again(const SignerSeat& lost) const 
   }
   ROULETTE_ASSERT(sources.size() >=
                   signer::journals_needed(options_.shape.signers));
-  const auto books =
-      std::find_if(seats_.ledgers.begin(), seats_.ledgers.end(), [](const LedgerSeat& seat) {
-        return seat.machine.has_value() && seat.ready && seat.altered == LedgerSeat::Altered::No;
+  const auto books = std::find_if(
+      process_table_.ledgers.begin(), process_table_.ledgers.end(), [](const SimLedger& seat) {
+        return seat.machine.has_value() && seat.ready && seat.altered == SimLedger::Altered::No;
       });
-  if (books != seats_.ledgers.end()) {
-    for (const wire::WithdrawalView& view : log_.whole_books(books->machine->state()).withdrawals) {
+  if (books != process_table_.ledgers.end()) {
+    for (const wire::WithdrawalView& view : log_.full_state(books->machine->state()).withdrawals) {
       if (!view.planned) continue;
       const auto tx = bitcoin::parse_transaction(view.planned->unsigned_tx);
       ROULETTE_ASSERT(tx.ok() && tx->inputs.size() == view.planned->prevouts.size());
@@ -178,14 +181,14 @@ void Operator::start_after(const Move& move) {
       agenda_.after(wait, [this, s = &seat] { processes_.boot(*s); });
     }
   };
-  start_all(seats_.signers);
-  start_all(seats_.coordinators);
+  start_all(process_table_.signers);
+  start_all(process_table_.coordinators);
   if (move.laggard == nullptr) return;
   agenda_.after(milliseconds(move.fault.amount), [this, s = move.laggard] { catch_up(*s); });
 }
 
 // The operator sees that one process goes by the old configuration still.
-void Operator::catch_up(Seat& laggard) {
+void Operator::catch_up(SimProcess& laggard) {
   --laggard.weak;
   trace_.note(agenda_.now(), laggard.name, "catches up", "", share_epoch_);
   if (laggard.up) processes_.die(laggard, kRestart);

@@ -9,20 +9,24 @@
 #include <memory>
 #include <vector>
 
+#include "chaos/cluster/sim/process_table.h"
 #include "chaos/cluster/sim/world_budget.h"
 #include "chaos/cluster/sim/world_part.h"
-#include "chaos/cluster/sim/world_seats.h"
 
 namespace roulette::chaos::cluster::sim {
 
 class OrderedLog;
 class Processes;
 
-class Operator : Part {
+class Operator : WorldPart {
  public:
-  Operator(Ground& ground, Seats& seats, Budget& budget, Processes& processes,
+  Operator(Ground& ground, ProcessTable& process_table, Budget& budget, Processes& processes,
            const OrderedLog& log)
-      : Part(ground), seats_(seats), budget_(budget), processes_(processes), log_(log) {}
+      : WorldPart(ground),
+        process_table_(process_table),
+        budget_(budget),
+        processes_(processes),
+        log_(log) {}
 
   bool reprovision(const Fault& fault);
   // No move is under way, and all that are left go by the share epoch in force.
@@ -32,16 +36,16 @@ class Operator : Part {
   struct Move {  // to a new share epoch
     Fault fault;
     bool coordinators_down = false;
-    Seat* laggard = nullptr;  // null: nobody
+    SimProcess* laggard = nullptr;  // null: nobody
   };
   void stop_for(const std::shared_ptr<Move>& move);
   void stand_by(const std::shared_ptr<Move>& move);
   void make(const Move& move);
-  [[nodiscard]] std::vector<signer::Record> found_again(const SignerSeat& lost) const;
+  [[nodiscard]] std::vector<signer::Record> recreated_journal(const SimSigner& lost) const;
   void start_after(const Move& move);
-  void catch_up(Seat& laggard);
+  void catch_up(SimProcess& laggard);
 
-  Seats& seats_;
+  ProcessTable& process_table_;
   Budget& budget_;
   Processes& processes_;
   const OrderedLog& log_;

@@ -33,8 +33,8 @@ struct Plants {
   std::set<std::uint16_t> lying_disks;  // signers: "durable" before the commit
   std::function<bool(ProcessName from, ProcessName to, const wire::Message&)> lose;
   std::function<bool(const coordinator::SendTransaction&)> swallow_send;  // "accepted", not done
-  std::optional<Duration> books_close;  // the tool tells every replica to, since the start
-  std::size_t extra_coins = 0;          // each lets one more withdrawal be signed at a time
+  std::optional<Duration> ledger_closes;  // the tool tells every replica to, since the start
+  std::size_t extra_coins = 0;            // each lets one more withdrawal be signed at a time
 };
 
 struct Counts {
@@ -103,9 +103,9 @@ struct Ground {
 };
 
 // A part names in its constructor the others that it talks to; this is what it has without asking.
-class Part {
+class WorldPart {
  protected:
-  explicit Part(Ground& ground)
+  explicit WorldPart(Ground& ground)
       : options_(ground.options),
         plants_(ground.plants),
         agenda_(ground.agenda),

@@ -18,115 +18,116 @@ constexpr std::size_t kIdleAlarms = 100;  // in a row, without time passing: a m
 
 // ---- steps ----
 
-template <class SeatType, class Event>
-void Processes::step(SeatType& seat, const Event& event) {
-  if (!seat.up) return;
-  if (seat.paused) {
-    seat.held.push_back([this, &seat, event] { step(seat, event); });
+template <class ProcessType, class Event>
+void Processes::step(ProcessType& process, const Event& event) {
+  if (!process.up) return;
+  if (process.paused) {
+    process.held.push_back([this, &process, event] { step(process, event); });
     return;
   }
   // Steps are not nested: one list of effects serves them all.
-  auto effects = std::exchange(spare_effects(seat), {});
-  seat.machine->step(agenda_.now(), event, *seat.entropy, effects);
-  run_effects(seat, effects, 0);
+  auto effects = std::exchange(spare_effects(process), {});
+  process.machine->step(agenda_.now(), event, *process.entropy, effects);
+  run_effects(process, effects, 0);
   effects.clear();
-  spare_effects(seat) = std::move(effects);
+  spare_effects(process) = std::move(effects);
 }
 
 // A pause may come between two effects of one step, a kill as well.
-template <class SeatType, class Effects>
-void Processes::run_effects(SeatType& seat, Effects& effects, std::size_t from) {
-  const std::uint64_t life = seat.life;
+template <class ProcessType, class Effects>
+void Processes::run_effects(ProcessType& process, Effects& effects, std::size_t from) {
+  const std::uint64_t incarnation = process.incarnation;
   for (std::size_t i = from; i < effects.size(); ++i) {
-    host(seat).execute(seat, effects[i]);
-    if (!seat.up || seat.life != life) return;
-    if (!seat.paused) continue;
+    host(process).execute(process, effects[i]);
+    if (!process.up || process.incarnation != incarnation) return;
+    if (!process.paused) continue;
     const auto rest = std::make_shared<Effects>(std::move(effects));
-    seat.held.push_back([this, &seat, rest, i] { run_effects(seat, *rest, i + 1); });
+    process.held.push_back([this, &process, rest, i] { run_effects(process, *rest, i + 1); });
     return;
   }
-  set_alarm(seat);
+  set_alarm(process);
 }
 
-template void Processes::step(SignerSeat&, const signer::Event&);
-template void Processes::step(CoordinatorSeat&, const coordinator::Event&);
-template void Processes::step(LedgerSeat&, const ledger::Event&);
+template void Processes::step(SimSigner&, const signer::Event&);
+template void Processes::step(SimCoordinator&, const coordinator::Event&);
+template void Processes::step(SimLedger&, const ledger::Event&);
 
-template <class SeatType>
-void Processes::set_alarm(SeatType& seat) {
+template <class ProcessType>
+void Processes::set_alarm(ProcessType& process) {
   // Remembered for the alarm: machines change in their steps, and each is followed by this.
-  const auto due = seat.due = seat.machine->next_deadline();
+  const auto due = process.due = process.machine->next_deadline();
   if (!due) return;
   if (*due > agenda_.now()) {
-    seat.idle_alarms = 0;
-  } else if (++seat.idle_alarms == kIdleAlarms) {
-    incidents_.push_back(seat.name.text() + " spins: its deadline never passes");
+    process.idle_alarms = 0;
+  } else if (++process.idle_alarms == kIdleAlarms) {
+    incidents_.push_back(process.name.text() + " spins: its deadline never passes");
     return;
-  } else if (seat.idle_alarms > kIdleAlarms) {
+  } else if (process.idle_alarms > kIdleAlarms) {
     return;
   }
-  if (seat.alarm && *seat.alarm <= *due) return;
-  seat.alarm = std::max(*due, agenda_.now());
-  agenda_.at(*seat.alarm, [this, &seat, life = seat.life, at = *seat.alarm] {
-    if (!seat.up || seat.life != life || seat.alarm != at) return;
-    seat.alarm.reset();
-    if (seat.due && *seat.due <= agenda_.now())
-      step_any<signer::DeadlineReached, coordinator::DeadlineReached, ledger::DeadlineReached>(
-          seat);
-    else
-      set_alarm(seat);
-  });
+  if (process.alarm && *process.alarm <= *due) return;
+  process.alarm = std::max(*due, agenda_.now());
+  agenda_.at(
+      *process.alarm, [this, &process, incarnation = process.incarnation, at = *process.alarm] {
+        if (!process.up || process.incarnation != incarnation || process.alarm != at) return;
+        process.alarm.reset();
+        if (process.due && *process.due <= agenda_.now())
+          step_any<signer::DeadlineReached, coordinator::DeadlineReached, ledger::DeadlineReached>(
+              process);
+        else
+          set_alarm(process);
+      });
 }
 
-void Processes::when_running(Seat& seat, std::function<void()> action) {
-  if (!seat.up) return;
-  if (seat.paused)
-    seat.held.push_back(std::move(action));
+void Processes::when_running(SimProcess& process, std::function<void()> action) {
+  if (!process.up) return;
+  if (process.paused)
+    process.held.push_back(std::move(action));
   else
     action();
 }
 
 // ---- places ----
 
-void Processes::arm(const Fault& strike) {
-  if (Seat* struck = seats_.find(strike.a)) struck->armed.push_back({strike, 0});
+void Processes::arm(const Fault& fault) {
+  if (SimProcess* faulted = process_table_.find(fault.a)) faulted->armed.push_back({fault, 0});
 }
 
 void Processes::disarm() {
-  seats_.each([](Seat& seat) { seat.armed.clear(); });
+  process_table_.each([](SimProcess& process) { process.armed.clear(); });
 }
 
 // The strike that is due at this place, before or after its effect.
-const Fault* Processes::armed(Seat& seat, const Place& place, bool after) {
+const Fault* Processes::armed(SimProcess& process, const Place& place, bool after) {
   const Fault* due = nullptr;
-  for (Seat::Armed& armed : seat.armed) {
-    const Fault& strike = armed.fault;
-    if ((strike.after || strike.blow != Blow::Kill) != after) continue;
-    std::uint64_t number = strike.deeds ? seat.deed : seat.place;
-    if (strike.deeds && place.chatter()) continue;
-    if (!strike.point.empty()) {
-      if (!place.is(strike.point)) continue;
+  for (SimProcess::Armed& armed : process.armed) {
+    const Fault& fault = armed.fault;
+    if ((fault.after || fault.blow != Blow::Kill) != after) continue;
+    std::uint64_t number = fault.deeds ? process.deed : process.place;
+    if (fault.deeds && place.chatter()) continue;
+    if (!fault.point.empty()) {
+      if (!place.is(fault.point)) continue;
       number = armed.passes++;
     }
-    if (number == strike.place && due == nullptr) due = &strike;
+    if (number == fault.place && due == nullptr) due = &fault;
   }
   return due;
 }
 
-bool Processes::at_place(Seat& seat, const char* effect, const char* subject,
+bool Processes::at_place(SimProcess& process, const char* effect, const char* subject,
                          const std::function<void()>& execute) {
-  trace_.note(agenda_.now(), seat.name, effect, subject, seat.place);
-  const Place place{seat.name.role, effect, subject};
-  seat.places.push_back(place);
-  const Fault* strikes[2] = {armed(seat, place, false), armed(seat, place, true)};
-  ++seat.place;
-  if (!place.chatter()) ++seat.deed;
+  trace_.note(agenda_.now(), process.name, effect, subject, process.place);
+  const Place place{process.name.role, effect, subject};
+  process.places.push_back(place);
+  const Fault* faults[2] = {armed(process, place, false), armed(process, place, true)};
+  ++process.place;
+  if (!place.chatter()) ++process.deed;
   for (const bool after : {false, true}) {
     if (after) execute();
-    const Fault* blow = strikes[after ? 1 : 0];
-    if (blow == nullptr || !strike(seat.name, blow->blow, blow->down)) continue;
-    struck_at_.push_back(place.text() + (after ? ".after" : ".before"));
-    if (!seat.up) return false;
+    const Fault* action = faults[after ? 1 : 0];
+    if (action == nullptr || !inject(process.name, action->blow, action->down)) continue;
+    injected_at_.push_back(place.text() + (after ? ".after" : ".before"));
+    if (!process.up) return false;
   }
   return true;
 }
@@ -134,140 +135,143 @@ bool Processes::at_place(Seat& seat, const char* effect, const char* subject,
 // ---- beginnings and ends ----
 
 void Processes::boot_all() {
-  const auto boot_later = [this](auto& seats) {
-    for (Seat& seat : seats) agenda_.after(draw(options_.hop), [this, &seat] { boot(seat); });
+  const auto boot_later = [this](auto& group) {
+    for (SimProcess& process : group)
+      agenda_.after(draw(options_.hop), [this, &process] { boot(process); });
   };
-  boot_later(seats_.ledgers);
-  boot_later(seats_.signers);
-  boot_later(seats_.coordinators);
+  boot_later(process_table_.ledgers);
+  boot_later(process_table_.signers);
+  boot_later(process_table_.coordinators);
 }
 
-void Processes::boot(Seat& seat) {
-  if (seat.up || seat.retired || seat.kept_down) return;
-  seat.up = true;
-  ++seat.life;
+void Processes::boot(SimProcess& process) {
+  if (process.up || process.retired || process.kept_down) return;
+  process.up = true;
+  ++process.incarnation;
   ByteArray<16> fresh{};
-  seat.entropy->fill(fresh);
-  seat.boot = BootId(fresh);
-  trace_.note(agenda_.now(), seat.name, "boot", "", seat.life);
-  Seats::with(seat, [this](auto& concrete) { host(concrete).start(concrete); });
-  if (!seat.up) return;
-  network_.call_peers(seat);
+  process.entropy->fill(fresh);
+  process.boot = BootId(fresh);
+  trace_.note(agenda_.now(), process.name, "boot", "", process.incarnation);
+  ProcessTable::with(process, [this](auto& concrete) { host(concrete).start(concrete); });
+  if (!process.up) return;
+  network_.call_peers(process);
 }
 
-void Processes::pause(Seat& seat, Duration down) {
-  if (seat.name.role == Role::Ledger) log_.expect_nothing();
-  trace_.note(agenda_.now(), seat.name, "paused", "", seat.life);
+void Processes::pause(SimProcess& process, Duration down) {
+  if (process.name.role == Role::Ledger) log_.expect_nothing();
+  trace_.note(agenda_.now(), process.name, "paused", "", process.incarnation);
   ++counts_.pauses;
-  seat.paused = true;
-  agenda_.after(down, [this, &seat, life = seat.life] {
-    if (seat.life == life && seat.up) resume(seat);
+  process.paused = true;
+  agenda_.after(down, [this, &process, incarnation = process.incarnation] {
+    if (process.incarnation == incarnation && process.up) resume(process);
   });
 }
 
-void Processes::resume(Seat& seat) {
-  if (!seat.paused) return;
-  trace_.note(agenda_.now(), seat.name, "resumed", "", seat.held.size());
-  seat.paused = false;
-  for (const auto& action : std::exchange(seat.held, {})) when_running(seat, action);
-  if (!seat.up || seat.paused) return;
-  network_.call_peers(seat);
-  Seats::with(seat, [this](auto& concrete) {
+void Processes::resume(SimProcess& process) {
+  if (!process.paused) return;
+  trace_.note(agenda_.now(), process.name, "resumed", "", process.held.size());
+  process.paused = false;
+  for (const auto& action : std::exchange(process.held, {})) when_running(process, action);
+  if (!process.up || process.paused) return;
+  network_.call_peers(process);
+  ProcessTable::with(process, [this](auto& concrete) {
     set_alarm(concrete);
-    if constexpr (std::is_same_v<decltype(concrete), LedgerSeat&>) host(concrete).resumed(concrete);
+    if constexpr (std::is_same_v<decltype(concrete), SimLedger&>) host(concrete).resumed(concrete);
   });
 }
 
-void Processes::stop(Seat& seat, Duration down) {
-  if (seat.name.role == Role::Ledger) log_.expect_nothing();
-  trace_.note(agenda_.now(), seat.name, "stopping", "", seat.life);
+void Processes::stop(SimProcess& process, Duration down) {
+  if (process.name.role == Role::Ledger) log_.expect_nothing();
+  trace_.note(agenda_.now(), process.name, "stopping", "", process.incarnation);
   ++counts_.stops;
-  seat.stopping = down;
-  seat.stop_asked = agenda_.now();
-  agenda_.after({}, [this, &seat, life = seat.life] {
-    if (seat.life != life || !seat.up) return;
+  process.stopping = down;
+  process.stop_asked = agenda_.now();
+  agenda_.after({}, [this, &process, incarnation = process.incarnation] {
+    if (process.incarnation != incarnation || !process.up) return;
     step_any<signer::ShutdownRequested, coordinator::ShutdownRequested, ledger::ShutdownRequested>(
-        seat);
+        process);
   });
-  agenda_.after(limits::kDrain, [this, &seat, life = seat.life] {
-    if (seat.life != life || !seat.up) return;
+  agenda_.after(limits::kDrain, [this, &process, incarnation = process.incarnation] {
+    if (process.incarnation != incarnation || !process.up) return;
     ++counts_.late_stops;
-    die(seat, *seat.stopping);
+    die(process, *process.stopping);
   });
 }
 
 // The host closes and exits with 0; nothing may be left to commit.
-void Processes::drained(Seat& seat) {
-  if (!seat.stopping) {
-    incidents_.push_back(seat.name.text() + " drained without being asked");
+void Processes::drained(SimProcess& process) {
+  if (!process.stopping) {
+    incidents_.push_back(process.name.text() + " drained without being asked");
     return;
   }
-  if (seat.name.role == Role::Signer && !static_cast<SignerSeat&>(seat).waiting.empty()) {
-    witness_.stopped_unfinished(seat, "before its records were durable");
+  if (process.name.role == Role::Signer && !static_cast<SimSigner&>(process).waiting.empty()) {
+    witness_.stopped_unfinished(process, "before its records were durable");
   }
-  if (seat.name.role == Role::Coordinator) {
+  if (process.name.role == Role::Coordinator) {
     // A third of the grace at the end is for the exit; before that nothing may be dropped.
-    const bool early = (agenda_.now() - seat.stop_asked).us * 3 < limits::kDrain.us * 2;
-    const auto gauges = static_cast<CoordinatorSeat&>(seat).machine->gauges();
+    const bool early = (agenda_.now() - process.stop_asked).us * 3 < limits::kDrain.us * 2;
+    const auto gauges = static_cast<SimCoordinator&>(process).machine->gauges();
     if (early && gauges.signing + gauges.sends_in_flight > 0)
-      witness_.stopped_unfinished(seat, "with withdrawals in signing");
+      witness_.stopped_unfinished(process, "with withdrawals in signing");
   }
-  die(seat, *seat.stopping);
+  die(process, *process.stopping);
 }
 
-void Processes::die(Seat& seat, Duration down) {
-  trace_.note(agenda_.now(), seat.name, "down", "", seat.life);
-  if (!seat.stopping) ++counts_.kills;
-  seat.up = false;
-  seat.paused = false;
-  seat.stopping.reset();
-  seat.held.clear();
-  seat.alarm.reset();
-  network_.leave(seat);
-  Seats::with(seat, [this](auto& concrete) {
+void Processes::die(SimProcess& process, Duration down) {
+  trace_.note(agenda_.now(), process.name, "down", "", process.incarnation);
+  if (!process.stopping) ++counts_.kills;
+  process.up = false;
+  process.paused = false;
+  process.stopping.reset();
+  process.held.clear();
+  process.alarm.reset();
+  network_.leave(process);
+  ProcessTable::with(process, [this](auto& concrete) {
     concrete.machine.reset();
     host(concrete).died(concrete);
   });
-  if (!seat.retired) agenda_.after(down, [this, &seat] { boot(seat); });
+  if (!process.retired) agenda_.after(down, [this, &process] { boot(process); });
 }
 
 // ---- blows ----
 
-bool Processes::strike(ProcessName victim, Blow blow, Duration down) {
-  Seat* found = seats_.find(victim);
+bool Processes::inject(ProcessName victim, Blow action, Duration down) {
+  SimProcess* found = process_table_.find(victim);
   if (found == nullptr) return false;
-  Seat& struck = *found;
-  const bool already = struck.paused || struck.stopping;
-  if (!struck.up || (already && blow != Blow::Kill) || !budget_.may_strike(struck)) return false;
-  switch (blow) {
+  SimProcess& faulted = *found;
+  const bool already = faulted.paused || faulted.stopping;
+  if (!faulted.up || (already && action != Blow::Kill) || !budget_.may_inject(faulted))
+    return false;
+  switch (action) {
     case Blow::Kill:
-      die(struck, down);
+      die(faulted, down);
       return true;
     case Blow::Pause:
-      pause(struck, down);
+      pause(faulted, down);
       return true;
     case Blow::Stop:
-      stop(struck, down);
+      stop(faulted, down);
       return true;
   }
   return false;
 }
 
 bool Processes::retire(ProcessName victim) {
-  Seat* seat = seats_.find(victim);
-  if (seat == nullptr || !seat->up || seat->retired || !budget_.may_strike(*seat)) return false;
+  SimProcess* process = process_table_.find(victim);
+  if (process == nullptr || !process->up || process->retired || !budget_.may_inject(*process))
+    return false;
   if (!budget_.may_retire(victim.role)) return false;
-  seat->retired = true;
+  process->retired = true;
   ++counts_.retired;
-  die(*seat, {});
+  die(*process, {});
   return true;
 }
 
 bool Processes::kill_all(const ProcessSet& group, Duration down) {
   if (!options_.over_budget) return false;
-  seats_.each([&](Seat& seat) {
-    if (!seat.up || (!group.empty() && !group.contains(seat.name))) return;
-    die(seat, down + microseconds(prng_.between(0, 20'000)));
+  process_table_.each([&](SimProcess& process) {
+    if (!process.up || (!group.empty() && !group.contains(process.name))) return;
+    die(process, down + microseconds(prng_.between(0, 20'000)));
   });
   if (group.empty()) probes_.hit(Probe::AllDownAtOnce);
   return true;

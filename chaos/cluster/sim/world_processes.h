@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/cluster/sim/process_table.h"
 #include "chaos/cluster/sim/world_budget.h"
 #include "chaos/cluster/sim/world_part.h"
-#include "chaos/cluster/sim/world_seats.h"
 
 namespace roulette::chaos::cluster::sim {
 
@@ -24,18 +24,18 @@ class ReplicaHost;
 class SignerHost;
 class Witness;
 
-class Processes : Part {
+class Processes : WorldPart {
  public:
-  // What differs by role: each has start(seat), execute(seat, effect) and died(seat).
+  // What differs by role: each has start(process), execute(process, effect) and died(process).
   struct Hosts {
     SignerHost& signers;
     CoordinatorHost& coordinators;
     ReplicaHost& replicas;
   };
-  Processes(Ground& ground, Seats& seats, Budget& budget, OrderedLog& log, Network& network,
-            Witness& witness, Hosts hosts)
-      : Part(ground),
-        seats_(seats),
+  Processes(Ground& ground, ProcessTable& process_table, Budget& budget, OrderedLog& log,
+            Network& network, Witness& witness, Hosts hosts)
+      : WorldPart(ground),
+        process_table_(process_table),
         budget_(budget),
         log_(log),
         network_(network),
@@ -44,60 +44,60 @@ class Processes : Part {
 
   // ---- for hosts and the network ----
   // Does nothing to one that is down; one that is paused takes the event when it goes on.
-  template <class SeatType, class Event>
-  void step(SeatType& seat, const Event& event);
-  // Steps any seat with the one of these three events that its role takes, made of `fields`.
+  template <class ProcessType, class Event>
+  void step(ProcessType& process, const Event& event);
+  // Steps any process with the one of these three events that its role takes, made of `fields`.
   template <class OfSigner, class OfCoordinator, class OfLedger, class... Fields>
-  void step_any(Seat& seat, Fields... fields) {
-    if (seat.name.role == Role::Signer)
-      return step(static_cast<SignerSeat&>(seat), signer::Event{OfSigner{std::move(fields)...}});
-    if (seat.name.role == Role::Ledger)
-      return step(static_cast<LedgerSeat&>(seat), ledger::Event{OfLedger{std::move(fields)...}});
-    step(static_cast<CoordinatorSeat&>(seat),
+  void step_any(SimProcess& process, Fields... fields) {
+    if (process.name.role == Role::Signer)
+      return step(static_cast<SimSigner&>(process), signer::Event{OfSigner{std::move(fields)...}});
+    if (process.name.role == Role::Ledger)
+      return step(static_cast<SimLedger&>(process), ledger::Event{OfLedger{std::move(fields)...}});
+    step(static_cast<SimCoordinator&>(process),
          coordinator::Event{OfCoordinator{std::move(fields)...}});
   }
-  void when_running(Seat& seat, std::function<void()> action);
+  void when_running(SimProcess& process, std::function<void()> action);
   // Executes the effect as the next numbered place. False: the process is dead now.
-  bool at_place(Seat& seat, const char* effect, const char* subject,
+  bool at_place(SimProcess& process, const char* effect, const char* subject,
                 const std::function<void()>& execute);
-  void drained(Seat& seat);
+  void drained(SimProcess& process);
 
   // ---- for faults and the operator ----
   void boot_all();
-  void arm(const Fault& strike);  // at a place
-  void disarm();                  // no strike at a place from here on
-  void boot(Seat& seat);
-  void die(Seat& seat, Duration down);
-  void stop(Seat& seat, Duration down);
+  void arm(const Fault& fault);  // at a place
+  void disarm();                 // no strike at a place from here on
+  void boot(SimProcess& process);
+  void die(SimProcess& process, Duration down);
+  void stop(SimProcess& process, Duration down);
   // These say whether the budget allowed it and somebody was there to be hit.
-  bool strike(ProcessName victim, Blow blow, Duration down);
+  bool inject(ProcessName victim, Blow action, Duration down);
   bool retire(ProcessName victim);
   bool kill_all(const ProcessSet& group, Duration down);
 
-  [[nodiscard]] const std::vector<std::string>& struck_at() const { return struck_at_; }
+  [[nodiscard]] const std::vector<std::string>& injected_at() const { return injected_at_; }
 
  private:
-  SignerHost& host(const SignerSeat&) { return hosts_.signers; }
-  CoordinatorHost& host(const CoordinatorSeat&) { return hosts_.coordinators; }
-  ReplicaHost& host(const LedgerSeat&) { return hosts_.replicas; }
-  signer::Effects& spare_effects(const SignerSeat&) { return signer_effects_; }
-  coordinator::Effects& spare_effects(const CoordinatorSeat&) { return coordinator_effects_; }
-  ledger::Effects& spare_effects(const LedgerSeat&) { return ledger_effects_; }
-  template <class SeatType, class Effects>
-  void run_effects(SeatType& seat, Effects& effects, std::size_t from);
-  template <class SeatType>
-  void set_alarm(SeatType& seat);
-  [[nodiscard]] static const Fault* armed(Seat& seat, const Place& place, bool after);
-  void pause(Seat& seat, Duration down);
-  void resume(Seat& seat);
+  SignerHost& host(const SimSigner&) { return hosts_.signers; }
+  CoordinatorHost& host(const SimCoordinator&) { return hosts_.coordinators; }
+  ReplicaHost& host(const SimLedger&) { return hosts_.replicas; }
+  signer::Effects& spare_effects(const SimSigner&) { return signer_effects_; }
+  coordinator::Effects& spare_effects(const SimCoordinator&) { return coordinator_effects_; }
+  ledger::Effects& spare_effects(const SimLedger&) { return ledger_effects_; }
+  template <class ProcessType, class Effects>
+  void run_effects(ProcessType& process, Effects& effects, std::size_t from);
+  template <class ProcessType>
+  void set_alarm(ProcessType& process);
+  [[nodiscard]] static const Fault* armed(SimProcess& process, const Place& place, bool after);
+  void pause(SimProcess& process, Duration down);
+  void resume(SimProcess& process);
 
-  Seats& seats_;
+  ProcessTable& process_table_;
   Budget& budget_;
   OrderedLog& log_;
   Network& network_;
   Witness& witness_;
   Hosts hosts_;
-  std::vector<std::string> struck_at_;
+  std::vector<std::string> injected_at_;
   signer::Effects signer_effects_;  // empty, with their memory
   coordinator::Effects coordinator_effects_;
   ledger::Effects ledger_effects_;

@@ -6,8 +6,8 @@
 
 #include <set>
 
+#include "chaos/cluster/sim/process_table.h"
 #include "chaos/cluster/sim/world_part.h"
-#include "chaos/cluster/sim/world_seats.h"
 
 namespace roulette::chaos::cluster::sim {
 
@@ -20,13 +20,13 @@ class StoreOrders;
 class Windows;
 class Witness;
 
-class ReplicaHost : Part {
+class ReplicaHost : WorldPart {
  public:
-  ReplicaHost(Ground& ground, Seats& seats, const Windows& windows, OrderedLog& log,
+  ReplicaHost(Ground& ground, ProcessTable& process_table, const Windows& windows, OrderedLog& log,
               LogEngine& engine, StoreOrders& store, Network& network, Processes& processes,
               AlteredReplicas& altered, Witness& witness)
-      : Part(ground),
-        seats_(seats),
+      : WorldPart(ground),
+        process_table_(process_table),
         windows_(windows),
         log_(log),
         engine_(engine),
@@ -37,19 +37,19 @@ class ReplicaHost : Part {
         witness_(witness) {}
 
   // ---- for world_processes.h ----
-  void start(LedgerSeat& seat);
-  void execute(LedgerSeat& seat, ledger::Effect& effect);
-  void resumed(LedgerSeat& seat);
-  void died(LedgerSeat& seat);
+  void start(SimLedger& process);
+  void execute(SimLedger& process, ledger::Effect& effect);
+  void resumed(SimLedger& process);
+  void died(SimLedger& process);
 
   bool wipe_all(Duration down);  // all folders at once: what the log's store holds has to do
 
  private:
-  void write_tables(LedgerSeat& seat, const ledger::WriteTables& order);
-  void restore_tables(LedgerSeat& seat, const ledger::RestoreTables& order);
-  void readiness_changed(LedgerSeat& seat, const ledger::ReadinessChanged& order);
+  void write_tables(SimLedger& process, const ledger::WriteTables& order);
+  void restore_tables(SimLedger& process, const ledger::RestoreTables& order);
+  void readiness_changed(SimLedger& process, const ledger::ReadinessChanged& order);
 
-  Seats& seats_;
+  ProcessTable& process_table_;
   const Windows& windows_;
   OrderedLog& log_;
   LogEngine& engine_;

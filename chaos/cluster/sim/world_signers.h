@@ -5,8 +5,8 @@
 // checksums hold, so a death in between leaves either all of it or nothing.
 #pragma once
 
+#include "chaos/cluster/sim/process_table.h"
 #include "chaos/cluster/sim/world_part.h"
-#include "chaos/cluster/sim/world_seats.h"
 
 namespace roulette::chaos::cluster::sim {
 
@@ -19,39 +19,39 @@ class Witness;
 // What simulated signers are configured with.
 [[nodiscard]] signer::Policy signing_policy(const Bytes& wallet_script);
 
-class SignerHost : Part {
+class SignerHost : WorldPart {
  public:
   SignerHost(Ground& ground, const Windows& windows, Network& network, Processes& processes,
-             Witness& witness, LyingCoordinators& liars)
-      : Part(ground),
+             Witness& witness, LyingCoordinators& byzantine)
+      : WorldPart(ground),
         windows_(windows),
         network_(network),
         processes_(processes),
         witness_(witness),
-        liars_(liars) {}
+        byzantine_(byzantine) {}
 
   // ---- for world_processes.h ----
-  void start(SignerSeat& seat);
-  void execute(SignerSeat& seat, signer::Effect& effect);
-  void died(SignerSeat& seat);
+  void start(SimSigner& process);
+  void execute(SimSigner& process, signer::Effect& effect);
+  void died(SimSigner& process);
 
-  void write(SignerSeat& seat);  // what waits is on the disk now
+  void write(SimSigner& process);  // what waits is on the disk now
   // Restores a second signer from all records, as a restart would.
-  [[nodiscard]] Hash32 replayed_digest(const SignerSeat& seat) const;
+  [[nodiscard]] Hash32 replayed_digest(const SimSigner& process) const;
 
  private:
-  [[nodiscard]] signer::SignerConfig config(const SignerSeat& seat) const;
-  void persist(SignerSeat& seat, const signer::Record& record);
-  void send(SignerSeat& seat, signer::Send& order);
-  void close(SignerSeat& seat, const signer::CloseConnection& order);
-  void quarantine(SignerSeat& seat, const char* standing);
-  void commit(SignerSeat& seat);
+  [[nodiscard]] signer::SignerConfig config(const SimSigner& process) const;
+  void persist(SimSigner& process, const signer::Record& record);
+  void send(SimSigner& process, signer::Send& order);
+  void close(SimSigner& process, const signer::CloseConnection& order);
+  void quarantine(SimSigner& process, const char* journal_state);
+  void commit(SimSigner& process);
 
   const Windows& windows_;
   Network& network_;
   Processes& processes_;
   Witness& witness_;
-  LyingCoordinators& liars_;
+  LyingCoordinators& byzantine_;
 };
 
 }  // namespace roulette::chaos::cluster::sim

@@ -11,10 +11,10 @@
 
 namespace roulette::chaos::cluster::sim {
 
-void StoreOrders::store(LedgerSeat& seat, std::uint64_t order, std::function<bool()> action) {
-  const auto tell = [this, s = &seat, life = seat.life, order](Instant when, bool done) {
+void StoreOrders::store(SimLedger& seat, std::uint64_t order, std::function<bool()> action) {
+  const auto tell = [this, s = &seat, life = seat.incarnation, order](Instant when, bool done) {
     agenda_.at(when, [this, s, life, order, done] {
-      if (s->life != life) return;
+      if (s->incarnation != life) return;
       const std::string why = done ? "" : "not stored";
       processes_.step(*s, ledger::Event{ledger::SnapshotOrderDone{order, done, why}});
     });
@@ -40,20 +40,20 @@ void StoreOrders::store(LedgerSeat& seat, std::uint64_t order, std::function<boo
 }
 
 // Done when it is told of: what the machine did since must not show in it.
-void StoreOrders::compute(LedgerSeat& seat, const ledger::Compute& order) {
-  agenda_.after(draw(options_.disk), [this, s = &seat, life = seat.life, work = order.work] {
-    if (s->life == life) processes_.step(*s, ledger::Event{work()});
+void StoreOrders::compute(SimLedger& seat, const ledger::Compute& order) {
+  agenda_.after(draw(options_.disk), [this, s = &seat, life = seat.incarnation, work = order.work] {
+    if (s->incarnation == life) processes_.step(*s, ledger::Event{work()});
   });
 }
 
-void StoreOrders::store_chunk(LedgerSeat& seat, const ledger::StoreChunk& order) {
+void StoreOrders::store_chunk(SimLedger& seat, const ledger::StoreChunk& order) {
   store(seat, order.order, [this, order] {
     log_.keep(order);
     return true;
   });
 }
 
-void StoreOrders::store_manifest(LedgerSeat& seat, const ledger::StoreManifest& order) {
+void StoreOrders::store_manifest(SimLedger& seat, const ledger::StoreManifest& order) {
   const auto manifest = ledger::decode_manifest(order.bytes);
   ROULETTE_ASSERT(manifest.ok());  // the machine made it
   StoreOrder noted;
@@ -67,17 +67,17 @@ void StoreOrders::store_manifest(LedgerSeat& seat, const ledger::StoreManifest& 
   });
 }
 
-void StoreOrders::read_snapshot(LedgerSeat& seat, const ledger::ReadSnapshot& order) {
-  const auto tell = [this, s = &seat, life = seat.life](Instant when,
+void StoreOrders::read_snapshot(SimLedger& seat, const ledger::ReadSnapshot& order) {
+  const auto tell = [this, s = &seat, life = seat.incarnation](Instant when,
                                                         ledger::SnapshotRead answer) {
     const std::uint64_t index = answer.snapshot ? answer.snapshot->index : 0;
     const bool damaged = log_.damage_of(index).has_value();
     agenda_.at(when, [this, s, life, index, damaged, answer = std::move(answer)] {
-      if (s->life != life) return;
+      if (s->incarnation != life) return;
       if (damaged)
-        s->read_whole.erase(index);
+        s->read_intact.erase(index);
       else
-        s->read_whole.insert(index);
+        s->read_intact.insert(index);
       s->read_damaged = s->read_damaged || (damaged && s->behind);
       processes_.step(*s, ledger::Event{answer});
     });
@@ -94,17 +94,18 @@ void StoreOrders::read_snapshot(LedgerSeat& seat, const ledger::ReadSnapshot& or
 
 // ---- the archive ----
 
-void StoreOrders::store_page(LedgerSeat& seat, const ledger::StorePage& order) {
+void StoreOrders::store_page(SimLedger& seat, const ledger::StorePage& order) {
   store(seat, order.order, [this, page = order.page] {
     log_.keep_page(page->name, page->bytes);
     return true;
   });
 }
 
-void StoreOrders::read_page(LedgerSeat& seat, const ledger::ReadPage& order) {
-  const auto tell = [this, s = &seat, life = seat.life, order](Duration after, bool reached) {
+void StoreOrders::read_page(SimLedger& seat, const ledger::ReadPage& order) {
+  const auto tell = [this, s = &seat, life = seat.incarnation, order](Duration after,
+                                                                      bool reached) {
     agenda_.after(after, [this, s, life, order, reached] {
-      if (s->life != life) return;
+      if (s->incarnation != life) return;
       ledger::PageRead answer{order.order, std::nullopt};
       if (const Bytes* page = log_.page(order.name); reached && page != nullptr)
         answer.bytes = *page;
@@ -118,7 +119,7 @@ void StoreOrders::read_page(LedgerSeat& seat, const ledger::ReadPage& order) {
 
 // ---- trims ----
 
-void StoreOrders::trim(LedgerSeat& seat, const ledger::TrimLog& order) {
+void StoreOrders::trim(SimLedger& seat, const ledger::TrimLog& order) {
   StoreOrder noted;
   noted.replica = LedgerId(seat.name.index);
   noted.up_to = order.up_to;
@@ -126,7 +127,7 @@ void StoreOrders::trim(LedgerSeat& seat, const ledger::TrimLog& order) {
   noted.spoken_for =
       log_.spoken_for(order.up_to, std::nullopt) && log_.spoken_for(order.newest, std::nullopt);
   noted.read_again =
-      seat.read_whole.contains(order.up_to) && seat.read_whole.contains(order.newest);
+      seat.read_intact.contains(order.up_to) && seat.read_intact.contains(order.newest);
   witness_.ordered(noted);
   store(seat, order.order, [this, order] { return log_.trim(order); });
 }

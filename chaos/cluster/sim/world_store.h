@@ -6,8 +6,8 @@
 
 #include <functional>
 
+#include "chaos/cluster/sim/process_table.h"
 #include "chaos/cluster/sim/world_part.h"
-#include "chaos/cluster/sim/world_seats.h"
 
 namespace roulette::chaos::cluster::sim {
 
@@ -17,27 +17,27 @@ class Processes;
 class Windows;
 class Witness;
 
-class StoreOrders : Part {
+class StoreOrders : WorldPart {
  public:
   StoreOrders(Ground& ground, Windows& windows, OrderedLog& log, Network& network,
               Processes& processes, Witness& witness)
-      : Part(ground),
+      : WorldPart(ground),
         windows_(windows),
         log_(log),
         network_(network),
         processes_(processes),
         witness_(witness) {}
 
-  void compute(LedgerSeat& seat, const ledger::Compute& order);
-  void store_chunk(LedgerSeat& seat, const ledger::StoreChunk& order);
-  void store_manifest(LedgerSeat& seat, const ledger::StoreManifest& order);
-  void read_snapshot(LedgerSeat& seat, const ledger::ReadSnapshot& order);
-  void trim(LedgerSeat& seat, const ledger::TrimLog& order);
-  void store_page(LedgerSeat& seat, const ledger::StorePage& order);
-  void read_page(LedgerSeat& seat, const ledger::ReadPage& order);
+  void compute(SimLedger& process, const ledger::Compute& order);
+  void store_chunk(SimLedger& process, const ledger::StoreChunk& order);
+  void store_manifest(SimLedger& process, const ledger::StoreManifest& order);
+  void read_snapshot(SimLedger& process, const ledger::ReadSnapshot& order);
+  void trim(SimLedger& process, const ledger::TrimLog& order);
+  void store_page(SimLedger& process, const ledger::StorePage& order);
+  void read_page(SimLedger& process, const ledger::ReadPage& order);
 
  private:
-  void store(LedgerSeat& seat, std::uint64_t order, std::function<bool()> action);
+  void store(SimLedger& process, std::uint64_t order, std::function<bool()> action);
 
   Windows& windows_;
   OrderedLog& log_;

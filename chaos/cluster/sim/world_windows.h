@@ -18,10 +18,10 @@ struct Window {
   std::uint64_t number = 0;
 };
 
-class Windows : Part {
+class Windows : WorldPart {
  public:
   using Ended = std::function<void(const Fault&)>;
-  Windows(Ground& ground, Ended ended) : Part(ground), ended_(std::move(ended)) {}
+  Windows(Ground& ground, Ended ended) : WorldPart(ground), ended_(std::move(ended)) {}
 
   std::uint64_t open(const Fault& fault);  // gives its number
   [[nodiscard]] bool none() const { return open_.empty(); }

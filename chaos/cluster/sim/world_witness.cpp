@@ -11,23 +11,23 @@ namespace roulette::chaos::cluster::sim {
 
 // ---- coordinators ----
 
-void Witness::reconnected(const Seat& seat, const Seat& peer) {
-  if (seat.name.role != Role::Coordinator || peer.name.role != Role::Signer) return;
-  noted_.notes.push_back(
-      {CoordinatorId(seat.name.index), seat.life, SignerGone{SignerId(peer.name.index)}});
+void Witness::reconnected(const SimProcess& process, const SimProcess& peer) {
+  if (process.name.role != Role::Coordinator || peer.name.role != Role::Signer) return;
+  noted_.notes.push_back({CoordinatorId(process.name.index), process.incarnation,
+                          SignerGone{SignerId(peer.name.index)}});
 }
 
-void Witness::heard(const CoordinatorSeat& seat, ProcessName from, const wire::Message& message) {
-  const CoordinatorLife life{seat.name.index, seat.life};
+void Witness::heard(const SimCoordinator& process, ProcessName from, const wire::Message& message) {
+  const CoordinatorIncarnation incarnation{process.name.index, process.incarnation};
   const auto note = [&](auto what) {
-    noted_.notes.push_back({CoordinatorId(seat.name.index), seat.life, what});
+    noted_.notes.push_back({CoordinatorId(process.name.index), process.incarnation, what});
   };
   const auto signatures = [&](const wire::WithdrawalView& view) {
-    if (!view.signed_tx.empty() && signatures_heard_.insert({life, view.id}).second)
+    if (!view.signed_tx.empty() && signatures_heard_.insert({incarnation, view.id}).second)
       note(SignaturesHeard{view.id});
   };
   if (const auto* status = std::get_if<wire::SignerStatus>(&message)) {
-    const auto [known, first] = boots_heard_.try_emplace({life, from.index}, status->epoch);
+    const auto [known, first] = boots_heard_.try_emplace({incarnation, from.index}, status->epoch);
     if (!first && known->second != status->epoch) note(SignerReborn{SignerId(from.index)});
     known->second = status->epoch;
     if (status->key_unavailable) probes_.hit(Probe::KeyAwayTold);
@@ -40,27 +40,28 @@ void Witness::heard(const CoordinatorSeat& seat, ProcessName from, const wire::M
   }
 }
 
-void Witness::recorded(const CoordinatorSeat& seat, const coordinator::Fact& fact) {
-  const CoordinatorLife life{seat.name.index, seat.life};
-  noted_.notes.push_back({CoordinatorId(seat.name.index), seat.life, fact, seat.share_epoch});
+void Witness::recorded(const SimCoordinator& process, const coordinator::Fact& fact) {
+  const CoordinatorIncarnation incarnation{process.name.index, process.incarnation};
+  noted_.notes.push_back(
+      {CoordinatorId(process.name.index), process.incarnation, fact, process.share_epoch});
   if (const auto* given_up = std::get_if<coordinator::SigningGivenUp>(&fact))
     refused(Role::Coordinator, "given-up", given_up->why);
   if (const auto* blamed = std::get_if<coordinator::Blamed>(&fact)) {
     refused(Role::Coordinator, "blamed", blamed->why);
-    if (liars_.lied(blamed->signer))
+    if (byzantine_.lied(blamed->signer))
       probes_.hit(Probe::BadSignerBlamed);
     else
       incidents_.push_back("an honest signer was blamed: " + blamed->why);
   } else if (const auto* aggregated = std::get_if<coordinator::Aggregated>(&fact)) {
-    const auto first = aggregated_by_.emplace(aggregated->txid, seat.name).first->second;
-    if (first != seat.name) probes_.hit(Probe::TwoAggregateOneTemplate);
+    const auto first = aggregated_by_.emplace(aggregated->txid, process.name).first->second;
+    if (first != process.name) probes_.hit(Probe::TwoAggregateOneTemplate);
   } else if (std::holds_alternative<coordinator::TookOver>(fact)) {
     probes_.hit(Probe::TakeoverOfSigning);
   } else if (const auto* quorum = std::get_if<coordinator::QuorumChanged>(&fact)) {
     const bool quorate = quorum->known >= options_.shape.threshold;
-    if (std::exchange(quorate_[life], quorate) && !quorate) probes_.hit(Probe::QuorumLost);
+    if (std::exchange(quorate_[incarnation], quorate) && !quorate) probes_.hit(Probe::QuorumLost);
   } else if (const auto* opened = std::get_if<coordinator::SessionOpened>(&fact)) {
-    most_sessions_ = std::max(most_sessions_, ++sessions_[{life, opened->withdrawal_id}]);
+    most_sessions_ = std::max(most_sessions_, ++sessions_[{incarnation, opened->withdrawal_id}]);
   } else if (const auto* share = std::get_if<coordinator::ShareReceived>(&fact)) {
     share_received(*share);
   } else if (const auto* ended = std::get_if<coordinator::SessionCancelled>(&fact)) {
@@ -71,9 +72,9 @@ void Witness::recorded(const CoordinatorSeat& seat, const coordinator::Fact& fac
 }
 
 void Witness::share_received(const coordinator::ShareReceived& share) {
-  if (liars_.lied(share.signer)) return;  // its word proves nothing
+  if (byzantine_.lied(share.signer)) return;  // its word proves nothing
   ShareSeen seen{share, false};
-  const SignerSeat& signer = seats_.signers[share.signer.value()];
+  const SimSigner& signer = process_table_.signers[share.signer.value()];
   for (const auto* records : {&signer.durable, &signer.taken, &signer.superseded}) {
     for (const signer::Record& record : *records) {
       const auto* signing = std::get_if<signer::SigningRecord>(&record.body);
@@ -87,18 +88,18 @@ void Witness::share_received(const coordinator::ShareReceived& share) {
 
 // ---- signers and replicas ----
 
-void Witness::became_durable(const SignerSeat& seat, const signer::Record& record) {
+void Witness::became_durable(const SimSigner& process, const signer::Record& record) {
   if (const auto* signing = std::get_if<signer::SigningRecord>(&record.body))
     noted_.sessions_signed.push_back(
-        {SignerId(seat.name.index), signing->session_digest, seat.share_epoch});
+        {SignerId(process.name.index), signing->session_digest, process.share_epoch});
 }
 
-void Witness::recorded(const SignerSeat& seat, const signer::Fact& fact) {
-  noted_.signer_notes.push_back({SignerId(seat.name.index), seat.life, fact});
+void Witness::recorded(const SimSigner& process, const signer::Fact& fact) {
+  noted_.signer_notes.push_back({SignerId(process.name.index), process.incarnation, fact});
   const auto* failed = std::get_if<signer::CheckFailed>(&fact);
   if (failed == nullptr || failed->seed_ids.empty()) return;
   probes_.hit(Probe::CheatErasedSeeds);
-  if (!liars_.any())
+  if (!byzantine_.any())
     incidents_.push_back("a check failed among honest signers: " + std::string(failed->check));
 }
 
@@ -129,8 +130,8 @@ void Witness::refused(Role by, std::string reason, std::string detail) {
   ++refusals_[{by, std::move(reason), std::move(detail)}];
 }
 
-void Witness::stopped_unfinished(const Seat& seat, const char* how) {
-  noted_.unfinished_stops.push_back(seat.name.text() + " drained " + how);
+void Witness::stopped_unfinished(const SimProcess& process, const char* how) {
+  noted_.unfinished_stops.push_back(process.name.text() + " drained " + how);
 }
 
 // Per bounded thing the first excess, or else the largest value.
@@ -146,10 +147,11 @@ void Witness::watch_limit(const char* name, std::size_t value, std::size_t bound
 }
 
 void Witness::watch_limits(std::size_t withdrawals) {
-  const std::size_t roast = seats_.signers.size() - options_.shape.threshold + 1;  // by ROAST
-  for (const SignerSeat& seat : seats_.signers) {
-    if (!seat.machine) continue;
-    const signer::Gauges gauges = seat.machine->gauges();
+  const std::size_t roast =
+      process_table_.signers.size() - options_.shape.threshold + 1;  // by ROAST
+  for (const SimSigner& process : process_table_.signers) {
+    if (!process.machine) continue;
+    const signer::Gauges gauges = process.machine->gauges();
     watch_limit("signer pool", gauges.largest_pool, limits::kNoncePoolPerConnection);
     watch_limit("pending shares", gauges.largest_pending, limits::kPendingSharesPerConnection);
     watch_limit("waiting sends", gauges.waiting_sends,
@@ -157,9 +159,9 @@ void Witness::watch_limits(std::size_t withdrawals) {
     watch_limit("kept responses", gauges.kept_responses, limits::kRetryResponses);
     watch_limit("signer connections", gauges.connections, limits::kSignerConnections);
   }
-  for (const CoordinatorSeat& seat : seats_.coordinators) {
-    if (!seat.machine) continue;
-    const coordinator::Gauges gauges = seat.machine->gauges();
+  for (const SimCoordinator& process : process_table_.coordinators) {
+    if (!process.machine) continue;
+    const coordinator::Gauges gauges = process.machine->gauges();
     watch_limit("open requests", gauges.open_requests, limits::kMaxOpenRequests);
     watch_limit("signing", gauges.signing, limits::kMaxSigningWithdrawals);
     watch_limit("sends in flight", gauges.sends_in_flight, limits::kMaxSendsInFlight);
@@ -167,9 +169,9 @@ void Witness::watch_limits(std::size_t withdrawals) {
                 limits::kMaxOutstandingPerSigner);
     watch_limit("open sessions", gauges.open_sessions, withdrawals * roast);
   }
-  for (const LedgerSeat& seat : seats_.ledgers) {
-    if (!seat.machine) continue;
-    const ledger::Gauges gauges = seat.machine->gauges();
+  for (const SimLedger& process : process_table_.ledgers) {
+    if (!process.machine) continue;
+    const ledger::Gauges gauges = process.machine->gauges();
     watch_limit("queued commands", gauges.queued_commands, limits::kMaxQueuedCommands);
     watch_limit("waiting reads", gauges.waiting_reads, limits::kMaxQueuedReads);
   }
@@ -189,8 +191,8 @@ Duration Witness::slowest_signing() const {
 
 Refusals Witness::refusals() const {
   Refusals all = refusals_;
-  for (const LedgerSeat& seat : seats_.ledgers) {
-    const std::uint64_t dropped = seat.machine ? seat.machine->gauges().dropped : 0;
+  for (const SimLedger& process : process_table_.ledgers) {
+    const std::uint64_t dropped = process.machine ? process.machine->gauges().dropped : 0;
     if (dropped > 0) all[{Role::Ledger, "dropped", ""}] += dropped;
   }
   return all;

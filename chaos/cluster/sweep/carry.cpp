@@ -282,7 +282,7 @@ Result<CarriedSchedule> schedule_of_run(const std::string& run_dir) {
   load::events(run_dir, history);
   load::client(run_dir, history);
   for (const judge::Source& source : history.sources) {
-    if (source.whole()) continue;
+    if (source.complete()) continue;
     return Error{ErrorKind::Usage, source.present ? judge::text_of(source.defects.front())
                                                   : run_dir + "/" + source.file + " is missing"};
   }

@@ -218,7 +218,7 @@ json run_ceremony(std::uint64_t seed, bool told) {
   const sim::CeremonyPlan plan = sim::draw_ceremony(seed);
   sim::CeremonyWorld world(plan);
   if (told)
-    world.tell = [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); };
+    world.log_line = [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); };
   world.run();
   json violations = json::array();
   for (const sim::Violation& violation : world.violations())

@@ -22,8 +22,9 @@ workload::Answer read(const runtime::HttpResponse& response) {
   const json body = json::parse(response.body, nullptr, false);
   workload::Answer answer = workload::payment_answer(response.status, string_member(body, "txid"));
   if (response.status < 500)
-    answer.told = response.status >= 200 && response.status < 300 ? workload::Told::Accepted
-                                                                  : workload::Told::Refused;
+    answer.outcome = response.status >= 200 && response.status < 300
+                         ? workload::ReplyOutcome::Accepted
+                         : workload::ReplyOutcome::Refused;
   answer.id = string_member(body, "id");
   answer.state = string_member(body, "state");
   answer.problem = string_member(body, "type");
@@ -52,7 +53,7 @@ workload::RecordFields ApiPayer::identity() const {
 }
 
 void ApiPayer::submit(std::size_t endpoint, const workload::Operation& operation, Answered done) {
-  const workload::Order order = workload::order_of(operation);
+  const workload::PayerOrder order = workload::order_of(operation);
   runtime::HttpCall request;
   request.method = "POST";
   request.target = "/v1/withdrawals";

@@ -460,7 +460,7 @@ class Maker {
     config["token"] = {{"module", plan_.faulty_tokens ? binaries_.faulty_token : binaries_.pkcs11},
                        {"label", name.text()},
                        {"pin_file", pin_file(name, ".pin").string()},
-                       {"patience_ms", plan_.token_patience_ms}};
+                       {"patience_ms", plan_.token_timeout_ms}};
     return {};
   }
 

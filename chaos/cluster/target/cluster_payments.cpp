@@ -19,7 +19,8 @@ std::uint64_t coins_for(const experiment::WorkloadPlan& workload) {
 
 class ClusterPayments final : public workload::Workload {
  public:
-  ClusterPayments(Session& session, experiment::Experiment experiment, const ClientTimes& times)
+  ClusterPayments(ClusterSession& session, experiment::Experiment experiment,
+                  const ClientTimes& times)
       : session_(session), experiment_(std::move(experiment)), times_(times) {}
 
   Status start(const targets::Say& /*say*/) override {
@@ -43,7 +44,7 @@ class ClusterPayments final : public workload::Workload {
   }
 
  private:
-  Session& session_;
+  ClusterSession& session_;
   experiment::Experiment experiment_;
   ClientTimes times_;
   std::optional<ApiPayer> payer_;
@@ -52,7 +53,7 @@ class ClusterPayments final : public workload::Workload {
 
 }  // namespace
 
-std::unique_ptr<workload::Workload> cluster_payments(Session& session,
+std::unique_ptr<workload::Workload> cluster_payments(ClusterSession& session,
                                                      const experiment::Experiment& experiment,
                                                      const ClientTimes& times) {
   return std::make_unique<ClusterPayments>(session, experiment, times);

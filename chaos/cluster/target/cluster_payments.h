@@ -14,7 +14,8 @@ struct ClientTimes {
 
 // `session` is prepared, and outlives the workload.
 [[nodiscard]] std::unique_ptr<workload::Workload> cluster_payments(
-    Session& session, const experiment::Experiment& experiment, const ClientTimes& times = {});
+    ClusterSession& session, const experiment::Experiment& experiment,
+    const ClientTimes& times = {});
 // The experiment's cluster, funded for its load, with that workload. Starts nothing.
 [[nodiscard]] Result<workload::UnderTest> make_payment_cluster(
     engine::RunFolder& folder, const experiment::Experiment& experiment, const Binaries& binaries,

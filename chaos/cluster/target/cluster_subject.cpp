@@ -40,7 +40,7 @@ Status check_relayed(const experiment::Experiment& experiment) {
 Result<Binaries> ClusterSubject::preflight(const experiment::Experiment& experiment,
                                            const BinaryOptions& options) {
   if (const Status relayed = check_relayed(experiment); !relayed) return relayed.error();
-  Result<Binaries> found = Session::preflight(cluster_plan(experiment), options);
+  Result<Binaries> found = ClusterSession::preflight(cluster_plan(experiment), options);
   if (!found) return found;
   if (recovers_by(experiment, targets::RecoverHow::Renewed) && !found->guest_signer.empty())
     return Error{ErrorKind::Usage,
@@ -58,7 +58,7 @@ Result<std::unique_ptr<ClusterSubject>> ClusterSubject::create(
     std::uint64_t coins, bool keep) {
   const ClusterPlan& plan = cluster_plan(experiment);
   std::unique_ptr<ClusterSubject> subject(new ClusterSubject(folder, plan, binaries.signer));
-  Session& session = subject->session_;
+  ClusterSession& session = subject->session_;
   if (const Status made = session.prepare(plan, coins, binaries); !made) return made.error();
   if (recovers_by(experiment, targets::RecoverHow::Restored)) {
     const Status kept = session.victims->back_up_keys(binaries.signer, plan.signers);
@@ -85,8 +85,8 @@ fault::NetworkControl* ClusterSubject::network() {
   return session_.cluster->relay();
 }
 
-targets::Standing ClusterSubject::standing() const {
-  targets::Standing out{"signers", 0, plan_.signers, plan_.threshold};
+targets::QuorumStatus ClusterSubject::quorum_status() const {
+  targets::QuorumStatus out{"signers", 0, plan_.signers, plan_.threshold};
   for (const ProcessName& name : session_.supervisor->all()) {
     if (name.role != Role::Signer) continue;
     if (health_ ? health_->usable(name) : session_.supervisor->serving(name)) ++out.up;

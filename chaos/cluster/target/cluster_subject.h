@@ -1,6 +1,6 @@
 // A cluster of ours as what is under test.
 //
-// Invariant: it adds nothing to what Session, Cluster and their victims do; a run that names
+// Invariant: it adds nothing to what ClusterSession, Cluster and their victims do; a run that names
 // `cluster:` in its file gets this.
 #pragma once
 
@@ -18,8 +18,8 @@ namespace roulette::chaos::cluster {
 
 class ClusterSubject final : public targets::Subject {
  public:
-  // Session::preflight(), and what this experiment needs beyond the programs: a token, a kernel
-  // that can simulate a power loss, a signer that can renew its share. Creates nothing.
+  // ClusterSession::preflight(), and what this experiment needs beyond the programs: a token, a
+  // kernel that can simulate a power loss, a signer that can renew its share. Creates nothing.
   [[nodiscard]] static Result<Binaries> preflight(const experiment::Experiment& experiment,
                                                   const BinaryOptions& options);
   // Writes the cluster's files; starts nothing. `keep`: what it wrote to an etcd that the user runs
@@ -27,7 +27,7 @@ class ClusterSubject final : public targets::Subject {
   [[nodiscard]] static Result<std::unique_ptr<ClusterSubject>> create(
       engine::RunFolder& folder, const experiment::Experiment& experiment, const Binaries& binaries,
       std::uint64_t coins, bool keep);
-  [[nodiscard]] Session& session() { return session_; }
+  [[nodiscard]] ClusterSession& session() { return session_; }
 
   [[nodiscard]] const char* name() const override { return "the cluster"; }
   void watch(targets::VictimWatcher* victims, targets::PointWatcher* points) override;
@@ -37,7 +37,7 @@ class ClusterSubject final : public targets::Subject {
   [[nodiscard]] targets::Victims& victims() override { return *session_.victims; }
   [[nodiscard]] targets::Points& points() override { return *session_.victims; }
   [[nodiscard]] fault::NetworkControl* network() override;
-  [[nodiscard]] targets::Standing standing() const override;
+  [[nodiscard]] targets::QuorumStatus quorum_status() const override;
   [[nodiscard]] Duration return_limit() const override;
   [[nodiscard]] Status finish(const targets::LastSteps& steps, const targets::Say& say) override;
   void abandon() override { session_.cluster->stop_all(); }
@@ -54,7 +54,7 @@ class ClusterSubject final : public targets::Subject {
 
   ClusterPlan plan_;
   std::string signer_program_;
-  Session session_;
+  ClusterSession session_;
   std::unique_ptr<HealthWatch> health_;  // from begin() until finish()
 };
 

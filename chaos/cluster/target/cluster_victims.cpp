@@ -25,7 +25,7 @@ ClusterVictims::ClusterVictims(runtime::EventLoop& loop, runtime::EventLog& log,
       cluster_(cluster),
       restoration_(loop, log, supervisor,
                    {[this](ProcessName name) { return start(name); },
-                    [this](ProcessName name) { return struck_.contains(name); },
+                    [this](ProcessName name) { return faulted_.contains(name); },
                     [this](const Status& done) {
                       restored_ = done.ok();
                       if (!done && victims_ != nullptr)
@@ -55,20 +55,20 @@ bool ClusterVictims::serving(const targets::Victim& victim) const {
 
 // ---- striking ----
 
-ProcessName ClusterVictims::about_to_strike(const targets::Victim& victim) {
+ProcessName ClusterVictims::about_to_inject(const targets::Victim& victim) {
   const ProcessName name = targets::process_of(victim);
-  if (name.role == Role::Bitcoind && struck_nodes_.insert(name).second)
+  if (name.role == Role::Bitcoind && faulted_nodes_.insert(name).second)
     cluster_.note_node_height(name, "before");
-  struck_.insert(name);
+  faulted_.insert(name);
   return name;
 }
 
 int ClusterVictims::signal(const targets::Victim& victim, int number) {
-  return supervisor_.send_signal(about_to_strike(victim), number);
+  return supervisor_.send_signal(about_to_inject(victim), number);
 }
 
 int ClusterVictims::cut_power(const targets::Victim& victim) {
-  return supervisor_.cut_power(about_to_strike(victim));
+  return supervisor_.cut_power(about_to_inject(victim));
 }
 
 // The process goes on; it counts as down until its token answers again and it says so.
@@ -197,7 +197,7 @@ bool ClusterVictims::may_end(ProcessName name, const ExitFacts& facts) const {
 }
 
 void ClusterVictims::on_exit(ProcessName name, const ExitFacts& facts) {
-  struck_.erase(name);
+  faulted_.erase(name);
   restoration_.on_exit(name);
   if (victims_ != nullptr) victims_->ended(name, facts);
 }
@@ -217,7 +217,7 @@ void ClusterVictims::on_seen(ProcessName name, std::uint32_t arm_id) {
 void ClusterVictims::on_ready(ProcessName name, bool ready, const std::string& reason) {
   if (victims_ == nullptr) return;
   if (!ready && wire::quarantine_name(reason)) victims_->stays_away(name, "");
-  if (ready && struck_nodes_.erase(name) > 0) cluster_.note_node_height(name, "after");
+  if (ready && faulted_nodes_.erase(name) > 0) cluster_.note_node_height(name, "after");
 }
 
 void ClusterVictims::on_up(ProcessName name) {
@@ -229,7 +229,7 @@ void ClusterVictims::on_event(ProcessName name, const std::string& event) {
 }
 
 void ClusterVictims::on_stop_continue(ProcessName name, bool stopped) {
-  if (!stopped) struck_.erase(name);
+  if (!stopped) faulted_.erase(name);
   if (victims_ == nullptr) return;
   stopped ? victims_->paused(name) : victims_->went_on(name);
 }

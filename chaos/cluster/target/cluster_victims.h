@@ -64,7 +64,7 @@ class ClusterVictims final : public targets::Victims, public targets::Points {
   void on_stop_continue(ProcessName name, bool stopped);
 
  private:
-  ProcessName about_to_strike(const targets::Victim& victim);
+  ProcessName about_to_inject(const targets::Victim& victim);
   Status start(ProcessName name);
   [[nodiscard]] KeyBackup backup_of(ProcessName signer) const;
   Status restore_share(ProcessName name);
@@ -76,12 +76,12 @@ class ClusterVictims final : public targets::Victims, public targets::Points {
   targets::VictimWatcher* victims_ = nullptr;
   targets::PointWatcher* points_ = nullptr;
   std::map<ProcessName, std::vector<targets::Arm>> armed_;
-  std::set<ProcessName> struck_nodes_;  // whose height is noted once they are back
-  std::optional<ProcessName> emptied_;  // a signer that lost everything
-  std::set<ProcessName> struck_;        // and neither ended nor went on yet
-  bool restored_ = false;               // and has what it needs again
-  std::set<ProcessName> shareless_;     // signers that lost their shares alone
-  std::string signer_program_;          // which gives them back
+  std::set<ProcessName> faulted_nodes_;  // whose height is noted once they are back
+  std::optional<ProcessName> emptied_;   // a signer that lost everything
+  std::set<ProcessName> faulted_;        // and neither ended nor went on yet
+  bool restored_ = false;                // and has what it needs again
+  std::set<ProcessName> shareless_;      // signers that lost their shares alone
+  std::string signer_program_;           // which gives them back
   Restoration restoration_;
 };
 

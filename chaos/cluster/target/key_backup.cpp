@@ -68,9 +68,9 @@ Status KeyBackup::restore(const std::string& program) const {
   const Status done =
       run_into({program, "restore", "--config", (home / "config.json").string()}, said);
   if (!done) return done;
-  const auto told = read_json(said);
-  if (!told) return told.error();
-  if (!told->value("was_there", true)) return {};
+  const auto reply = read_json(said);
+  if (!reply) return reply.error();
+  if (!reply->value("was_there", true)) return {};
   return Error{ErrorKind::Refused, home.string() + ": its share was not lost"};
 }
 

@@ -36,10 +36,10 @@ void tune_relayed_socket(int socket) {
 }
 
 std::optional<std::uint32_t> dropped_packets(int socket) {
-  std::array<std::uint32_t, SK_MEMINFO_VARS> figures{};
-  socklen_t size = sizeof figures;
-  if (::getsockopt(socket, SOL_SOCKET, SO_MEMINFO, figures.data(), &size) != 0) return std::nullopt;
-  return figures[SK_MEMINFO_DROPS];
+  std::array<std::uint32_t, SK_MEMINFO_VARS> metrics{};
+  socklen_t size = sizeof metrics;
+  if (::getsockopt(socket, SOL_SOCKET, SO_MEMINFO, metrics.data(), &size) != 0) return std::nullopt;
+  return metrics[SK_MEMINFO_DROPS];
 }
 
 bool drop_all_packets(int socket) {

@@ -84,7 +84,7 @@ void Restoration::carry_out() {
     (void)::send(child_->control(), line.data(), line.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
     return;
   }
-  if (!down && !order_->ended && !hooks_.struck(name))
+  if (!down && !order_->ended && !hooks_.faulted(name))
     order_->ended = supervisor_.send_signal(name, SIGTERM) == 0;
   look_.arm(loop_.now() + kLook);
 }

@@ -20,7 +20,7 @@ class Restoration {
  public:
   struct Hooks {
     std::function<Status(ProcessName)> start;  // one that is down
-    std::function<bool(ProcessName)> struck;   // a fault is under way that ends or stops it
+    std::function<bool(ProcessName)> faulted;  // a fault is under way that ends or stops it
     std::function<void(const Status&)> ended;  // it went as it should, or why not
   };
   Restoration(runtime::EventLoop& loop, runtime::EventLog& log, Supervisor& supervisor, Hooks hooks)

@@ -12,19 +12,19 @@
 
 namespace roulette::chaos::cluster {
 
-Result<std::unique_ptr<Session>> Session::create(const std::string& runs_dir,
-                                                 const std::string& label) {
+Result<std::unique_ptr<ClusterSession>> ClusterSession::create(const std::string& runs_dir,
+                                                               const std::string& label) {
   auto folder = engine::RunFolder::create(runs_dir, label);
   if (!folder) return folder.error();
-  return std::unique_ptr<Session>(new Session(std::move(folder).value()));
+  return std::unique_ptr<ClusterSession>(new ClusterSession(std::move(folder).value()));
 }
 
-Session::Session(std::unique_ptr<engine::RunFolder> own) : Session(*own) {
+ClusterSession::ClusterSession(std::unique_ptr<engine::RunFolder> own) : ClusterSession(*own) {
   own_folder_ = std::move(own);
 }
 
 // Processes start once there are victims, and tell nothing before.
-Session::Session(engine::RunFolder& in)
+ClusterSession::ClusterSession(engine::RunFolder& in)
     : folder(in), loop(in.loop()), log(in.log()), run_dir(in.path()) {
   Supervisor::Hooks hooks;
   hooks.may_end = [this](ProcessName name, const ExitFacts& facts) {
@@ -52,7 +52,7 @@ Session::Session(engine::RunFolder& in)
   supervisor = std::make_unique<Supervisor>(loop, log, std::move(hooks));
 }
 
-Result<Binaries> Session::preflight(const ClusterPlan& plan, const BinaryOptions& options) {
+Result<Binaries> ClusterSession::preflight(const ClusterPlan& plan, const BinaryOptions& options) {
   if (const Status kernel = Supervisor::check_kernel(); !kernel) return kernel.error();
   const bool remote = plan.log == kRemoteEtcd;
   if (remote && !names_members(options))
@@ -71,7 +71,8 @@ Result<Binaries> Session::preflight(const ClusterPlan& plan, const BinaryOptions
   return found;
 }
 
-Status Session::prepare(const ClusterPlan& plan, std::uint64_t coins, const Binaries& binaries) {
+Status ClusterSession::prepare(const ClusterPlan& plan, std::uint64_t coins,
+                               const Binaries& binaries) {
   auto made = Cluster::prepare(plan, coins, run_dir, binaries, loop, log, *supervisor);
   if (!made) return made.error();
   cluster = std::move(made).value();
@@ -79,7 +80,7 @@ Status Session::prepare(const ClusterPlan& plan, std::uint64_t coins, const Bina
   return serve_metrics();
 }
 
-Status Session::serve_metrics() {
+Status ClusterSession::serve_metrics() {
   metrics_server_ = std::make_unique<runtime::HttpServer>(
       loop, runtime::HttpServer::Options{.handler = [this](const runtime::HttpRequest& request,
                                                            const runtime::HttpResponder& respond) {

@@ -1,7 +1,7 @@
 // One cluster under the tool, in a run's folder: supervisor, cluster and victims, wired to each
 // other.
 //
-// Invariant: destroying a Session leaves no process.
+// Invariant: destroying a ClusterSession leaves no process.
 #pragma once
 
 #include <functional>
@@ -17,7 +17,7 @@
 
 namespace roulette::chaos::cluster {
 
-class Session {
+class ClusterSession {
  public:
   // Everything that can be missing but the folder is found here, before anything is made or
   // started (ErrorKind::Preflight).
@@ -25,10 +25,10 @@ class Session {
                                                   const BinaryOptions& options);
 
   // In a new folder of its own.
-  [[nodiscard]] static Result<std::unique_ptr<Session>> create(const std::string& runs_dir,
-                                                               const std::string& label);
+  [[nodiscard]] static Result<std::unique_ptr<ClusterSession>> create(const std::string& runs_dir,
+                                                                      const std::string& label);
   // `in` outlives it.
-  explicit Session(engine::RunFolder& in);
+  explicit ClusterSession(engine::RunFolder& in);
 
   // Writes the cluster's files; starts nothing.
   [[nodiscard]] Status prepare(const ClusterPlan& plan, std::uint64_t coins,
@@ -52,7 +52,7 @@ class Session {
   std::unique_ptr<ClusterVictims> victims;  // once prepared
 
  private:
-  explicit Session(std::unique_ptr<engine::RunFolder> own);
+  explicit ClusterSession(std::unique_ptr<engine::RunFolder> own);
   // The supervisor's figures, and work/prometheus-targets.json: where each process has its own.
   [[nodiscard]] Status serve_metrics();
   std::unique_ptr<runtime::HttpServer> metrics_server_;

@@ -59,9 +59,9 @@ class Voice {
       if (got <= 0 || heard_.size() > kMostAnswerBytes) return failed(command_->last_output_line());
       heard_.append(buffer, static_cast<std::size_t>(got));
     }
-    const json told = json::parse(heard_.substr(0, end), nullptr, false);
+    const json reply = json::parse(heard_.substr(0, end), nullptr, false);
     heard_.erase(0, end + 1);
-    auto bytes = told.is_object() ? from_hex(told.value(name, "")) : std::nullopt;
+    auto bytes = reply.is_object() ? from_hex(reply.value(name, "")) : std::nullopt;
     if (!bytes || bytes->empty()) return failed(std::string("did not send its ") + name);
     return std::move(*bytes);
   }
@@ -136,7 +136,7 @@ Result<Vouched> vouch_together(const std::string& program, const std::vector<fs:
   for (const Bytes& nonce : choir.nonces) order["nonces"].push_back(to_hex(nonce));
   std::vector<Bytes> shares;
   for (const auto& voice : choir.voices)
-    if (const Status told = voice->say(order); !told) return told.error();
+    if (const Status reply = voice->say(order); !reply) return reply.error();
   for (const auto& voice : choir.voices) {
     auto share = voice->hear("share");
     if (!share) return share.error();

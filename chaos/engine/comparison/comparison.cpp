@@ -44,8 +44,8 @@ std::optional<double> RunFigures::p99_ratio() const {
 
 std::optional<judge::Interval> load_interval(const judge::RunRecords& records) {
   const judge::Phases phases = judge::phases_of(records.log());
-  if (!phases.undisturbed || !phases.drain) return std::nullopt;
-  return judge::Interval{*phases.undisturbed, *phases.drain};
+  if (!phases.baseline || !phases.drain) return std::nullopt;
+  return judge::Interval{*phases.baseline, *phases.drain};
 }
 
 void note_stalls(const judge::RunRecords& records, const std::vector<judge::Interval>& stalls,

@@ -34,7 +34,7 @@ Error refused(const Experiment& experiment, int line, const std::string& what) {
 struct Budget {
   std::string group;
   Level level = Level::Term;
-  std::uint32_t strikes = 0, victims = 0;
+  std::uint32_t injections = 0, victims = 0;
 };
 
 // What a rule's `target` names. Members of a quorum that it draws or lists are one group.
@@ -75,7 +75,7 @@ Result<Budget> budget_of(const Experiment& experiment) {
     out.group = group;
     out.level = std::max(out.level, *level);
     out.victims = std::max(out.victims, static_cast<std::uint32_t>(instance.victims.size()));
-    ++out.strikes;
+    ++out.injections;
   }
   return out;
 }
@@ -85,9 +85,9 @@ json faults_of(const Experiment& experiment, const std::string& group, const Dis
   const std::uint64_t begin = std::uint64_t{experiment.workload.undisturbed_s} * 1000;
   const std::uint64_t span = std::uint64_t{experiment.workload.duration_s} * 1000 - begin;
   json out = json::array();
-  for (std::uint32_t i = 1; i <= d.strikes; ++i) {
+  for (std::uint32_t i = 1; i <= d.injections; ++i) {
     json rule = experiment::subject_of(experiment).step_rule(experiment, group, d.victims);
-    rule["trigger"] = {{"at_ms", begin + span * i / (d.strikes + 1)}};
+    rule["trigger"] = {{"at_ms", begin + span * i / (d.injections + 1)}};
     rule["signal"] = d.level == Level::Term ? "SIGTERM" : "SIGKILL";
     if (d.level == Level::Loss) rule["recover"] = {{"how", "none"}};
     out.push_back(std::move(rule));
@@ -110,7 +110,7 @@ const char* level_name(Level level) {
 }
 
 std::string describe(const Disturbance& d) {
-  return std::string(level_name(d.level)) + ", " + counted(d.strikes, "time") + ", " +
+  return std::string(level_name(d.level)) + ", " + counted(d.injections, "time") + ", " +
          std::to_string(d.victims) + " at once";
 }
 
@@ -119,13 +119,13 @@ Result<Staircase> staircase_of(const Experiment& experiment) {
   if (!budget) return budget.error();
   Staircase out{budget->group, {}};
   // What is lost for good is lost once.
-  const Level struck_often = std::min(budget->level, Level::Kill);
-  for (std::uint32_t strikes = 1; strikes < budget->strikes; strikes *= 2)
-    out.steps.push_back({Level::Term, strikes, 1});
+  const Level repeated_level = std::min(budget->level, Level::Kill);
+  for (std::uint32_t injections = 1; injections < budget->injections; injections *= 2)
+    out.steps.push_back({Level::Term, injections, 1});
   for (std::uint32_t victims = 1; victims <= budget->victims; ++victims)
-    out.steps.push_back({Level::Term, budget->strikes, victims});
-  if (struck_often == Level::Kill)
-    out.steps.push_back({Level::Kill, budget->strikes, budget->victims});
+    out.steps.push_back({Level::Term, budget->injections, victims});
+  if (repeated_level == Level::Kill)
+    out.steps.push_back({Level::Kill, budget->injections, budget->victims});
   if (budget->level == Level::Loss)
     for (std::uint32_t victims = 1; victims <= budget->victims; ++victims)
       out.steps.push_back({Level::Loss, 1, victims});
@@ -143,7 +143,7 @@ Result<Experiment> disturbed(const Experiment& experiment, const Disturbance& di
   extension["workload"]["duration_s"] = experiment.workload.duration_s;
   extension["faults"] = faults_of(experiment, budget->group, disturbance);
   // Each blow must have been struck, or a step would hold that nobody tried.
-  extension["floor"] = {{"settled", 1}, {"kills", disturbance.strikes * disturbance.victims}};
+  extension["floor"] = {{"settled", 1}, {"kills", disturbance.injections * disturbance.victims}};
   document["title"] = experiment.title + " (" + describe(disturbance) + ")";
   return experiment::parse_experiment(experiment::json_document(document), experiment.path);
 }

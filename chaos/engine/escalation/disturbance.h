@@ -20,8 +20,8 @@ enum class Level : std::uint8_t { Term, Kill, Loss };
 
 struct Disturbance {
   Level level = Level::Term;
-  std::uint32_t strikes = 1;  // in the whole disturbed phase
-  std::uint32_t victims = 1;  // at once
+  std::uint32_t injections = 1;  // in the whole disturbed phase
+  std::uint32_t victims = 1;     // at once
 };
 [[nodiscard]] std::string describe(
     const Disturbance& disturbance);  // "SIGKILL, 4 times, 2 at once"

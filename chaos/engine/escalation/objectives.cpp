@@ -19,7 +19,7 @@ struct Used {
   std::string what;
 };
 
-std::string told(const char* what, double value, double bound, const char* unit) {
+std::string describe_objective(const char* what, double value, double bound, const char* unit) {
   return formatted("%s %.1f %s (objective %.1f %s)", what, value, unit, bound, unit);
 }
 
@@ -39,7 +39,7 @@ StepResult judge_step(const judge::Verdict& verdict, const Objectives& objective
     if (!of_progress(result.id)) return Violated{what};
     late = what;
   }
-  if (!late.empty()) return Judged{Outcome::Broken, late};
+  if (!late.empty()) return Judged{StepOutcome::Broken, late};
   const std::string reason = verdict.reasons.empty() ? "" : verdict.reasons.front();
   if (verdict.verdict == judge::VerdictKind::Fail) return Violated{reason};
   if (verdict.verdict != judge::VerdictKind::Pass) return Unknown{reason};
@@ -47,13 +47,15 @@ StepResult judge_step(const judge::Verdict& verdict, const Objectives& objective
     return Unknown{"no " + verdict.labels.operation + " was made under faults"};
 
   Used most{share_of(1 - verdict.availability, 1 - objectives.availability),
-            told("availability", 100 * verdict.availability, 100 * objectives.availability, "%")};
+            describe_objective("availability", 100 * verdict.availability,
+                               100 * objectives.availability, "%")};
   const auto weigh = [&](double share, std::string what) {
     if (share > most.share) most = {share, std::move(what)};
   };
   if (objectives.p99_ms) {
     const double p99 = verdict.withdrawal_disturbed.p99;
-    weigh(share_of(p99, *objectives.p99_ms), told("p99", p99, *objectives.p99_ms, "ms"));
+    weigh(share_of(p99, *objectives.p99_ms),
+          describe_objective("p99", p99, *objectives.p99_ms, "ms"));
   }
   if (objectives.recovery_ms) {
     // A part whose return was not shown has no recovery time, but its fault has an outage.
@@ -61,15 +63,17 @@ StepResult judge_step(const judge::Verdict& verdict, const Objectives& objective
       if (verdict.recovery_ms.contains(outage.part) || !outage.service_outage_ms) continue;
       const auto ms = static_cast<double>(*outage.service_outage_ms);
       weigh(share_of(ms, *objectives.recovery_ms),
-            told(("outage after " + outage.part).c_str(), ms, *objectives.recovery_ms, "ms"));
+            describe_objective(("outage after " + outage.part).c_str(), ms, *objectives.recovery_ms,
+                               "ms"));
     }
     for (const auto& [who, returns] : verdict.recovery_ms)
       weigh(share_of(returns.max, *objectives.recovery_ms),
-            told(("recovery of " + who).c_str(), returns.max, *objectives.recovery_ms, "ms"));
+            describe_objective(("recovery of " + who).c_str(), returns.max, *objectives.recovery_ms,
+                               "ms"));
   }
-  const Outcome outcome = most.share > 1          ? Outcome::Broken
-                          : most.share <= kMargin ? Outcome::WithMargin
-                                                  : Outcome::Held;
+  const StepOutcome outcome = most.share > 1          ? StepOutcome::Broken
+                              : most.share <= kMargin ? StepOutcome::WithMargin
+                                                      : StepOutcome::Held;
   return Judged{outcome, most.what};
 }
 

@@ -22,7 +22,7 @@ struct Objectives {
 inline constexpr double kMargin = 0.8;
 
 struct Judged {
-  Outcome outcome = Outcome::Broken;
+  StepOutcome outcome = StepOutcome::Broken;
   std::string why;  // the figure that came nearest to its bound, or went beyond it
 };
 struct Violated {

@@ -14,18 +14,18 @@
 
 namespace roulette::chaos::engine::escalation {
 
-enum class Outcome : std::uint8_t { WithMargin, Held, Broken };
+enum class StepOutcome : std::uint8_t { WithMargin, Held, Broken };
 
-class Search {
+class StepSearch {
  public:
-  explicit Search(const std::vector<Disturbance>& steps);
+  explicit StepSearch(const std::vector<Disturbance>& steps);
 
   struct Trial {
     std::size_t step = 0;
     bool confirming = false;  // to be drawn from another seed
   };
   [[nodiscard]] std::optional<Trial> next() const;  // nothing: it is over
-  void record(Outcome outcome);                     // of next()
+  void record(StepOutcome outcome);                 // of next()
 
   // The hardest step that held in both passes; nothing where not even the first did.
   [[nodiscard]] std::optional<std::size_t> breaking_point() const;
@@ -38,7 +38,7 @@ class Search {
   struct Pass {
     std::int64_t held = -1, broken = 0, at = 0, stride = 1;
     [[nodiscard]] bool over() const { return broken == held + 1; }
-    void record(Outcome outcome);
+    void record(StepOutcome outcome);
   };
   [[nodiscard]] std::int64_t ladder_limit(std::int64_t held) const;
   [[nodiscard]] bool second_is_over() const;

@@ -133,15 +133,16 @@ void FaultyClient::send_next(const std::shared_ptr<Retries>& retries) {
   if (one.tries == 0) retries->run.facts.seen.lists[fault::kSeenKeys].push_back(one.operation.key);
   ++retries->open;
   const std::size_t endpoints = load_.endpoints();
-  load_.send_once(one.endpoint % endpoints, one.operation,
-                  [retries, one, endpoints](const Result<workload::Answer>& answer) {
-                    --retries->open;
-                    if (answer && fault::is_from_service(answer->told != workload::Told::Unknown,
-                                                         answer->status))
-                      return;
-                    if (one.tries + 1 < kTriesPerEndpoint * endpoints)
-                      retries->due.push_back({one.operation, one.endpoint + 1, one.tries + 1});
-                  });
+  load_.send_once(
+      one.endpoint % endpoints, one.operation,
+      [retries, one, endpoints](const Result<workload::Answer>& answer) {
+        --retries->open;
+        if (answer && fault::is_from_service(answer->outcome != workload::ReplyOutcome::Unknown,
+                                             answer->status))
+          return;
+        if (one.tries + 1 < kTriesPerEndpoint * endpoints)
+          retries->due.push_back({one.operation, one.endpoint + 1, one.tries + 1});
+      });
 }
 
 }  // namespace roulette::chaos::engine

@@ -25,9 +25,9 @@ auto list_of(const workload::RecordFields& values) {
   };
 }
 
-const char* told_word(workload::Told told) {
-  if (told == workload::Told::Unknown) return "unknown";
-  return told == workload::Told::Accepted ? "accepted" : "refused";
+const char* outcome_word(workload::ReplyOutcome outcome) {
+  if (outcome == workload::ReplyOutcome::Unknown) return "unknown";
+  return outcome == workload::ReplyOutcome::Accepted ? "accepted" : "refused";
 }
 
 }  // namespace
@@ -87,17 +87,17 @@ void HistoryWriter::outcome(Instant now, std::uint64_t request,
                           .id = answer->id,
                           .state = answer->state,
                           .problem = answer->problem,
-                          .told = told_word(answer->told)};
+                          .outcome = outcome_word(answer->outcome)};
   put(history_line(record::AnswerLine::kType, {ended, line, list_of(answer->result)}));
 }
 
 void HistoryWriter::late(Instant now, const LateTurns& turns) {
-  using record::BehindLine;
-  BehindLine line{.t_us = now.us,
-                  .longest_us = turns.longest.us,
-                  .turns = turns.turns,
-                  .cause = turns.blocked ? BehindLine::kInFlight : BehindLine::kGenerator};
-  put(history_line(BehindLine::kType, {line}));
+  using record::LateTurnsLine;
+  LateTurnsLine line{.t_us = now.us,
+                     .longest_us = turns.longest.us,
+                     .turns = turns.turns,
+                     .cause = turns.blocked ? LateTurnsLine::kInFlight : LateTurnsLine::kGenerator};
+  put(history_line(LateTurnsLine::kType, {line}));
 }
 
 void HistoryWriter::skipped(Instant now, const SkippedTurns& turns) {

@@ -212,7 +212,7 @@ struct Load::State {
 
   void note_answer(std::uint64_t op, const Result<workload::Answer>& answer) {
     const Instant now = loop.now();
-    const bool error = !answer.ok() || answer->told == workload::Told::Unknown;
+    const bool error = !answer.ok() || answer->outcome == workload::ReplyOutcome::Unknown;
     recent.emplace_back(now, error);
     while (recent.front().first < now - seconds(1)) recent.pop_front();
     if (error) ++counts.errors;
@@ -229,10 +229,11 @@ struct Load::State {
     if (w.final_answer) return;  // the duplicate's answer; the record has it
     w.status = answer.ok() ? answer->status : 0;
     w.problem = answer.ok() ? answer->problem : "";
-    if (answer.ok() && answer->told == workload::Told::Accepted) return acknowledged(w, *answer);
+    if (answer.ok() && answer->outcome == workload::ReplyOutcome::Accepted)
+      return acknowledged(w, *answer);
     if (w.raced && w.in_flight > 0) return;  // the service may refuse all copies but one
     w.overtaken = answer.ok() && generator.is_overtaken(w.payload, *answer);
-    if (!answer.ok() || answer->told == workload::Told::Unknown || w.overtaken)
+    if (!answer.ok() || answer->outcome == workload::ReplyOutcome::Unknown || w.overtaken)
       return retry_later(w);
     w.final_answer = true;  // a business refusal, or a bug that the checkers will see
     --counts.open;
@@ -421,7 +422,7 @@ struct Load::State {
     const std::size_t endpoint = attempt % endpoints;
     ask(w, endpoint, "resolve",
         [this, &w, attempt](const Result<workload::Answer>& answer) {
-          const bool told = answer.ok() && answer->told != workload::Told::Unknown;
+          const bool told = answer.ok() && answer->outcome != workload::ReplyOutcome::Unknown;
           if (told || attempt + 1 >= kMaxResolveAttempts) return resolved_one();
           w.retry = std::make_unique<runtime::Timer>(
               loop, [this, &w, attempt] { resolve_one(w, attempt + 1); });
@@ -502,7 +503,8 @@ std::string Load::send_once(std::size_t endpoint, workload::Operation operation,
     w.key = operation.key;
   s.submit(w, endpoint, is_new ? "new" : "retry", w.payload,
            [&s, done = std::move(done)](const Result<workload::Answer>& answer) {
-             if (answer.ok() && answer->told == workload::Told::Accepted) s.release_retries();
+             if (answer.ok() && answer->outcome == workload::ReplyOutcome::Accepted)
+               s.release_retries();
              done(answer);
            });
   return w.key;
@@ -544,7 +546,7 @@ void Load::poll(std::size_t number, std::size_t endpoint) {
   s.ask(w, endpoint, "poll",
         [&w, states = s.generator.states()](const Result<workload::Answer>& answer) {
           w.polling = false;
-          if (!answer.ok() || answer->told != workload::Told::Accepted) return;
+          if (!answer.ok() || answer->outcome != workload::ReplyOutcome::Accepted) return;
           if (rank_of(states, answer->state) > rank_of(states, w.state)) w.state = answer->state;
         });
 }

@@ -130,7 +130,7 @@ Status check_stop_rules(const experiment::Experiment& experiment,
       problems.add(check_command("stop rule", rule.command));
       continue;
     }
-    const std::string name = "stop rule " + quoted_command({rule.figure()});
+    const std::string name = "stop rule " + quoted_command({rule.metric_text()});
     const KpiReading now = ask_once(rule);
     if (now.value)
       print_line(name + ": answers");
@@ -152,10 +152,10 @@ Status check_governance(const experiment::Experiment& experiment, const RunOptio
   if (!text) return text.error();
   const evidence::govern::Reading log = evidence::govern::read_log(*text);
   const std::optional<std::string> lever = evidence::govern::lever_says(*folder);
-  const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), log.standing.last_at());
+  const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), log.state.last_at());
   const nlohmann::json facts =
       evidence::govern::run_facts(experiment, experiment::draw_schedule(experiment));
-  std::string why = evidence::govern::run_defect(log.standing, facts, now);
+  std::string why = evidence::govern::run_defect(log.state, facts, now);
   if (!log.findings.empty()) why = log.findings.front();
   if (lever) why = "the lever is engaged: " + *lever;
   if (why.empty()) return {};

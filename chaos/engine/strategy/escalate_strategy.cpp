@@ -75,7 +75,7 @@ class Escalation final : public Strategy {
         search_(stairs_.steps) {}
 
   Result<std::optional<PlannedRun>> next() override {
-    const std::optional<Search::Trial> trial = search_.next();
+    const std::optional<StepSearch::Trial> trial = search_.next();
     if (!trial || violation_ || tries_ == kMostTries) return std::optional<PlannedRun>();
     trial_ = *trial;
     if (const Status may = enter(step().level); !may) return may.error();
@@ -159,11 +159,11 @@ class Escalation final : public Strategy {
 
   void advance(const RunEnd& ended, const Judged& judged) {
     note(ended,
-         judged.outcome == Outcome::Broken ? "did not hold"
-         : judged.outcome == Outcome::Held ? "held"
-                                           : "held with margin",
+         judged.outcome == StepOutcome::Broken ? "did not hold"
+         : judged.outcome == StepOutcome::Held ? "held"
+                                               : "held with margin",
          judged.why);
-    if (judged.outcome != Outcome::Broken) held_[step().level] = ended.run_dir;
+    if (judged.outcome != StepOutcome::Broken) held_[step().level] = ended.run_dir;
     search_.record(judged.outcome);
     tries_ = 0;
     unknown_.reset();
@@ -203,12 +203,12 @@ class Escalation final : public Strategy {
   experiment::Experiment e_;
   Staircase stairs_;
   const EscalateOptions& options_;
-  Search search_;
+  StepSearch search_;
   std::set<Level> open_;
   std::map<Level, std::string> held_;  // the last run of a level that held
   nlohmann::ordered_json trials_ = nlohmann::ordered_json::array();
   std::uint64_t runs_ = 0;
-  Search::Trial trial_;                 // the current one
+  StepSearch::Trial trial_;             // the current one
   std::uint32_t tries_ = 0;             // runs of it so far
   std::optional<std::string> unknown_;  // why its last run had no outcome
   std::optional<std::string> violation_;

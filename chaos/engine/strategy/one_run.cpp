@@ -33,14 +33,14 @@ void print_operator_key() {
 }
 
 // Approvers sign an experiment's file, so one that was built in code runs only without governance.
-Result<std::optional<evidence::govern::Seat>> seat_of(const experiment::Experiment& experiment,
-                                                      const RunOptions& options) {
+Result<std::optional<evidence::govern::Actor>> actor_of(const experiment::Experiment& experiment,
+                                                        const RunOptions& options) {
   if (!experiment.text.empty())
-    return evidence::govern::seat_for_run(experiment, options.govern, options.key);
+    return evidence::govern::actor_for_run(experiment, options.govern, options.key);
   const auto obeyed = evidence::govern::folder_to_obey(options.govern);
   if (!obeyed) return obeyed.error();
   const std::optional<std::string>& folder = *obeyed;
-  if (!folder) return std::optional<evidence::govern::Seat>();
+  if (!folder) return std::optional<evidence::govern::Actor>();
   return Error{ErrorKind::Preflight,
                "a run without an experiment file cannot be approved under " + *folder};
 }
@@ -82,10 +82,10 @@ RunResult run_once(const experiment::Experiment& experiment, const RunOptions& o
   Result<experiment::Experiment> complete =
       experiment.text.empty() ? experiment : experiment::with_defaults(experiment);
   if (!complete) return {complete.error()};
-  auto seat = seat_of(*complete, options);
-  if (!seat) return {seat.error()};
+  auto actor = actor_of(*complete, options);
+  if (!actor) return {actor.error()};
   RunSettings settings = options;
-  settings.seat = std::move(seat).value();
+  settings.actor = std::move(actor).value();
   set_environment();
   Progress progress(options.on_phase);
   Run run(std::move(complete).value(), settings, progress);

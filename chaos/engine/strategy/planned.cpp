@@ -140,18 +140,18 @@ Result<std::optional<std::uint32_t>> approved_seconds(const experiment::Experime
   const evidence::govern::Reading log = evidence::govern::read_log(*text);
   const std::string refused = "refused by " + *folder + ": ";
   if (!log.findings.empty()) return Error{ErrorKind::Preflight, refused + log.findings.front()};
-  const evidence::govern::Standing& standing = log.standing;
-  const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), standing.last_at());
-  if (const std::string why = evidence::govern::run_defect(standing, *run, now); !why.empty())
+  const evidence::govern::GovernanceState& state = log.state;
+  const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), state.last_at());
+  if (const std::string why = evidence::govern::run_defect(state, *run, now); !why.empty())
     return Error{ErrorKind::Preflight,
                  refused + why +
-                     (standing.lever() ? ""
-                                       : " (an exploration needs an approved `roulette govern "
-                                         "plan FILE --explore --minutes N`)")};
+                     (state.lever() ? ""
+                                    : " (an exploration needs an approved `roulette govern "
+                                      "plan FILE --explore --minutes N`)")};
   std::uint64_t most_s = 0;
-  for (const auto& [number, plan] : standing.plans()) {
-    if (standing.plan_defect(number, *run, now).empty())
-      most_s = std::max(most_s, standing.remaining_s(number));
+  for (const auto& [number, plan] : state.plans()) {
+    if (state.plan_defect(number, *run, now).empty())
+      most_s = std::max(most_s, state.remaining_s(number));
   }
   return std::optional(static_cast<std::uint32_t>(
       std::min<std::uint64_t>(most_s, std::uint64_t{evidence::govern::kMostExploredMinutes} * 60)));

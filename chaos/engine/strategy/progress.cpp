@@ -55,12 +55,12 @@ void print_lines(const std::string& heading, const std::vector<std::string>& lin
 // The timeline of the first operation that went wrong, if there is one.
 void print_stories(const judge::Verdict& verdict) {
   if (verdict.stories.empty()) return;
-  const judge::PaymentStory& story = verdict.stories.front();
+  const judge::ViolationTimeline& story = verdict.stories.front();
   std::fprintf(stderr, "\n\n%s\n  %s\n", story.subject.c_str(), story.title.c_str());
   const std::int64_t began = story.steps.empty() ? 0 : story.steps.front().t_us.value_or(0);
   std::size_t width = 0;
-  for (const judge::StoryStep& step : story.steps) width = std::max(width, step.who.size() + 1);
-  for (const judge::StoryStep& step : story.steps) {
+  for (const judge::TimelineStep& step : story.steps) width = std::max(width, step.who.size() + 1);
+  for (const judge::TimelineStep& step : story.steps) {
     const std::string when =
         step.t_us ? formatted("%+.3f s", static_cast<double>(*step.t_us - began) / 1e6) : "";
     std::fprintf(stderr, "  %10s  %-*s %s\n", when.c_str(), static_cast<int>(width),
@@ -140,7 +140,7 @@ void Progress::progress(const LoadProgress& facts) {
       span <= 0 ? 0 : static_cast<double>(facts.load.acknowledged - last_acknowledged_) / span;
   last_shown_s_ = facts.elapsed_s;
   last_acknowledged_ = facts.load.acknowledged;
-  const targets::Standing& standing = facts.standing;
+  const targets::QuorumStatus& standing = facts.quorum_status;
   const std::string faults = facts.turn ? formatted("fault %zu of %zu", *facts.turn, facts.turns)
                                         : formatted("faults %zu/%zu", facts.fired, facts.scheduled);
   line_.progress(formatted("%s%6s  %5.1f/s  %s %" PRIu64 " (%" PRIu64 " open)  "

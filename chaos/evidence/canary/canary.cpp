@@ -31,7 +31,7 @@ constexpr int kMaxErrorsInARow = 3;
 constexpr std::size_t kMaxReasonBytes = 2000;
 
 struct Segment {
-  Link link;
+  SegmentLink link;
   SegmentRecords records;
   bool resumed = false;
   std::map<std::string, std::string> alarms = {};  // by kind
@@ -62,10 +62,11 @@ class Canary {
       if (!url) return url.error();
       std::cerr << "metrics: " << *url << "\n";
     }
-    auto folder = CanaryFolder::open(root_, std::move(key).value(), [this](const Link& link) {
-      metrics_.linked(link);
-      latest_ = link;
-    });
+    auto folder =
+        CanaryFolder::open(root_, std::move(key).value(), [this](const SegmentLink& link) {
+          metrics_.linked(link);
+          latest_ = link;
+        });
     if (!folder) return folder.error();
     folder_.emplace(std::move(folder).value());
     return {};
@@ -100,7 +101,7 @@ class Canary {
   Status resume() {
     const auto unfinished = folder_->unfinished();
     if (!unfinished) return unfinished.error();
-    const std::optional<Link>& link = *unfinished;
+    const std::optional<SegmentLink>& link = *unfinished;
     if (!link) return {};
     latest_ = *link;
     Segment segment{*link, SegmentRecords(kRuns.path(root_, link->segment)), true};
@@ -131,7 +132,7 @@ class Canary {
     const fs::path runs = kRuns.path(root_, link->segment);
     Segment segment{*link, SegmentRecords(runs)};
     std::cerr << "\n== segment " << link->segment << ", seed " << link->seed << "\n";
-    auto words = with_seat({"run", "--seed", std::to_string(link->seed), "--runs", runs});
+    auto words = with_actor_flags({"run", "--seed", std::to_string(link->seed), "--runs", runs});
     words.insert(words.end(), plan_.run_arguments.begin(), plan_.run_arguments.end());
     bool signalled = false;
     const Status ran = call(words, [&](pid_t child) {
@@ -143,7 +144,7 @@ class Canary {
 
   // Writes the segment's link. An error ends the canary.
   Status conclude(Segment& segment, const Status& ran = {}) {
-    Link& link = segment.link;
+    SegmentLink& link = segment.link;
     segment.records.read_alarms(alarms_of(segment));
     link.run = segment.records.run().filename();
     link.ended = segment.resumed ? std::max(link.started, segment.records.last_request_s())
@@ -169,7 +170,7 @@ class Canary {
   }
 
   void take_verdict(Segment& segment, const SegmentVerdict& verdict) {
-    Link& link = segment.link;
+    SegmentLink& link = segment.link;
     const fs::path run = segment.records.run();
     metrics_.judged(verdict);
     segment.set_result(verdict.verdict.c_str(), verdict.reason);
@@ -184,12 +185,12 @@ class Canary {
                          bundled.error().message);
   }
 
-  Status bundle(Link& link, const fs::path& run) {
+  Status bundle(SegmentLink& link, const fs::path& run) {
     const auto experiment = file_sha256(run / "experiment.yaml");
     if (!experiment) return experiment.error();
     link.experiment = *experiment;
     const fs::path file = kBundles.path(root_, link.segment);
-    const Status made = call(with_seat({"bundle", run, "--compress", "--out", file}));
+    const Status made = call(with_actor_flags({"bundle", run, "--compress", "--out", file}));
     // A bundle is written even if its time stamp is refused.
     const auto digest = file_sha256(file);
     if (digest) link.bundle = *digest;
@@ -198,7 +199,7 @@ class Canary {
 
   // The notification is saved before the link, so that a crash between them cannot lose it.
   Status publish(Segment& segment) {
-    Link& link = segment.link;
+    SegmentLink& link = segment.link;
     link.alarms = segment.alarms.size();
     if (link.alarms > 0 && link.result != "fail")
       segment.set_result("error", "alarm: " + segment.alarms.begin()->second);
@@ -231,14 +232,14 @@ class Canary {
     };
   }
 
-  void announce(const Link& link, const std::string& event, const std::string& text) {
+  void announce(const SegmentLink& link, const std::string& event, const std::string& text) {
     const std::string line = "segment " + std::to_string(link.segment) + ": " +
                              visible_line(text.substr(0, kMaxReasonBytes));
     std::cerr << line << "\n";
     if (webhook_) webhook_->notify(link, event, line);
   }
 
-  std::vector<std::string> with_seat(std::vector<std::string> words) const {
+  std::vector<std::string> with_actor_flags(std::vector<std::string> words) const {
     if (!plan_.key.empty()) words.push_back("--key=" + plan_.key);
     if (!plan_.govern.empty()) words.push_back("--govern=" + plan_.govern);
     return words;
@@ -272,7 +273,7 @@ class Canary {
   std::optional<Webhook> webhook_;
   CanaryMetrics metrics_{loop_, [this] { return webhook_ ? webhook_->pending() : 0; }};
   std::optional<CanaryFolder> folder_;
-  Link latest_;
+  SegmentLink latest_;
   std::uint64_t passed_ = 0;
   int errors_in_a_row_ = 0;
   bool stopping_ = false, failed_ = false, doubtful_ = false;

@@ -33,7 +33,7 @@ Error cannot_resume(const std::string& why) {
 }  // namespace
 
 Result<CanaryFolder> CanaryFolder::open(const fs::path& root, OperatorKey key,
-                                        const std::function<void(const Link&)>& take) {
+                                        const std::function<void(const SegmentLink&)>& take) {
   for (const Numbered& files : {kLinks, kBundles, kRuns, kOrders})
     if (Status made = runtime::create_folder_durably(root / files.folder); !made)
       return made.error();
@@ -49,14 +49,14 @@ fs::path CanaryFolder::start_file() const {
   return kRuns.path(root_, last_.segment + 1) / "started.dsse.json";
 }
 
-Result<std::optional<Link>> CanaryFolder::unfinished() const {
+Result<std::optional<SegmentLink>> CanaryFolder::unfinished() const {
   const std::uint64_t next = last_.segment + 1;
   std::error_code unused;
   const bool began = fs::exists(start_file(), unused);
   if (fs::exists(kRuns.path(root_, next + 1), unused) ||
       (!began && fs::exists(kBundles.path(root_, next), unused)))
     return cannot_resume(kLinks.path(root_, next).string() + " is missing");
-  if (!began) return std::optional<Link>();
+  if (!began) return std::optional<SegmentLink>();
   const auto link = read_link(start_file(), key_.public_key());
   if (!link) return cannot_resume(link.error().message);
   if (link->segment != next || link->previous != last_.digest)
@@ -64,13 +64,13 @@ Result<std::optional<Link>> CanaryFolder::unfinished() const {
   return std::optional(*link);
 }
 
-Result<Link> CanaryFolder::begin(const std::string& experiment_digest) {
+Result<SegmentLink> CanaryFolder::begin(const std::string& experiment_digest) {
   runtime::KernelEntropy entropy;
   ByteArray<16> id{};
   ByteArray<6> seed{};  // a JSON number holds 53 bits
   entropy.fill(id);
   entropy.fill(seed);
-  Link link;
+  SegmentLink link;
   link.chain = last_.segment == 0 ? to_hex(id) : last_.chain;
   link.segment = last_.segment + 1;
   link.previous = last_.digest;
@@ -86,7 +86,7 @@ Result<Link> CanaryFolder::begin(const std::string& experiment_digest) {
   return link;
 }
 
-Status CanaryFolder::append(Link& link, std::uint32_t keep) {
+Status CanaryFolder::append(SegmentLink& link, std::uint32_t keep) {
   link.pruned_through =
       std::max(last_.pruned_through, link.segment - std::min<std::uint64_t>(keep, link.segment));
   const auto text = seal_link(link, key_);

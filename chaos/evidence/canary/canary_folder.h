@@ -14,19 +14,19 @@ namespace roulette::chaos::evidence::canary {
 class CanaryFolder {
  public:
   // Creates and locks the folder, and passes its links to `take`. Refuses a damaged chain.
-  [[nodiscard]] static Result<CanaryFolder> open(const fs::path& root, OperatorKey key,
-                                                 const std::function<void(const Link&)>& take);
+  [[nodiscard]] static Result<CanaryFolder> open(
+      const fs::path& root, OperatorKey key, const std::function<void(const SegmentLink&)>& take);
 
   // The segment that an earlier process began and did not append.
-  [[nodiscard]] Result<std::optional<Link>> unfinished() const;
+  [[nodiscard]] Result<std::optional<SegmentLink>> unfinished() const;
   // The next segment, with a fresh seed.
-  [[nodiscard]] Result<Link> begin(const std::string& experiment_digest);
+  [[nodiscard]] Result<SegmentLink> begin(const std::string& experiment_digest);
   // Completes the link, writes it, and deletes passed bundles but for the last `keep` segments.
-  [[nodiscard]] Status append(Link& link, std::uint32_t keep);
+  [[nodiscard]] Status append(SegmentLink& link, std::uint32_t keep);
   [[nodiscard]] Result<std::uint64_t> bytes() const;
 
  private:
-  CanaryFolder(fs::path root, OperatorKey key, runtime::FolderLock lock, Link last)
+  CanaryFolder(fs::path root, OperatorKey key, runtime::FolderLock lock, SegmentLink last)
       : root_(std::move(root)),
         key_(std::move(key)),
         lock_(std::move(lock)),
@@ -37,7 +37,7 @@ class CanaryFolder {
   fs::path root_;
   OperatorKey key_;
   runtime::FolderLock lock_;
-  Link last_;
+  SegmentLink last_;
 };
 
 }  // namespace roulette::chaos::evidence::canary

@@ -44,7 +44,7 @@ runtime::HttpResponse CanaryMetrics::answer(const runtime::HttpRequest& request)
   return {.content_type = "text/plain; version=0.0.4", .body = registry_.text()};
 }
 
-void CanaryMetrics::began(const Link& link) {
+void CanaryMetrics::began(const SegmentLink& link) {
   gauge("segment_start_timestamp_seconds", "Start of the current segment.")
       .set(static_cast<double>(link.started));
 }
@@ -76,7 +76,7 @@ void CanaryMetrics::count_result(const std::string& result, double segments, std
       .set(static_cast<double>(ended));
 }
 
-void CanaryMetrics::linked(const Link& link) {
+void CanaryMetrics::linked(const SegmentLink& link) {
   count_result(link.result, 1, link.ended);
   if (link.alarms > 0)
     last_alarm_.set(std::max(last_alarm_.value(), static_cast<double>(link.ended)));

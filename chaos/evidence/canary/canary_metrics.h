@@ -13,11 +13,11 @@ class CanaryMetrics {
   // "IPV4:PORT". Returns the URL.
   [[nodiscard]] Result<std::string> listen(const std::string& address);
 
-  void began(const Link& link);
+  void began(const SegmentLink& link);
   void alarm();
   void judged(const SegmentVerdict& verdict);
   // Also for the links of earlier processes, so that a restart resets no result.
-  void linked(const Link& link);
+  void linked(const SegmentLink& link);
   void disk(std::uint64_t bytes, std::uint64_t limit);
 
  private:

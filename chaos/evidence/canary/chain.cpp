@@ -15,7 +15,7 @@
 
 namespace roulette::chaos::evidence::canary {
 
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Link, chain, segment, previous, started, ended, seed, run,
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SegmentLink, chain, segment, previous, started, ended, seed, run,
                                    result, reason, alarms, bundle, pruned_through)
 
 namespace {
@@ -24,7 +24,7 @@ using nlohmann::json;
 
 constexpr char kLinkType[] = "urn:quorum-roulette:segment:1";
 
-json statement_of(const Link& link) {
+json statement_of(const SegmentLink& link) {
   const json subject{{"name", "experiment.yaml"}, {"digest", {{"sha256", link.experiment}}}};
   return {{"_type", "https://in-toto.io/Statement/v1"},
           {"predicateType", kLinkType},
@@ -32,12 +32,12 @@ json statement_of(const Link& link) {
           {"predicate", link}};
 }
 
-Result<Link> parse_link(const std::string& payload) {
+Result<SegmentLink> parse_link(const std::string& payload) {
   try {
     const json statement = json::parse(payload);
     if (statement.at("predicateType") != kLinkType)
       return Error{ErrorKind::Preflight, "unknown version of the chain: use a newer release"};
-    Link link = statement.at("predicate").get<Link>();
+    SegmentLink link = statement.at("predicate").get<SegmentLink>();
     link.experiment = statement.at("subject").at(0).at("digest").at("sha256");
     if (statement_of(link) == statement && link.pruned_through < link.segment &&
         std::ranges::count(kResults, link.result) == 1)
@@ -48,7 +48,7 @@ Result<Link> parse_link(const std::string& payload) {
   return Error{ErrorKind::Corrupt, "not a valid link"};
 }
 
-std::string link_defect(const Link& link, const Link& before) {
+std::string link_defect(const SegmentLink& link, const SegmentLink& before) {
   if (before.segment > 0 && link.chain != before.chain) return "it belongs to another chain";
   if (link.segment != before.segment + 1)
     return "out of order: it is the link of segment " + std::to_string(link.segment);
@@ -106,7 +106,7 @@ Result<PublicKey> chain_key(const fs::path& root) {
   return key;
 }
 
-Result<std::string> seal_link(const Link& link, const OperatorKey& key) {
+Result<std::string> seal_link(const SegmentLink& link, const OperatorKey& key) {
   const std::string payload =
       statement_of(link).dump(-1, ' ', false, json::error_handler_t::replace);
   const auto signature = key.sign(as_bytes(pre_authentication(kStatementType, payload)));
@@ -115,7 +115,7 @@ Result<std::string> seal_link(const Link& link, const OperatorKey& key) {
   return seal({payload, {{fingerprint(key.public_key()), bytes}}});
 }
 
-Result<Link> read_link(const fs::path& file, const PublicKey& key) {
+Result<SegmentLink> read_link(const fs::path& file, const PublicKey& key) {
   const auto text = read_text(file, kMaxLinkBytes);
   if (!text) return text.error();
   const auto envelope = open_envelope(*text);
@@ -125,25 +125,25 @@ Result<Link> read_link(const fs::path& file, const PublicKey& key) {
   if (signatures.size() != 1 || signatures[0].key_id != fingerprint(key) ||
       !crypto::verify_ed25519(key, as_bytes(message), signatures[0].signature))
     return Error{ErrorKind::Corrupt, file.string() + ": not signed by " + fingerprint(key)};
-  Result<Link> link = parse_link(payload);
+  Result<SegmentLink> link = parse_link(payload);
   if (!link) return link.error().with_context(file.string());
   link->digest = to_hex(crypto::sha256(as_bytes(*text)));
   return link;
 }
 
-Result<Link> read_chain(const fs::path& root, const PublicKey& key,
-                        const std::function<void(const Link&)>& take) {
+Result<SegmentLink> read_chain(const fs::path& root, const PublicKey& key,
+                               const std::function<void(const SegmentLink&)>& take) {
   const auto bundles = kBundles.list(root);  // first, because a running canary adds to both
   if (!bundles) return bundles.error();
   const auto numbers = kLinks.list(root);
   if (!numbers) return numbers.error();
-  Link last;
+  SegmentLink last;
   const auto broken = [&](const std::string& how) {
     return Error{ErrorKind::Corrupt, kLinks.path(root, last.segment + 1).string() + ": " + how};
   };
   for (const std::uint64_t number : *numbers) {
     if (number != last.segment + 1) return broken("missing: the chain has a gap");
-    const Result<Link> link = read_link(kLinks.path(root, number), key);
+    const Result<SegmentLink> link = read_link(kLinks.path(root, number), key);
     if (!link) return link;
     if (const std::string defect = link_defect(*link, last); !defect.empty()) return broken(defect);
     last = *link;

@@ -21,7 +21,7 @@ inline constexpr std::array kResults{"pass", "fail", "inconclusive", "error", "i
 inline constexpr std::size_t kMaxLinkBytes = 64 << 10;
 inline constexpr char kPublicKeyFile[] = "operator.pub.pem";
 
-struct Link {
+struct SegmentLink {
   std::string chain;  // a random id
   std::uint64_t segment = 0;
   std::string previous;
@@ -50,12 +50,12 @@ inline constexpr Numbered kLinks{"chain", ".dsse.json"}, kBundles{"bundles", ".t
 [[nodiscard]] Result<std::string> file_sha256(const fs::path& file);
 [[nodiscard]] Result<PublicKey> chain_key(const fs::path& root);
 
-[[nodiscard]] Result<std::string> seal_link(const Link& link, const OperatorKey& key);
+[[nodiscard]] Result<std::string> seal_link(const SegmentLink& link, const OperatorKey& key);
 // Corrupt if the file is not a link that `key` signed. Preflight if it cannot be read.
-[[nodiscard]] Result<Link> read_link(const fs::path& file, const PublicKey& key);
+[[nodiscard]] Result<SegmentLink> read_link(const fs::path& file, const PublicKey& key);
 // Passes each link to `take`, in order, and returns the last; its `segment` is 0 without any.
 // Corrupt at the first link that breaks the invariant.
-[[nodiscard]] Result<Link> read_chain(const fs::path& root, const PublicKey& key,
-                                      const std::function<void(const Link&)>& take);
+[[nodiscard]] Result<SegmentLink> read_chain(const fs::path& root, const PublicKey& key,
+                                             const std::function<void(const SegmentLink&)>& take);
 
 }  // namespace roulette::chaos::evidence::canary

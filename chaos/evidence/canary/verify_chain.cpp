@@ -23,7 +23,8 @@ class ChainCheck {
     signer_ = fingerprint(*key);
     if (!request_.trusted.empty() && signer_ != request_.trusted)
       findings_.push_back("the chain is signed by " + signer_ + ", not by the trusted key");
-    const auto read = read_chain(request_.folder, *key, [this](const Link& link) { take(link); });
+    const auto read =
+        read_chain(request_.folder, *key, [this](const SegmentLink& link) { take(link); });
     if (!read) return broken(read.error());
     if (last_.segment == 0) findings_.emplace_back("the chain has no link");
     if (newest_absent_ > last_.pruned_through) find(newest_absent_, "its bundle is missing");
@@ -95,7 +96,7 @@ class ChainCheck {
     return fs::is_regular_file(kBundles.path(request_.folder, segment), unused);
   }
 
-  void take(const Link& link) {
+  void take(const SegmentLink& link) {
     if (last_.segment > 0 && link.started > last_.ended)
       longest_pause_s_ = std::max(longest_pause_s_, link.started - last_.ended);
     if (last_.segment > 0 && link.experiment != last_.experiment)
@@ -112,7 +113,7 @@ class ChainCheck {
     ++pruned_;
   }
 
-  void check_bundle(const Link& link) {
+  void check_bundle(const SegmentLink& link) {
     const fs::path file = kBundles.path(request_.folder, link.segment);
     const auto digest = file_sha256(file);
     if (digest && *digest != link.bundle)
@@ -132,7 +133,7 @@ class ChainCheck {
 
   const ChainRequest& request_;
   std::string signer_;
-  Link last_;
+  SegmentLink last_;
   bool has_head_ = false;
   std::uint64_t newest_absent_ = 0, pruned_ = 0, longest_pause_s_ = 0;
   std::map<std::string, std::uint64_t> results_;

@@ -69,7 +69,7 @@ Webhook::Webhook(runtime::EventLoop& loop, CurlRequest target, fs::path outbox)
       outbox_(std::move(outbox)),
       retry_(loop, [this] { send_next(); }) {}
 
-void Webhook::notify(const Link& link, const std::string& event, const std::string& text) {
+void Webhook::notify(const SegmentLink& link, const std::string& event, const std::string& text) {
   const std::string name = formatted("%08" PRIu64 "-%s", link.segment, event.c_str());
   runtime::EventFields body;
   body.add("format", "roulette-notification")

@@ -20,7 +20,7 @@ class Webhook {
   Webhook(runtime::EventLoop& loop, CurlRequest target, fs::path outbox);
 
   // `event` is a word. A second notification of the same segment and event replaces the first.
-  void notify(const Link& link, const std::string& event, const std::string& text);
+  void notify(const SegmentLink& link, const std::string& event, const std::string& text);
   // Sends what waits, oldest first. It gives up after a few failures, until the next call.
   void deliver();
   [[nodiscard]] bool busy() const { return busy_; }

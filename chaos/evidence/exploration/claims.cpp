@@ -68,7 +68,7 @@ std::string scope_defect(const experiment::ExploreScope& scope, const explore::C
   return "";
 }
 
-bool is_violation(const explore::Finding& finding, const judge::Verdict& verdict) {
+bool is_violation(const explore::ExplorationFinding& finding, const judge::Verdict& verdict) {
   return std::ranges::any_of(verdict.findings.fail, [&](const judge::Finding& one) {
     return one.code == finding.code && one.invariant == finding.invariant;
   });
@@ -97,11 +97,11 @@ Sentences Claims::check_references() const {
   for (const Cell& cell : exploration_.cells) {
     const record::CellResult& result = cell.result;
     if (result.status == CellStatus::Exercised)
-      require_run("cell " + result.id, result.life, "pass");
+      require_run("cell " + result.id, result.run_folder, "pass");
     if (result.status == CellStatus::Failed || result.status == CellStatus::Suspected)
-      require_run("cell " + result.id, result.life, "fail");
+      require_run("cell " + result.id, result.run_folder, "fail");
   }
-  for (const explore::Finding& finding : exploration_.findings) {
+  for (const explore::ExplorationFinding& finding : exploration_.findings) {
     require_run("the finding " + finding.code, finding.first_run, "fail");
     if (!finding.repeated_run.empty())
       require_run("the finding " + finding.code, finding.repeated_run, "fail");
@@ -197,13 +197,13 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
       rules_json(rules_of(exploration_, cells_named(exploration_, entry.cells))))
     out.emplace_back("the run's faults are not those of its cells");
   for (const Cell& cell : exploration_.cells) {
-    if (cell.result.life != entry.folder) continue;
+    if (cell.result.run_folder != entry.folder) continue;
     if (cell.result.status == CellStatus::Exercised)
       check_held(cell, entry, run, records, out);
     else if (!explore::lists(entry.cells, cell.result.id))
       out.push_back("the run does not have the cell " + cell.result.id + ", which names it");
   }
-  for (const explore::Finding& finding : exploration_.findings) {
+  for (const explore::ExplorationFinding& finding : exploration_.findings) {
     const std::string& shown_by =
         finding.repeated_run.empty() ? finding.first_run : finding.repeated_run;
     if (shown_by == entry.folder && !is_violation(finding, *run.verdict))

@@ -24,7 +24,7 @@ Result<std::map<std::string, std::string>> exploration_views(
     const explore::Exploration& exploration, const experiment::Experiment& explored) {
   std::map<std::string, std::string> out{{"junit.xml", view::exploration_junit(exploration)},
                                          {kReportFile, view::exploration_html(exploration)}};
-  for (const explore::Finding& finding : exploration.findings) {
+  for (const explore::ExplorationFinding& finding : exploration.findings) {
     const std::string& name = finding.reproduction;
     if (name.empty()) continue;
     if (!name.starts_with("reproduce-") || !name.ends_with(".yaml") || out.contains(name))

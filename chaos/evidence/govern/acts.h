@@ -5,7 +5,7 @@
 
 namespace roulette::chaos::evidence::govern::acts {
 
-inline constexpr std::string_view kFounded = "founded";  // the first entry, with the people
+inline constexpr std::string_view kCreated = "founded";  // the first entry, with the people
 inline constexpr std::string_view kPlanned = "planned";
 inline constexpr std::string_view kApproved = "approved";
 inline constexpr std::string_view kOrdered =

@@ -28,9 +28,9 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::json;
 
-constexpr auto kLockPatience = std::chrono::seconds(5);  // others hold it for a write and a sync
+constexpr auto kLockTimeout = std::chrono::seconds(5);  // others hold it for a write and a sync
 // The live page's server has one thread, which must stay free for its lever.
-constexpr auto kServerLockPatience = std::chrono::milliseconds(250);
+constexpr auto kServerLockTimeout = std::chrono::milliseconds(250);
 constexpr auto kLockPause = std::chrono::milliseconds(20);
 
 Error refused(const std::string& why) {
@@ -51,7 +51,7 @@ std::string spelled(const std::string& entry, ByteSpan signature) {
 
 // A line taken apart. Whether it belongs there, LogReader says.
 struct Line {
-  Entry entry;
+  AuditEntry entry;
   std::string previous;  // hex
   std::string text;      // of `entry`, which is signed
   Bytes signature;
@@ -121,12 +121,14 @@ class LogReader {
     check_signature(*line);
     // What a missing entry allowed is not told as a finding of its own.
     if (out_.findings.empty())
-      if (const Status allowed = out_.standing.take(line->entry); !allowed)
+      if (const Status allowed = out_.state.take(line->entry); !allowed)
         find(named(line->entry) + " is against the rules: " + allowed.error().message);
     out_.entries.push_back(line->entry);
   }
 
-  static std::string named(const Entry& entry) { return "entry " + std::to_string(entry.number); }
+  static std::string named(const AuditEntry& entry) {
+    return "entry " + std::to_string(entry.number);
+  }
 
   void check_place(const Line& line) {
     const std::uint64_t number = line.entry.number;
@@ -149,7 +151,7 @@ class LogReader {
   void check_signature(const Line& line) {
     if (line.entry.number == 1 && line.entry.facts.contains("people"))
       if (const auto people = read_people(line.entry.facts.at("people"))) people_ = *people;
-    const crypto::Ed25519PublicKey* key = out_.standing.key_for(line.entry.who, line.entry.facts);
+    const crypto::Ed25519PublicKey* key = out_.state.key_for(line.entry.who, line.entry.facts);
     // Behind a finding nothing is taken any more: then the first entry's people count.
     if (key == nullptr && (line.entry.number == 1 || !out_.findings.empty()))
       if (const Person* who = people_.by_name(line.entry.who)) key = &who->key;
@@ -166,7 +168,7 @@ class LogReader {
 };
 
 Result<runtime::FolderLock> lock(const fs::path& folder,
-                                 std::chrono::milliseconds timeout = kLockPatience) {
+                                 std::chrono::milliseconds timeout = kLockTimeout) {
   const auto until = std::chrono::steady_clock::now() + timeout;
   for (;;) {
     auto held = runtime::FolderLock::take(folder);
@@ -198,36 +200,36 @@ Status append_line(const fs::path& path, std::size_t keep, const std::string& li
 }
 
 // The next entry of a log that holds no finding.
-Result<Entry> compose(const Seat& seat, const crypto::Ed25519PublicKey& key, const Reading& log,
-                      std::string_view act, const Facts& facts) {
-  const auto who = log.standing.signer(key);
+Result<AuditEntry> compose(const Actor& actor, const crypto::Ed25519PublicKey& key,
+                           const Reading& log, std::string_view act, const MakeFacts& facts) {
+  const auto who = log.state.signer(key);
   if (!who)
-    return refused(seat.folder.string() +
+    return refused(actor.folder.string() +
                    ": your key is not registered here (`roulette govern status` lists the "
                    "people; --key selects another key)");
-  const std::int64_t now = now_of(seat), last = log.standing.last_at();
+  const std::int64_t now = now_of(actor), last = log.state.last_at();
   if (now + kClockSlackS < last)
     return refused("this machine's clock is " + std::to_string(last - now) +
-                   " s behind the last entry of " + (seat.folder / kLogFile).string() +
+                   " s behind the last entry of " + (actor.folder / kLogFile).string() +
                    ": correct the clock");
-  Entry entry;
+  AuditEntry entry;
   entry.number = log.entries.size() + 1;
   entry.at = std::max(now, last);
   entry.who = who->name;
   entry.act = act;
-  Result<json> told = facts(log.standing);
-  if (!told) return refused(told.error().message);
-  entry.facts = std::move(told).value();
+  Result<json> made = facts(log.state);
+  if (!made) return refused(made.error().message);
+  entry.facts = std::move(made).value();
   if (who->order != 0) entry.facts[kOrder] = who->order;
   return entry;
 }
 
-struct WholeLog {
+struct IntactLog {
   std::string lines;  // without what a crash cut off
   Reading read;
 };
 
-Result<WholeLog> whole_log(const fs::path& folder) {
+Result<IntactLog> intact_log(const fs::path& folder) {
   Result<std::string> text = log_text(folder);
   if (!text) return text.error();
   Reading log = read_log(*text);
@@ -235,23 +237,23 @@ Result<WholeLog> whole_log(const fs::path& folder) {
     return refused((folder / log.findings.front()).string() +
                    " (nothing runs on a damaged log: find out who changed it, and restore it)");
   text->resize(text->size() - log.torn_bytes);
-  return WholeLog{std::move(text).value(), std::move(log)};
+  return IntactLog{std::move(text).value(), std::move(log)};
 }
 
 // An entry that the rules allow, and the log that it would end.
 struct Draft {
-  Entry entry;              // its hash is known once it is signed
-  json object;              // what is signed
-  std::string whole_lines;  // of the log before it
-  Standing standing;        // before it
+  AuditEntry entry;            // its hash is known once it is signed
+  json object;                 // what is signed
+  std::string complete_lines;  // of the log before it
+  GovernanceState state;       // before it
 };
 
 // Whoever goes on to write it holds the lock since before.
-Result<Draft> draw_up(const Seat& seat, const crypto::Ed25519PublicKey& key, std::string_view act,
-                      const Facts& facts) {
-  Result<WholeLog> log = whole_log(seat.folder);
+Result<Draft> draw_up(const Actor& actor, const crypto::Ed25519PublicKey& key, std::string_view act,
+                      const MakeFacts& facts) {
+  Result<IntactLog> log = intact_log(actor.folder);
   if (!log) return log.error();
-  Result<Entry> entry = compose(seat, key, log->read, act, facts);
+  Result<AuditEntry> entry = compose(actor, key, log->read, act, facts);
   if (!entry) return entry.error();
   if (log->read.torn_bytes > 0) entry->facts["torn_bytes_before"] = log->read.torn_bytes;
   const std::string_view lines = std::string_view(log->lines).substr(0, log->lines.size() - 1);
@@ -261,10 +263,10 @@ Result<Draft> draw_up(const Seat& seat, const crypto::Ed25519PublicKey& key, std
                  {"act", entry->act},
                  {"facts", entry->facts},
                  {"previous", to_hex(hash_of(lines.substr(lines.rfind('\n') + 1)))}};
-  if (const Status allowed = Standing(log->read.standing).take(*entry); !allowed)
+  if (const Status allowed = GovernanceState(log->read.state).take(*entry); !allowed)
     return refused(allowed.error().message);
   return Draft{std::move(entry).value(), std::move(object), std::move(log->lines),
-               std::move(log->read.standing)};
+               std::move(log->read.state)};
 }
 
 Status check_room(const std::string& log, const std::string& line) {
@@ -274,8 +276,8 @@ Status check_room(const std::string& log, const std::string& line) {
 
 }  // namespace
 
-std::int64_t now_of(const Seat& seat) {
-  return seat.now ? seat.now() : static_cast<std::int64_t>(std::time(nullptr));
+std::int64_t now_of(const Actor& actor) {
+  return actor.now ? actor.now() : static_cast<std::int64_t>(std::time(nullptr));
 }
 
 std::string utc_text(std::int64_t unix_s) {
@@ -302,8 +304,8 @@ std::string Reading::fingerprint() const {
   return entries.empty() ? "" : "SHA256:" + to_hex(entries.front().hash);
 }
 
-Facts fixed_facts(json facts) {
-  return [facts = std::move(facts)](const Standing&) -> Result<json> { return facts; };
+MakeFacts fixed_facts(json facts) {
+  return [facts = std::move(facts)](const GovernanceState&) -> Result<json> { return facts; };
 }
 
 Reading read_log(std::string_view text) {
@@ -326,27 +328,27 @@ Result<std::string> log_text(const fs::path& folder) {
   return std::string(content->begin(), content->end());
 }
 
-Status may_write(const Seat& seat, std::string_view act, const Facts& facts) {
-  const auto held = lock(seat.folder);
+Status may_write(const Actor& actor, std::string_view act, const MakeFacts& facts) {
+  const auto held = lock(actor.folder);
   if (!held) return held.error();
-  const auto draft = draw_up(seat, seat.key->public_key(), act, facts);
+  const auto draft = draw_up(actor, actor.key->public_key(), act, facts);
   return draft ? Status{} : draft.error();
 }
 
-Result<std::string> draft_entry(const Seat& seat, const crypto::Ed25519PublicKey& key,
-                                std::string_view act, const Facts& facts) {
-  const auto held = lock(seat.folder, kServerLockPatience);
+Result<std::string> draft_entry(const Actor& actor, const crypto::Ed25519PublicKey& key,
+                                std::string_view act, const MakeFacts& facts) {
+  const auto held = lock(actor.folder, kServerLockTimeout);
   if (!held) return held.error();
-  const auto draft = draw_up(seat, key, act, facts);
+  const auto draft = draw_up(actor, key, act, facts);
   if (!draft) return draft.error();
   return json_line(draft->object);
 }
 
-Result<Written> add_signed_entry(const Seat& seat, const std::string& text, ByteSpan signature,
+Result<Written> add_signed_entry(const Actor& actor, const std::string& text, ByteSpan signature,
                                  const std::function<Status()>& then) {
-  const auto held = lock(seat.folder, kServerLockPatience);
+  const auto held = lock(actor.folder, kServerLockTimeout);
   if (!held) return held.error();
-  const Result<WholeLog> before = whole_log(seat.folder);
+  const Result<IntactLog> before = intact_log(actor.folder);
   if (!before) return before.error();
   const std::string line = spelled(text, signature);
   if (const Status room = check_room(before->lines, line); !room) return room.error();
@@ -354,52 +356,53 @@ Result<Written> add_signed_entry(const Seat& seat, const std::string& text, Byte
   std::string log = before->lines + line + "\n";
   Reading read = read_log(log);
   if (!read.findings.empty()) return refused("not written: " + read.findings.front());
-  Entry& entry = read.entries.back();
-  if (const std::int64_t now = now_of(seat); std::abs(now - entry.at) > kClockSlackS)
+  AuditEntry& entry = read.entries.back();
+  if (const std::int64_t now = now_of(actor); std::abs(now - entry.at) > kClockSlackS)
     return refused("the draft is too old, or its time is in the future: request a new draft");
-  if (const Status written = append_line(seat.folder / kLogFile, before->lines.size(), line + "\n");
+  if (const Status written =
+          append_line(actor.folder / kLogFile, before->lines.size(), line + "\n");
       !written)
     return written.error();
   if (then)
     if (const Status done = then(); !done) return done.error();
-  return Written{std::move(entry), std::move(log), std::move(read.standing)};
+  return Written{std::move(entry), std::move(log), std::move(read.state)};
 }
 
-Result<Written> write_entry(const Seat& seat, std::string_view act, const Facts& facts,
+Result<Written> write_entry(const Actor& actor, std::string_view act, const MakeFacts& facts,
                             const std::function<Status()>& then) {
-  const auto held = lock(seat.folder);
+  const auto held = lock(actor.folder);
   if (!held) return held.error();
-  Result<Draft> draft = draw_up(seat, seat.key->public_key(), act, facts);
+  Result<Draft> draft = draw_up(actor, actor.key->public_key(), act, facts);
   if (!draft) return draft.error();
-  std::string& log = draft->whole_lines;
-  const Result<std::string> line = entry_line(draft->object, *seat.key);
+  std::string& log = draft->complete_lines;
+  const Result<std::string> line = entry_line(draft->object, *actor.key);
   if (!line) return line.error();
   if (const Status room = check_room(log, *line); !room) return room.error();
   draft->entry.hash = hash_of(*line);
-  if (const Status taken = draft->standing.take(draft->entry); !taken) return taken.error();
-  const Status written = append_line(seat.folder / kLogFile, log.size(), *line + "\n");
+  if (const Status taken = draft->state.take(draft->entry); !taken) return taken.error();
+  const Status written = append_line(actor.folder / kLogFile, log.size(), *line + "\n");
   if (!written) return written.error();
   if (then)
     if (const Status done = then(); !done) return done.error();
-  return Written{std::move(draft->entry), log + *line + "\n", std::move(draft->standing)};
+  return Written{std::move(draft->entry), log + *line + "\n", std::move(draft->state)};
 }
 
-Status found_log(const Seat& seat, const People& people) {
-  const fs::path path = seat.folder / kLogFile;
+Status create_log(const Actor& actor, const People& people) {
+  const fs::path path = actor.folder / kLogFile;
   std::error_code error;
   if (fs::exists(path, error))
     return Error{ErrorKind::Usage, path.string() + " already exists: choose a new folder"};
-  const Person* who = people.by_key(seat.key->public_key());
+  const Person* who = people.by_key(actor.key->public_key());
   if (who == nullptr)
     return Error{ErrorKind::Usage,
                  "your own key must belong to one of the people: it signs the first entry"};
   const Result<std::string> line = entry_line({{"number", 1},
-                                               {"at", now_of(seat)},
+                                               {"at", now_of(actor)},
                                                {"who", who->name},
-                                               {"act", acts::kFounded},
+                                               {"act", acts::kCreated},
                                                {"facts", {{"people", people_json(people)}}},
                                                {"previous", to_hex(hash_of(kLogHeading))}},
-                                              *seat.key);
+                                              *actor.key);
   if (!line) return line.error();
   const std::string text = std::string(kLogHeading) + "\n" + *line + "\n";
   return runtime::write_file_durably(path, as_bytes(text), 0660);

@@ -2,7 +2,7 @@
 // to the one before.
 //
 // Invariant: an entry is on the disk before its act takes place, and only acts that the rules allow
-// are written (standing.h). Whoever removes, adds, moves or alters an entry is found by
+// are written (governance_state.h). Whoever removes, adds, moves or alters an entry is found by
 // read_log(), which names the line; entries cut off at the end are found by whoever keeps a later
 // one: each bundle, and each signature of an approver. A file is read and written whole.
 
@@ -22,8 +22,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/evidence/govern/seat.h"
-#include "chaos/evidence/govern/standing.h"
+#include "chaos/evidence/govern/actor.h"
+#include "chaos/evidence/govern/governance_state.h"
 #include "common/base/result.h"
 #include "common/crypto/ed25519.h"
 
@@ -40,8 +40,8 @@ inline constexpr std::int64_t kClockSlackS = 300;  // by which two correct clock
 [[nodiscard]] std::string file_digest(const std::filesystem::path& path);
 
 struct Reading {
-  std::vector<Entry> entries;
-  Standing standing;                  // what they add up to, up to the first finding
+  std::vector<AuditEntry> entries;
+  GovernanceState state;              // what they add up to, up to the first finding
   std::vector<std::string> findings;  // "audit.ndjson:7: entry 6 is missing"
   // Behind the last line feed: of an entry that a crash cut off, whose act never took place.
   std::size_t torn_bytes = 0;
@@ -51,34 +51,35 @@ struct Reading {
 [[nodiscard]] Reading read_log(std::string_view text);
 
 struct Written {
-  Entry entry;
+  AuditEntry entry;
   std::string log;  // whole, up to this entry
-  Standing standing;
+  GovernanceState state;
 };
 // The facts of an act, given what the log says now. An error of it is the act's refusal.
-using Facts = std::function<Result<nlohmann::json>(const Standing& standing)>;
-[[nodiscard]] Facts fixed_facts(nlohmann::json facts);  // that do not depend on the log
+using MakeFacts = std::function<Result<nlohmann::json>(const GovernanceState& state)>;
+[[nodiscard]] MakeFacts fixed_facts(nlohmann::json facts);  // that do not depend on the log
 // Preflight, with why, when the rules do not allow it, the log is damaged or cannot be written.
 // `then`: the act itself, where nobody else may write before it is done.
-[[nodiscard]] Result<Written> write_entry(const Seat& seat, std::string_view act,
-                                          const Facts& facts,
+[[nodiscard]] Result<Written> write_entry(const Actor& actor, std::string_view act,
+                                          const MakeFacts& facts,
                                           const std::function<Status()>& then = {});
 
 // The same for whoever has his key elsewhere: the text of the next entry, to be signed behind
 // kSigned, and then added, which is Preflight when another one came between.
-[[nodiscard]] Result<std::string> draft_entry(const Seat& seat, const crypto::Ed25519PublicKey& key,
-                                              std::string_view act, const Facts& facts);
-[[nodiscard]] Result<Written> add_signed_entry(const Seat& seat, const std::string& text,
+[[nodiscard]] Result<std::string> draft_entry(const Actor& actor,
+                                              const crypto::Ed25519PublicKey& key,
+                                              std::string_view act, const MakeFacts& facts);
+[[nodiscard]] Result<Written> add_signed_entry(const Actor& actor, const std::string& text,
                                                ByteSpan signature,
                                                const std::function<Status()>& then = {});
 
 // Whether it would be written.
-[[nodiscard]] Status may_write(const Seat& seat, std::string_view act, const Facts& facts);
+[[nodiscard]] Status may_write(const Actor& actor, std::string_view act, const MakeFacts& facts);
 
 // As write_entry() leaves it. Preflight for a folder that is none.
 [[nodiscard]] Result<std::string> log_text(const std::filesystem::path& folder);
 // Begins one in a folder without any; its first entry holds the people.
-[[nodiscard]] Status found_log(const Seat& seat, const People& people);
+[[nodiscard]] Status create_log(const Actor& actor, const People& people);
 
 // As the log would write it. For those who make one by hand.
 [[nodiscard]] Result<std::string> entry_line(const nlohmann::json& entry,

@@ -35,7 +35,7 @@ AuditedRun check_audited_run(std::string_view text, const RecordedRun& run) {
   AuditedRun out{log.fingerprint(), log.entries.size(), "", {}, log.findings};
   if (log.torn_bytes > 0) out.findings.push_back(in_log("its last line is cut short"));
   if (!out.findings.empty()) return out;
-  const Entry& last = log.entries.back();
+  const AuditEntry& last = log.entries.back();
   if (last.act != acts::kEnded) {
     out.findings.push_back(in_log("entries are missing at its end: the last one is " +
                                   std::to_string(last.number) + ", '" + last.act +
@@ -43,7 +43,7 @@ AuditedRun check_audited_run(std::string_view text, const RecordedRun& run) {
     return out;
   }
   const auto number = last.facts.at("run").get<std::uint64_t>();
-  const Entry& began = log.entries.at(number - 1);
+  const AuditEntry& began = log.entries.at(number - 1);
   try {
     const std::string other = difference(began.facts, last.facts, run);
     if (!other.empty())
@@ -52,10 +52,10 @@ AuditedRun check_audited_run(std::string_view text, const RecordedRun& run) {
   } catch (const json::exception&) {
     out.findings.push_back(in_log("entry " + std::to_string(number) + " does not say what ran"));
   }
-  const GovernedRunFacts& facts = log.standing.runs().at(number);
+  const GovernedRunFacts& facts = log.state.runs().at(number);
   out.who = facts.who;
   if (facts.plan != 0) {
-    const auto& approvers = log.standing.plans().at(facts.plan).approvers;
+    const auto& approvers = log.state.plans().at(facts.plan).approvers;
     out.approvers.assign(approvers.begin(), approvers.end());
   }
   return out;

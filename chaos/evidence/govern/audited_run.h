@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "chaos/evidence/govern/seat.h"
+#include "chaos/evidence/govern/actor.h"
 
 namespace roulette::chaos::evidence::govern {
 

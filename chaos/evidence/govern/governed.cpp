@@ -18,15 +18,15 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::json;
 
-Result<std::optional<Seat>> seat_to_obey(const std::string& flag, const std::string& key,
-                                         const experiment::Experiment* experiment) {
+Result<std::optional<Actor>> governed_actor(const std::string& flag, const std::string& key,
+                                            const experiment::Experiment* experiment) {
   const auto folder = folder_to_obey(flag, experiment);
   if (!folder) return folder.error();
   const std::optional<std::string>& governed = *folder;
-  if (!governed) return std::optional<Seat>();
-  auto seat = seat_in(*governed, key);
-  if (!seat) return seat.error().with_context("under the governance folder " + *governed);
-  return std::optional(std::move(seat).value());
+  if (!governed) return std::optional<Actor>();
+  auto actor = actor_in(*governed, key);
+  if (!actor) return actor.error().with_context("under the governance folder " + *governed);
+  return std::optional(std::move(actor).value());
 }
 
 }  // namespace
@@ -60,20 +60,20 @@ Result<std::optional<std::string>> folder_to_obey(const std::string& flag,
   return folder_meeting(*required, named_folder(flag));
 }
 
-Result<Seat> seat_in(const std::string& folder, const std::string& key) {
+Result<Actor> actor_in(const std::string& folder, const std::string& key) {
   const Result<fs::path> path = key.empty() ? default_key_path() : fs::path(key);
   if (!path) return path.error();
   auto own = read_operator_key(*path);
   if (!own) return own.error();
-  return Seat{folder, std::make_shared<const crypto::Ed25519Key>(std::move(own).value())};
+  return Actor{folder, std::make_shared<const crypto::Ed25519Key>(std::move(own).value())};
 }
 
-Result<std::optional<Seat>> seat_for_run(const experiment::Experiment& experiment,
-                                         const std::string& flag, const std::string& key) {
-  auto seat = seat_to_obey(flag, key, &experiment);
-  if (!seat) return seat;
-  if (const auto& governed = *seat) watch_lever(governed->folder.string());
-  return seat;
+Result<std::optional<Actor>> actor_for_run(const experiment::Experiment& experiment,
+                                           const std::string& flag, const std::string& key) {
+  auto actor = governed_actor(flag, key, &experiment);
+  if (!actor) return actor;
+  if (const auto& governed = *actor) watch_lever(governed->folder.string());
+  return actor;
 }
 
 void watch_lever(const std::string& folder) {
@@ -86,15 +86,15 @@ void watch_lever(const std::string& folder) {
 
 int run_logged(std::string_view act, const std::string& what, const std::string& folder,
                const std::function<int()>& command) {
-  const auto seat = seat_to_obey("", "", nullptr);
-  if (!seat) return report_error(seat.error());
-  if (!*seat) return command();
-  const auto begun = write_entry(**seat, act, [&](const Standing&) -> Result<json> {
+  const auto actor = governed_actor("", "", nullptr);
+  if (!actor) return report_error(actor.error());
+  if (!*actor) return command();
+  const auto begun = write_entry(**actor, act, [&](const GovernanceState&) -> Result<json> {
     return json{{"command", what}, {"folder", fs::absolute(folder).string()}};
   });
   if (!begun) return report_error(begun.error());
   const int code = command();
-  const auto ended = write_entry(**seat, act, [&](const Standing&) -> Result<json> {
+  const auto ended = write_entry(**actor, act, [&](const GovernanceState&) -> Result<json> {
     return json{{"command", what}, {"begun", begun->entry.number}, {"exit_code", code}};
   });
   if (!ended)

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "chaos/evidence/govern/seat.h"
+#include "chaos/evidence/govern/actor.h"
 #include "chaos/experiment/experiment.h"
 
 namespace roulette::chaos::evidence::govern {
@@ -24,11 +24,11 @@ inline constexpr char kGovernVariable[] = "ROULETTE_GOVERN";
 [[nodiscard]] Result<std::optional<std::string>> folder_to_obey(
     const std::string& flag, const experiment::Experiment* experiment = nullptr);
 // Who acts there. `key`: a file, else the operator's own.
-[[nodiscard]] Result<Seat> seat_in(const std::string& folder, const std::string& key);
+[[nodiscard]] Result<Actor> actor_in(const std::string& folder, const std::string& key);
 // For one run; nothing if it is not governed. The folder's lever is watched from now on.
-[[nodiscard]] Result<std::optional<Seat>> seat_for_run(const experiment::Experiment& experiment,
-                                                       const std::string& flag,
-                                                       const std::string& key);
+[[nodiscard]] Result<std::optional<Actor>> actor_for_run(const experiment::Experiment& experiment,
+                                                         const std::string& flag,
+                                                         const std::string& key);
 // Latches every pull of the folder's lever until the process ends, or warns that it cannot.
 void watch_lever(const std::string& folder);
 // `command` in between two entries of `act`: that it begins, without which nothing happens, and

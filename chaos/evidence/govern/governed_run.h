@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-#include "chaos/evidence/govern/seat.h"
+#include "chaos/evidence/govern/actor.h"
 #include "chaos/experiment/schedule.h"
 #include "common/base/result.h"
 
@@ -21,18 +21,19 @@ class GovernedRun {
  public:
   // Preflight, with why, where it may not run: that is in the log, too.
   [[nodiscard]] static Result<std::unique_ptr<GovernedRun>> begin(
-      const Seat& seat, const experiment::Experiment& experiment,
+      const Actor& actor, const experiment::Experiment& experiment,
       const experiment::Schedule& schedule);
 
   // The same question, with nothing used up by a yes.
-  [[nodiscard]] static Status may_begin(const Seat& seat, const experiment::Experiment& experiment,
+  [[nodiscard]] static Status may_begin(const Actor& actor,
+                                        const experiment::Experiment& experiment,
                                         const experiment::Schedule& schedule);
 
   // "entry 12 of gov/audit.ndjson, plan 9 approved by bob, carol".
-  [[nodiscard]] const std::string& told() const { return told_; }
+  [[nodiscard]] const std::string& description() const { return description_; }
   // Why it stops now: the lever or, while it injects faults, the end of its plan's time window or
   // of an exploration's approved minutes.
-  [[nodiscard]] std::optional<std::string> must_stop(bool striking) const;
+  [[nodiscard]] std::optional<std::string> must_stop(bool injecting) const;
   // Once. The log should hold it before the run's end; an error is for people.
   [[nodiscard]] Status stopped(const std::string& why) const;
   // The whole log up to the entry of its end, for the run's folder. That entry has the SHA-256 of
@@ -45,10 +46,10 @@ class GovernedRun {
 
  private:
   GovernedRun() = default;
-  Seat seat_;
+  Actor actor_;
   std::uint64_t entry_ = 0;
   std::optional<std::int64_t> until_, budget_ends_;
-  std::string told_;
+  std::string description_;
 };
 
 }  // namespace roulette::chaos::evidence::govern

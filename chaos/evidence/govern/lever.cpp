@@ -156,57 +156,58 @@ std::optional<std::string> lever_says(const fs::path& folder) {
   return std::nullopt;
 }
 
-std::optional<std::string> describe_lever(const fs::path& folder, const Standing& standing) {
-  if (const auto& logged = standing.lever())
+std::optional<std::string> describe_lever(const fs::path& folder, const GovernanceState& state) {
+  if (const auto& logged = state.lever())
     return "engaged" + (logged->who.empty() ? "" : " by " + logged->who) + ": " +
            reason_line(logged->reason);
   const auto says = lever_says(folder);
   return says ? std::optional("engaged: " + *says) : std::nullopt;
 }
 
-Result<EngagedNow> engage_lever(const Seat& seat, const std::string& reason) {
+Result<EngagedNow> engage_lever(const Actor& actor, const std::string& reason) {
   const std::string line = reason_line(reason);
   EngagedNow out;
-  out.was_engaged = has_stop_file(seat.folder);
-  if (const Status put = put_stop_files(seat.folder, line); !put) return put.error();
-  if (seat.key == nullptr) {
+  out.was_engaged = has_stop_file(actor.folder);
+  if (const Status put = put_stop_files(actor.folder, line); !put) return put.error();
+  if (actor.key == nullptr) {
     out.logged = Error{ErrorKind::Preflight, "you have no key"};
     return out;
   }
   // Again under the log's lock: a release that was under way may have removed the files.
-  const auto entry = write_entry(seat, acts::kLeverEngaged, [&](const Standing&) -> Result<json> {
-    if (const Status put = put_stop_files(seat.folder, line); !put) return put.error();
-    return json{{"reason", line}};
-  });
+  const auto entry =
+      write_entry(actor, acts::kLeverEngaged, [&](const GovernanceState&) -> Result<json> {
+        if (const Status put = put_stop_files(actor.folder, line); !put) return put.error();
+        return json{{"reason", line}};
+      });
   if (!entry) {
     out.logged = entry.error();
-    if (const Status put = put_stop_files(seat.folder, line); !put) return put.error();
+    if (const Status put = put_stop_files(actor.folder, line); !put) return put.error();
   }
   return out;
 }
 
-Status note_found_lever(const Seat& seat) {
-  if (!has_stop_file(seat.folder)) return {};
-  const std::string reason = stored_reason(seat.folder);
+Status note_found_lever(const Actor& actor) {
+  if (!has_stop_file(actor.folder)) return {};
+  const std::string reason = stored_reason(actor.folder);
   bool needed = true;
   const auto entry =
-      write_entry(seat, acts::kLeverFound, [&](const Standing& standing) -> Result<json> {
-        needed = !standing.lever();
+      write_entry(actor, acts::kLeverFound, [&](const GovernanceState& state) -> Result<json> {
+        needed = !state.lever();
         if (!needed) return Error{ErrorKind::Refused, "the audit log already records it"};
         return json{{"reason", reason}};
       });
   if (entry || !needed) return {};
   // The latch keeps the stop until the log can be written.
-  const Status latched = put_stop_file(seat.folder / kLatchFile, reason);
+  const Status latched = put_stop_file(actor.folder / kLatchFile, reason);
   return latched ? entry.error() : latched.error();
 }
 
-Status release_lever(const Seat& seat, const std::string& reason) {
-  if (const Status noted = note_found_lever(seat); !noted) return noted;
-  const Facts facts = fixed_facts({{"reason", reason_line(reason)}});
+Status release_lever(const Actor& actor, const std::string& reason) {
+  if (const Status noted = note_found_lever(actor); !noted) return noted;
+  const MakeFacts facts = fixed_facts({{"reason", reason_line(reason)}});
   // Under the log's lock, so that it cannot remove the files of the next stop.
   const auto entry =
-      write_entry(seat, acts::kLeverReleased, facts, [&] { return remove_lever(seat.folder); });
+      write_entry(actor, acts::kLeverReleased, facts, [&] { return remove_lever(actor.folder); });
   return entry ? Status{} : entry.error();
 }
 

@@ -4,7 +4,7 @@
 // Invariant: engaging needs no key, no running process, no intact log and no particular reason;
 // `touch lever` does it. What cannot be inspected counts as engaged. Deleting `lever` releases
 // nothing, because the latch file and the log keep the stop: only another person's entry releases
-// it (standing.h).
+// it (governance_state.h).
 #pragma once
 
 #include <filesystem>
@@ -29,23 +29,23 @@ inline constexpr std::size_t kLongestReason = 2000;  // bytes
 [[nodiscard]] std::optional<std::string> lever_says(const std::filesystem::path& folder);
 // "engaged by vera: REASON" or "engaged: REASON", by the files and the log; nothing if released.
 [[nodiscard]] std::optional<std::string> describe_lever(const std::filesystem::path& folder,
-                                                        const Standing& standing);
+                                                        const GovernanceState& state);
 
 struct EngagedNow {
   bool was_engaged = false;  // before, by somebody
   Status logged;             // why no entry of the log says who it was; it is engaged all the same
 };
 // First the files, then the log. Preflight only when no file can be created in the folder.
-// `seat.key` may be null: then nobody is known to have done it.
-[[nodiscard]] Result<EngagedNow> engage_lever(const Seat& seat, const std::string& reason);
+// `actor.key` may be null: then nobody is known to have done it.
+[[nodiscard]] Result<EngagedNow> engage_lever(const Actor& actor, const std::string& reason);
 // The entry, then the files. Preflight, with why, when the rules do not allow it.
-[[nodiscard]] Status release_lever(const Seat& seat, const std::string& reason);
+[[nodiscard]] Status release_lever(const Actor& actor, const std::string& reason);
 
 // The files alone, after an entry has released it.
 [[nodiscard]] Status remove_lever(const std::filesystem::path& folder);
 
 // Logs a stop that only the files record. Succeeds without an entry if there is no such stop.
-[[nodiscard]] Status note_found_lever(const Seat& seat);
+[[nodiscard]] Status note_found_lever(const Actor& actor);
 
 // Until this process ends, a `lever` file is latched as soon as it is created, even if it is
 // deleted at once or the process is busy. An error means that only polling will see it.

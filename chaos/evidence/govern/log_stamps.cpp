@@ -15,7 +15,7 @@ namespace fs = std::filesystem;
 
 constexpr char kStampsFolder[] = "stamps";
 
-std::string stamp_name(const Entry& entry) {
+std::string stamp_name(const AuditEntry& entry) {
   return std::to_string(entry.number) + "-" + to_hex(entry.hash) + ".tsr";
 }
 
@@ -38,7 +38,7 @@ Result<LogStamp> read_stamp(const fs::path& file, const Reading& log,
 
 }  // namespace
 
-Result<std::optional<LogStamp>> stamp_entry(const fs::path& folder, const Entry& entry) {
+Result<std::optional<LogStamp>> stamp_entry(const fs::path& folder, const AuditEntry& entry) {
   const auto configured = read_time_authority(folder);
   if (!configured) return configured.error();
   const std::optional<TimeAuthority>& authority = *configured;
@@ -77,7 +77,7 @@ LogStamps read_log_stamps(const fs::path& folder, const Reading& log,
   return out;
 }
 
-std::string clock_defect(const Entry& entry, const LogStamp& stamp) {
+std::string clock_defect(const AuditEntry& entry, const LogStamp& stamp) {
   if (entry.at >= stamp.at - kClockSlackS && entry.at <= stamp.at + kClockSlackS) return "";
   return "the clock disagrees with its time stamp: entry " + std::to_string(entry.number) +
          " is dated " + utc_text(entry.at) + ", but was stamped at " + utc_text(stamp.at);

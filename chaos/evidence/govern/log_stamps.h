@@ -22,7 +22,7 @@ struct LogStamp {
 
 // Nothing if the folder has no time-stamping authority.
 [[nodiscard]] Result<std::optional<LogStamp>> stamp_entry(const std::filesystem::path& folder,
-                                                          const Entry& entry);
+                                                          const AuditEntry& entry);
 
 struct LogStamps {
   std::vector<LogStamp> valid;        // of entries of the log, in their order
@@ -33,6 +33,6 @@ struct LogStamps {
                                         const std::string& certificates);
 
 // Empty if the entry's time is within kClockSlackS of its stamp.
-[[nodiscard]] std::string clock_defect(const Entry& entry, const LogStamp& stamp);
+[[nodiscard]] std::string clock_defect(const AuditEntry& entry, const LogStamp& stamp);
 
 }  // namespace roulette::chaos::evidence::govern

@@ -144,7 +144,7 @@ json people_json(const People& people) {
 
 bool may(Role role, std::string_view act) {
   const bool runs = role == Role::Operator;
-  if (act == acts::kFounded || act == acts::kRefused || act == acts::kLeverEngaged ||
+  if (act == acts::kCreated || act == acts::kRefused || act == acts::kLeverEngaged ||
       act == acts::kLeverFound || act == acts::kPeopleProposed || act == acts::kPeopleAgreed)
     return true;
   if (act == acts::kApproved) return role == Role::Approver;

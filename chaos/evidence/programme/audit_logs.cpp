@@ -28,10 +28,10 @@ class LogReview {
   }
 
   [[nodiscard]] bool has_folder() const { return longest_ != nullptr; }
-  [[nodiscard]] Day founded() const { return day_of(entry(1).at); }
+  [[nodiscard]] Day created() const { return day_of(entry(1).at); }
 
   void add_runs(std::vector<LoggedRun>& runs) const {
-    for (const auto& [number, facts] : log_.standing.runs()) {
+    for (const auto& [number, facts] : log_.state.runs()) {
       LoggedRun run = logged(number, facts);
       run.logs_verdict = entry(number).facts.contains(govern::kLogsVerdict);
       run.verdict_due = has_folder() && run.logs_verdict;
@@ -65,7 +65,7 @@ class LogReview {
   }
 
  private:
-  [[nodiscard]] const govern::Entry& entry(std::uint64_t number) const {
+  [[nodiscard]] const govern::AuditEntry& entry(std::uint64_t number) const {
     return log_.entries.at(number - 1);
   }
 
@@ -88,7 +88,7 @@ class LogReview {
     if (explained_.contains(number)) run.explanation = explained_.at(number);
     run.aborted = facts.ended_entry == 0;
     if (run.aborted) return run;
-    const govern::Entry& ended = entry(facts.ended_entry);
+    const govern::AuditEntry& ended = entry(facts.ended_entry);
     run.ended = to_hex(ended.hash);
     run.folder = string_member(ended.facts, "folder");
     run.aborted = !string_member(ended.facts, "interruption").empty();
@@ -110,7 +110,7 @@ class LogReview {
     const bool is_final = out_.as_of >= file_.to && out_.today > file_.to;
     const Day needed = is_final ? file_.to + 1 : std::min(out_.as_of, file_.to + 1);
     bool reached = false;
-    for (const govern::Entry& one : log_.entries) {
+    for (const govern::AuditEntry& one : log_.entries) {
       if (one.act != govern::acts::kCheckpoint) continue;
       if (!file_.tsa.empty() && !stamps_.contains(one.number)) continue;
       out_.logs.back().checkpoint = govern::utc_text(one.at) + " by " + one.who;
@@ -126,7 +126,7 @@ class LogReview {
 
   // Its approval is all that remains of a run that was cut off the log.
   void check_plans() {
-    for (const auto& [number, plan] : log_.standing.plans()) {
+    for (const auto& [number, plan] : log_.state.plans()) {
       const Day from = day_of(plan.facts.at("from").get<std::int64_t>());
       const Day until = day_of(plan.facts.at("until").get<std::int64_t>());
       if (plan.run != 0 || !plan.was_approved || until < file_.from ||
@@ -179,16 +179,16 @@ void AuditLogs::add_folder(const std::filesystem::path& base, const GovernanceEn
 std::vector<LoggedRun> AuditLogs::review(const ProgrammeFile& file, Programme& out) const {
   for (const Concern& concern : unreadable_) out.add(concern.gravity, "", concern.what);
   std::vector<LoggedRun> runs;
-  Day founded = std::numeric_limits<Day>::max();
+  Day created_on = std::numeric_limits<Day>::max();
   for (const Copy& copy : copies_) {
     LogReview log(copy, folders_, file, out);
     log.check();
     log.add_runs(runs);
-    if (log.has_folder()) founded = std::min(founded, log.founded());
+    if (log.has_folder()) created_on = std::min(created_on, log.created());
   }
-  if (!folders_.empty() && founded > file.from)
+  if (!folders_.empty() && created_on > file.from)
     out.add(Gravity::Missing, "",
-            "the audit log begins on " + day_text(founded) +
+            "the audit log begins on " + day_text(created_on) +
                 ", so earlier runs cannot be seen: list the earlier governance folder too, or "
                 "start the period on that day");
   std::ranges::stable_sort(runs, {}, &LoggedRun::at);

@@ -46,7 +46,8 @@ ControlStatement statement_about(const Control& control, const TestRow& test) {
 
 // A run does not know the objective, so it passes without meeting it.
 bool missed_objective(const Programme& programme, const TestRow& test) {
-  const auto service = std::ranges::find(programme.services, test.entry.service, &ServiceRow::name);
+  const auto service =
+      std::ranges::find(programme.services, test.entry.service, &ServiceSummary::name);
   return test.never_back ||
          test.recovery_ms.value_or(0) > service->entry.recovery_objective_s * 1000;
 }

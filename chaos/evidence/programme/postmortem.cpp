@@ -48,17 +48,17 @@ std::string impact(const judge::Verdict& v) {
 }
 
 std::string timeline(const Incident& incident) {
-  if (incident.story.empty())
+  if (incident.timeline.empty())
     return "The violation concerns no single " + incident.verdict.labels.operation +
            ". The records of the whole run are in its folder.\n";
   std::string out = "Times are UTC.\n\n| time | actor | event | record |\n|---|---|---|---|\n";
-  for (std::size_t i = 0; i < incident.story.size() && i < kMostMoments; ++i) {
-    const Moment& moment = incident.story[i];
+  for (std::size_t i = 0; i < incident.timeline.size() && i < kMostMoments; ++i) {
+    const Moment& moment = incident.timeline[i];
     out += "| " + clock_text(incident, moment.t_us) + " | " + markdown_text(moment.process) +
            " | " + markdown_text(moment.text) + " | " + markdown_text(moment.where) + " |\n";
   }
-  if (incident.story.size() > kMostMoments)
-    out += "\n" + std::to_string(incident.story.size() - kMostMoments) +
+  if (incident.timeline.size() > kMostMoments)
+    out += "\n" + std::to_string(incident.timeline.size() - kMostMoments) +
            " more steps are in `roulette explain --json`.\n";
   return out;
 }
@@ -105,7 +105,7 @@ Result<Incident> read_incident(const std::string& run_dir) {
   if (!judged) return judged.error();
   Incident out;
   out.run = (std::filesystem::path(run_dir) / "").parent_path().filename().string();
-  out.story = story_of(run_dir, *verdict);
+  out.timeline = timeline_of(run_dir, *verdict);
   out.verdict = *verdict;
   for (const judge::Phase& phase : judged->records->log().phases) {
     if (phase.wall_us == 0) continue;

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/evidence/programme/run_story.h"
+#include "chaos/evidence/programme/run_timeline.h"
 
 namespace roulette::chaos::evidence::programme {
 
@@ -16,7 +16,7 @@ struct Incident {
   std::string run;  // the folder's name
   experiment::Experiment experiment;
   judge::Verdict verdict;
-  std::vector<Moment> story;
+  std::vector<Moment> timeline;
   std::int64_t start_s = 0;
   std::int64_t wall_from_us = 0;  // Unix time of the clock's zero; 0: no record says
 };

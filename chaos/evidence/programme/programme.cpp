@@ -98,7 +98,7 @@ class Maker {
   }
 
   Programme make(const AuditLogs& logs) {
-    Reconciliation reconciliation(file_, logs.review(file_, out_), out_);
+    LogReconciliation reconciliation(file_, logs.review(file_, out_), out_);
     take_tests(reconciliation);
     reconciliation.finish();
     name_unlisted();
@@ -119,7 +119,7 @@ class Maker {
     out_.add(gravity, service, what);
   }
 
-  void take_tests(Reconciliation& reconciliation) {
+  void take_tests(LogReconciliation& reconciliation) {
     std::map<std::string, std::string> seen;  // run -> bundle
     for (const TestEntry& entry : file_.tests) {
       if (const std::string why = defect_of(entry, seen); !why.empty()) {
@@ -185,7 +185,7 @@ class Maker {
   }
 
   void add_service(const std::string& name, const ServiceEntry& entry) {
-    ServiceRow row{name, entry, {}, {}, 0};
+    ServiceSummary row{name, entry, {}, {}, 0};
     bool never_back = false;
     for (std::size_t i = 0; i < out_.tests.size(); ++i) {
       const TestRow& test = out_.tests[i];
@@ -203,7 +203,7 @@ class Maker {
     out_.services.push_back(std::move(row));
   }
 
-  void judge_service(const ServiceRow& row, bool never_back) {
+  void judge_service(const ServiceSummary& row, bool never_back) {
     const double objective_ms = row.entry.recovery_objective_s * 1000;
     if (!row.last_test) {
       concern(

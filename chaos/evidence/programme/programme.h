@@ -80,7 +80,7 @@ struct LogRow {
   std::string head;        // the hash of its last entry
   std::string checkpoint;  // when and by whom; empty if there is none
 };
-struct ServiceRow {
+struct ServiceSummary {
   std::string name;
   ServiceEntry entry;
   std::optional<Worst> worst;
@@ -105,7 +105,7 @@ struct Programme {
   std::string title;
   Day from = 0, to = 0, as_of = 0, today = 0;
   bool pinned = false;  // programme.yaml says whose bundles count
-  std::vector<ServiceRow> services;
+  std::vector<ServiceSummary> services;
   std::vector<TestRow> tests;  // by day
   std::vector<FindingRow> findings;
   std::vector<ControlRow> controls;

@@ -39,7 +39,7 @@ Json tests_json(const Programme& p) {
 
 Json services_json(const Programme& p) {
   Json out = Json::array();
-  for (const ServiceRow& s : p.services) {
+  for (const ServiceSummary& s : p.services) {
     const TestRow* last = s.last_test ? &p.tests[*s.last_test] : nullptr;
     out.push_back({{"service", s.name},
                    {"operated_by", s.entry.operated_by},

@@ -178,7 +178,7 @@ class Page {
           "is the longest time in which nothing was signed.",
           {"Service", "Operated by", "Objective", "Worst measured", "Last test", "Scenario",
            "Reason", "Tested by", "Verdict"});
-    for (const ServiceRow& service : p_.services) {
+    for (const ServiceSummary& service : p_.services) {
       const double objective_ms = service.entry.recovery_objective_s * 1000;
       std::string cells =
           cell(joined(service.entry.operated_by, ", ")) + cell(seconds_text(objective_ms));

@@ -26,19 +26,19 @@ bool is_milder(judge::VerdictKind verdict, const std::string& logged) {
 
 }  // namespace
 
-Reconciliation::Reconciliation(const ProgrammeFile& file, std::vector<LoggedRun> runs,
-                               Programme& out)
+LogReconciliation::LogReconciliation(const ProgrammeFile& file, std::vector<LoggedRun> runs,
+                                     Programme& out)
     : file_(file), runs_(std::move(runs)), out_(out) {
   for (const LoggedRun& run : runs_)
     if (file.covers(run.at)) logs_of_period_.insert(run.log);
 }
 
-void Reconciliation::disqualify(TestRow& row, Gravity gravity, const std::string& why) {
+void LogReconciliation::disqualify(TestRow& row, Gravity gravity, const std::string& why) {
   row.counts = false;
   out_.add(gravity, row.entry.service, row.entry.bundle + " does not count: " + why);
 }
 
-void Reconciliation::check_test(const EvidenceRun& run, TestRow& row) {
+void LogReconciliation::check_test(const EvidenceRun& run, TestRow& row) {
   std::set<std::string> signers;
   row.date_confirmed = !file_.tsa.empty();  // anybody can issue a stamp
   for (const RunMark& mark : run.marks) {
@@ -60,7 +60,7 @@ void Reconciliation::check_test(const EvidenceRun& run, TestRow& row) {
   check_testers(signers, row);
 }
 
-void Reconciliation::check_against_log(const RunMark& mark, LoggedRun& logged, TestRow& row) {
+void LogReconciliation::check_against_log(const RunMark& mark, LoggedRun& logged, TestRow& row) {
   if (!logged.trusted) {
     row.approval = Approval::Unapproved;
     disqualify(row, Gravity::Finding,
@@ -88,8 +88,8 @@ void Reconciliation::check_against_log(const RunMark& mark, LoggedRun& logged, T
   if (logged.clock_wrong) row.counts = row.date_confirmed = false;  // reported with its log
 }
 
-bool Reconciliation::check_date(const RunMark& mark, std::optional<std::int64_t> stamped_s,
-                                TestRow& row) {
+bool LogReconciliation::check_date(const RunMark& mark, std::optional<std::int64_t> stamped_s,
+                                   TestRow& row) {
   if (!stamped_s) {
     if (!file_.tsa.empty())
       disqualify(row, Gravity::Missing, "no time stamp of the authority in `tsa` covers it");
@@ -106,7 +106,7 @@ bool Reconciliation::check_date(const RunMark& mark, std::optional<std::int64_t>
 }
 
 // The signed name stays visible, because `people` is not signed.
-std::string Reconciliation::person(const std::string& signer) const {
+std::string LogReconciliation::person(const std::string& signer) const {
   constexpr std::size_t kShortFingerprint = 19;
   const auto known = file_.people.find(signer);
   if (known == file_.people.end()) return signer;
@@ -114,7 +114,7 @@ std::string Reconciliation::person(const std::string& signer) const {
          (signer.starts_with("SHA256:") ? signer.substr(0, kShortFingerprint) : signer) + ")";
 }
 
-void Reconciliation::check_testers(const std::set<std::string>& signers, TestRow& row) {
+void LogReconciliation::check_testers(const std::set<std::string>& signers, TestRow& row) {
   const TestEntry& test = row.entry;
   const auto& operators = file_.services.at(test.service).operated_by;
   const auto report = [&](Gravity gravity, const std::string& what) {
@@ -149,7 +149,7 @@ void Reconciliation::check_testers(const std::set<std::string>& signers, TestRow
     report(Gravity::Missing, " has no known tester: add `tested_by`, or its key under `people`");
 }
 
-void Reconciliation::report_missing(const LoggedRun& run) {
+void LogReconciliation::report_missing(const LoggedRun& run) {
   const std::string what = "missing run: the audit log has " + run.label() + ": " + run.outcome();
   if (is_accounted_for(run))
     out_.limits.push_back(run.label() + " has no verdict. The reason given: " + run.explanation);
@@ -161,7 +161,7 @@ void Reconciliation::report_missing(const LoggedRun& run) {
 }
 
 // Attempts are runs of the same file, by its content or its name.
-void Reconciliation::report_repeats() {
+void LogReconciliation::report_repeats() {
   std::vector<const LoggedRun*> unresolved;
   for (const LoggedRun& run : out_.logged_runs) {
     const auto test = std::ranges::find(out_.tests, run.bundle,
@@ -192,7 +192,7 @@ void Reconciliation::report_repeats() {
   }
 }
 
-void Reconciliation::state_limits() {
+void LogReconciliation::state_limits() {
   const auto limit = [this](std::ptrdiff_t count, const std::string& noun,
                             const std::string& what) {
     if (count > 0) out_.limits.push_back(counted(static_cast<std::uint64_t>(count), noun) + what);
@@ -215,7 +215,7 @@ void Reconciliation::state_limits() {
         "run", " could not be compared with a logged verdict and digest");
 }
 
-void Reconciliation::finish() {
+void LogReconciliation::finish() {
   for (const LoggedRun& run : runs_) {
     if (!file_.covers(run.at) && run.bundle.empty()) continue;
     out_.logged_runs.push_back(run);

@@ -12,9 +12,9 @@
 
 namespace roulette::chaos::evidence::programme {
 
-class Reconciliation {
+class LogReconciliation {
  public:
-  Reconciliation(const ProgrammeFile& file, std::vector<LoggedRun> runs, Programme& out);
+  LogReconciliation(const ProgrammeFile& file, std::vector<LoggedRun> runs, Programme& out);
 
   // Sets the row's people, approval, `date_confirmed` and `counts`.
   void check_test(const EvidenceRun& run, TestRow& row);

@@ -258,7 +258,7 @@ RegressionLine invariants(const std::vector<EvidenceRun>& baseline,
   return line;
 }
 
-std::string figure(const std::optional<double>& value, const std::string& unit) {
+std::string metric_text(const std::optional<double>& value, const std::string& unit) {
   if (!value) return "-";
   return formatted(unit.empty() ? "%.0f" : "%.1f %s", *value, unit.c_str());
 }
@@ -306,8 +306,9 @@ std::string regression_table(const Regression& regression) {
       formatted("%-32s %12s %12s %12s   \n", "against the baseline", "baseline", "now", "bound");
   for (const RegressionLine& line : regression.lines) {
     out += formatted("%-32.64s %12s %12s %12s   %s\n", line.what.c_str(),
-                     figure(line.before, line.unit).c_str(), figure(line.now, line.unit).c_str(),
-                     figure(line.bound, line.unit).c_str(), holding_name(line.holding));
+                     metric_text(line.before, line.unit).c_str(),
+                     metric_text(line.now, line.unit).c_str(),
+                     metric_text(line.bound, line.unit).c_str(), holding_name(line.holding));
     if (!line.why.empty()) out += "    " + line.why + "\n";
   }
   for (const std::string& change : regression.changes)

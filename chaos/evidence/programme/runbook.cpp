@@ -69,7 +69,7 @@ constexpr std::array<Steps, 14> kSteps{{
 // Of everything that went wrong, each kind once.
 std::string what_to_do(const judge::Verdict& verdict) {
   std::string out;
-  std::set<std::string_view> told;
+  std::set<std::string_view> listed;
   for (const judge::InvariantResult& result : verdict.invariants) {
     if (result.status != judge::InvariantStatus::Fail) continue;
     const auto of_violation = [&](const Steps& steps) {
@@ -81,7 +81,7 @@ std::string what_to_do(const judge::Verdict& verdict) {
     for (const Steps& steps : kSteps) {
       if (exact ? !of_violation(steps) : result.id != steps.wrong) continue;
       known = true;
-      if (told.insert(steps.heading).second)
+      if (listed.insert(steps.heading).second)
         out += "### " + std::string(steps.heading) + "\n" + steps.steps + "\n";
     }
     if (!known)

@@ -45,7 +45,7 @@ class YearChart {
     }
     lane("", 18, labels);
     if (p_.as_of >= p_.from && p_.as_of < p_.to) grid_ += rule(p_.as_of + 1, "now");
-    for (const ServiceRow& service : p_.services) {
+    for (const ServiceSummary& service : p_.services) {
       add_tests(service.name);
       for (const FindingRow& finding : p_.findings)
         if (finding.entry.service == service.name) add_bar(finding);

@@ -55,9 +55,9 @@ Cell labelled_cell(const std::string& row, const CellTarget& victim, CellRules r
   Cell cell;
   record::CellResult& labels = cell.result;
   labels.point = row.empty() ? row_without_point(rules.front()) : row;
-  labels.blow = fault_label(rules);
+  labels.fault = fault_label(rules);
   labels.victims = victim_label(victim);
-  labels.id = labels.point + "/" + labels.blow;
+  labels.id = labels.point + "/" + labels.fault;
   if (!labels.victims.empty()) labels.id += "/" + labels.victims;
   if (const CellRule& last = rules.back(); last.during_recovery && last.trigger)
     labels.id += "/" + last.trigger->point;
@@ -69,7 +69,7 @@ Cell labelled_cell(const std::string& row, const CellTarget& victim, CellRules r
 Cell labelled_gap(const std::string& name) {
   Cell cell;
   cell.result.point = kMissingRow;
-  cell.result.blow = name;
+  cell.result.fault = name;
   cell.result.id = cell.result.point + "/" + name;
   return cell;
 }
@@ -114,7 +114,7 @@ std::string label_defect(const Cell& cell) {
   if (!is_row_of(stated.point, cell.rules.front())) return "its faults are at another point";
   if (!is_victim_of(cell.victim, cell.rules)) return "its faults have another target";
   Cell due = labelled_cell(stated.point, cell.victim, cell.rules);
-  if (stated.blow != due.result.blow) return "its faults are of another kind";
+  if (stated.fault != due.result.fault) return "its faults are of another kind";
   if (stated.id != due.result.id) add_duration_to_id(due);
   return stated.id == due.result.id ? "" : "its id is that of other faults";
 }

@@ -23,8 +23,8 @@ judge::VerdictKind verdict_of(const Exploration& exploration) {
     const record::CellResult& result = cell.result;
     failed =
         failed || result.status == CellStatus::Failed || result.status == CellStatus::Suspected;
-    held =
-        held && result.status == CellStatus::Exercised && passed.contains({result.life, result.id});
+    held = held && result.status == CellStatus::Exercised &&
+           passed.contains({result.run_folder, result.id});
   }
   if (failed) return judge::VerdictKind::Fail;
   return held ? judge::VerdictKind::Pass : judge::VerdictKind::Inconclusive;

@@ -22,11 +22,11 @@ inline constexpr std::size_t kMostCells = 5000;
 inline constexpr std::size_t kMostRuns = 10000;
 inline constexpr std::size_t kMostExplorationBytes = std::size_t{32} << 20;
 
-// In `result`: `point` is the row of the grid, and `blow` and `victims` are its column. These are
-// labels (cell_labels.h), and what the cell does is in `rules`. `life` is the `folder` of the run
-// that decided it, and `took_ms` the time that it took there.
-// Exercised is shown as "held", Failed as "violated", Suspected as "not repeated", Unreachable as
-// "not reached", Unproven as "not proven" and NotRun as "not tried".
+// In `result`: `point` is the row of the grid, and `fault` and `victims` are its column. These are
+// labels (cell_labels.h), and what the cell does is in `rules`. `run_folder` is the `folder` of the
+// run that decided it, and `took_ms` the time that it took there. Exercised is shown as "held",
+// Failed as "violated", Suspected as "not repeated", Unreachable as "not reached", Unproven as "not
+// proven" and NotRun as "not tried".
 struct Cell {
   record::CellResult result;
   CellRules rules;            // none: it stands for something that is missing
@@ -59,7 +59,7 @@ struct RunEntry {
   double took_s = 0;
 };
 
-struct Finding {
+struct ExplorationFinding {
   std::string invariant, code;
   std::string text, remedy;
   std::vector<std::string> cells;  // the fewest that caused it, or the suspects; none: no fault
@@ -81,7 +81,7 @@ struct Exploration {
   std::vector<std::string> not_planned;  // sentences: what has no cell, and why
   std::vector<Cell> cells;
   std::vector<RunEntry> runs;  // every run, in order; the first has NUMBER 1
-  std::vector<Finding> findings;
+  std::vector<ExplorationFinding> findings;
   // Why the last call ended: "the budget of 5 minutes is used up". Empty during a call.
   std::string ending;
   std::uint64_t version = kExplorationVersion;  // of the format that it began with

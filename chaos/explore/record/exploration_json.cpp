@@ -119,15 +119,15 @@ concept MaybeConst = std::is_same_v<std::remove_const_t<T>, Plain>;
 void members(MaybeConst<Cell> auto& cell, auto& member) {
   member("id", cell.result.id);
   member("point", cell.result.point);
-  member("fault", cell.result.blow);
+  member("fault", cell.result.fault);
   member("target", cell.result.victims);
   member("sentence", cell.sentence);
   member("status", cell.result.status);
   member("reason", cell.result.reason);
-  member("run", cell.result.life);
+  member("run", cell.result.run_folder);
   member("rule", cell.rule);
   member("fault_id", cell.result.fault_id);
-  member("victims", cell.result.struck);
+  member("victims", cell.result.victim_names);
   member("took_ms", cell.result.took_ms);
   member("faults", cell.rules);
   member("changes_disk", cell.changes_disk);
@@ -146,7 +146,7 @@ void members(MaybeConst<RunEntry> auto& run, auto& member) {
   member("took_s", run.took_s);
 }
 
-void members(MaybeConst<Finding> auto& finding, auto& member) {
+void members(MaybeConst<ExplorationFinding> auto& finding, auto& member) {
   member("invariant", finding.invariant);
   member("code", finding.code);
   member("text", finding.text);
@@ -341,9 +341,9 @@ void check_references(const Exploration& exploration) {
             item_at("cells", i) + ".id", "is empty, or also the id of an earlier cell");
   const Names runs = check_runs(exploration.runs, ids);
   for (std::size_t i = 0; i < cells.size(); ++i)
-    check_run_named(cells[i].result.life, runs, item_at("cells", i) + ".run");
+    check_run_named(cells[i].result.run_folder, runs, item_at("cells", i) + ".run");
   for (std::size_t i = 0; i < exploration.findings.size(); ++i) {
-    const Finding& finding = exploration.findings[i];
+    const ExplorationFinding& finding = exploration.findings[i];
     const std::string where = item_at("findings", i);
     check_cell_ids(finding.cells, ids, where + ".cells");
     check_run_named(finding.first_run, runs, where + ".first_run");

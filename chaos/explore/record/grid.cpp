@@ -17,7 +17,7 @@ namespace {
 using record::CellStatus;
 
 std::string column_of(const record::CellResult& cell) {
-  return cell.victims.empty() ? cell.blow : cell.blow + " " + cell.victims;
+  return cell.victims.empty() ? cell.fault : cell.fault + " " + cell.victims;
 }
 
 // The indices of the cells, column by column. Faults and targets keep the order of the cells.
@@ -25,7 +25,7 @@ std::vector<std::size_t> by_column(const std::vector<Cell>& cells) {
   std::map<std::string, std::size_t> first_of_fault, first_of_column;
   std::vector<std::array<std::size_t, 3>> keys;
   for (std::size_t i = 0; i < cells.size(); ++i)
-    keys.push_back({first_of_fault.emplace(cells[i].result.blow, i).first->second,
+    keys.push_back({first_of_fault.emplace(cells[i].result.fault, i).first->second,
                     first_of_column.emplace(column_of(cells[i].result), i).first->second, i});
   std::ranges::sort(keys);
   std::vector<std::size_t> out;
@@ -90,9 +90,9 @@ std::string summary_of(const Exploration& exploration) {
   if (verdict == judge::VerdictKind::Pass) return "No violation was found: " + tally;
   if (verdict == judge::VerdictKind::Inconclusive)
     return "No violation was found, but the exploration is incomplete: " + tally;
-  const std::vector<Finding>& findings = exploration.findings;
+  const std::vector<ExplorationFinding>& findings = exploration.findings;
   if (findings.empty()) return "A run failed, and its cause has not been isolated: " + tally;
-  const auto once = std::ranges::count(findings, "", &Finding::repeated_run);
+  const auto once = std::ranges::count(findings, "", &ExplorationFinding::repeated_run);
   return "Found " + counted(findings.size(), "violation") +
          (once == 0 ? "" : " (" + std::to_string(once) + " not repeated)") + ": " + tally;
 }
@@ -139,11 +139,11 @@ const char* meaning_of(CellStatus status) {
   return "the fault caused a violation, and caused it again in a run of its own";
 }
 
-const std::string& name_of(const Finding& finding) {
+const std::string& name_of(const ExplorationFinding& finding) {
   return finding.invariant.empty() ? finding.code : finding.invariant;
 }
 
-std::string explanation_of(const Exploration& exploration, const Finding& finding) {
+std::string explanation_of(const Exploration& exploration, const ExplorationFinding& finding) {
   const auto run = std::ranges::find(exploration.runs, run_of(finding), &RunEntry::folder);
   // A summary may be the finding's own text, or quote it.
   const bool adds = run != exploration.runs.end() && !run->summary.empty() &&
@@ -152,7 +152,7 @@ std::string explanation_of(const Exploration& exploration, const Finding& findin
                                 : as_sentence(finding.text));
 }
 
-std::string cause_of(const Finding& finding) {
+std::string cause_of(const ExplorationFinding& finding) {
   if (finding.cells.empty()) return "It happened without any fault.";
   if (finding.repeated_run.empty())
     return "It was seen once, and has not been repeated. Suspected:";
@@ -171,7 +171,7 @@ std::vector<std::string> sentences_of(const Exploration& exploration,
   return out;
 }
 
-const std::string& run_of(const Finding& finding) {
+const std::string& run_of(const ExplorationFinding& finding) {
   return finding.repeated_run.empty() ? finding.first_run : finding.repeated_run;
 }
 
@@ -180,7 +180,7 @@ std::vector<RunEntry> unexplained_failures(const Exploration& exploration) {
   for (const RunEntry& run : exploration.runs) {
     if (run.verdict != "fail" || run.purpose == Purpose::Repeat || run.purpose == Purpose::Shrink)
       continue;
-    if (std::ranges::count(exploration.findings, run.folder, &Finding::first_run) == 0)
+    if (std::ranges::count(exploration.findings, run.folder, &ExplorationFinding::first_run) == 0)
       out.push_back(run);
   }
   return out;

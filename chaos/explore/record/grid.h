@@ -45,16 +45,17 @@ struct Grid {
 // What one status says about a cell, for a legend.
 [[nodiscard]] const char* meaning_of(record::CellStatus status);
 // Its invariant, or its code where it has none.
-[[nodiscard]] const std::string& name_of(const Finding& finding);
+[[nodiscard]] const std::string& name_of(const ExplorationFinding& finding);
 // What happened: the summary of its run, then its text with hashes and addresses shortened.
-[[nodiscard]] std::string explanation_of(const Exploration& exploration, const Finding& finding);
+[[nodiscard]] std::string explanation_of(const Exploration& exploration,
+                                         const ExplorationFinding& finding);
 // How a finding relates to its cells: the sentence before the list of them.
-[[nodiscard]] std::string cause_of(const Finding& finding);
+[[nodiscard]] std::string cause_of(const ExplorationFinding& finding);
 // The sentence of each of these cells.
 [[nodiscard]] std::vector<std::string> sentences_of(const Exploration& exploration,
                                                     const std::vector<std::string>& ids);
 // The run that shows a finding best: the shortest.
-[[nodiscard]] const std::string& run_of(const Finding& finding);
+[[nodiscard]] const std::string& run_of(const ExplorationFinding& finding);
 // Runs that failed and have no finding yet. Those that repeat or shrink a finding are left out.
 [[nodiscard]] std::vector<RunEntry> unexplained_failures(const Exploration& exploration);
 // Sentences: what has no cell, and what could not be observed.

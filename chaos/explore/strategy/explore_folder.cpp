@@ -83,9 +83,9 @@ Result<ExploreFolder> create(const experiment::Experiment& explored, Exploration
 
 }  // namespace
 
-const Finding* finding_to_repeat(const Exploration& exploration) {
+const ExplorationFinding* finding_to_repeat(const Exploration& exploration) {
   if (exploration.findings.empty()) return nullptr;
-  const Finding& newest = exploration.findings.back();
+  const ExplorationFinding& newest = exploration.findings.back();
   const auto first = std::ranges::find(exploration.runs, newest.first_run, &RunEntry::folder);
   const auto is_repeat = [](const RunEntry& run) {
     return run.purpose == Purpose::Repeat && (run.verdict == "pass" || run.verdict == "fail");

@@ -29,6 +29,6 @@ struct ExploreFolder {
 
 [[nodiscard]] bool has_reproduction(const Exploration& exploration);
 // The newest finding, if no run has tried to repeat it yet. Null otherwise.
-[[nodiscard]] const Finding* finding_to_repeat(const Exploration& exploration);
+[[nodiscard]] const ExplorationFinding* finding_to_repeat(const Exploration& exploration);
 
 }  // namespace roulette::chaos::explore

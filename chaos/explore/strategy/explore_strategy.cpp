@@ -81,7 +81,7 @@ class ExploreStrategy final : public engine::Strategy {
 
 Status ExploreStrategy::resume() {
   state_.ending.clear();
-  const Finding* finding = finding_to_repeat(state_);
+  const ExplorationFinding* finding = finding_to_repeat(state_);
   if (finding == nullptr) return {};
   const auto run = std::ranges::find(state_.runs, finding->first_run, &RunEntry::folder);
   trial_ = {Purpose::Cells, cells_named(state_, run->cells)};
@@ -255,7 +255,8 @@ Status ExploreStrategy::plan_second_faults(const RunOutcome& outcome) {
   for (const std::size_t i : trial_.cells) {
     const Cell first = state_.cells[i];
     if (!has_second_faults(workload_, first) ||
-        first.result.status != record::CellStatus::Exercised || first.result.life != outcome.folder)
+        first.result.status != record::CellStatus::Exercised ||
+        first.result.run_folder != outcome.folder)
       continue;
     const auto recovery = read_recovery(folder_.path / outcome.folder, first.rule);
     if (!recovery) {
@@ -272,7 +273,7 @@ Status ExploreStrategy::plan_second_faults(const RunOutcome& outcome) {
 }
 
 Status ExploreStrategy::write_reproduction() {
-  Finding& finding = state_.findings.back();
+  ExplorationFinding& finding = state_.findings.back();
   if (finding.repeated_run.empty()) return {};
   const Result<std::string> text = reproduction_text(explored_, state_, finding);
   if (!text) return text.error();

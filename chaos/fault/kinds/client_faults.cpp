@@ -28,7 +28,7 @@ bool shows_race(const FaultFacts& fault, const Requests& requests) {
     return (one.intent == "new" || one.intent == "duplicate") && is_answered_within(fault, one);
   };
   return std::ranges::any_of(requests, [&](const SentRequest& accepted) {
-    return is_copy(accepted) && accepted.told == "accepted" &&
+    return is_copy(accepted) && accepted.outcome == "accepted" &&
            std::ranges::any_of(requests, [&](const SentRequest& other) {
              return &other != &accepted && is_copy(other) &&
                     other.invoked_us <= accepted.ended_us && accepted.invoked_us <= other.ended_us;
@@ -41,9 +41,10 @@ bool shows_late_retry(const FaultFacts& fault, const Requests& requests) {
   if (age_ms == fault.parameters.end()) return false;
   return std::ranges::any_of(requests, [&](const SentRequest& retry) {
     return retry.intent == "retry" && is_answered_within(fault, retry) &&
-           is_from_service(retry.told == "accepted" || retry.told == "refused", retry.status) &&
+           is_from_service(retry.outcome == "accepted" || retry.outcome == "refused",
+                           retry.status) &&
            std::ranges::any_of(requests, [&](const SentRequest& earlier) {
-             return earlier.answered && earlier.told == "accepted" &&
+             return earlier.answered && earlier.outcome == "accepted" &&
                     earlier.ended_us <= retry.invoked_us - milliseconds(age_ms->second).us;
            });
   });

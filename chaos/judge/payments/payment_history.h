@@ -2,7 +2,7 @@
 // availability, and the details that displays show of each payment.
 //
 // Invariant: nothing here knows which system was asked to pay. The system's list of checkers says
-// what its replies mean (`Progress`).
+// what its replies mean (`PaymentProgress`).
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@
 
 namespace roulette::chaos::judge {
 
-struct ClientKey {
+struct RecordedKey {
   At at;
   std::int64_t t_us = 0;
   scratch::Text key, account, address;
@@ -36,7 +36,7 @@ struct RequestingClient {
   std::string name, cluster_id;
   crypto::Ed25519PublicKey public_key{};
 };
-struct Operation : ClientRequest {
+struct RecordedOperation : ClientRequest {
   std::optional<std::int64_t> amount_sat;  // as sent
   scratch::Text address, account;          // as sent
   scratch::Text txid;                      // as answered
@@ -46,8 +46,8 @@ struct PaymentHistory : RunRecords {
   std::uint16_t client = 0;   // the source
   bool clients_sign = false;  // by the experiment; set it before read_client()
   std::optional<RequestingClient> client_key;
-  scratch::Stored<ClientKey> keys;
-  scratch::Stored<Operation> operations;  // in the order of their invokes
+  scratch::Stored<RecordedKey> keys;
+  scratch::Stored<RecordedOperation> operations;  // in the order of their invokes
 };
 // `endpoints`: the names that a request may have been sent to.
 void read_client(const std::string& run_dir, const std::set<std::string>& endpoints,
@@ -60,13 +60,13 @@ struct FirstInvoke {
 [[nodiscard]] std::vector<FirstInvoke> first_invokes(const PaymentHistory& history);
 
 // What one request told its client.
-struct Reply {
+struct RecordedReply {
   bool promised = false, refused = false;
   bool unknown = false;  // no answer, or one that says neither yes nor no
   std::string state;     // of the payment, for display
 };
-struct Progress {
-  std::function<Reply(const Operation&)> reply;
+struct PaymentProgress {
+  std::function<RecordedReply(const RecordedOperation&)> reply;
   scratch::Index<scratch::Text, std::int64_t> done_us;  // by key: where its latency ends
   scratch::Set<scratch::Text> paid;  // keys known to be done, with or without a time
 };
@@ -74,13 +74,15 @@ struct Progress {
 [[nodiscard]] std::optional<std::int64_t> unanswered_until(const PaymentHistory& history);
 // Each payment from its intended start. One that is neither done nor refused is unanswered.
 [[nodiscard]] std::vector<Wait> payment_waits(const PaymentHistory& history,
-                                              const Progress& progress);
+                                              const PaymentProgress& progress);
 // The part of `Labels::report_json` that is the same for every system that pays.
 [[nodiscard]] nlohmann::ordered_json payment_words();
 // Adds "2 of 57 payments were <what>" to `Verdict::harm`, unless the count is 0.
 void note_harm(std::uint64_t count, std::uint64_t payments, const std::string& what,
                Verdict& verdict);
-void measure_payments(const PaymentHistory& history, const Progress& progress, Verdict& verdict);
-void describe_payments(const PaymentHistory& history, const Progress& progress, Details& details);
+void measure_payments(const PaymentHistory& history, const PaymentProgress& progress,
+                      Verdict& verdict);
+void describe_payments(const PaymentHistory& history, const PaymentProgress& progress,
+                       Details& details);
 
 }  // namespace roulette::chaos::judge

@@ -47,7 +47,7 @@ class PaymentReader final : public ClientReader {
     fields.read_only(line, line.t_us);
     const auto payload = fields.read<record::PaymentPayload>();
     if (!fields.good()) return;
-    ClientKey key;
+    RecordedKey key;
     key.at = fields.at();
     key.t_us = line.t_us;
     key.key = name;
@@ -70,15 +70,15 @@ class PaymentReader final : public ClientReader {
   }
 
   // What it replaces was made before, for the same payment, by a client that uses no keys.
-  bool same_order(const ClientKey& key) const {
+  bool same_order(const RecordedKey& key) const {
     const auto before = keys_.find(key.replaces);
     if (before == keys_.end() || history_.experiment.workload.idempotency) return false;
-    const ClientKey& old = history_.keys[before->second];
+    const RecordedKey& old = history_.keys[before->second];
     return old.account == key.account && old.amount_sat == key.amount_sat;
   }
 
   void take_request(Fields& fields, const ClientRequest& sent) override {
-    Operation op;
+    RecordedOperation op;
     static_cast<ClientRequest&>(op) = sent;
     record::PaymentPayload payload{.rule = record::kOptional};
     fields.read_only(payload, payload.amount_sat, payload.address, payload.account);

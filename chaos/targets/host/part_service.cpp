@@ -58,7 +58,7 @@ class ServedPart {
   }
 
   void start_again() {
-    if (part_.belongs_to_run() || !struck_) return;
+    if (part_.belongs_to_run() || !faulted_) return;
     if (!within_limit([this] { return control_.survivors().empty(); }) || control_.find()) return;
     if (!launched_ && !control_.launch()) return;
     control_.expect_return(true);
@@ -91,7 +91,7 @@ class ServedPart {
       following_ = true;
     } else if (operation == "returned") {
       control_.returned();
-      following_ = struck_ = false;
+      following_ = faulted_ = false;
     } else {
       return Error{ErrorKind::Usage, "there is no such operation"};
     }
@@ -121,7 +121,7 @@ class ServedPart {
     const Result<Incarnation> hit = control_.signal(number);
     if (!hit) return hit.error();
     signalled_ = remote_process(*hit);
-    struck_ = true;
+    faulted_ = true;
     launched_ = following_ = false;
     return {};
   }
@@ -233,7 +233,7 @@ class ServedPart {
   std::uint64_t wait_ = 0;
   Status coming_;
   bool pausing_ = false, following_ = false;
-  bool struck_ = false, launched_ = false;  // and has not returned; since it was struck
+  bool faulted_ = false, launched_ = false;  // and has not returned; since it was struck
 };
 
 class PartService final : public agent::Service {

@@ -64,9 +64,9 @@ CallWatch::CallWatch(const experiment::PartPlan& part)
 CallWatch::~CallWatch() {
   traps_.close();
   forget_ended(kReapedWithinMs);
-  for (Life& life : lives_) {
-    life.listener.reset();
-    life.standby->hand_over();
+  for (WatchedIncarnation& incarnation : incarnations_) {
+    incarnation.listener.reset();
+    incarnation.standby->hand_over();
   }
 }
 
@@ -122,21 +122,24 @@ Result<pid_t> CallWatch::start(std::vector<std::string> words, const std::string
   const Result<Spawned> child = start_watched(std::move(words), log, lineage, watched_calls());
   if (!child) return child.error();
   power::CallListener::Handler follow;
-  if (power_) follow = [this](power::Call& call) { return power_->answer(call); };
+  if (power_) follow = [this](power::SystemCall& call) { return power_->answer(call); };
   auto listener = std::make_unique<power::CallListener>(
-      child->listener, [this, follow](power::Call& call) { return traps_.answer(call, follow); });
+      child->listener,
+      [this, follow](power::SystemCall& call) { return traps_.answer(call, follow); });
   auto standby = Standby::start({listener->fd()}, [&listener] { listener->pass_calls_through(); });
   if (!standby) {
     kill_and_reap(child->pid);
     return standby.error();
   }
-  lives_.push_back({std::move(listener), std::move(standby).value()});
+  incarnations_.push_back({std::move(listener), std::move(standby).value()});
   return child->pid;
 }
 
 void CallWatch::forget_ended(int wait_ms) {
   traps_.release();  // a thread of ours may still hold the call of a process that has exited
-  std::erase_if(lives_, [&](const Life& life) { return life.listener->is_deserted(wait_ms); });
+  std::erase_if(incarnations_, [&](const WatchedIncarnation& incarnation) {
+    return incarnation.listener->is_deserted(wait_ms);
+  });
 }
 
 power::PowerLoss CallWatch::lose_power() {

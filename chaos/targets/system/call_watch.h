@@ -43,7 +43,7 @@ class CallWatch {
   void settle();
 
  private:
-  struct Life {
+  struct WatchedIncarnation {
     std::unique_ptr<power::CallListener> listener;
     std::unique_ptr<Standby> standby;
   };
@@ -54,8 +54,8 @@ class CallWatch {
   std::string data_dir_, why_unwatched_;
   bool started_ = false;
   power::CallTraps traps_;
-  std::unique_ptr<power::PowerWatch> power_;  // from the first start on
-  std::vector<Life> lives_;                   // of which a process may still run
+  std::unique_ptr<power::PowerWatch> power_;      // from the first start on
+  std::vector<WatchedIncarnation> incarnations_;  // of which a process may still run
 };
 
 }  // namespace roulette::chaos::targets

@@ -74,7 +74,7 @@ std::optional<bool> is_back(const json& note) {
 }
 
 // Empty: nothing is left of it.
-std::string told(const json& note) {
+std::string describe_left_part(const json& note) {
   const std::string pid = std::to_string(note.at("pid").get<pid_t>());
   const std::string part = "part " + note.at("part").get<std::string>();
   const std::optional<HeldProcess> alive = living(note);
@@ -144,7 +144,7 @@ std::vector<std::string> left_parts() {
     std::string line;
     try {
       if (note.at("tool").at("pid") == ::getpid() || living(note.at("tool"))) continue;
-      line = told(note);
+      line = describe_left_part(note);
     } catch (const json::exception&) {  // cut off while it was written: nothing was done yet
       if (writer_may_live(i->path())) continue;
     }

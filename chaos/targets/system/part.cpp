@@ -157,7 +157,7 @@ void Part::again(Duration after, std::function<void()> look) {
   timer_.arm(loop_.now() + after);
 }
 
-Status Part::strike(int signal, const Done& gone) {
+Status Part::kill(int signal, const Done& gone) {
   return follow_death(control_->signal(signal), gone);
 }
 

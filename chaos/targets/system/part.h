@@ -45,7 +45,7 @@ class Part {
   // run.
   [[nodiscard]] Status check_start(bool may_execute);
   // Refused, with the remedy, where one of the plan's signals would do harm. The part must run.
-  // strike() and pause() check again.
+  // kill() and pause() check again.
   [[nodiscard]] Status check_signals() const { return named(control_->check_signals()); }
   // Starts a part that belongs to the run and does not run; nothing to do for others.
   [[nodiscard]] Status ensure_started();
@@ -56,7 +56,7 @@ class Part {
 
   // SIGKILL or SIGTERM. `gone` is called once, from the loop: when the end is proven, or with the
   // reason why it is not. A second signal takes the place of one that has not ended it.
-  [[nodiscard]] Status strike(int signal, const Done& gone);
+  [[nodiscard]] Status kill(int signal, const Done& gone);
   // The same for a pod that Kubernetes is asked to stop.
   [[nodiscard]] Status remove(PodRemoval how, const Done& gone);
   // `paused` is called once, from the loop, when none of it runs.

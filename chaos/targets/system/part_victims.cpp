@@ -109,9 +109,8 @@ Result<Victim> PartVictims::leader() {
 
 int PartVictims::signal(const Victim& victim, int number) {
   if (number == SIGSTOP) return pause(victim.name);
-  return end_part(victim.name, number == SIGKILL, [number](Part& part, const Part::Done& gone) {
-    return part.strike(number, gone);
-  });
+  return end_part(victim.name, number == SIGKILL,
+                  [number](Part& part, const Part::Done& gone) { return part.kill(number, gone); });
 }
 
 int PartVictims::remove_pod(const Victim& victim, PodRemoval how) {
@@ -139,7 +138,7 @@ int PartVictims::end_part(const std::string& name, bool killed,
   system_.check(sent);
   if (!sent) return -ESRCH;
   member.up = false;
-  member.dying = member.struck = true;
+  member.dying = member.faulted = true;
   member.killed = killed;
   member.awaited = member.started = false;
   changed_();
@@ -228,7 +227,7 @@ Status PartVictims::resume(const Victim& victim) {
   Status resumed = member.part.go_on();
   const pid_t paused = std::exchange(member.paused, 0);
   if (!member.part.belongs_to_run() && paused != kRemotePid) taps_.unguard(paused);
-  const bool was_starting = member.struck;
+  const bool was_starting = member.faulted;
   member.up = resumed.ok() && !was_starting;
   if (resumed && was_starting) system_.check(wait_for(victim.name, false));
   changed_();
@@ -237,7 +236,7 @@ Status PartVictims::resume(const Victim& victim) {
   if (resumed)
     system_.loop.post([this, victim] { system_.ends->went_on(victim); });
   else
-    member.struck = true;
+    member.faulted = true;
   return resumed;
 }
 
@@ -263,7 +262,7 @@ void PartVictims::on_gone(const std::string& name, const Status& gone) {
 }
 
 Status PartVictims::bring_back(const Victim& victim) {
-  if (members_.at(victim.name).struck) return wait_for(victim.name, false);
+  if (members_.at(victim.name).faulted) return wait_for(victim.name, false);
   // The end of the run has restored it already.
   system_.loop.post([this, victim] { system_.ends->serves(victim); });
   return {};
@@ -287,7 +286,7 @@ void PartVictims::on_back(const std::string& name, const Status& back) {
   member.awaited = false;
   if (back) {
     member.up = true;
-    member.struck = false;
+    member.faulted = false;
     changed_();
     system_.observer->recovered();
     return system_.ends->serves(victim_named(name));
@@ -305,7 +304,7 @@ void PartVictims::restore(const std::string& name) {
   if (member.paused != 0) static_cast<void>(resume(victim_named(name)));
   const auto has_ended = [&] { return !member.dying && !member.without_power; };
   const bool tried = member.started && !member.awaited;
-  if (!member.struck || tried || !loop.run_until(has_ended, kPartEndLimit)) return;
+  if (!member.faulted || tried || !loop.run_until(has_ended, kPartEndLimit)) return;
   if (!member.awaited) system_.check(wait_for(name, true));
   // on_back() reports the outcome.
   static_cast<void>(loop.run_until([&] { return !member.awaited; },

@@ -67,7 +67,7 @@ class PartVictims final : public Victims {
     bool up = false, is_witness = false;
     bool dying = false, killed = false;  // after SIGTERM it may need a held message to stop
     pid_t paused = 0;                    // or about to be; kRemotePid for a remote part
-    bool struck = false;                 // and not back since
+    bool faulted = false;                // and not back since
     bool awaited = false;                // on_back() will be called
     bool started = false;                // by the run, in place of its supervisor
     bool left_down = false;              // by `recover: {how: none}`

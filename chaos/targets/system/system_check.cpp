@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "chaos/base/text/quoted_output.h"
-#include "chaos/tap/standing_taps.h"
+#include "chaos/tap/running_taps.h"
 #include "chaos/tap/tap_address.h"
 #include "chaos/targets/system/data_directory.h"
 #include "chaos/targets/system/leader.h"

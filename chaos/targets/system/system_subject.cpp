@@ -60,7 +60,7 @@ void SystemSubject::allow_faults() {
   points_.allow();
 }
 
-Standing SystemSubject::standing() const {
+QuorumStatus SystemSubject::quorum_status() const {
   const experiment::SystemWorkload& workload = *system_.plan.workload;
   if (const experiment::QuorumPlan* quorum = workload.quorum_plan()) {
     const auto members_up = std::ranges::count_if(

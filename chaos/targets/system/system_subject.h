@@ -30,7 +30,7 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   [[nodiscard]] Victims& victims() override { return parts_; }
   [[nodiscard]] Points& points() override { return points_; }
   [[nodiscard]] fault::NetworkControl* network() override { return this; }
-  [[nodiscard]] Standing standing() const override;
+  [[nodiscard]] QuorumStatus quorum_status() const override;
   // A part is down and expected back, or a fault holds a message.
   [[nodiscard]] bool is_disturbed() const;
   [[nodiscard]] Duration return_limit() const override { return parts_.return_limit(); }

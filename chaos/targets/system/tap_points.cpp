@@ -10,7 +10,7 @@
 #include <netinet/tcp.h>
 
 #include "chaos/base/process/proc_files.h"
-#include "chaos/tap/standing_taps.h"
+#include "chaos/tap/running_taps.h"
 #include "chaos/tap/tap_address.h"
 #include "chaos/targets/system/beside/tap_group.h"
 #include "chaos/targets/system/system_check.h"

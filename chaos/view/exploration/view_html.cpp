@@ -140,7 +140,7 @@ std::string command_block(const std::string& words, const std::string& command,
 std::string findings_section(const explore::Exploration& exploration) {
   std::string out;
   std::size_t number = 0;
-  for (const explore::Finding& finding : exploration.findings) {
+  for (const explore::ExplorationFinding& finding : exploration.findings) {
     out += tag("h3", formatted("Finding %zu: ", ++number) + code(explore::name_of(finding)));
     std::string seen = "Found after " + duration_text(finding.after_s) + ", in " +
                        run_link(exploration, finding.first_run);
@@ -237,7 +237,7 @@ std::string cell_row(const explore::Exploration& exploration, std::size_t index)
              result_column(look_of(result.status), status_row(result.status).word) +
                  tag("td", prose(cell.sentence) + "<br>" + tag("span", detail, styled("note")) +
                                tag("b", prose(explore::with_short_hashes(result.reason)))) +
-                 tag("td", run_link(exploration, result.life)),
+                 tag("td", run_link(exploration, result.run_folder)),
              attribute("id", formatted("cell-%zu", index + 1))) +
          "\n";
 }

@@ -41,7 +41,7 @@ CellResult verdict_case(const explore::Exploration& exploration) {
 }
 
 CellResult finding_case(const explore::Exploration& exploration, std::size_t index) {
-  const explore::Finding& finding = exploration.findings[index];
+  const explore::ExplorationFinding& finding = exploration.findings[index];
   std::string message =
       explore::explanation_of(exploration, finding) + " " + explore::cause_of(finding);
   for (const std::string& cell : explore::sentences_of(exploration, finding.cells))

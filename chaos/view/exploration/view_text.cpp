@@ -145,7 +145,7 @@ class TextPage {
   }
 
   void finding(std::size_t index) {
-    const explore::Finding& found = exploration_.findings[index];
+    const explore::ExplorationFinding& found = exploration_.findings[index];
     out_ += formatted("Finding %zu: ", index + 1) + visible_line(explore::name_of(found)) +
             ", after " + duration_text(found.after_s) + "\n";
     paragraph("  ", explore::explanation_of(exploration_, found));

@@ -101,18 +101,18 @@ Status Console::listen() {
   origins.push_back("http://" + std::string(kAddress) + port);
   origins.push_back("http://localhost" + port);
   // Cookies know no ports: another server of ours on this machine has another name for its own.
-  door_ = std::make_unique<Door>(*token, std::move(origins), "roulette_" + std::to_string(port_),
-                                 entropy_);
+  access_ = std::make_unique<AccessControl>(*token, std::move(origins),
+                                            "roulette_" + std::to_string(port_), entropy_);
   return {};
 }
 
 std::string Console::one_time_link() {
   return "http://" + std::string(kAddress) + ":" + std::to_string(port_) +
-         "/enter?key=" + door_->make_link(loop_.now());
+         "/enter?key=" + access_->make_link(loop_.now());
 }
 
 void Console::handle(const Request& request, const Responder& respond) {
-  if (!door_->knows_host(request))
+  if (!access_->knows_host(request))
     return respond(problem(421, "wrong-host", "Unknown host name",
                            "use the server's own address, or allow a proxy's with --origin"));
   if (request.path == "/enter") return enter(request, respond);
@@ -128,15 +128,15 @@ void Console::handle(const Request& request, const Responder& respond) {
     return respond(std::move(response));
   }
   const Found& found = std::get<Found>(route);
-  if (found.operation == Operation::AskChallenge || found.operation == Operation::SignIn)
+  if (found.operation == ApiOperation::AskChallenge || found.operation == ApiOperation::SignIn)
     return sign_in(found, request, respond);
-  switch (door_->may_enter(request)) {
-    case Entry::Granted:
+  switch (access_->may_enter(request)) {
+    case AccessDecision::Granted:
       return operate(found, request, respond);
-    case Entry::WrongOrigin:
+    case AccessDecision::WrongOrigin:
       return respond(problem(403, "wrong-origin", "Cross-origin request refused",
                              "only the live page itself may make changes with a session cookie"));
-    case Entry::NotSignedIn:
+    case AccessDecision::NotSignedIn:
       return respond(problem(401, "not-signed-in", "Sign in first",
                              "open the link that `roulette serve` prints, or send the token in "
                              "serve.token as Authorization: Bearer"));
@@ -148,9 +148,9 @@ void Console::enter(const Request& request, const Responder& respond) {
   std::optional<std::string> cookie;
   constexpr std::string_view kField = "token=";
   if (request.method == "GET" && !request.query_value("key").empty())
-    cookie = door_->open_by_link(request, request.query_value("key"), loop_.now());
+    cookie = access_->open_by_link(request, request.query_value("key"), loop_.now());
   else if (request.method == "POST" && request.body.starts_with(kField))
-    cookie = door_->open_by_token(request, std::string_view(request.body).substr(kField.size()));
+    cookie = access_->open_by_token(request, std::string_view(request.body).substr(kField.size()));
   if (cookie) return respond(come_in(*cookie));
   const auto page = page_.find("/enter.html");
   if (page == page_.end())

@@ -15,7 +15,7 @@
 #include <variant>
 #include <vector>
 
-#include "chaos/view/serve/door.h"
+#include "chaos/view/serve/access_control.h"
 #include "chaos/view/serve/experiment_list.h"
 #include "chaos/view/serve/exploration_list.h"
 #include "chaos/view/serve/routes.h"
@@ -88,7 +88,7 @@ class Console {
   [[nodiscard]] Result<RunOrder> ordered_run(const nlohmann::ordered_json& wanted);
 
   // Under rules.
-  [[nodiscard]] static std::string refusal(Operation operation,
+  [[nodiscard]] static std::string refusal(ApiOperation operation,
                                            const evidence::govern::Person* who);
   void sign_in(const Found& found, const Request& request, const Responder& respond);
   void operate_on_rules(const Found& found, const Request& request, const Responder& respond);
@@ -111,7 +111,7 @@ class Console {
   std::optional<Rules> rules_;
   std::unique_ptr<Work> work_;
   std::unique_ptr<Viewers> viewers_;
-  std::unique_ptr<Door> door_;
+  std::unique_ptr<AccessControl> access_;
   std::unique_ptr<runtime::HttpServer> server_;  // last: it ends first
 };
 

@@ -42,19 +42,19 @@ HttpResponse no_rules() {
 }  // namespace
 
 // Empty: he may. What changes something is refused to all: it has to be signed.
-std::string Console::refusal(Operation operation, const evidence::govern::Person* who) {
+std::string Console::refusal(ApiOperation operation, const evidence::govern::Person* who) {
   switch (operation) {
-    case Operation::QueueRun:
-    case Operation::StopJob:
-    case Operation::StopRun:
+    case ApiOperation::QueueRun:
+    case ApiOperation::StopJob:
+    case ApiOperation::StopRun:
       return "with governance you must sign this action: request it with POST /v1/rules/drafts";
-    case Operation::MakeBundle:
-    case Operation::MakeReport:
-    case Operation::GetBundle:
-    case Operation::GetReport:
-    case Operation::GetExplorationReport:
-    case Operation::GetExplanation:
-    case Operation::GetLog:
+    case ApiOperation::MakeBundle:
+    case ApiOperation::MakeReport:
+    case ApiOperation::GetBundle:
+    case ApiOperation::GetReport:
+    case ApiOperation::GetExplorationReport:
+    case ApiOperation::GetExplanation:
+    case ApiOperation::GetLog:
       if (who != nullptr && who->role != evidence::govern::Role::Viewer) return "";
       return "only operators, approvers and auditors may read this: sign in with your key";
     default:
@@ -65,16 +65,16 @@ std::string Console::refusal(Operation operation, const evidence::govern::Person
 void Console::sign_in(const Found& found, const HttpRequest& request,
                       const HttpResponder& respond) {
   if (!rules_) return respond(no_rules());
-  if (found.operation == Operation::AskChallenge)
-    return respond(json_answer({{"challenge", door_->make_challenge(loop_.now())}}));
+  if (found.operation == ApiOperation::AskChallenge)
+    return respond(json_answer({{"challenge", access_->make_challenge(loop_.now())}}));
   const Json given = Json::parse(request.body, nullptr, false);
   const auto key = array_from_hex<32>(string_member(given, "public_key"));
   const auto signature = from_hex(string_member(given, "signature"));
   if (const Status read = rules_->look(); !read) return respond(refused(read.error()));
   const evidence::govern::Person* who = rules_->person(key);
   const auto cookie = who != nullptr && signature
-                          ? door_->open_by_key(request, string_member(given, "challenge"), *key,
-                                               *signature, loop_.now())
+                          ? access_->open_by_key(request, string_member(given, "challenge"), *key,
+                                                 *signature, loop_.now())
                           : std::nullopt;
   if (!cookie)
     return respond(problem(401, "not-signed-in", "Sign-in failed",
@@ -89,19 +89,20 @@ void Console::sign_in(const Found& found, const HttpRequest& request,
 void Console::operate_on_rules(const Found& found, const HttpRequest& request,
                                const HttpResponder& respond) {
   if (!rules_) {
-    if (found.operation == Operation::GetRules) return respond(json_answer({{"governed", false}}));
+    if (found.operation == ApiOperation::GetRules)
+      return respond(json_answer({{"governed", false}}));
     return respond(no_rules());
   }
   const Json given = Json::parse(request.body, nullptr, false);
-  if (found.operation == Operation::PullLever) return pull_lever(given, respond);
+  if (found.operation == ApiOperation::PullLever) return pull_lever(given, respond);
   if (const Status read = rules_->look(); !read) return respond(refused(read.error()));
-  const auto key = door_->key_of(request);
+  const auto key = access_->key_of(request);
   const evidence::govern::Person* who = rules_->person(key);
-  if (found.operation == Operation::GetRules) return respond(json_answer(rules_->as_json(who)));
-  if (found.operation == Operation::GetLog) return respond(json_answer(rules_->log_json()));
+  if (found.operation == ApiOperation::GetRules) return respond(json_answer(rules_->as_json(who)));
+  if (found.operation == ApiOperation::GetLog) return respond(json_answer(rules_->log_json()));
   if (who == nullptr)
     return respond(problem(403, "no-role", "You have no role", "sign in with your key"));
-  if (found.operation == Operation::SignAct) {
+  if (found.operation == ApiOperation::SignAct) {
     const auto signature = from_hex(string_member(given, "signature"));
     const Result<Json> done =
         signature ? rules_->carry_out(*key, string_member(given, "text"), *signature, loop_.now())
@@ -138,9 +139,9 @@ Result<Rules::Act> Console::act_of(const Json& given, const std::string& who, st
     const std::uint64_t which = unsigned_member(given, "proposal");
     return Rules::Act{
         evidence::govern::acts::kPeopleAgreed,
-        [which](const evidence::govern::Standing& standing) -> Result<json> {
-          const auto found = standing.proposals().find(which);
-          if (found == standing.proposals().end())
+        [which](const evidence::govern::GovernanceState& state) -> Result<json> {
+          const auto found = state.proposals().find(which);
+          if (found == state.proposals().end())
             return Error{ErrorKind::Refused, "there is no such proposal"};
           return json{{"proposal", which}, {"proposal_hash", to_hex(found->second.hash)}};
         }};
@@ -156,7 +157,7 @@ Result<Rules::Act> Console::act_of(const Json& given, const std::string& who, st
   if (act != evidence::govern::acts::kLeverReleased)
     return wrong("unknown act '" + act + "': openapi.json lists the valid ones");
   const auto says = evidence::govern::lever_says(rules_->folder());
-  if (says && !rules_->standing().lever())
+  if (says && !rules_->state().lever())
     return with_reason(evidence::govern::acts::kLeverFound, *says);
   Rules::Act release = with_reason(evidence::govern::acts::kLeverReleased, reason);
   release.within = [this] { return evidence::govern::remove_lever(rules_->folder()); };
@@ -164,7 +165,7 @@ Result<Rules::Act> Console::act_of(const Json& given, const std::string& who, st
 }
 
 Result<Rules::Act> Console::approval(std::uint64_t which, std::string& shown) {
-  const auto& plans = rules_->standing().plans();
+  const auto& plans = rules_->state().plans();
   const auto plan = plans.find(which);
   if (plan == plans.end()) return wrong("there is no plan " + std::to_string(which));
   const Result<std::string> schedule = options_.deeds.check(plan->second.facts);
@@ -198,9 +199,8 @@ Result<Rules::Act> Console::run_act(const Json& given) {
   const std::string public_key = to_hex(key->public_key());
   return Rules::Act{
       evidence::govern::acts::kOrdered,
-      [deed = *deed, public_key](const evidence::govern::Standing& standing) -> Result<json> {
-        if (const std::string why =
-                evidence::govern::run_defect(standing, deed, std::time(nullptr));
+      [deed = *deed, public_key](const evidence::govern::GovernanceState& state) -> Result<json> {
+        if (const std::string why = evidence::govern::run_defect(state, deed, std::time(nullptr));
             !why.empty())
           return Error{ErrorKind::Refused, why};
         json facts = deed;
@@ -226,12 +226,12 @@ Result<Rules::Act> Console::stop_act(const Json& given, const std::string& who) 
   if (order == 0)
     return Error{ErrorKind::Refused,
                  "the run has ended or was started elsewhere: stop it there, or engage the lever"};
-  const auto& orders = rules_->standing().orders();
+  const auto& orders = rules_->state().orders();
   if (const auto found = orders.find(order); found != orders.end() && found->second.by != who)
     return Error{ErrorKind::Refused,
                  "this is " + found->second.by + "'s run: to stop it, engage the lever"};
   json facts{{evidence::govern::kWithdrawn, order}};
-  for (const auto& [number, run] : rules_->standing().runs())
+  for (const auto& [number, run] : rules_->state().runs())
     if (run.order == order) facts = {{"run", number}};
   facts["why"] = "stopped from the live page";
   return Rules::Act{evidence::govern::acts::kStopped,

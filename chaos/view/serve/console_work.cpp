@@ -99,8 +99,8 @@ struct Download {
 
 void Console::operate(const Found& found, const HttpRequest& request,
                       const HttpResponder& respond) {
-  if (rules_ && found.operation != Operation::PullLever) {
-    const auto key = door_->key_of(request);
+  if (rules_ && found.operation != ApiOperation::PullLever) {
+    const auto key = access_->key_of(request);
     static_cast<void>(rules_->look());  // a damaged log is told by /v1/rules, and writes nothing
     const evidence::govern::Person* who = rules_->person(key);
     if (key && who == nullptr)
@@ -110,34 +110,34 @@ void Console::operate(const Found& found, const HttpRequest& request,
       return respond(problem(403, "not-allowed", "Your role does not allow this", why));
   }
   switch (found.operation) {
-    case Operation::ListRuns: {
+    case ApiOperation::ListRuns: {
       if (const Status listed = runs_.refresh(); !listed)
         return respond(runs_unreadable(listed.error()));
       return respond(json_text_answer(runs_.as_text()));
     }
-    case Operation::ListExplorations:
-    case Operation::GetExploration:
-    case Operation::GetExplorationReport:
+    case ApiOperation::ListExplorations:
+    case ApiOperation::GetExploration:
+    case ApiOperation::GetExplorationReport:
       return operate_on_exploration(found, respond);
-    case Operation::ListExperiments:
+    case ApiOperation::ListExperiments:
       return respond(json_answer(experiments_.as_json()));
-    case Operation::PreviewExperiment:
+    case ApiOperation::PreviewExperiment:
       return preview(found.argument, request, respond);
-    case Operation::ListJobs:
+    case ApiOperation::ListJobs:
       return respond(json_answer(work_->as_json()));
-    case Operation::QueueRun:
+    case ApiOperation::QueueRun:
       return queue(request, respond);
-    case Operation::StopJob: {
+    case ApiOperation::StopJob: {
       const auto number = read_whole_number<std::uint64_t>(found.argument);
       if (number && work_->stop(*number)) return respond(json_answer(work_->as_json()));
       return respond(problem(404, "no-such-job", "Nothing to stop",
                              "no queued or running job has this number"));
     }
-    case Operation::GetRules:
-    case Operation::GetLog:
-    case Operation::PullLever:
-    case Operation::DraftAct:
-    case Operation::SignAct:
+    case ApiOperation::GetRules:
+    case ApiOperation::GetLog:
+    case ApiOperation::PullLever:
+    case ApiOperation::DraftAct:
+    case ApiOperation::SignAct:
       return operate_on_rules(found, request, respond);
     default:
       return operate_on_run(found, request, respond);
@@ -147,13 +147,13 @@ void Console::operate(const Found& found, const HttpRequest& request,
 void Console::operate_on_exploration(const Found& found, const HttpResponder& respond) {
   if (const Status listed = explorations_.refresh(); !listed)
     return respond(runs_unreadable(listed.error()));
-  if (found.operation == Operation::ListExplorations)
+  if (found.operation == ApiOperation::ListExplorations)
     return respond(json_answer(explorations_.as_json()));
   const ListedExploration* listed = explorations_.find(found.argument);
   if (listed == nullptr)
     return respond(problem(404, "no-such-exploration", "No such exploration",
                            "/v1/explorations lists their ids"));
-  if (found.operation == Operation::GetExploration)
+  if (found.operation == ApiOperation::GetExploration)
     return respond(json_answer(exploration_page(*listed)));
   if (!listed->record)
     return respond(problem(409, "exploration-unreadable", "The exploration cannot be read",
@@ -177,27 +177,27 @@ void Console::operate_on_run(const Found& found, const HttpRequest& request,
   if (!run_dir)
     return respond(problem(404, "no-such-run", "No such run", "/v1/runs lists their ids"));
   switch (found.operation) {
-    case Operation::GetRun: {
+    case ApiOperation::GetRun: {
       const auto picture = viewers_->picture(*run_dir);
       if (picture) return respond(json_answer(*picture));
       return respond(problem(503, "too-many-runs", "Too many runs are open",
                              "close a page, or try again in a minute"));
     }
-    case Operation::WatchRun:
+    case ApiOperation::WatchRun:
       return watch(*run_dir, request, respond);
-    case Operation::GetVerdict:
+    case ApiOperation::GetVerdict:
       return verdict(*run_dir, respond);
-    case Operation::GetExplanation:
+    case ApiOperation::GetExplanation:
       return explain(*run_dir, respond);
-    case Operation::StopRun:
+    case ApiOperation::StopRun:
       if (work_->stop(work_->job_of(found.argument))) return respond(json_answer(work_->as_json()));
       return respond(problem(409, "not-ours", "This run cannot be stopped from here",
                              "it has ended or was started elsewhere: stop it there with Ctrl-C"));
-    case Operation::MakeBundle:
+    case ApiOperation::MakeBundle:
       return make(Made::Bundle, *run_dir, respond);
-    case Operation::MakeReport:
+    case ApiOperation::MakeReport:
       return make(Made::Report, *run_dir, respond);
-    case Operation::GetBundle:
+    case ApiOperation::GetBundle:
       return download(Made::Bundle, found.argument, request, respond);
     default:
       return download(Made::Report, found.argument, request, respond);

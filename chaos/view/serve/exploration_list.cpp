@@ -68,7 +68,7 @@ Json rows_json(const std::vector<explore::GridRow>& rows) {
 
 Json findings_json(const Exploration& exploration, const fs::path& folder) {
   Json out = Json::array();
-  for (const explore::Finding& finding : exploration.findings) {
+  for (const explore::ExplorationFinding& finding : exploration.findings) {
     const std::string command =
         "roulette run " + shell_word((folder / finding.reproduction).string());
     out.push_back({{"name", name_of(finding)},
@@ -138,7 +138,7 @@ Json exploration_page(const ListedExploration& listed) {
                             {"sentence", cell.sentence},
                             {"status", status_row(cell.result.status).word},
                             {"reason", cell.result.reason},
-                            {"run", run_id(cell.result.life)}});
+                            {"run", run_id(cell.result.run_folder)}});
   out["runs"] = Json::array();
   for (const explore::RunEntry& run : exploration.runs)
     out["runs"].push_back({{"id", run_id(run.folder)},

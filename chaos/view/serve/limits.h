@@ -47,7 +47,7 @@ inline constexpr Duration kWatchedAfterLastLook = seconds(60);
 inline constexpr std::size_t kMaxRecordFileBytes = 8 << 20;  // verdict.json, journal.json, ...
 inline constexpr std::size_t kMaxViewers = 64;
 inline constexpr Duration kNewsInterval = milliseconds(500);  // sooner where somebody dies
-inline constexpr Duration kWholeInterval = seconds(60);       // all of it again, against any drift
+inline constexpr Duration kFullUpdateInterval = seconds(60);  // all of it again, against any drift
 
 // Explorations.
 inline constexpr std::size_t kMaxExplorationsListed = 50;  // the most recently changed
@@ -61,7 +61,7 @@ inline constexpr std::size_t kMaxPageFileBytes = 2 << 20;
 // Who may come in.
 inline constexpr std::size_t kMaxRequestBytes = 256 << 10;  // such as an alert pasted as a reason
 inline constexpr std::size_t kMaxSessions = 64;
-inline constexpr Duration kLinkLives = seconds(600);
+inline constexpr Duration kLinkLifetime = seconds(600);
 
 // Work.
 inline constexpr std::uint32_t kMaxDurationS = 7 * 86400;

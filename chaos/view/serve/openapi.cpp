@@ -61,9 +61,9 @@ Json preview_parameters() {
 Json operation_json(const Route& route) {
   Json out{{"summary", route.summary}};
   if (!route.description.empty()) out["description"] = route.description;
-  if (route.operation == Operation::PreviewExperiment) out["parameters"] = preview_parameters();
+  if (route.operation == ApiOperation::PreviewExperiment) out["parameters"] = preview_parameters();
   if (!route.body.empty())
-    out["requestBody"] = {{"required", route.operation != Operation::PullLever},
+    out["requestBody"] = {{"required", route.operation != ApiOperation::PullLever},
                           {"content", content("application/json", Json::parse(route.body))}};
   const auto& [status, description, media_type] = route.success;
   const Json schema{{"type", media_type == "application/json" ? "object" : "string"}};
@@ -76,7 +76,7 @@ Json operation_json(const Route& route) {
   };
   for (const int error : route.errors)
     if (error != 0) add_error(error);
-  if (route.operation != Operation::AskChallenge) add_error(401);
+  if (route.operation != ApiOperation::AskChallenge) add_error(401);
   add_error(421);
   return out;
 }

@@ -13,7 +13,7 @@
 
 namespace roulette::chaos::view::serve {
 
-enum class Operation : std::uint8_t {
+enum class ApiOperation : std::uint8_t {
   ListRuns,
   GetRun,
   WatchRun,
@@ -48,7 +48,7 @@ struct Success {
 };
 
 struct Route {
-  Operation operation;
+  ApiOperation operation;
   std::string_view method;
   std::string_view path;  // with at most one {argument}
   std::string_view summary;
@@ -61,7 +61,7 @@ struct Route {
 [[nodiscard]] std::string openapi_document();
 
 struct Found {
-  Operation operation;
+  ApiOperation operation;
   std::string argument;
 };
 struct NotFound {

@@ -22,29 +22,30 @@ std::string stamp(const std::filesystem::path& file) {
          std::to_string(facts.st_mtim.tv_sec) + "." + std::to_string(facts.st_mtim.tv_nsec);
 }
 
-Json lever_json(const std::filesystem::path& folder, const evidence::govern::Standing& standing) {
+Json lever_json(const std::filesystem::path& folder,
+                const evidence::govern::GovernanceState& state) {
   const auto says = evidence::govern::lever_says(folder);
-  const auto& known = standing.lever();
+  const auto& known = state.lever();
   if (!says && !known) return nullptr;
   return {{"reason", known ? known->reason : *says},
           {"who", known && !known->who.empty() ? Json(known->who) : Json(nullptr)}};
 }
 
-const char* plan_state(const evidence::govern::Standing& standing, std::uint64_t number) {
-  const evidence::govern::Plan& plan = standing.plans().at(number);
-  const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), standing.last_at());
-  if (standing.is_used_up(number)) return "used";
+const char* plan_state(const evidence::govern::GovernanceState& state, std::uint64_t number) {
+  const evidence::govern::Plan& plan = state.plans().at(number);
+  const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), state.last_at());
+  if (state.is_used_up(number)) return "used";
   if (plan.facts.at("until") <= now) return "expired";
-  if (plan.approvers.size() < standing.people().approvals_needed) return "needs-approval";
+  if (plan.approvers.size() < state.people().approvals_needed) return "needs-approval";
   return plan.facts.at("from") > now ? "not-yet-valid" : "usable";
 }
 
-Json plans_json(const evidence::govern::Standing& standing) {
+Json plans_json(const evidence::govern::GovernanceState& state) {
   Json out = Json::array();
-  for (const auto& [number, plan] : standing.plans()) {
+  for (const auto& [number, plan] : state.plans()) {
     Json one = plan.facts;
     one.update({{"number", number}, {"by", plan.by}, {"used", plan.run != 0}});
-    one["state"] = plan_state(standing, number);
+    one["state"] = plan_state(state, number);
     one["sentence"] = evidence::govern::plan_sentence(plan.facts);
     one["approvers"] = plan.approvers;
     out.push_back(std::move(one));
@@ -52,25 +53,24 @@ Json plans_json(const evidence::govern::Standing& standing) {
   return out;
 }
 
-Json proposals_json(const evidence::govern::Standing& standing) {
+Json proposals_json(const evidence::govern::GovernanceState& state) {
   Json out = Json::array();
-  for (const auto& [number, proposal] : standing.proposals())
-    out.push_back(
-        {{"number", number},
-         {"by", proposal.by},
-         {"changes", evidence::govern::changed_people(standing.people(), proposal.people)},
-         {"signers", proposal.signers},
-         {"lacks",
-          evidence::govern::change_lacks(standing.people(), proposal.people, proposal.signers)}});
+  for (const auto& [number, proposal] : state.proposals())
+    out.push_back({{"number", number},
+                   {"by", proposal.by},
+                   {"changes", evidence::govern::changed_people(state.people(), proposal.people)},
+                   {"signers", proposal.signers},
+                   {"lacks", evidence::govern::change_lacks(state.people(), proposal.people,
+                                                            proposal.signers)}});
   return out;
 }
 
 }  // namespace
 
 Status Rules::look() {
-  const std::string now = stamp(seat_.folder / evidence::govern::kLogFile);
+  const std::string now = stamp(actor_.folder / evidence::govern::kLogFile);
   if (now != known_ || now.empty()) {
-    const auto text = evidence::govern::log_text(seat_.folder);
+    const auto text = evidence::govern::log_text(actor_.folder);
     if (!text) return text.error();
     log_ = evidence::govern::read_log(*text);
     known_ = now;
@@ -80,25 +80,25 @@ Status Rules::look() {
 }
 
 const evidence::govern::Person* Rules::person(const std::optional<Key>& key) const {
-  return key ? log_.standing.people().by_key(*key) : nullptr;
+  return key ? log_.state.people().by_key(*key) : nullptr;
 }
 
 Json Rules::as_json(const evidence::govern::Person* you) const {
-  const evidence::govern::Standing& standing = log_.standing;
+  const evidence::govern::GovernanceState& state = log_.state;
   Json people = Json::array();
-  for (const evidence::govern::Person& person : standing.people().all)
+  for (const evidence::govern::Person& person : state.people().all)
     people.push_back({{"name", person.name}, {"role", evidence::govern::role_word(person.role)}});
   return {{"governed", true},
           {"fingerprint", log_.fingerprint()},
           {"you", you == nullptr ? Json(nullptr)
                                  : Json{{"name", you->name},
                                         {"role", evidence::govern::role_word(you->role)}}},
-          {"lever", lever_json(seat_.folder, standing)},
-          {"approvals_needed", standing.people().approvals_needed},
-          {"clusters_too", standing.people().clusters_too},
+          {"lever", lever_json(actor_.folder, state)},
+          {"approvals_needed", state.people().approvals_needed},
+          {"clusters_too", state.people().clusters_too},
           {"people", std::move(people)},
-          {"plans", plans_json(standing)},
-          {"proposals", proposals_json(standing)}};
+          {"plans", plans_json(state)},
+          {"proposals", proposals_json(state)}};
 }
 
 Json Rules::log_json() const {
@@ -114,10 +114,10 @@ Json Rules::log_json() const {
 }
 
 Result<std::string> Rules::draft(const Key& key, Act act, Instant now) {
-  Result<std::string> text = evidence::govern::draft_entry(seat_, key, act.name, act.facts);
+  Result<std::string> text = evidence::govern::draft_entry(actor_, key, act.name, act.facts);
   if (!text) return text;
   if (drafts_.size() >= kMaxDrafts) drafts_.pop_front();
-  drafts_.push_back({key, *text, std::move(act), now + kDraftLives});
+  drafts_.push_back({key, *text, std::move(act), now + kDraftLifetime});
   return text;
 }
 
@@ -131,7 +131,7 @@ Result<Json> Rules::carry_out(const Key& key, const std::string& text, ByteSpan 
     return Error{ErrorKind::Preflight, "this draft is unknown or has expired: request a new one"};
   const Act act = std::move(found->act);
   drafts_.erase(found);
-  const auto written = evidence::govern::add_signed_entry(seat_, text, signature, act.within);
+  const auto written = evidence::govern::add_signed_entry(actor_, text, signature, act.within);
   if (!written) return written.error();
   if (const Status read = look(); !read) return read.error();
   const std::uint64_t number = written->entry.number;

@@ -22,7 +22,7 @@
 namespace roulette::chaos::view::serve {
 
 inline constexpr std::size_t kMaxDrafts = 64;
-inline constexpr Duration kDraftLives = seconds(120);  // while somebody reads what he signs
+inline constexpr Duration kDraftLifetime = seconds(120);  // while somebody reads what he signs
 inline constexpr std::size_t kMaxEntriesShown = 500;
 
 class Rules {
@@ -30,12 +30,12 @@ class Rules {
   using Key = crypto::Ed25519PublicKey;
   using Json = nlohmann::ordered_json;
 
-  explicit Rules(std::filesystem::path folder) : seat_{std::move(folder), nullptr, {}} {}
+  explicit Rules(std::filesystem::path folder) : actor_{std::move(folder), nullptr, {}} {}
 
   // Reads the log again where it changed. Preflight where it is none, or was altered.
   [[nodiscard]] Status look();
-  [[nodiscard]] const std::filesystem::path& folder() const { return seat_.folder; }
-  [[nodiscard]] const evidence::govern::Standing& standing() const { return log_.standing; }
+  [[nodiscard]] const std::filesystem::path& folder() const { return actor_.folder; }
+  [[nodiscard]] const evidence::govern::GovernanceState& state() const { return log_.state; }
   // Null for nobody's key, and for none.
   [[nodiscard]] const evidence::govern::Person* person(const std::optional<Key>& key) const;
   [[nodiscard]] Json as_json(const evidence::govern::Person* you) const;
@@ -44,7 +44,7 @@ class Rules {
 
   struct Act {
     std::string_view name;  // acts.h
-    evidence::govern::Facts facts;
+    evidence::govern::MakeFacts facts;
     std::function<Status()> within = {};  // where nobody else may write before it is done
     // After its entry, whose number it gets: what the page is told.
     std::function<Result<Json>(std::uint64_t entry)> then = {};
@@ -62,7 +62,7 @@ class Rules {
     Act act;
     Instant until;
   };
-  evidence::govern::Seat seat_;
+  evidence::govern::Actor actor_;
   evidence::govern::Reading log_;
   std::string known_;  // the log's size and time when it was read
   std::deque<Draft> drafts_;

@@ -68,8 +68,8 @@ Json buckets_json(std::int64_t width_us, std::int64_t first, const Buckets& buck
           {"buckets", std::move(rows)}};
 }
 
-Json absence_json(const Absence& one) {
-  return Json::array({one.id, one.name, standing_name(one.standing), ms(one.from_us),
+Json absence_json(const ProcessAbsence& one) {
+  return Json::array({one.id, one.name, process_status_name(one.status), ms(one.from_us),
                       one.to_us ? Json(ms(*one.to_us)) : Json(nullptr), one.why});
 }
 
@@ -80,8 +80,8 @@ Json waiting_json(const RunPicture::Waiting& waiting) {
 
 Json latency_json(const RunPicture& picture) {
   const double newest = picture.p99_ms();
-  return {{"undisturbed_p50_ms", quantile_json(picture.undisturbed(), 0.5)},
-          {"undisturbed_p99_ms", quantile_json(picture.undisturbed(), 0.99)},
+  return {{"undisturbed_p50_ms", quantile_json(picture.baseline(), 0.5)},
+          {"undisturbed_p99_ms", quantile_json(picture.baseline(), 0.99)},
           {"disturbed_p50_ms", quantile_json(picture.disturbed(), 0.5)},
           {"disturbed_p99_ms", quantile_json(picture.disturbed(), 0.99)},
           {"newest_p99_ms", or_null(newest > 0, rounded(newest))}};
@@ -102,7 +102,7 @@ Json processes_json(const RunPicture& picture) {
   Json out = Json::array();
   for (const auto& [name, one] : picture.processes())
     out.push_back({{"name", name},
-                   {"standing", standing_name(one.standing)},
+                   {"standing", process_status_name(one.status)},
                    {"since_ms", ms(one.since_us)},
                    {"why", one.why},
                    {"absences", one.absences},
@@ -195,14 +195,15 @@ Json WatchedRun::read_json() const {
 Json WatchedRun::facts_json(Instant now) const {
   const RunPicture& p = picture_;
   Json totals;
-  for (std::size_t i = 0; i < kSteps; ++i) totals[kStepNames[i]] = p.total(static_cast<Step>(i));
+  for (std::size_t i = 0; i < kSteps; ++i)
+    totals[kStepNames[i]] = p.total(static_cast<PaymentStep>(i));
   if (!p.knows_blocks()) totals["confirmed"] = nullptr;
   Json phases = Json::array();
-  for (const Phase& phase : p.phases()) phases.push_back({phase.name, ms(phase.at_us)});
+  for (const PhaseStart& phase : p.phases()) phases.push_back({phase.name, ms(phase.at_us)});
   const bool live = state_ == RunState::Live && p.begin_us() > 0;
   const std::int64_t now_us = live ? now.us - p.begin_us() : p.last_us();
   const bool sees_sent = std::count(outline_.steps.begin(), outline_.steps.end(), "sent") > 0;
-  const auto usual = p.usual_per_s(sees_sent ? Step::Sent : Step::Accepted);
+  const auto usual = p.usual_per_s(sees_sent ? PaymentStep::Sent : PaymentStep::Accepted);
   return {{"id", dir_.filename().string()},
           {"state", run_state_name(state_)},
           {"begin_unix_ms", ms_or_null(p.begin_wall_us())},
@@ -234,13 +235,13 @@ Json WatchedRun::facts_json(Instant now) const {
           {"stop", stop_json()}};
 }
 
-Json WatchedRun::as_json(Instant now, const Seen& seen) const {
+Json WatchedRun::as_json(Instant now, const ViewerState& seen) const {
   const Series& series = picture_.series();
   const bool whole = seen.series_width != series.width_us();
   Json out = facts_json(now);
   out["whole"] = whole;
   for (const char* list : {"absences", "planned_absences"}) out[list] = Json::array();
-  for (const Absence& one : picture_.absences()) {
+  for (const ProcessAbsence& one : picture_.absences()) {
     if (!whole && one.changed <= seen.version) continue;
     out["absences"].push_back(absence_json(one));
     if (one.planned) out["planned_absences"].push_back(one.id);

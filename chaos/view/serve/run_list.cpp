@@ -98,7 +98,7 @@ void add_beginning(const fs::path& folder, Json& facts) {
 }
 
 // The verdict writes 0 for what it did not measure; here that is null.
-void add_figures(const Json& verdict, Json& facts) {
+void add_metrics(const Json& verdict, Json& facts) {
   const Json requested = number_at(verdict, {"load", "requested"});
   const bool asked = requested != 0;
   facts["requested"] = requested;
@@ -128,7 +128,7 @@ Json facts_of(const fs::path& folder, const std::string& id, RunState state) {
                         ? Json(end.get<std::int64_t>() - start.get<std::int64_t>())
                         : Json(nullptr);
   add_reasons(verdict, journal, facts);
-  add_figures(verdict, facts);
+  add_metrics(verdict, facts);
   return facts;
 }
 

@@ -13,7 +13,7 @@ namespace roulette::chaos::view::serve {
 namespace {
 
 constexpr std::size_t kMaxWordsKept = 200;  // of a reason
-constexpr std::string_view kUndisturbed = "undisturbed";
+constexpr std::string_view kBaselinePhase = "undisturbed";
 constexpr std::int64_t kWarmUpUs = 1'000'000;  // the first payments are still under way
 
 // Payments and keys are told apart by 64 bits of their names: of 65,536 at once two are the same
@@ -38,9 +38,9 @@ bool asks_for_payment(std::string_view intent) {
 
 }  // namespace
 
-const char* standing_name(Standing standing) {
+const char* process_status_name(ProcessStatus status) {
   constexpr std::array kNames{"starting", "up", "away", "ended"};
-  return kNames.at(static_cast<std::size_t>(standing));
+  return kNames.at(static_cast<std::size_t>(status));
 }
 
 std::int64_t RunPicture::since_begin(std::int64_t t_us) {
@@ -52,20 +52,21 @@ std::int64_t RunPicture::since_begin(std::int64_t t_us) {
   return since;
 }
 
-void RunPicture::count(Step step, std::int64_t at_us, std::uint32_t number) {
+void RunPicture::count(PaymentStep step, std::int64_t at_us, std::uint32_t number) {
   const auto index = static_cast<std::size_t>(step);
   totals_[index] += number;
   series_.at(at_us).counts[index] += number;
   if (Bucket* second = recent_.at(at_us)) second->counts[index] += number;
-  if (!phases_.empty() && phases_.back().name == kUndisturbed &&
+  if (!phases_.empty() && phases_.back().name == kBaselinePhase &&
       at_us >= phases_.back().at_us + kWarmUpUs)
     usual_[index] += number;
 }
 
 // A second of the undisturbed load; nothing before it went on for long enough.
-std::optional<double> RunPicture::usual_per_s(Step step) const {
-  const auto begin = std::find_if(phases_.begin(), phases_.end(),
-                                  [](const Phase& phase) { return phase.name == kUndisturbed; });
+std::optional<double> RunPicture::usual_per_s(PaymentStep step) const {
+  const auto begin = std::find_if(phases_.begin(), phases_.end(), [](const PhaseStart& phase) {
+    return phase.name == kBaselinePhase;
+  });
   if (begin == phases_.end()) return std::nullopt;
   const std::int64_t end = begin + 1 == phases_.end() ? last_us_ : (begin + 1)->at_us;
   const std::int64_t span = end - begin->at_us - kWarmUpUs;
@@ -74,8 +75,8 @@ std::optional<double> RunPicture::usual_per_s(Step step) const {
          static_cast<double>(span);
 }
 
-std::uint64_t RunPicture::total(Step step) const {
-  if (step != Step::Confirmed) return totals_[static_cast<std::size_t>(step)];
+std::uint64_t RunPicture::total(PaymentStep step) const {
+  if (step != PaymentStep::Confirmed) return totals_[static_cast<std::size_t>(step)];
   return settled_below(1);
 }
 
@@ -126,9 +127,9 @@ void RunPicture::take_tool_event(std::string_view event, record::FieldReader& li
     const std::string name = shortened(line.read<record::SpawnedEvent>().name);
     supervised_ = true;
     if (Process* one = process(name, at); one != nullptr && one->absences == 0)
-      change(name, Standing::Starting, "starting", 0);  // nor was it up before
+      change(name, ProcessStatus::Starting, "starting", 0);  // nor was it up before
   } else if (event == record::UpDownEvent::kUp) {
-    change(shortened(line.read<record::UpDownEvent>().name), Standing::Up, "", at);
+    change(shortened(line.read<record::UpDownEvent>().name), ProcessStatus::Up, "", at);
     mark_unusable(at);
   } else if (event == record::UpDownEvent::kDown) {
     const auto down = line.read<record::UpDownEvent>();
@@ -144,13 +145,13 @@ void RunPicture::take_exit(const record::ExitedEvent& exited, std::int64_t at) {
   const std::string name = shortened(exited.name);
   // No `down` is written for a process that was not ready when it ended.
   if (const Process* known = process(name, at);
-      known != nullptr && (known->standing == Standing::Up || known->unusable))
+      known != nullptr && (known->status == ProcessStatus::Up || known->unusable))
     leave(name, record::UpDownEvent::kExited, at);
   Process* one = process(name, at);
   if (one == nullptr || exited.asked) return;
   ++one->unasked_exits;
   one->faulted = false;
-  if (Absence* absence = changed_absence(*one)) absence->planned = false;
+  if (ProcessAbsence* absence = changed_absence(*one)) absence->planned = false;
 }
 
 void RunPicture::take_fault(const record::FaultEvent& fault, std::int64_t at) {
@@ -163,17 +164,17 @@ void RunPicture::take_fault(const record::FaultEvent& fault, std::int64_t at) {
     // A tap holds or drops one message at its point, and stays up.
     if (point.starts_with(name + ".") && !point.ends_with(".at_time")) return;
     if (moment == "sent" || moment == "reaped" || moment == "stopped")
-      change(name, Standing::Away, "fault injected", at);
-    if (moment == "ready" || moment == "continued") change(name, Standing::Up, "", at);
+      change(name, ProcessStatus::Away, "fault injected", at);
+    if (moment == "ready" || moment == "continued") change(name, ProcessStatus::Up, "", at);
   }
   const auto found = processes_.find(name);
   if (found == processes_.end()) return;
   Process& one = found->second;
   if (moment == "ready" || moment == "continued" || moment == "token_back") one.faulted = false;
   if (moment != "sent" && moment != "hit") return;
-  if (one.standing == Standing::Up) one.faulted = moment == "sent";  // `down` may follow
-  if (one.standing != Standing::Away || at - one.since_us > kDownBeforeFault.us) return;
-  if (Absence* absence = changed_absence(one)) absence->planned = true;
+  if (one.status == ProcessStatus::Up) one.faulted = moment == "sent";  // `down` may follow
+  if (one.status != ProcessStatus::Away || at - one.since_us > kDownBeforeFault.us) return;
+  if (ProcessAbsence* absence = changed_absence(one)) absence->planned = true;
 }
 
 void RunPicture::take_health(const record::HealthEvent& health, std::int64_t at) {
@@ -190,7 +191,7 @@ void RunPicture::take_health(const record::HealthEvent& health, std::int64_t at)
 
 void RunPicture::enter_phase(const std::string& name, std::int64_t at) {
   ++version_;
-  if (name == kUndisturbed) load_begin_us_ = at;
+  if (name == kBaselinePhase) load_begin_us_ = at;
   if (phases_.size() < kMaxPhases) phases_.push_back({name, at});
 }
 
@@ -205,24 +206,23 @@ Process* RunPicture::process(const std::string& name, std::int64_t at) {
   return &made;
 }
 
-void RunPicture::change(const std::string& name, Standing standing, const std::string& why,
+void RunPicture::change(const std::string& name, ProcessStatus status, const std::string& why,
                         std::int64_t at) {
   Process* one = process(name, at);
   if (one == nullptr) return;
   one->unusable = false;
-  if (one->standing == standing && (standing == Standing::Up || one->open_absence)) return;
+  if (one->status == status && (status == ProcessStatus::Up || one->open_absence)) return;
   ++version_;
-  if (Absence* absence = changed_absence(*one)) absence->to_us = at;
+  if (ProcessAbsence* absence = changed_absence(*one)) absence->to_us = at;
   one->open_absence.reset();
-  const bool planned = std::exchange(one->faulted, false) && standing == Standing::Away;
-  one->standing = standing;
+  const bool planned = std::exchange(one->faulted, false) && status == ProcessStatus::Away;
+  one->status = status;
   one->since_us = at;
   one->why = why;
-  if (standing == Standing::Up) return;
-  if (standing == Standing::Away) ++one->absences;
+  if (status == ProcessStatus::Up) return;
+  if (status == ProcessStatus::Away) ++one->absences;
   one->open_absence = next_absence_++;
-  absences_.push_back(
-      {*one->open_absence, name, why, standing, at, std::nullopt, version_, planned});
+  absences_.push_back({*one->open_absence, name, why, status, at, std::nullopt, version_, planned});
   if (absences_.size() <= kMaxAbsences) return;
   absences_.pop_front();
   ++absences_left_out_;
@@ -231,7 +231,7 @@ void RunPicture::change(const std::string& name, Standing standing, const std::s
 void RunPicture::leave(const std::string& name, const std::string& why, std::int64_t at) {
   const bool over =
       !phases_.empty() && (phases_.back().name == "settle" || phases_.back().name == "export");
-  change(name, over ? Standing::Ended : Standing::Away, why, at);
+  change(name, over ? ProcessStatus::Ended : ProcessStatus::Away, why, at);
 }
 
 // A process is up only if the supervisor says so and the last probes did not find it unusable.
@@ -239,19 +239,20 @@ void RunPicture::mark_unusable(std::int64_t at) {
   for (auto& [name, one] : processes_) {
     const auto found = unusable_.find(name);
     if (found == unusable_.end()) {
-      if (one.unusable) change(name, Standing::Up, "", at);
-    } else if (one.standing == Standing::Up) {
-      change(name, Standing::Away, found->second, at);
+      if (one.unusable) change(name, ProcessStatus::Up, "", at);
+    } else if (one.status == ProcessStatus::Up) {
+      change(name, ProcessStatus::Away, found->second, at);
       one.unusable = true;
     }
   }
 }
 
 // Its open absence, which the caller changes; null if there is none, or it is no longer kept.
-Absence* RunPicture::changed_absence(const Process& one) {
+ProcessAbsence* RunPicture::changed_absence(const Process& one) {
   if (!one.open_absence || absences_.empty() || *one.open_absence < absences_.front().id)
     return nullptr;
-  Absence& absence = absences_[static_cast<std::size_t>(*one.open_absence - absences_.front().id)];
+  ProcessAbsence& absence =
+      absences_[static_cast<std::size_t>(*one.open_absence - absences_.front().id)];
   absence.changed = ++version_;
   return &absence;
 }
@@ -266,7 +267,7 @@ void RunPicture::take_client_record(std::string_view text) {
   heard_.clients = at;
   if (type == record::KeyLine::kType) {
     const auto made = line.read<record::KeyLine>();
-    count(Step::Asked, at);
+    count(PaymentStep::Asked, at);
     if (!made.replaces.empty()) asked_.erase(name_of(made.replaces));
     if (asked_.size() < kMaxOpenPayments)
       asked_[name_of(made.key)] = {at, at};
@@ -286,9 +287,9 @@ void RunPicture::take_client_record(std::string_view text) {
 
 void RunPicture::take_answer(record::FieldReader& line, std::int64_t at) {
   const auto answer = line.read<record::AnswerLine>();
-  const std::int64_t status = answer.status;  // 0: no answer came
-  const std::string_view told = answer.told;  // where the status does not say it
-  const bool unknown = told.empty() ? status == 0 || status >= 500 : told == "unknown";
+  const std::int64_t status = answer.status;        // 0: no answer came
+  const std::string_view outcome = answer.outcome;  // where the status does not say it
+  const bool unknown = outcome.empty() ? status == 0 || status >= 500 : outcome == "unknown";
   note_outcome(at, unknown);
   const auto create = creates_.find(line.read<record::RequestEnd>().op);
   if (create == creates_.end()) return;
@@ -296,21 +297,21 @@ void RunPicture::take_answer(record::FieldReader& line, std::int64_t at) {
   creates_.erase(create);
   const auto asked = asked_.find(key);
   if (asked == asked_.end()) return;  // a duplicate's answer
-  if (unknown) return count(status == 0 ? Step::NoAnswer : Step::TurnedAway, at);
-  if (told.empty() ? status < 300 : told == "accepted") return accepted(key, answer.id, at);
-  count(Step::Refused, at);
+  if (unknown) return count(status == 0 ? PaymentStep::NoAnswer : PaymentStep::TurnedAway, at);
+  if (outcome.empty() ? status < 300 : outcome == "accepted") return accepted(key, answer.id, at);
+  count(PaymentStep::Refused, at);
   asked_.erase(asked);
 }
 
 void RunPicture::accepted(std::uint64_t key, std::string_view id, std::int64_t at) {
   const std::int64_t took = at - asked_.at(key).intended_us;
   asked_.erase(key);
-  count(Step::Accepted, at);
+  count(PaymentStep::Accepted, at);
   last_accepted_us_ = std::max(last_accepted_us_, at);
   series_.at(at).latencies.add(took);
   if (Bucket* second = recent_.at(at)) second->latencies.add(took);
   const std::string phase = phases_.empty() ? "" : phases_.back().name;
-  if (phase == kUndisturbed) undisturbed_.add(took);
+  if (phase == kBaselinePhase) baseline_.add(took);
   if (phase == "disturbed") disturbed_.add(took);
   newest_ms_.push_back(static_cast<double>(took) / 1000.0);
   if (newest_ms_.size() > kLatencyWindow) newest_ms_.pop_front();
@@ -319,10 +320,10 @@ void RunPicture::accepted(std::uint64_t key, std::string_view id, std::int64_t a
   const auto early = early_.find(payment);
   const Early seen = early == early_.end() ? Early() : early->second;
   early_.erase(payment);
-  if (seen.is_signed) count(Step::Signed, at);
+  if (seen.is_signed) count(PaymentStep::Signed, at);
   if (seen.sent) {
     last_sent_us_ = std::max(last_sent_us_, seen.at_us);
-    count(Step::Sent, at);
+    count(PaymentStep::Sent, at);
   } else if (accepted_.size() < kMaxOpenPayments) {
     accepted_[payment] = {at, seen.is_signed};
   } else {
@@ -342,10 +343,10 @@ void RunPicture::take_step(record::FieldReader& line, std::int64_t at, bool sent
   const std::uint64_t payment = name_of(line.text("withdrawal_id"));
   const auto found = accepted_.find(payment);
   if (found == accepted_.end()) return remember_early(payment, at, sent);
-  if (!found->second.is_signed) count(Step::Signed, at);
+  if (!found->second.is_signed) count(PaymentStep::Signed, at);
   found->second.is_signed = true;
   if (!sent) return;
-  count(Step::Sent, at);
+  count(PaymentStep::Sent, at);
   last_sent_us_ = std::max(last_sent_us_, at);
   accepted_.erase(found);
 }
@@ -353,9 +354,9 @@ void RunPicture::take_step(record::FieldReader& line, std::int64_t at, bool sent
 // Its client does not know yet that it was accepted; or it is sent once more, and counts no more.
 void RunPicture::remember_early(std::uint64_t payment, std::int64_t at, bool sent) {
   const auto [seen, made] = early_.try_emplace(payment, Early{at, false, false});
-  if (!with_clients_ && !seen->second.is_signed) count(Step::Signed, at);
+  if (!with_clients_ && !seen->second.is_signed) count(PaymentStep::Signed, at);
   if (!with_clients_ && sent && !seen->second.sent) {
-    count(Step::Sent, at);
+    count(PaymentStep::Sent, at);
     last_sent_us_ = std::max(last_sent_us_, at);
   }
   seen->second.is_signed = true;
@@ -378,7 +379,7 @@ void RunPicture::take_block(record::FieldReader& line, std::int64_t at) {
   const auto payments = static_cast<std::uint32_t>(line.integer("payments"));
   while (!blocks_.empty() && blocks_.back().height >= height) blocks_.pop_back();
   blocks_.push_back({height, payments});
-  count(Step::Confirmed, at, payments);
+  count(PaymentStep::Confirmed, at, payments);
   if (blocks_.size() <= kMaxBlocksKept) return;
   buried_ += blocks_.front().payments;
   blocks_.pop_front();

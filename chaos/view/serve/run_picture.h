@@ -22,11 +22,11 @@
 
 namespace roulette::chaos::view::serve {
 
-enum class Standing : std::uint8_t { Starting, Up, Away, Ended };
-[[nodiscard]] const char* standing_name(Standing standing);
+enum class ProcessStatus : std::uint8_t { Starting, Up, Away, Ended };
+[[nodiscard]] const char* process_status_name(ProcessStatus status);
 
 struct Process {
-  Standing standing = Standing::Starting;
+  ProcessStatus status = ProcessStatus::Starting;
   std::int64_t since_us = 0;
   std::string why;  // of its absence
   std::uint64_t absences = 0, unasked_exits = 0;
@@ -44,10 +44,10 @@ struct HealthChange {
   std::uint32_t threshold = 0, signers = 0;  // 0: not known
 };
 
-struct Absence {
+struct ProcessAbsence {
   std::uint64_t id = 0;  // from 1
   std::string name, why;
-  Standing standing = Standing::Away;
+  ProcessStatus status = ProcessStatus::Away;
   std::int64_t from_us = 0;
   std::optional<std::int64_t> to_us;
   std::uint64_t changed = 0;  // the picture's version then
@@ -60,7 +60,7 @@ struct Settings {
   std::uint32_t duration_s = 0;
 };
 
-struct Phase {
+struct PhaseStart {
   std::string name;
   std::int64_t at_us = 0;
 };
@@ -88,10 +88,10 @@ class RunPicture {
   [[nodiscard]] std::int64_t taken_us() const { return taken_us_; }
   [[nodiscard]] const Heard& heard() const { return heard_; }
   [[nodiscard]] const std::map<std::string, Process>& processes() const { return processes_; }
-  [[nodiscard]] const std::deque<Absence>& absences() const { return absences_; }
+  [[nodiscard]] const std::deque<ProcessAbsence>& absences() const { return absences_; }
   [[nodiscard]] std::uint64_t absences_left_out() const { return absences_left_out_; }
   [[nodiscard]] const std::deque<HealthChange>& health() const { return health_; }
-  [[nodiscard]] const std::vector<Phase>& phases() const { return phases_; }
+  [[nodiscard]] const std::vector<PhaseStart>& phases() const { return phases_; }
   [[nodiscard]] const std::string& not_started() const { return not_started_; }  // why, or empty
   [[nodiscard]] const std::string& alarm() const { return alarm_; }  // the first, or empty
   [[nodiscard]] std::optional<std::int64_t> load_begin_us() const { return load_begin_us_; }
@@ -102,7 +102,7 @@ class RunPicture {
   // Grows with every change of who is up or of the phase.
   [[nodiscard]] std::uint64_t version() const { return version_; }
 
-  [[nodiscard]] std::uint64_t total(Step step) const;
+  [[nodiscard]] std::uint64_t total(PaymentStep step) const;
   [[nodiscard]] std::uint64_t settled_below(std::uint32_t depth) const;
   [[nodiscard]] std::uint32_t height() const { return blocks_.empty() ? 0 : blocks_.back().height; }
   [[nodiscard]] bool knows_blocks() const { return last_block_index_ > 0; }
@@ -115,9 +115,9 @@ class RunPicture {
   [[nodiscard]] std::uint64_t given_up() const { return given_up_; }  // not followed any more
   [[nodiscard]] std::int64_t last_sent_us() const { return last_sent_us_; }
   [[nodiscard]] std::int64_t last_accepted_us() const { return last_accepted_us_; }
-  [[nodiscard]] const Latencies& undisturbed() const { return undisturbed_; }
+  [[nodiscard]] const Latencies& baseline() const { return baseline_; }
   [[nodiscard]] const Latencies& disturbed() const { return disturbed_; }
-  [[nodiscard]] std::optional<double> usual_per_s(Step step) const;
+  [[nodiscard]] std::optional<double> usual_per_s(PaymentStep step) const;
   // As the load's stop rules have them (chaos/engine/load/load.h).
   [[nodiscard]] double error_rate() const;
   [[nodiscard]] double p99_ms() const;
@@ -140,7 +140,7 @@ class RunPicture {
   };
 
   [[nodiscard]] std::int64_t since_begin(std::int64_t t_us);
-  void count(Step step, std::int64_t at_us, std::uint32_t number = 1);
+  void count(PaymentStep step, std::int64_t at_us, std::uint32_t number = 1);
   void take_tool_event(std::string_view event, record::FieldReader& line, std::int64_t at_us);
   void take_exit(const record::ExitedEvent& exited, std::int64_t at_us);
   void take_fault(const record::FaultEvent& fault, std::int64_t at_us);
@@ -152,11 +152,11 @@ class RunPicture {
   void remember_early(std::uint64_t id, std::int64_t at_us, bool sent);
   void note_outcome(std::int64_t at_us, bool error);
   void enter_phase(const std::string& name, std::int64_t at_us);
-  void change(const std::string& name, Standing standing, const std::string& why,
+  void change(const std::string& name, ProcessStatus status, const std::string& why,
               std::int64_t at_us);
   void leave(const std::string& name, const std::string& why, std::int64_t at_us);
   void mark_unusable(std::int64_t at_us);
-  Absence* changed_absence(const Process& process);
+  ProcessAbsence* changed_absence(const Process& process);
   Process* process(const std::string& name, std::int64_t at_us);
 
   bool with_clients_;
@@ -164,11 +164,11 @@ class RunPicture {
   std::int64_t begin_us_ = 0, begin_wall_us_ = 0, last_us_ = 0, taken_us_ = 0;
   Heard heard_;
   std::map<std::string, Process> processes_;
-  std::deque<Absence> absences_;
+  std::deque<ProcessAbsence> absences_;
   std::uint64_t next_absence_ = 1, absences_left_out_ = 0, version_ = 0;
   std::deque<HealthChange> health_;
   std::map<std::string, std::string> unusable_;  // by the last `health` event, with why
-  std::vector<Phase> phases_;
+  std::vector<PhaseStart> phases_;
   std::string not_started_, alarm_;
   std::optional<std::int64_t> load_begin_us_;
   std::optional<Settings> settings_;
@@ -188,7 +188,7 @@ class RunPicture {
   std::uint64_t buried_ = 0;  // payments of blocks that are no longer kept
   std::int64_t last_block_index_ = 0;
   std::int64_t last_sent_us_ = 0, last_accepted_us_ = 0;
-  Latencies undisturbed_, disturbed_;
+  Latencies baseline_, disturbed_;
   std::deque<double> newest_ms_;
   std::deque<std::pair<std::int64_t, bool>> outcomes_;  // of the last second; true: an error
 };

@@ -24,7 +24,7 @@ class Latencies {
 };
 
 // In the order of a payment's way, and what may keep it from going on.
-enum class Step : std::uint8_t {
+enum class PaymentStep : std::uint8_t {
   Asked,       // a client made its key
   Accepted,    // a client was told so, for good
   Signed,      // the ledger holds its signatures
@@ -35,10 +35,10 @@ enum class Step : std::uint8_t {
   NoAnswer,    // likewise
 };
 inline constexpr std::size_t kSteps = 8;
-using Counts = std::array<std::uint32_t, kSteps>;
+using StepCounts = std::array<std::uint32_t, kSteps>;
 
 struct Bucket {
-  Counts counts{};
+  StepCounts counts{};
   Latencies latencies;  // request to acceptance, of what was accepted in it
   void add(const Bucket& other);
 };

@@ -76,7 +76,7 @@ void Viewers::look() {
     if (one->run.done()) continue;
     if (one->run.look())
       wait = std::min(wait, one->run.state() == RunState::Live ? kCatchUpLive : kCatchUpEnded);
-    tell(*one);
+    send_news(*one);
   }
   const Instant end = loop_.now();
   if (wait == kLookInterval)
@@ -84,18 +84,18 @@ void Viewers::look() {
   if (!runs_.empty()) timer_.arm(end + wait);
 }
 
-void Viewers::tell(Watched& one) {
+void Viewers::send_news(Watched& one) {
   if (one.viewers.empty()) return;
   const Instant now = loop_.now();
   const bool done = one.run.done();
-  const bool moved = one.run.caught_up() && one.run.picture().version() != one.told_of.version;
-  if (!done && !moved && now < one.told + kNewsInterval) return;
-  const bool whole = done || now >= one.told_whole + kWholeInterval;
-  const std::string news = event_of(one.run.as_json(now, whole ? Seen() : one.told_of));
+  const bool moved = one.run.caught_up() && one.run.picture().version() != one.sent_state.version;
+  if (!done && !moved && now < one.sent + kNewsInterval) return;
+  const bool whole = done || now >= one.sent_in_full + kFullUpdateInterval;
+  const std::string news = event_of(one.run.as_json(now, whole ? ViewerState() : one.sent_state));
   std::erase_if(one.viewers, [&](const auto& viewer) { return !viewer->send(news); });
-  one.told = now;
-  if (whole) one.told_whole = now;
-  one.told_of = one.run.everything_seen();
+  one.sent = now;
+  if (whole) one.sent_in_full = now;
+  one.sent_state = one.run.everything_seen();
   if (done) one.viewers.clear();  // what was sent still arrives
 }
 

@@ -35,13 +35,13 @@ class Viewers {
     explicit Watched(const std::filesystem::path& dir) : run(dir) {}
     WatchedRun run;
     std::vector<std::unique_ptr<runtime::LongAnswer>> viewers;
-    Instant asked, told, told_whole;
-    Seen told_of;
+    Instant asked, sent, sent_in_full;
+    ViewerState sent_state;
   };
   Watched* watched(const std::filesystem::path& run_dir);
   bool make_room();
   void look();
-  void tell(Watched& one);
+  void send_news(Watched& one);
   [[nodiscard]] std::size_t viewers() const;
 
   runtime::EventLoop& loop_;

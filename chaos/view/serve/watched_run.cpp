@@ -161,7 +161,7 @@ bool WatchedRun::look() {
   return state_ != RunState::Live && look();
 }
 
-Seen WatchedRun::everything_seen() const {
+ViewerState WatchedRun::everything_seen() const {
   return {picture_.version(), picture_.series().width_us()};
 }
 

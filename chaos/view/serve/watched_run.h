@@ -25,7 +25,7 @@ enum class RunState : std::uint8_t { Live, Finished, Broken };  // Broken: ended
 [[nodiscard]] RunState state_of(const std::filesystem::path& run_dir);
 
 // What a viewer has already.
-struct Seen {
+struct ViewerState {
   std::uint64_t version = 0;      // of who is up
   std::int64_t series_width = 0;  // microseconds
 };
@@ -42,9 +42,9 @@ class WatchedRun {
   [[nodiscard]] bool done() const { return state_ != RunState::Live && caught_up_; }
   [[nodiscard]] const RunPicture& picture() const { return picture_; }
 
-  [[nodiscard]] Seen everything_seen() const;
+  [[nodiscard]] ViewerState everything_seen() const;
   // What changed since `seen`, by default all of it; `now` is CLOCK_MONOTONIC.
-  [[nodiscard]] nlohmann::ordered_json as_json(Instant now, const Seen& seen = {}) const;
+  [[nodiscard]] nlohmann::ordered_json as_json(Instant now, const ViewerState& seen = {}) const;
 
  private:
   struct Source {

@@ -40,16 +40,16 @@ const json& member(const json& object, const char* name) {
   return found == object.end() ? missing : *found;
 }
 
-std::optional<Told> told_of(const json& outcome) {
-  if (outcome == "ok") return Told::Accepted;
-  if (outcome == "refused") return Told::Refused;
-  return outcome == "unknown" ? std::optional(Told::Unknown) : std::nullopt;
+std::optional<ReplyOutcome> reply_outcome_of(const json& outcome) {
+  if (outcome == "ok") return ReplyOutcome::Accepted;
+  if (outcome == "refused") return ReplyOutcome::Refused;
+  return outcome == "unknown" ? std::optional(ReplyOutcome::Unknown) : std::nullopt;
 }
 
 // Empty: nothing.
 std::string answer_defect(const json& answer, bool is_status) {
-  const std::optional<Told> told = told_of(member(answer, "outcome"));
-  if (!told) return R"(an `outcome` other than "ok", "refused" or "unknown")";
+  const std::optional<ReplyOutcome> meaning = reply_outcome_of(member(answer, "outcome"));
+  if (!meaning) return R"(an `outcome` other than "ok", "refused" or "unknown")";
   const json &handle = member(answer, "handle"), &error = member(answer, "error");
   if (!handle.is_null() &&
       (!handle.is_string() || handle.get_ref<const std::string&>().size() > kMaxHandleBytes))
@@ -57,7 +57,7 @@ std::string answer_defect(const json& answer, bool is_status) {
            " bytes";
   if (!error.is_null() && !error.is_string()) return "an `error` that is not a string";
   const json& state = member(member(answer, "result"), "state");
-  if (is_status && told == Told::Accepted && state != "paid" && state != "failed" &&
+  if (is_status && meaning == ReplyOutcome::Accepted && state != "paid" && state != "failed" &&
       state != "open")
     return R"(a `result.state` other than "paid", "failed" or "open")";
   return "";
@@ -74,8 +74,8 @@ class DriverClient final : public ServiceClient {
         keeps_handles_(plan.status.has_value()) {}
 
   Status start(const std::string& log);
-  void submit(std::size_t endpoint, const Call& call, Replied done) override;
-  void ask_status(std::size_t /*endpoint*/, const Call& call, Replied done) override {
+  void submit(std::size_t endpoint, const ServiceCall& call, Replied done) override;
+  void ask_status(std::size_t /*endpoint*/, const ServiceCall& call, Replied done) override {
     if (const std::string why = why_not_now(); !why.empty())
       return not_sent_.report(why, std::move(done));
     send("status", call, std::move(done));
@@ -88,7 +88,7 @@ class DriverClient final : public ServiceClient {
 
  private:
   std::string why_not_now() const;
-  void send(const std::string& operation, const Call& call, Replied done);
+  void send(const std::string& operation, const ServiceCall& call, Replied done);
   void on_line(std::string_view line);
   void on_greeting(const json& greeting);
   void on_answer(json& answer);
@@ -144,7 +144,7 @@ std::string DriverClient::why_not_now() const {
   return std::to_string(kMaxOpenCalls) + " requests are waiting for the driver";
 }
 
-void DriverClient::submit(std::size_t /*endpoint*/, const Call& call, Replied done) {
+void DriverClient::submit(std::size_t /*endpoint*/, const ServiceCall& call, Replied done) {
   std::string why = why_not_now();
   if (why.empty() && !can_repeat_ && !sent_.insert(call.key).second)
     why = "the driver does not have `idempotent: true`, so each order is sent only once";
@@ -152,7 +152,7 @@ void DriverClient::submit(std::size_t /*endpoint*/, const Call& call, Replied do
   send(operation_, call, std::move(done));
 }
 
-void DriverClient::send(const std::string& operation, const Call& call, Replied done) {
+void DriverClient::send(const std::string& operation, const ServiceCall& call, Replied done) {
   json request{{"id", ++last_id_}, {"op", operation}, {"timeout_ms", driver_.timeout_ms}};
   json& arguments = request["args"];
   arguments["id"] = call.key;
@@ -200,12 +200,12 @@ void DriverClient::on_answer(json& answer) {
   const OpenCall call = std::move(found->second);
   open_.erase(found);
   Reply reply;
-  reply.told = told_of(member(answer, "outcome")).value_or(Told::Unknown);
+  reply.outcome = reply_outcome_of(member(answer, "outcome")).value_or(ReplyOutcome::Unknown);
   if (const json& handle = member(answer, "handle"); handle.is_string()) {
     if (keeps_handles_) handles_.emplace(call.key, handle.get<std::string>());
     reply.handle = quote(handle.get<std::string>());
   }
-  if (reply.told != Told::Accepted) {
+  if (reply.outcome != ReplyOutcome::Accepted) {
     const json& error = member(answer, "error");
     reply.problem =
         error.is_string() ? quote(error.get<std::string>()) : "the driver gave no reason";

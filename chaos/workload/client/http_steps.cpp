@@ -45,7 +45,7 @@ struct Attempt {
   ServiceClient::Replied done;
 };
 
-RequestValues values_of(const Call& call) {
+RequestValues values_of(const ServiceCall& call) {
   RequestValues out{{"id", call.key}};
   for (const auto& [name, value] : call.values) {
     const auto* const text = std::get_if<std::string>(&value);
@@ -99,9 +99,9 @@ Result<HttpResponse> with_valid_status(Result<HttpResponse> response) {
                std::to_string(response->status) + " is not a valid HTTP status"};
 }
 
-Reply reply_of(HttpResponse& response, json body, Told told, std::string problem) {
+Reply reply_of(HttpResponse& response, json body, ReplyOutcome outcome, std::string problem) {
   Reply out;
-  out.told = told;
+  out.outcome = outcome;
   out.status = response.status;
   out.is_json = !body.is_discarded();
   out.result = out.is_json ? std::move(body) : json(std::move(response.body));
@@ -112,8 +112,8 @@ Reply reply_of(HttpResponse& response, json body, Told told, std::string problem
 class HttpSteps final : public ServiceClient {
  public:
   HttpSteps(runtime::EventLoop& loop, experiment::ClientPlan plan, ClientOptions options);
-  void submit(std::size_t endpoint, const Call& call, Replied done) override;
-  void ask_status(std::size_t endpoint, const Call& call, Replied done) override;
+  void submit(std::size_t endpoint, const ServiceCall& call, Replied done) override;
+  void ask_status(std::size_t endpoint, const ServiceCall& call, Replied done) override;
   std::string quote(const std::string& text) override { return quoted_line(text, secrets({}, {})); }
 
  private:
@@ -190,7 +190,7 @@ std::string HttpSteps::why_not_again(const Progress& progress) const {
          "{id} to it, or `idempotent: true` if repeating it is safe";
 }
 
-void HttpSteps::submit(std::size_t endpoint, const Call& call, Replied done) {
+void HttpSteps::submit(std::size_t endpoint, const ServiceCall& call, Replied done) {
   if (attempts_.size() >= kMaxOpenCalls)
     return not_sent_.report(std::to_string(kMaxOpenCalls) + " requests are waiting for a response",
                             std::move(done));
@@ -253,28 +253,29 @@ void HttpSteps::on_error(Attempt& attempt, const Error& error) {
 
 void HttpSteps::on_response(Attempt& attempt, HttpResponse& response, const Secrets& sent) {
   json body = parse_shallow<json>(response.body);
-  Told told = response_meaning(plan_, attempt.step, response, body, attempt.poll.has_value());
+  ReplyOutcome outcome =
+      response_meaning(plan_, attempt.step, response, body, attempt.poll.has_value());
   const experiment::JsonTests& until = plan_.step(attempt.step).until;
   std::string problem;
-  if (told == Told::Accepted && !until.empty() && !all_hold(until, body)) {
+  if (outcome == ReplyOutcome::Accepted && !until.empty() && !all_hold(until, body)) {
     if (poll_again(attempt)) return;
-    told = Told::Unknown;
+    outcome = ReplyOutcome::Unknown;
     problem = "`until` did not hold within timeout_ms: ";
   }
-  if (told == Told::Accepted) {
+  if (outcome == ReplyOutcome::Accepted) {
     const Status completed = complete_step(attempt, body);
     if (completed && attempt.step < plan_.steps()) return begin_step(attempt);
-    if (completed) return finish(attempt, reply_of(response, std::move(body), told, ""));
+    if (completed) return finish(attempt, reply_of(response, std::move(body), outcome, ""));
     // Without the body: it may have the credential that was to be saved.
     problem = step_label(attempt) + completed.error().message;
-    return finish(attempt, reply_of(response, std::move(body), Told::Unknown, problem));
+    return finish(attempt, reply_of(response, std::move(body), ReplyOutcome::Unknown, problem));
   }
   RequestValues values = attempt.values;  // and those that this step would have saved
   for (const auto& [name, pointer] : plan_.step(attempt.step).save) {
     if (const Result<std::string> value = saved_value(body, pointer)) values.emplace(name, *value);
   }
   problem = step_label(attempt) + problem + error_text(response, secrets(sent, values));
-  finish(attempt, reply_of(response, std::move(body), told, problem));
+  finish(attempt, reply_of(response, std::move(body), outcome, problem));
 }
 
 bool HttpSteps::poll_again(Attempt& attempt) {
@@ -313,7 +314,7 @@ void HttpSteps::finish(Attempt& attempt, Result<Reply> reply) {
   done(reply);
 }
 
-void HttpSteps::ask_status(std::size_t endpoint, const Call& call, Replied done) {
+void HttpSteps::ask_status(std::size_t endpoint, const ServiceCall& call, Replied done) {
   ROULETTE_ASSERT(plan_.status.has_value());
   RequestValues values = values_of(call);
   if (const auto found = progress_.find(call.key); found != progress_.end())
@@ -335,7 +336,8 @@ void HttpSteps::ask_status(std::size_t endpoint, const Call& call, Replied done)
     const bool success = response->status / 100 == 2;
     const bool plain = success && !body.is_discarded() && !reports_error(body);
     const std::string problem = plain ? "" : error_text(*response, secrets(sent, values));
-    done(reply_of(*response, std::move(body), success ? Told::Accepted : Told::Unknown, problem));
+    done(reply_of(*response, std::move(body),
+                  success ? ReplyOutcome::Accepted : ReplyOutcome::Unknown, problem));
   });
 }
 

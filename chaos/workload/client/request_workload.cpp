@@ -56,7 +56,7 @@ Status RequestWorkload::first_operation(ExtraOperations& extra, const targets::S
     const auto is_over = [&] { return response->has_value() || cancelled(); };
     static_cast<void>(loop_.run_until(is_over, kFirstOperationLimit));
     const Result<Answer> answer = response->value_or(Error{ErrorKind::Network, "timed out"});
-    if (answer && answer->told == Told::Accepted) return {};
+    if (answer && answer->outcome == ReplyOutcome::Accepted) return {};
     if (loop_.now() >= until || loop_.run_until(cancelled, kFirstOperationPause))
       return no_operation_accepted(answer);
   }
@@ -87,7 +87,7 @@ Status RequestWorkload::export_records(const targets::Say& /*say*/) {
 
 void RequestWorkload::send_check(RecordFields payload, std::function<void(bool)> done) {
   send_extra("check", std::move(payload), [done = std::move(done)](const Result<Answer>& answer) {
-    done(answer && answer->told == Told::Accepted);
+    done(answer && answer->outcome == ReplyOutcome::Accepted);
   });
 }
 
@@ -104,8 +104,8 @@ void RequestWorkload::submit(std::size_t endpoint, const Operation& operation, A
   if (system_.plan().sequence) first_sent_.emplace(operation.key, loop_.now());
   const auto take = [this, operation, done = std::move(done)](const Result<Reply>& reply) {
     if (!reply) return done(reply.error());
-    Answer answer{reply->told, reply->status, reply->handle, "", reply->problem, {}};
-    if (reply->told != Told::Accepted) return done(answer);
+    Answer answer{reply->outcome, reply->status, reply->handle, "", reply->problem, {}};
+    if (reply->outcome != ReplyOutcome::Accepted) return done(answer);
     answer.result = accepted(operation, *reply);
     if (const auto first = first_sent_.find(operation.key); first != first_sent_.end())
       outcomes_.newest_success =

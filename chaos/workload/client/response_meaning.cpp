@@ -140,8 +140,9 @@ bool reports_error(const json& body) {
   return any_response(body, is_rpc_error) || has_member(body, is_error_member);
 }
 
-Told response_meaning(const experiment::ClientPlan& plan, std::size_t step,
-                      const runtime::HttpResponse& response, const json& body, bool polled) {
+ReplyOutcome response_meaning(const experiment::ClientPlan& plan, std::size_t step,
+                              const runtime::HttpResponse& response, const json& body,
+                              bool polled) {
   const auto listed = [&](List list, bool tests_body) {
     return std::ranges::any_of(plan.answer_rules, [&](const experiment::AnswerRule& rule) {
       return rule.list == list && rule.tests_body() == tests_body &&
@@ -149,22 +150,24 @@ Told response_meaning(const experiment::ClientPlan& plan, std::size_t step,
     });
   };
   const bool accepted = listed(List::Accepted, true), refused = listed(List::Refused, true);
-  if (listed(List::Unknown, true) || (accepted && refused)) return Told::Unknown;
-  if (accepted) return Told::Accepted;
-  if (refused) return Told::Refused;
-  if (listed(List::Unknown, false)) return Told::Unknown;
+  if (listed(List::Unknown, true) || (accepted && refused)) return ReplyOutcome::Unknown;
+  if (accepted) return ReplyOutcome::Accepted;
+  if (refused) return ReplyOutcome::Refused;
+  if (listed(List::Unknown, false)) return ReplyOutcome::Unknown;
   if (listed(List::Refused, false)) {
     // A 404 or 409 for a later step or poll does not show that the earlier ones had no effect.
     const bool under_way = is_under_way(plan, polled ? step + 1 : step);
-    return plan.operation.harmless_to_repeat || !under_way ? Told::Refused : Told::Unknown;
+    return plan.operation.harmless_to_repeat || !under_way ? ReplyOutcome::Refused
+                                                           : ReplyOutcome::Unknown;
   }
   const experiment::RequestStep& request = plan.step(step);
   const bool success = response.status / 100 == 2;
-  if (success && all_hold(request.until, body)) return Told::Accepted;
+  if (success && all_hold(request.until, body)) return ReplyOutcome::Accepted;
   const bool any_success =
       plan.accepted.empty() || step + 1 < plan.steps() || !request.until.empty();
-  if (!listed(List::Accepted, false) && !(success && any_success)) return Told::Unknown;
-  return contradicts_status(plan, request, response, body) ? Told::Unknown : Told::Accepted;
+  if (!listed(List::Accepted, false) && !(success && any_success)) return ReplyOutcome::Unknown;
+  return contradicts_status(plan, request, response, body) ? ReplyOutcome::Unknown
+                                                           : ReplyOutcome::Accepted;
 }
 
 }  // namespace roulette::chaos::workload

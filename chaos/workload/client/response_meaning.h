@@ -19,9 +19,9 @@ namespace roulette::chaos::workload {
 // `body`: the parsed body, discarded if it is not JSON. Accepted means that this step succeeded,
 // or, if its `until` does not hold yet, that it should be polled again. `polled`: this is
 // not the step's first response.
-[[nodiscard]] Told response_meaning(const experiment::ClientPlan& plan, std::size_t step,
-                                    const runtime::HttpResponse& response,
-                                    const nlohmann::json& body, bool polled = false);
+[[nodiscard]] ReplyOutcome response_meaning(const experiment::ClientPlan& plan, std::size_t step,
+                                            const runtime::HttpResponse& response,
+                                            const nlohmann::json& body, bool polled = false);
 
 // Null where the body has nothing at this JSON pointer.
 [[nodiscard]] const nlohmann::json* value_at(const nlohmann::json& body,

@@ -22,17 +22,17 @@
 
 namespace roulette::chaos::workload {
 
-struct Call {
+struct ServiceCall {
   std::string key;              // {id}: the same for all attempts of one operation
   RecordFields values;          // the workload's other placeholders, by name
   bool own_connection = false;  // each HTTP request opens a new connection; a driver ignores it
 };
 
 struct Reply {
-  Told told = Told::Unknown;
+  ReplyOutcome outcome = ReplyOutcome::Unknown;
   int status = 0;      // HTTP; 0 from a driver
   std::string handle;  // the id that the service assigned; may be empty
-  // The last response's body, or the driver's `result`, whatever `told` is. It is untrusted and
+  // The last response's body, or the driver's `result`, whatever `outcome` is. It is untrusted and
   // may contain secrets: see quote(). A body that is not JSON, or is nested too deeply, is a
   // string here, with `is_json` false, and may be invalid UTF-8.
   nlohmann::json result;
@@ -47,9 +47,9 @@ class ServiceClient {
   virtual ~ServiceClient() = default;
 
   // One attempt at the plan's operation. `endpoint` indexes chaos::endpoint_names().
-  virtual void submit(std::size_t endpoint, const Call& call, Replied done) = 0;
+  virtual void submit(std::size_t endpoint, const ServiceCall& call, Replied done) = 0;
   // Asks for its state; the plan must have a `status`. Accepted means that `result` may have it.
-  virtual void ask_status(std::size_t endpoint, const Call& call, Replied done) = 0;
+  virtual void ask_status(std::size_t endpoint, const ServiceCall& call, Replied done) = 0;
 
   // Why this client's results cannot support a pass (its driver died, hangs or broke the
   // protocol); empty if they can. A workload must report it as a problem at the end of the run.

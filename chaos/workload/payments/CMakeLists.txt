@@ -4,6 +4,6 @@ chaos_module(block_hold.cpp chain_fault_queue.cpp chain_faults.cpp kept_chain.cp
   node_controls.cpp node_fault.cpp node_rpc.cpp open_orders.cpp order_outcomes.cpp
   payment_answer.cpp payment_plan.cpp plug_in.cpp recorder.cpp regtest_chain.cpp service_payer.cpp
   system_payments.cpp which_node.cpp explore/broadcasts.cpp explore/payment_cells.cpp
-  explore/payment_follower.cpp judge/system_checkers.cpp judge/system_coverage.cpp
-  judge/system_display.cpp judge/system_records.cpp judge/system_story.cpp
+  explore/payment_follower.cpp judge/payment_timelines.cpp judge/system_checkers.cpp
+  judge/system_coverage.cpp judge/system_display.cpp judge/system_records.cpp
   judge/transaction_nonces.cpp judge/who_was_paid.cpp judge/wording_system.cpp)

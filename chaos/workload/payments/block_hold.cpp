@@ -28,7 +28,7 @@ void BlockHold::begin() {
   if (!enabled()) return;
   if (!current_) {
     hooks_.stop_mining();
-    current_ = Hold{loop_.now().us, 0, hooks_.height(), 0};
+    current_ = MiningHold{loop_.now().us, 0, hooks_.height(), 0};
     orders_left_ = kOrdersInHold;
   }
   allow_orders(kOrdersAfterChange);
@@ -82,7 +82,7 @@ Duration BlockHold::held_since(Instant since) const {
   return microseconds(held_between(past_, since.us, now_us) + active_us);
 }
 
-std::vector<Hold> BlockHold::finish() {
+std::vector<MiningHold> BlockHold::finish() {
   release();
   return past_;
 }

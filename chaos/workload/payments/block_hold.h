@@ -40,7 +40,7 @@ class BlockHold {
   // The time from `since` until now during which blocks were held.
   [[nodiscard]] Duration held_since(Instant since) const;
   // Ends a hold that is still active, and returns all of them.
-  [[nodiscard]] std::vector<Hold> finish();
+  [[nodiscard]] std::vector<MiningHold> finish();
 
  private:
   void look();
@@ -50,8 +50,8 @@ class BlockHold {
   Duration after_recovery_, longest_absence_;
   Hooks hooks_;
   runtime::Timer timer_;
-  std::vector<Hold> past_;
-  std::optional<Hold> current_;
+  std::vector<MiningHold> past_;
+  std::optional<MiningHold> current_;
   Instant last_fault_, next_order_;
   std::optional<Instant> recovered_;
   std::uint32_t orders_left_ = 0;

@@ -53,16 +53,16 @@ Duration OpenOrders::longest_wait() const {
 }
 
 bool OpenOrders::heard(const StatusAnswer& answer) {
-  const auto [known, first] = told_.try_emplace(answer.order, answer.told);
-  return std::exchange(known->second, answer.told) != answer.told || first;
+  const auto [known, first] = reported_.try_emplace(answer.order, answer.reported);
+  return std::exchange(known->second, answer.reported) != answer.reported || first;
 }
 
-std::optional<Told> OpenOrders::told(const Order& order) const {
-  const auto known = told_.find(order.id);
-  return known == told_.end() ? std::nullopt : std::optional(known->second);
+std::optional<PaymentStatus> OpenOrders::reported(const Order& order) const {
+  const auto known = reported_.find(order.id);
+  return known == reported_.end() ? std::nullopt : std::optional(known->second);
 }
 
-Duration OpenOrders::undisturbed_since(Instant since) const {
+Duration OpenOrders::fault_free_since(Instant since) const {
   return running_since(std::max(since, last_recovery_.value_or(since)));
 }
 
@@ -75,8 +75,9 @@ std::vector<Order> OpenOrders::recent() const {
   std::vector<Order> out;
   for (std::size_t i = accepted.size() - std::min(accepted.size(), kRecentOrders);
        i < accepted.size(); ++i) {
-    const auto known = told_.find(accepted[i].id);
-    if (known == told_.end() || known->second == Told::Open) out.push_back(accepted[i]);
+    const auto known = reported_.find(accepted[i].id);
+    if (known == reported_.end() || known->second == PaymentStatus::Open)
+      out.push_back(accepted[i]);
   }
   return out;
 }
@@ -93,10 +94,10 @@ std::vector<Order> OpenOrders::open_now() const {
   for (const Order& order : view_.accepted()) accepted.insert(order.id);
   std::vector<Order> out;
   for (const Order& order : view_.asked()) {
-    const auto known = told_.find(order.id);
-    const bool heard_of = known != told_.end();
-    if (heard_of && known->second == Told::Failed) continue;
-    const bool reported_paid = heard_of && known->second == Told::Paid;
+    const auto known = reported_.find(order.id);
+    const bool heard_of = known != reported_.end();
+    if (heard_of && known->second == PaymentStatus::Failed) continue;
+    const bool reported_paid = heard_of && known->second == PaymentStatus::Paid;
     if (view_.in_block(order) ? has_status_ && !reported_paid
                               : heard_of || accepted.contains(order.id))
       out.push_back(order);

@@ -36,9 +36,10 @@ class OpenOrders {
   // True when the answer differs from the last one for its order, and so should be recorded.
   [[nodiscard]] bool heard(const StatusAnswer& answer);
 
-  [[nodiscard]] std::optional<Told> told(const Order& order) const;  // the newest answer
+  [[nodiscard]] std::optional<PaymentStatus> reported(
+      const Order& order) const;  // the newest answer
   // The time since then, or since the last recovery if that is later, without holds.
-  [[nodiscard]] Duration undisturbed_since(Instant since) const;
+  [[nodiscard]] Duration fault_free_since(Instant since) const;
   // How long a new order may take to reach a block.
   [[nodiscard]] Duration success_limit() const;
 
@@ -71,7 +72,7 @@ class OpenOrders {
   bool has_status_;
   std::optional<Duration> paid_within_;
   Duration wait_for_open_, block_interval_;
-  std::map<std::string, Told> told_;
+  std::map<std::string, PaymentStatus> reported_;
   std::optional<Instant> began_, first_accepted_, first_look_, last_recovery_, last_closed_;
   bool paid_ = false, none_open_ = false, watches_late_ = true;
 };

@@ -38,9 +38,10 @@ Outcomes OrderOutcomes::look() {
     if (followed.settled && !full) continue;
     const State state = view_.state(orders[i]);
     const bool paid = state.offered_sat > 0;
-    const bool failed = state.told == Told::Failed;
+    const bool failed = state.reported == PaymentStatus::Failed;
     const bool owed = state.accepted && !failed && !paid;
-    const bool unreported = has_status_ && state.accepted && paid && state.told != Told::Paid;
+    const bool unreported =
+        has_status_ && state.accepted && paid && state.reported != PaymentStatus::Paid;
     if (paid && followed.owed_since && now - *followed.owed_since >= kLatePayment)
       late_payment_ = now;
     followed.owed_since = owed ? std::optional(followed.owed_since.value_or(now)) : std::nullopt;
@@ -62,10 +63,10 @@ void OrderOutcomes::check(const Order& order, const State& state, const Followed
   const std::string name = "order " + order.id;
   if (state.offered_sat > order.amount_sat) {
     violation_ = name + " was paid more than its amount";
-  } else if (state.offered_sat > 0 && state.told == Told::Failed) {
+  } else if (state.offered_sat > 0 && state.reported == PaymentStatus::Failed) {
     violation_ = name + " was paid, and reported as failed";
   } else if (followed.owed_since && lost_after_ &&
-             view_.undisturbed_since(std::max(*followed.owed_since, late_payment_)) >=
+             view_.fault_free_since(std::max(*followed.owed_since, late_payment_)) >=
                  *lost_after_) {
     violation_ = name + " was accepted, and not paid within paid_within_s";
   }

@@ -22,15 +22,15 @@ class OrderOutcomes {
   struct State {
     Instant requested{};
     bool accepted = false, in_block = false;
-    std::optional<Told> told = {};  // the newest answer of `status`
-    std::int64_t offered_sat = 0;   // in blocks and in the mempool
+    std::optional<PaymentStatus> reported = {};  // the newest answer of `status`
+    std::int64_t offered_sat = 0;                // in blocks and in the mempool
   };
   struct View {
     std::function<Instant()> now;
     std::function<const std::vector<Order>&()> asked;
     std::function<State(const Order&)> state;
     // How long the system has worked since then: not before its last recovery, and without holds.
-    std::function<Duration(Instant)> undisturbed_since;
+    std::function<Duration(Instant)> fault_free_since;
   };
   OrderOutcomes(const PayoutPlan& plan, View view);
 

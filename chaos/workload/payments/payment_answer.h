@@ -9,7 +9,7 @@
 namespace roulette::chaos::workload::payments {
 
 // Nothing where the reply has no state: an HTTP error, no JSON, an error in place of the state.
-[[nodiscard]] std::optional<Told> read_status(const experiment::StatusTemplate& status,
-                                              const Reply& reply);
+[[nodiscard]] std::optional<PaymentStatus> read_status(const experiment::StatusTemplate& status,
+                                                       const Reply& reply);
 
 }  // namespace roulette::chaos::workload::payments

@@ -37,22 +37,22 @@ Result<std::unique_ptr<Recorder>> Recorder::create(const std::string& run_dir) {
 }
 
 void Recorder::status(const StatusAnswer& answer) {
-  state_->statuses.write(StatusLine::kKind, answer.at_us,
-                         StatusLine{answer.order, told_name(answer.told)});
+  state_->statuses.write(PaymentStatusLine::kKind, answer.at_us,
+                         PaymentStatusLine{answer.order, payment_status_name(answer.reported)});
 }
 
 void Recorder::message(const record::TapMessage& message) {
   record::write_tap_message(state_->taps, message);
 }
 
-Status Recorder::close(const Chain& chain, std::int64_t at_us) {
+Status Recorder::close(const RecordedChain& chain, std::int64_t at_us) {
   record::RecordWriter& blocks = state_->blocks;
   write_point(blocks, ChainPointLine::kStart, at_us, chain.start);
   for (const Bytes& raw : chain.blocks)
     blocks.write(BlockLine::kKind, at_us, BlockLine{to_hex(raw)});
   for (const std::string& txid : chain.unmined)
     blocks.write(UnminedLine::kKind, at_us, UnminedLine{txid});
-  for (const Hold& hold : chain.holds) {
+  for (const MiningHold& hold : chain.holds) {
     blocks.write(HoldLine::kKind, at_us,
                  HoldLine{hold.from_us, hold.until_us, hold.from_height, hold.until_height});
   }

@@ -167,7 +167,7 @@ struct RegtestChain::State {
     }
   }
 
-  Result<Chain> finish(std::uint32_t depth, Duration limit) {
+  Result<RecordedChain> finish(std::uint32_t depth, Duration limit) {
     end_steady();
     ending = false;
     const Instant deadline = loop.now() + limit;
@@ -186,7 +186,7 @@ struct RegtestChain::State {
     }
     if (last) last = follow();
     if (!last) return last.error().with_context("exporting the chain");
-    Chain out;
+    RecordedChain out;
     out.start = out.tip = kept->start();
     for (const KeptBlock& one : kept->blocks()) {
       out.blocks.push_back(one.raw);
@@ -295,7 +295,7 @@ std::string RegtestChain::trouble() const {
   return state_->trouble;
 }
 
-Result<Chain> RegtestChain::finish(std::uint32_t depth, Duration limit) {
+Result<RecordedChain> RegtestChain::finish(std::uint32_t depth, Duration limit) {
   return state_->finish(depth, limit);
 }
 

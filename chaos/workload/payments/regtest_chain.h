@@ -70,7 +70,7 @@ class RegtestChain {
 
   // Ends the steady mining, gives the node back what it forgot, mines until nothing waits and then
   // `depth` more blocks, and exports. What still waits after `limit` is in `unmined`.
-  [[nodiscard]] Result<Chain> finish(std::uint32_t depth, Duration limit);
+  [[nodiscard]] Result<RecordedChain> finish(std::uint32_t depth, Duration limit);
 
  private:
   struct State;

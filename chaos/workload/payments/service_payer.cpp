@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kStatesAtOnce = 8;
 constexpr std::int64_t kSatPerBitcoin = 100'000'000;
 
-Call call_for(const Order& order) {
+ServiceCall call_for(const Order& order) {
   const std::string amount_btc =
       formatted("%lld.%08lld", static_cast<long long>(order.amount_sat / kSatPerBitcoin),
                 static_cast<long long>(order.amount_sat % kSatPerBitcoin));
@@ -49,23 +49,23 @@ Result<std::unique_ptr<ServicePayer>> ServicePayer::create(runtime::EventLoop& l
 }
 
 void ServicePayer::submit(std::size_t endpoint, const Operation& operation, Answered done) {
-  const workload::Order wanted = order_of(operation);
+  const workload::PayerOrder wanted = order_of(operation);
   const Order order{wanted.key, wanted.address, wanted.amount_sat};
   if (listed_.emplace(order.id, asked_.size()).second) {
     asked_.push_back(order);
     requested_.push_back(loop_.now());
   }
-  Call call = call_for(order);
+  ServiceCall call = call_for(order);
   call.own_connection = operation.own_connection;
-  service_->submit(endpoint, call,
-                   [this, order, done = std::move(done)](const Result<Reply>& reply) {
-                     if (!reply) return done(reply.error());
-                     if (reply->told == workload::Told::Accepted && taken_.insert(order.id).second)
-                       accepted_.push_back(order);
-                     Answer answer = answer_of(*reply);
-                     answer.told = reply->told;
-                     done(answer);
-                   });
+  service_->submit(
+      endpoint, call, [this, order, done = std::move(done)](const Result<Reply>& reply) {
+        if (!reply) return done(reply.error());
+        if (reply->outcome == workload::ReplyOutcome::Accepted && taken_.insert(order.id).second)
+          accepted_.push_back(order);
+        Answer answer = answer_of(*reply);
+        answer.outcome = reply->outcome;
+        done(answer);
+      });
 }
 
 void ServicePayer::ask_state(std::size_t endpoint, const Order& order, Answered done) {
@@ -73,14 +73,16 @@ void ServicePayer::ask_state(std::size_t endpoint, const Order& order, Answered 
                        [this, done = std::move(done)](const Result<Reply>& reply) {
                          if (!reply) return done(reply.error());
                          Answer answer = answer_of(*reply);
-                         const std::optional<Told> told =
+                         const std::optional<PaymentStatus> reported =
                              plan_.status ? read_status(*plan_.status, *reply) : std::nullopt;
-                         if (told) {
-                           answer.state = told_name(*told);
+                         if (reported) {
+                           answer.state = payment_status_name(*reported);
                            answer.problem.clear();
                          }
-                         if (told == Told::Paid) answer.told = workload::Told::Accepted;
-                         if (told == Told::Failed) answer.told = workload::Told::Refused;
+                         if (reported == PaymentStatus::Paid)
+                           answer.outcome = workload::ReplyOutcome::Accepted;
+                         if (reported == PaymentStatus::Failed)
+                           answer.outcome = workload::ReplyOutcome::Refused;
                          done(answer);
                        });
 }
@@ -97,7 +99,7 @@ void ServicePayer::query(std::size_t endpoint, const std::string& key, const std
 
 struct ServicePayer::Round {
   std::vector<Order> orders;
-  std::function<void(const StatusAnswer&)> told;
+  std::function<void(const StatusAnswer&)> reported;
   std::function<void()> done;
   std::size_t urls = 1, next = 0, open = 0;
 };
@@ -110,9 +112,9 @@ void ServicePayer::ask_in_round(const std::shared_ptr<Round>& round, const Order
       return ask_in_round(round, order, (endpoint + 1) % round->urls, tries_left - 1);
     if (has_state) status_endpoint_ = endpoint;
     no_state_[order.id] = answer ? answer->problem : answer.error().message;
-    for (const Told told : kTolds) {
-      if (has_state && answer->state == told_name(told))
-        round->told({order.id, told, loop_.now().us});
+    for (const PaymentStatus reported : kPaymentStatuses) {
+      if (has_state && answer->state == payment_status_name(reported))
+        round->reported({order.id, reported, loop_.now().us});
     }
     --round->open;
     go_on(round);
@@ -133,11 +135,12 @@ void ServicePayer::go_on(const std::shared_ptr<Round>& round) {
 }
 
 void ServicePayer::ask_states(std::vector<Order> orders,
-                              std::function<void(const StatusAnswer&)> told,
+                              std::function<void(const StatusAnswer&)> reported,
                               std::function<void()> done) {
   if (!plan_.status) return loop_.post(std::move(done));
   const std::size_t urls = std::max<std::size_t>(plan_.status->request.urls.size(), 1);
-  go_on(std::make_shared<Round>(Round{std::move(orders), std::move(told), std::move(done), urls}));
+  go_on(std::make_shared<Round>(
+      Round{std::move(orders), std::move(reported), std::move(done), urls}));
 }
 
 }  // namespace roulette::chaos::workload::payments

@@ -40,8 +40,8 @@ class ServicePayer final : public Client {
   }
   [[nodiscard]] bool is_accepted(const Order& order) const { return taken_.contains(order.id); }
   // Asks for the state of these payments, a few at a time, and at each status URL until one
-  // reports it. `told` gets each state, and `done` the end.
-  void ask_states(std::vector<Order> orders, std::function<void(const StatusAnswer&)> told,
+  // reports it. `reported` gets each state, and `done` the end.
+  void ask_states(std::vector<Order> orders, std::function<void(const StatusAnswer&)> reported,
                   std::function<void()> done);
 
   // Why the latest ask_states() got no state for this order; empty if it got one.

@@ -139,7 +139,8 @@ Status SystemPayments::start(const targets::Say& say) {
       ServicePayer::create(loop_, plan_.payment, driver_log_);
   if (!payer) return payer.error();
   payer_ = std::move(payer).value();
-  generator_.emplace(experiment_.workload, seed_, std::vector<std::string>{record::kDoor});
+  generator_.emplace(experiment_.workload, seed_,
+                     std::vector<std::string>{record::kServiceEndpoint});
   watch_orders();
   chain_faults_.emplace(
       loop_, *chain_, plan_,
@@ -168,18 +169,18 @@ void SystemPayments::watch_orders() {
                               [this](const Order& order) { return is_in_block(order); }});
   const auto state_of = [this](const Order& order) {
     return OrderOutcomes::State{payer_->first_requested(order), payer_->is_accepted(order),
-                                is_in_block(order), orders_->told(order),
+                                is_in_block(order), orders_->reported(order),
                                 chain_->offered(order.address)};
   };
-  const auto undisturbed_since = [this](Instant since) {
+  const auto fault_free_since = [this](Instant since) {
     // Only a sequence asks about every open order, and so can tell a lost one from a failed one.
     if (!experiment_.sequence) return Duration{};
-    return system_.is_disturbed() ? Duration{} : orders_->undisturbed_since(since);
+    return system_.is_disturbed() ? Duration{} : orders_->fault_free_since(since);
   };
   outcomes_.emplace(
       plan_, OrderOutcomes::View{[this] { return loop_.now(); },
                                  [this]() -> const std::vector<Order>& { return payer_->asked(); },
-                                 state_of, undisturbed_since});
+                                 state_of, fault_free_since});
 }
 
 // The orders that a hold has room for are left to a sequence.
@@ -318,8 +319,8 @@ Status SystemPayments::last_questions(const targets::Say& say) {
 
 Status SystemPayments::export_records(const targets::Say& say) {
   say("exporting the chain");
-  std::vector<Hold> holds = hold_->finish();
-  Result<Chain> chain = chain_->finish(plan_.chain.confirmations, kChainLimit);
+  std::vector<MiningHold> holds = hold_->finish();
+  Result<RecordedChain> chain = chain_->finish(plan_.chain.confirmations, kChainLimit);
   recorded_ = true;
   gate_.cancel();
   recent_.cancel();

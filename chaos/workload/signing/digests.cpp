@@ -65,7 +65,7 @@ RecordFields Digests::conflicting(const RecordFields& /*payload*/) {
 bool Digests::is_overtaken(const RecordFields& payload, const Answer& answer) const {
   const std::optional<std::int64_t> slot = request_of(payload).slot;
   if (!slot || !next_slot_) return false;
-  if (answer.told == Told::Refused) return *slot + 1 < *next_slot_;
+  if (answer.outcome == ReplyOutcome::Refused) return *slot + 1 < *next_slot_;
   return highest_signed_ && *slot < *highest_signed_;
 }
 

@@ -19,13 +19,13 @@ constexpr std::size_t kRejectionsPerEndpoint = 4;     // in a row; a signer may 
 bool is_rejection(const Result<Answer>& answer) {
   if (!answer.ok()) return false;
   const int status = answer->status;
-  return answer->told == Told::Refused ||
+  return answer->outcome == ReplyOutcome::Refused ||
          (status != 0 && status < 500 && status != 408 && status != 429);
 }
 
 std::string described(const Result<Answer>& answer) {
   if (!answer.ok()) return "no response: " + answer.error().message;
-  std::string out = answer->told == Told::Refused ? "refused" : "an error";
+  std::string out = answer->outcome == ReplyOutcome::Refused ? "refused" : "an error";
   if (answer->status != 0) out += ", HTTP status " + std::to_string(answer->status);
   return answer->problem.empty() ? out : out + ": " + answer->problem;
 }
@@ -37,7 +37,7 @@ Error unsigned_error(const std::string& last, bool has_slot) {
               (has_slot ? ", and that `first_slot` is above every slot used so far" : "")};
 }
 
-const char* likely_cause(const signature::PublicKey& key, const Hash32& digest,
+const char* likely_cause(const signature::VerifyingKey& key, const Hash32& digest,
                          const signature::Signature& signature) {
   if (key.verifies(crypto::sha256(digest), signature))
     return "The signer applied SHA-256 to the digest: send {message_hex} or {message_base64} "
@@ -48,7 +48,7 @@ const char* likely_cause(const signature::PublicKey& key, const Hash32& digest,
          "`test_key`, `scheme` and the address of the signer";
 }
 
-Status verify(const signature::PublicKey& key, const Hash32& digest, const Answer& answer) {
+Status verify(const signature::VerifyingKey& key, const Hash32& digest, const Answer& answer) {
   const auto result = record::unflatten<SigningResult>(answer.result);
   const std::optional<signature::Signature> signature = array_from_hex<64>(result.signature);
   if (!signature)
@@ -66,7 +66,9 @@ struct Attempt {
   SigningRequest request;
   Result<Answer> answer;
   Duration took;
-  [[nodiscard]] bool accepted() const { return answer.ok() && answer->told == Told::Accepted; }
+  [[nodiscard]] bool accepted() const {
+    return answer.ok() && answer->outcome == ReplyOutcome::Accepted;
+  }
 };
 
 Attempt ask(const FirstSignature& first, std::size_t endpoint, Duration limit,

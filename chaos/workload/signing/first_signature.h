@@ -15,7 +15,7 @@ namespace roulette::chaos::workload::signing {
 
 struct FirstSignature {
   runtime::EventLoop& loop;
-  const signature::PublicKey& key;
+  const signature::VerifyingKey& key;
   Digests& digests;
   ExtraOperations& extra;
   std::size_t endpoints;

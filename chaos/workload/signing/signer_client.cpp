@@ -42,7 +42,7 @@ std::string text_of(const json& value) {
   return to_hex(value.get<Bytes>());
 }
 
-std::optional<signature::Signature> decode(const signature::PublicKey& key, const Hash32& digest,
+std::optional<signature::Signature> decode(const signature::VerifyingKey& key, const Hash32& digest,
                                            const std::vector<const json*>& values, bool is_json) {
   const json& first = *values.front();
   if (values.size() == 2)
@@ -71,13 +71,13 @@ std::optional<std::string> joined_commitments(const json& list) {
   return joined(texts, ",");
 }
 
-Call call_of(const std::string& key, const SigningRequest& request) {
+ServiceCall call_of(const std::string& key, const SigningRequest& request) {
   const Bytes message = signature::test_message(request.preimage);
-  Call call{key,
-            {{"digest_hex", to_hex(request.digest)},
-             {"digest_base64", encode_base64(request.digest)},
-             {"message_hex", to_hex(message)},
-             {"message_base64", encode_base64(message)}}};
+  ServiceCall call{key,
+                   {{"digest_hex", to_hex(request.digest)},
+                    {"digest_base64", encode_base64(request.digest)},
+                    {"message_hex", to_hex(message)},
+                    {"message_base64", encode_base64(message)}}};
   if (request.slot) call.values["slot"] = *request.slot;
   return call;
 }
@@ -85,7 +85,7 @@ Call call_of(const std::string& key, const SigningRequest& request) {
 }  // namespace
 
 SignerClient::SignerClient(std::unique_ptr<ServiceClient> service, const SigningPlan& plan,
-                           signature::PublicKey key)
+                           signature::VerifyingKey key)
     : service_(std::move(service)),
       endpoints_(experiment::endpoint_names(plan.client)),
       pointers_text_(joined(plan.signature_at, " and ",
@@ -97,7 +97,7 @@ SignerClient::SignerClient(std::unique_ptr<ServiceClient> service, const Signing
 
 void SignerClient::submit(std::size_t endpoint, const Operation& operation, Answered done) {
   const SigningRequest request = request_of(operation.payload);
-  Call call = call_of(operation.key, request);
+  ServiceCall call = call_of(operation.key, request);
   call.own_connection = operation.own_connection;
   service_->submit(
       endpoint, call,
@@ -114,13 +114,13 @@ void SignerClient::query(std::size_t /*endpoint*/, const std::string& /*key*/,
 
 Answer SignerClient::answer_of(const Reply& reply, const Hash32& digest) {
   SigningResult result = result_of(reply, digest);
-  const Told told = result.signature.empty() ? reply.told : Told::Accepted;
-  return {told, reply.status, reply.handle, "", reply.problem, record::flatten(result)};
+  const ReplyOutcome outcome = result.signature.empty() ? reply.outcome : ReplyOutcome::Accepted;
+  return {outcome, reply.status, reply.handle, "", reply.problem, record::flatten(result)};
 }
 
 SigningResult SignerClient::result_of(const Reply& reply, const Hash32& digest) {
   SigningResult result;
-  const bool succeeded = reply.told == Told::Accepted;
+  const bool succeeded = reply.outcome == ReplyOutcome::Accepted;
   std::vector<const json*> values;
   for (const json::json_pointer& pointer : pointers_)
     values.push_back(value_at(reply.result, pointer));

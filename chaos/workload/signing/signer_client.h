@@ -20,7 +20,7 @@ namespace roulette::chaos::workload::signing {
 class SignerClient final : public Client {
  public:
   SignerClient(std::unique_ptr<ServiceClient> service, const SigningPlan& plan,
-               signature::PublicKey key);
+               signature::VerifyingKey key);
 
   [[nodiscard]] const std::vector<std::string>& endpoints() const override { return endpoints_; }
   void submit(std::size_t endpoint, const Operation& operation, Answered done) override;
@@ -41,7 +41,7 @@ class SignerClient final : public Client {
   std::vector<std::string> endpoints_;
   std::vector<nlohmann::json::json_pointer> pointers_;  // the signature, or r and s
   std::string pointers_text_;
-  signature::PublicKey key_;
+  signature::VerifyingKey key_;
   bool has_driver_;
   bool bad_commitments_ = false;
 };

@@ -160,10 +160,10 @@ bool SigningPlan::uses_slots() const {
   return client.driver ? conflicting_slots || first_slot.has_value() : client.uses("slot");
 }
 
-Result<signature::PublicKey> test_key_of(const SigningPlan& plan) {
+Result<signature::VerifyingKey> test_key_of(const SigningPlan& plan) {
   const std::optional<signature::Scheme> scheme = signature::scheme_named(plan.scheme);
   if (!scheme) return Error{ErrorKind::Usage, "unknown signature scheme '" + plan.scheme + "'"};
-  return signature::PublicKey::parse(*scheme, plan.test_key);
+  return signature::VerifyingKey::parse(*scheme, plan.test_key);
 }
 
 void SigningPlan::set_load_defaults(experiment::WorkloadPlan& load) const {

@@ -58,7 +58,7 @@ struct SigningPlan final : experiment::SystemWorkload {
 [[nodiscard]] experiment::WorkloadKind signing_kind();
 
 // Never an error for a plan without a defect.
-[[nodiscard]] Result<signature::PublicKey> test_key_of(const SigningPlan& plan);
+[[nodiscard]] Result<signature::VerifyingKey> test_key_of(const SigningPlan& plan);
 // `signing` of terms_json(), as a JSON object.
 [[nodiscard]] std::string signing_terms_json(const SigningPlan& plan);
 

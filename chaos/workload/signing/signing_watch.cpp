@@ -17,7 +17,7 @@ constexpr std::size_t kNonceDigits = 64;
 
 class SigningCheck {
  public:
-  explicit SigningCheck(signature::PublicKey key) : key_(std::move(key)) {}
+  explicit SigningCheck(signature::VerifyingKey key) : key_(std::move(key)) {}
 
   void operator()(std::string_view text, const record::Raise& raise) {
     record::FieldReader line = parser_->parse(text);
@@ -28,7 +28,7 @@ class SigningCheck {
         open_[line.read<record::InvokeLine>().op] = {*digest, payload.slot.value_or(-1)};
     } else if (type == record::AnswerLine::kType || type == record::NoAnswerLine::kType) {
       const auto request = open_.extract(line.read<record::RequestEnd>().op);
-      if (request && line.read<record::AnswerLine>().told == "accepted")
+      if (request && line.read<record::AnswerLine>().outcome == "accepted")
         check(request.mapped(), line.read<SigningResult>(), raise);
     }
   }
@@ -57,7 +57,7 @@ class SigningCheck {
       raise({"conflicting-signature", "slot " + slot + " was signed for two digests"});
   }
 
-  signature::PublicKey key_;
+  signature::VerifyingKey key_;
   std::shared_ptr<record::LineParser> parser_ =
       std::make_shared<record::LineParser>();  // a LineCheck is copyable
   std::map<std::uint64_t, Request> open_;      // the load bounds the requests in flight
@@ -66,7 +66,7 @@ class SigningCheck {
 
 }  // namespace
 
-record::LineCheck signing_check(signature::PublicKey key) {
+record::LineCheck signing_check(signature::VerifyingKey key) {
   return SigningCheck(std::move(key));
 }
 

@@ -7,6 +7,6 @@
 namespace roulette::chaos::workload::signing {
 
 // Takes the client history.
-[[nodiscard]] record::LineCheck signing_check(signature::PublicKey key);
+[[nodiscard]] record::LineCheck signing_check(signature::VerifyingKey key);
 
 }  // namespace roulette::chaos::workload::signing

@@ -18,7 +18,7 @@ constexpr std::size_t kMostHeartbeatsInFlight = 128;
 
 }  // namespace
 
-SigningWorkload::SigningWorkload(runtime::EventLoop& loop, SigningSetup setup)
+SigningWorkload::SigningWorkload(runtime::EventLoop& loop, SigningWorkloadSetup setup)
     : loop_(loop), setup_(std::move(setup)), digests_(setup_.run_id, setup_.first_slot) {}
 
 Status SigningWorkload::first_operation(ExtraOperations& extra, const targets::Say& say,
@@ -75,7 +75,7 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
   signer().submit(endpoint, operation,
                   [this, endpoint, sent, slot = request.slot, digest = request.digest,
                    done = std::move(done)](const Result<Answer>& answer) {
-                    const bool is_signed = answer.ok() && answer->told == Told::Accepted;
+                    const bool is_signed = answer.ok() && answer->outcome == ReplyOutcome::Accepted;
                     if (is_signed && slot) digests_.note_signed(*slot);
                     if (conflicts_ && slot) conflicts_->note_answer(endpoint, *slot, sent, answer);
                     if (is_signed) note_signature(sent);
@@ -156,7 +156,8 @@ void SigningWorkload::send_heartbeat(std::size_t tried) {
     extra_->send_once(next_endpoint_++ % count, {"", digests_.extra("heartbeat")},
                       [this, tried, count](const Result<Answer>& answer) {
                         --heartbeats_in_flight_;
-                        const bool failed = !answer.ok() || answer->told != Told::Accepted;
+                        const bool failed =
+                            !answer.ok() || answer->outcome != ReplyOutcome::Accepted;
                         if (failed && tried + 1 < count) send_heartbeat(tried + 1);
                       });
   });

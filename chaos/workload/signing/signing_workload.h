@@ -21,9 +21,9 @@
 
 namespace roulette::chaos::workload::signing {
 
-struct SigningSetup {
+struct SigningWorkloadSetup {
   SigningPlan plan;
-  signature::PublicKey key;
+  signature::VerifyingKey key;
   std::string run_id;
   std::optional<std::int64_t> first_slot;  // nothing: requests have no slot
   double conflict_share = 0;
@@ -33,7 +33,7 @@ struct SigningSetup {
 
 class SigningWorkload : public Workload, private Client {
  public:
-  SigningWorkload(runtime::EventLoop& loop, SigningSetup setup);
+  SigningWorkload(runtime::EventLoop& loop, SigningWorkloadSetup setup);
 
   Status first_operation(ExtraOperations& extra, const targets::Say& say,
                          const std::function<bool()>& cancelled) override;
@@ -51,7 +51,7 @@ class SigningWorkload : public Workload, private Client {
   Duration completion_limit() const override;
 
  protected:
-  [[nodiscard]] const SigningSetup& setup() const { return setup_; }
+  [[nodiscard]] const SigningWorkloadSetup& setup() const { return setup_; }
   // Exists once start() has succeeded.
   [[nodiscard]] virtual Client& signer() const = 0;
   // A part is down, or a fault holds a message.
@@ -74,7 +74,7 @@ class SigningWorkload : public Workload, private Client {
   void send_heartbeat(std::size_t tried);
 
   runtime::EventLoop& loop_;
-  const SigningSetup setup_;
+  const SigningWorkloadSetup setup_;
   Digests digests_;
   ExtraOperations* extra_ = nullptr;  // once the first signature has verified
   std::optional<SlotConflicts> conflicts_;

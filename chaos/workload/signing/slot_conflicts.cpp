@@ -27,8 +27,8 @@ void SlotConflicts::note_answer(std::size_t endpoint, std::int64_t slot, Instant
                                 const Result<Answer>& answer) {
   if (const auto found = in_flight_.find(slot); found != in_flight_.end()) in_flight_.erase(found);
   std::optional<Instant>& suspect_since = endpoints_[endpoint].suspect_since;
-  if (!answer.ok() || answer->told == Told::Unknown) suspect_since = loop_.now();
-  if (!answer.ok() || answer->told != Told::Accepted) return;
+  if (!answer.ok() || answer->outcome == ReplyOutcome::Unknown) suspect_since = loop_.now();
+  if (!answer.ok() || answer->outcome != ReplyOutcome::Accepted) return;
   if (suspect_since && sent > *suspect_since) suspect_since.reset();
   last_signed_.push_back(slot);
   if (last_signed_.size() > kSlotsPerFault) last_signed_.pop_front();
@@ -108,7 +108,7 @@ void SlotConflicts::send_queued() {
     ++queued_in_flight_;
     send(one.endpoint, one.slot, [this, one](const Result<Answer>& answer) {
       --queued_in_flight_;
-      if (answer.ok() && answer->told != Told::Unknown) return send_queued();
+      if (answer.ok() && answer->outcome != ReplyOutcome::Unknown) return send_queued();
       if (one.attempts + 1 < kMostAttempts)
         queue_.push_back({one.slot, one.endpoint, one.attempts + 1});
     });

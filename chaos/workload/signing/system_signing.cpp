@@ -18,8 +18,8 @@ namespace {
 
 class SystemSigning final : public SigningWorkload, public targets::FaultObserver {
  public:
-  SystemSigning(runtime::EventLoop& loop, targets::SystemSubject& system, SigningSetup setup,
-                std::string run_dir, record::RecordWriter taps)
+  SystemSigning(runtime::EventLoop& loop, targets::SystemSubject& system,
+                SigningWorkloadSetup setup, std::string run_dir, record::RecordWriter taps)
       : SigningWorkload(loop, std::move(setup)),
         loop_(loop),
         system_(system),
@@ -79,7 +79,8 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
 };
 
 // The signer remembers ids, digests and slots, so none of them depends on the experiment's seed.
-SigningSetup setup_of(const experiment::Experiment& experiment, signature::PublicKey key) {
+SigningWorkloadSetup setup_of(const experiment::Experiment& experiment,
+                              signature::VerifyingKey key) {
   const SigningPlan& plan = signing_plan(*experiment.system);
   std::random_device random;
   ByteArray<16> id{};
@@ -101,7 +102,7 @@ SigningSetup setup_of(const experiment::Experiment& experiment, signature::Publi
 }  // namespace
 
 Result<std::unique_ptr<Workload>> make_system_signing(const WorkloadContext& context) {
-  Result<signature::PublicKey> key = test_key_of(signing_plan(*context.experiment.system));
+  Result<signature::VerifyingKey> key = test_key_of(signing_plan(*context.experiment.system));
   if (!key) return key.error();
   record::RecordWriter taps;
   if (const Status made = taps.create(context.run_dir, record::kTapsRecord); !made)

@@ -17,13 +17,13 @@ using nlohmann::json;
 constexpr double kStallRate = 200;  // requests a second; a stall then fits the limit in flight
 constexpr Duration kStall = seconds(1);
 
-struct LoadFigures {
+struct LoadMetrics {
   judge::Verdict verdict;
   double outage_ms = 0;
   std::uint64_t late = 0, skipped = 0;  // turns of the generator, as it reported them
 };
 
-void count_turns(const std::string& run_dir, LoadFigures& out) {
+void count_turns(const std::string& run_dir, LoadMetrics& out) {
   std::ifstream history(run_dir + "/history.ndjson");
   for (std::string line; std::getline(history, line);) {
     if (line.find("\"turns\"") == std::string::npos) continue;
@@ -33,7 +33,7 @@ void count_turns(const std::string& run_dir, LoadFigures& out) {
   }
 }
 
-Result<LoadFigures> run_against(MockSigner& mock, double rate_per_s, const BenchOptions& options) {
+Result<LoadMetrics> run_against(MockSigner& mock, double rate_per_s, const BenchOptions& options) {
   const Result<std::string> text = mock.experiment(rate_per_s, options.seconds);
   const Result<experiment::Experiment> experiment =
       text ? experiment::parse_experiment(*text, "load.json") : text.error();
@@ -47,7 +47,7 @@ Result<LoadFigures> run_against(MockSigner& mock, double rate_per_s, const Bench
   if (judged->verdict.verdict != judge::VerdictKind::Pass)
     return Error{ErrorKind::Preflight, "the run against the mock signer did not pass: " +
                                            judged->verdict.summary + " (" + end->run_dir + ")"};
-  LoadFigures out{judged->verdict};
+  LoadMetrics out{judged->verdict};
   judge::Details details = judged->details();
   for (const double ms : details.outages["signing"].ms) out.outage_ms = std::max(out.outage_ms, ms);
   count_turns(end->run_dir, out);
@@ -67,7 +67,7 @@ json compared(std::FILE* to, const char* what, double measured_ms, double true_m
 Result<json> measure_stall(const BenchOptions& options, std::FILE* to) {
   // Half a second after the warm-up, so that the shortest run contains it.
   MockSigner mock(static_cast<std::uint64_t>(kStallRate * 1.5), kStall);
-  const Result<LoadFigures> run = run_against(mock, kStallRate, options);
+  const Result<LoadMetrics> run = run_against(mock, kStallRate, options);
   if (!run) return run.error();
   // A request that is due x ms into the stall waits for the rest of it. The slowest hundredth of n
   // requests are therefore those that were due in its first n / 100 / rate seconds.
@@ -83,7 +83,7 @@ Result<json> measure_stall(const BenchOptions& options, std::FILE* to) {
 
 Result<json> measure_rate(double times, double peak, const BenchOptions& options, std::FILE* to) {
   MockSigner mock(0, {});
-  const Result<LoadFigures> run = run_against(mock, times * peak, options);
+  const Result<LoadMetrics> run = run_against(mock, times * peak, options);
   if (!run) return run.error();
   const judge::Quantiles& latency = run->verdict.withdrawal_disturbed;
   const double answered = static_cast<double>(latency.n - latency.unanswered) / options.seconds;

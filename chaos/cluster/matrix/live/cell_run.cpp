@@ -67,7 +67,7 @@ record::CellResult CellRun::execute() {
       result.reason = "there is no proof that the fault took effect (faults.ndjson, fault " +
                       std::to_string(fault_id_) + ")";
     }
-    for (const ProcessName& name : victims_) result.struck.push_back(name.text());
+    for (const ProcessName& name : victims_) result.victim_names.push_back(name.text());
     result.fault_id = fault_id_;
     result.took_ms = static_cast<double>((c_.session().loop.now() - began).us) / 1000;
     note("end");
@@ -253,7 +253,7 @@ CellRun::Trouble CellRun::disturb_one(Role role, const fault::Fault& fault,
   kill.fault = fault;
   kill.recover = recover;
   kill.over_budget = true;
-  c_.faults().strike(kill, std::nullopt);
+  c_.faults().inject(kill, std::nullopt);
   if (name.role == cell_.point.role) arm(name, remaining_);  // from its next start on
   return {};
 }
@@ -370,9 +370,9 @@ void CellRun::strike() {
   blow.fault = fault_of(cell_.blow);
   blow.recover.how =
       cell_.blow == CellBlow::Pause ? targets::RecoverHow::Continue : targets::RecoverHow::Restart;
-  blow.recover.after_ms = held() ? engine::kRecoverWhenTold : kRestartAfterMs;
+  blow.recover.after_ms = held() ? engine::kRecoverOnRequest : kRestartAfterMs;
   blow.over_budget = true;
-  c_.faults().strike(blow, hit_);
+  c_.faults().inject(blow, hit_);
 }
 
 bool CellRun::gone(const ProcessName& name) const {

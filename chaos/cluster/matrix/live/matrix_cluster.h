@@ -37,7 +37,7 @@ class MatrixCluster final : public engine::RunScript {
 
   // ---- for cells, during drive() ----
   [[nodiscard]] bool interrupted() const { return run_->stopped(); }
-  [[nodiscard]] Session& session() { return *s_; }
+  [[nodiscard]] ClusterSession& session() { return *s_; }
   [[nodiscard]] engine::Load& load() { return run_->load; }
   [[nodiscard]] engine::FaultEngine& faults() { return run_->faults; }
   [[nodiscard]] SessionWatch& watch() { return *watch_; }
@@ -72,7 +72,7 @@ class MatrixCluster final : public engine::RunScript {
   std::function<void()> cells_;
   experiment::Experiment experiment_;
   experiment::Prng prng_;
-  Session* s_ = nullptr;  // the run owns it
+  ClusterSession* s_ = nullptr;  // the run owns it
   const engine::StartedRun* run_ = nullptr;
   std::unique_ptr<SessionWatch> watch_;
   std::unique_ptr<Stranger> stranger_;

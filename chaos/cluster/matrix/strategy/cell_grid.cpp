@@ -71,7 +71,7 @@ Status CellGrid::end_run(const Result<engine::RunEnd>& end) {
     }
     run.cells.push_back(cell);
   }
-  return engine::write_files(run.cells.front().life, {{"cells.json", matrix_json(run)}});
+  return engine::write_files(run.cells.front().run_folder, {{"cells.json", matrix_json(run)}});
 }
 
 Result<int> CellGrid::conclude() {
@@ -93,13 +93,13 @@ void CellGrid::print_summary() const {
       by_reason;  // cells share their run's
   for (const record::CellResult& cell : report_.cells)
     if (cell.status != record::CellStatus::Exercised)
-      by_reason[cell.reason + cell.life].push_back(&cell);
+      by_reason[cell.reason + cell.run_folder].push_back(&cell);
   for (const auto& [key, cells] : by_reason) {
     const record::CellResult& first = *cells.front();
     std::cerr << record::status_name(first.status) << ": " << first.id;
     if (cells.size() > 1) std::cerr << " and " << cells.size() - 1 << " more";
     std::cerr << ": " << first.reason << "\n";
-    if (!first.life.empty()) std::cerr << "  records: " << first.life << "\n";
+    if (!first.run_folder.empty()) std::cerr << "  records: " << first.run_folder << "\n";
   }
   const char* words[] = {"pass", "fail", "inconclusive"};
   std::cerr << words[report_.exit_code()] << ": " << counted(report_.cells.size(), "cell") << ", "

@@ -17,8 +17,8 @@
 namespace roulette::chaos::record {
 
 // How a child process returns a cell.
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(CellResult, id, point, blow, victims, occurrence,
-                                   expected, status, reason, struck, took_ms, scheme)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(CellResult, id, point, fault, victims, occurrence,
+                                   expected, status, reason, victim_names, took_ms, scheme)
 
 }  // namespace roulette::chaos::record
 
@@ -98,7 +98,7 @@ class SimulatedMatrix {
                                        const std::string& reason) const {
     record::CellResult cell;
     cell.id = cell.point = firsts_[piece].name;
-    cell.blow = cell.victims = "any";
+    cell.fault = cell.victims = "any";
     cell.status = status;
     cell.reason = reason;
     cell.scheme = options_.selection.scheme;

@@ -112,7 +112,7 @@ class LiveMatrix final : public engine::Strategy {
       CellRun run(*cluster_, cells_[i]);
       record::CellResult result = run.execute();
       if (cluster_->interrupted()) return;
-      result.life = cluster_->session().run_dir;
+      result.run_folder = cluster_->session().run_dir;
       result.scheme = options_.plan.scheme;
       grid_.end_cell(i, std::move(result));
       std::erase(pending_, i);
@@ -138,7 +138,8 @@ Result<int> run_live_matrix(const MatrixOptions& options, const ClusterPlan& pla
   const Result<std::vector<Cell>> cells = select_cells(options.selection);
   if (!cells) return cells.error();
   if (cells->empty()) return no_point_matches(options);
-  const Result<Binaries> binaries = Session::preflight(plan, binary_options(options.subject_flags));
+  const Result<Binaries> binaries =
+      ClusterSession::preflight(plan, binary_options(options.subject_flags));
   if (!binaries) return binaries.error();
   const Result<std::unique_ptr<CellGrid>> made = make_matrix_grid(options);
   if (!made) return made.error();

@@ -72,7 +72,7 @@ class StoppedContainer {
   // Whether SIGSTOP or SIGKILL has taken effect on the whole container.
   Result<bool> settle(int number) {
     const bool settled = number == SIGKILL ? std::ranges::all_of(processes_, &HeldProcess::gone)
-                                           : stands_still(processes_);
+                                           : is_tree_stopped(processes_);
     if (!settled) return false;
     const Result<bool> more = sweep();  // a fork may have been under way
     if (!more) return more;

@@ -105,8 +105,8 @@ void TapGroup::on_opened(Id id, const Result<json>& outcome) {
   member.opening = false;
   member.open = outcome.ok();
   if (!outcome) member.problem = outcome.error().message;
-  for (const json& order : setup_) tell(id, order);
-  for (const auto& [point, armed] : armed_) tell(id, armed.order);
+  for (const json& order : setup_) send_to(id, order);
+  for (const auto& [point, armed] : armed_) send_to(id, armed.order);
 }
 
 // A pod that is gone takes the messages that it held with it.
@@ -130,7 +130,7 @@ std::string TapGroup::missing_tap(Duration for_at_least) const {
   return "";
 }
 
-void TapGroup::tell(Id member, const json& order) {
+void TapGroup::send_to(Id member, const json& order) {
   const auto found = members_.find(member);
   if (found == members_.end() || !found->second.open) return;
   const Location& location = found->second.location;
@@ -141,8 +141,8 @@ void TapGroup::tell(Id member, const json& order) {
       });
 }
 
-void TapGroup::tell_all(const json& order) {
-  for (const auto& [id, member] : members_) tell(id, order);
+void TapGroup::send_to_all(const json& order) {
+  for (const auto& [id, member] : members_) send_to(id, order);
 }
 
 bool TapGroup::send(const json& order) {
@@ -152,33 +152,33 @@ bool TapGroup::send(const json& order) {
     settle(order);
   } else if (what == "traced") {
     own["link"] = order.at("link").get<Id>() % kLinksOfMember;
-    tell(order.at("link").get<Id>() / kLinksOfMember, own);
+    send_to(order.at("link").get<Id>() / kLinksOfMember, own);
   } else if (what == "arm") {
     own["occurrence"] = tap::kHolderCounts;
     armed_[order.at("point").get<Id>()] = {own, order.at("occurrence").get<std::int64_t>()};
-    tell_all(own);
+    send_to_all(own);
   } else if (what == "end-fault") {
     const auto fault = faults_.find(order.at("fault").get<Id>());
     if (fault != faults_.end()) fault->second.ended = true;
-    tell_all(order);
+    send_to_all(order);
     loop_.post([this, alive = std::weak_ptr(alive_)] {
       if (!alive.expired()) report_healed();  // all of its members may be gone
     });
   } else {
     if (what != "lease" || order.contains("key")) setup_.push_back(order);
-    tell_all(order);
+    send_to_all(order);
   }
   return true;
 }
 
 void TapGroup::settle(json order) {
   const auto point = order.at("point").get<Id>();
-  if (armed_.erase(point) != 0) return tell_all(order);
+  if (armed_.erase(point) != 0) return send_to_all(order);
   const auto held = held_.extract(point);
   if (!held) return;
   losing_[point] = held.mapped();  // a release after a kill can end as a loss, too
   order["point"] = held.mapped().number;
-  tell(held.mapped().member, order);
+  send_to(held.mapped().member, order);
 }
 
 Status TapGroup::begin_fault(const json& order) {
@@ -235,7 +235,7 @@ void TapGroup::on_hit(Id member, json line) {
     held_[*hit] = {member, number};
     line["point"] = *hit;
   } else {
-    tell(member, {{"do", "release"}, {"point", number}});
+    send_to(member, {{"do", "release"}, {"point", number}});
     line.update({{"told", "message"}, {"fate", "passed"}});
   }
   listener_.on_line(line);

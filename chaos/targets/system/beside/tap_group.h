@@ -63,8 +63,8 @@ class TapGroup final : public tap::TapChannel {
   void on_opened(Id id, const Result<nlohmann::json>& outcome);
   void remove(Id id);
   [[nodiscard]] std::string missing_tap(Duration for_at_least) const;
-  void tell(Id member, const nlohmann::json& order);
-  void tell_all(const nlohmann::json& order);
+  void send_to(Id member, const nlohmann::json& order);
+  void send_to_all(const nlohmann::json& order);
   void settle(nlohmann::json order);
   void hear(Id member, nlohmann::json line);
   void on_hit(Id member, nlohmann::json line);

@@ -78,19 +78,19 @@ constexpr std::array<std::pair<const char*, const char*>, 4> kReplacedBy = {{
     {"com.amazonaws.ecs.task-arn", "ECS"},
 }};
 
-// `told`: the response to GET /containers/NAME/json.
-Hazards hazards_of_container(const json& told, const std::string& name) {
+// `inspected`: the response to GET /containers/NAME/json.
+Hazards hazards_of_container(const json& inspected, const std::string& name) {
   const auto destroyed = [&](const std::string& why, const std::string& remedy) {
     return Hazards{{Hazard::Kind::Destroys,
                     "container " + name + " " + why +
                         ", so a kill would remove it with its files and anonymous volumes. " +
                         remedy}};
   };
-  if (told.at("HostConfig").value("AutoRemove", false))
+  if (inspected.at("HostConfig").value("AutoRemove", false))
     return destroyed("was started with --rm", "Create it again without --rm");
   const json::json_pointer at("/Config/Labels");
-  if (!told.contains(at) || !told.at(at).is_object()) return {};
-  const json& labels = told.at(at);
+  if (!inspected.contains(at) || !inspected.at(at).is_object()) return {};
+  const json& labels = inspected.at(at);
   for (const auto& [label, orchestrator] : kReplacedBy) {
     if (labels.contains(label))
       return destroyed(std::string("belongs to ") + orchestrator, "Test a standalone container");
@@ -110,19 +110,19 @@ class EngineContainer final : public Restarter {
       : name_(std::move(name)), engine_(std::move(engine)) {}
 
   Result<Kept> look() override {
-    const Result<json> told = ask();
-    if (!told) return told.error();
+    const Result<json> inspected = ask();
+    if (!inspected) return inspected.error();
     Kept kept;
     kept.isolated = true;
     try {
-      const json& state = told->at("State");
-      const json policy = told->at("HostConfig").value("RestartPolicy", json::object());
+      const json& state = inspected->at("State");
+      const json policy = inspected->at("HostConfig").value("RestartPolicy", json::object());
       const std::string restart = policy.value("Name", "");
       const std::string status = state.value("Status", "");
       kept.start = state.at("StartedAt").get<std::string>();
-      kept.images = {image_item(string_member(told->value("Config", json()), "Image"),
-                                string_member(*told, "Image"))};
-      kept.hazards = hazards_of_container(*told, name_);
+      kept.images = {image_item(string_member(inspected->value("Config", json()), "Image"),
+                                string_member(*inspected, "Image"))};
+      kept.hazards = hazards_of_container(*inspected, name_);
       // What is removed cannot be started; it is back when another container has its name.
       kept.ours_to_start = (restart.empty() || restart == "no") && kept.hazards.empty();
       kept.terms = "container " + name_ + ", restart policy " + (restart.empty() ? "no" : restart);
@@ -133,7 +133,7 @@ class EngineContainer final : public Restarter {
                         (restart.empty() ? "no" : restart);
       const std::int64_t pid = state.at("Pid").get<std::int64_t>();
       if (pid == 0) return kept;  // what a stopped one has
-      return hold(std::move(kept), pid, told->at("Id").get<std::string>());
+      return hold(std::move(kept), pid, inspected->at("Id").get<std::string>());
     } catch (const json::exception& error) {
       return missing("the engine at " + engine_ + " tells no state of " + name_ + ": " +
                      error.what());

@@ -91,7 +91,7 @@ Status ProcessControl::signal_trees(Processes roots, int number, Processes& all)
   Status first;
   for (HeldProcess& root : roots) {
     Result<Processes> tree =
-        number == SIGSTOP ? stop_tree(std::move(root)) : strike_tree(std::move(root), number);
+        number == SIGSTOP ? stop_tree(std::move(root)) : signal_tree(std::move(root), number);
     if (tree)
       std::move(tree->begin(), tree->end(), std::back_inserter(all));
     else if (first && tree.error().kind == ErrorKind::Refused)  // else it has ended
@@ -127,7 +127,7 @@ Status ProcessControl::signal_first(int number) {
   signalled_ = incarnation_of(root->facts());
   if (number == SIGKILL || plan_.is_started_by_run()) {
     Processes others = detached();
-    Result<Processes> tree = strike_tree(std::move(root).value(), number);
+    Result<Processes> tree = signal_tree(std::move(root).value(), number);
     if (!tree) return tree.error();
     dying_ = std::move(tree).value();
     return signal_trees(std::move(others), number, dying_);
@@ -143,7 +143,7 @@ Status ProcessControl::signal_survivors(int number) {
     Result<HeldProcess> root = HeldProcess::hold_unread(one.facts().pid);
     if (one.gone()) continue;  // its pid may be another process's by now
     if (!root) return root.error();
-    Result<Processes> tree = strike_tree(std::move(root).value(), number);
+    Result<Processes> tree = signal_tree(std::move(root).value(), number);
     if (!tree && one.gone()) continue;
     if (!tree) return tree.error();
     std::move(tree->begin(), tree->end(), std::back_inserter(left));

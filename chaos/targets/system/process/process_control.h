@@ -84,7 +84,7 @@ class PausableProcessControl : public ProcessControl, public Pausable {
   using ProcessControl::ProcessControl;
 
   [[nodiscard]] Status pause() final;
-  [[nodiscard]] bool is_paused() const final { return stands_still(stopped_); }
+  [[nodiscard]] bool is_paused() const final { return is_tree_stopped(stopped_); }
   [[nodiscard]] Status resume() final;
 
  private:

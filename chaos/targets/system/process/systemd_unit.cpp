@@ -31,7 +31,7 @@ Facts read_facts(const std::string& text) {
 
 // cgroups(7): "0::/system.slice/payout.service"; with version 1 a line for each hierarchy. A
 // service may make groups of its own within its unit's.
-bool stands_in(const HeldProcess& process, const std::string& group) {
+bool is_in_cgroup(const HeldProcess& process, const std::string& group) {
   if (group.size() <= 1) return false;
   for (const std::string& line : proc_lines(proc_folder(process.facts().pid) / "cgroup")) {
     const std::size_t at = line.find(":/");
@@ -65,16 +65,16 @@ class SystemdUnit final : public Restarter {
   explicit SystemdUnit(std::string unit) : unit_(std::move(unit)) {}
 
   Result<Kept> look() override {
-    const Result<std::string> told =
+    const Result<std::string> shown =
         program_answer({"systemctl", "show", "--property", kAsked, "--", unit_}, kRestarterTimeout);
-    if (!told) return told.error();
-    Facts facts = read_facts(*told);
+    if (!shown) return shown.error();
+    Facts facts = read_facts(*shown);
     transient_ = facts["Transient"] == "yes";
     if (facts["LoadState"] != "loaded")
       return Error{ErrorKind::Preflight, "systemd has no unit " + unit_ + " that it can start (" +
                                              facts["LoadState"] + ")"};
     Kept kept;
-    kept.hazards = hazards_of_unit(unit_, facts, *told);
+    kept.hazards = hazards_of_unit(unit_, facts, *shown);
     kept.start = facts["InvocationID"];
     kept.terms = unit_ + ", Restart=" + facts["Restart"] + " after " + facts["RestartUSec"] +
                  ", at most " + facts["StartLimitBurst"] + " starts in " +
@@ -88,7 +88,7 @@ class SystemdUnit final : public Restarter {
     Result<HeldProcess> held = HeldProcess::hold(*pid);
     if (!held && held.error().kind == ErrorKind::Refused) return held.error();
     if (!held && HeldProcess::hold_unread(*pid)) return held.error();  // of another user
-    if (held && stands_in(*held, facts["ControlGroup"])) kept.process = std::move(held).value();
+    if (held && is_in_cgroup(*held, facts["ControlGroup"])) kept.process = std::move(held).value();
     return kept;
   }
 

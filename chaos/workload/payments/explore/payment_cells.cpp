@@ -23,7 +23,7 @@ std::vector<explore::RequiredKind> required_chain_kinds(const experiment::Explor
   return {{"hold-blocks"}, {"evict"}, after_kill, {"reorganise"}, {"lag"}, {"orphan"}};
 }
 
-explore::Hold block_hold() {
+explore::WorkloadHold block_hold() {
   return {kMostChainFaultMs,
           [](const judge::Verdict& verdict) {
             return static_cast<std::uint32_t>(verdict.coverage.chain.held_ms);

@@ -47,12 +47,12 @@ struct HoldLine {
 };
 
 // The one kind of line in kStatusesRecord.
-struct StatusLine {
+struct PaymentStatusLine {
   static constexpr std::string_view kKind = "status";
-  std::string_view key = {}, told = {};
+  std::string_view key = {}, reported = {};
   void fields(record::FieldVisitor& field) {
     field("key", &key);
-    field("told", &told);
+    field("told", &reported);
   }
 };
 

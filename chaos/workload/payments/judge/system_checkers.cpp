@@ -23,7 +23,7 @@ constexpr Breach kBreaches[] = {
     {Wrong::PaidTwice, "no-duplicate-payment", "PAID TWICE", "made twice"},
     {Wrong::Lost, "no-lost-withdrawal", "LOST", "accepted and never made"},
     {Wrong::RefusedAndPaid, "answers-match-payments", "REFUSED AND PAID", "refused but made"},
-    {Wrong::PaidButToldFailed, "answers-match-payments", "PAID BUT TOLD FAILED",
+    {Wrong::PaidButReportedFailed, "answers-match-payments", "PAID BUT TOLD FAILED",
      "made but reported as failed"},
     {Wrong::OtherAmount, "exact-amounts", "OF ANOTHER AMOUNT", "made with another amount"},
     {Wrong::NotBackInTime, "parts-return", "NOT BACK IN TIME", nullptr}};
@@ -41,7 +41,7 @@ judge::InvariantResult result_of(const SystemHistory& history, std::string_view 
   const std::uint64_t checked =
       id == "parts-return" ? static_cast<std::uint64_t>(to_return) : judged.orders;
   out.checked(checked);
-  for (const Finding& finding : judged.findings) {
+  for (const PaymentFinding& finding : judged.findings) {
     if (breach_of(finding.rule).invariant == id) out.violation(finding.stated);
   }
   if (!out.failed() && !judged.doubts.empty()) out.inconclusive(judged.doubts.front());
@@ -67,27 +67,29 @@ Terms system_terms(const SystemHistory& history) {
 // Where no order was ever accepted, that is what to look at first.
 std::optional<judge::Finding> never_accepted(const SystemHistory& history) {
   std::vector<const judge::ClientRequest*> requests;
-  for (const judge::Operation& op : history.operations) requests.push_back(&op);
+  for (const judge::RecordedOperation& op : history.operations) requests.push_back(&op);
   judge::Finding out("nothing-accepted");
   out.causes = judge::answers_by_status(requests);
   return out.causes.empty() ? std::nullopt : std::optional(out);
 }
 
 std::uint64_t count_of(const Judgement& judged, Wrong wrong) {
-  return static_cast<std::uint64_t>(std::ranges::count(judged.findings, wrong, &Finding::rule));
+  return static_cast<std::uint64_t>(
+      std::ranges::count(judged.findings, wrong, &PaymentFinding::rule));
 }
 
 std::string outcome_text(const SystemHistory& history, const Judgement& judged) {
-  const auto told = [&](Wrong wrong, const std::string& good = "") {
+  const auto clause = [&](Wrong wrong, const std::string& good = "") {
     const std::uint64_t count = count_of(judged, wrong);
     if (count > 0) return std::to_string(count) + " " + breach_of(wrong).headline;
     return judged.findings.empty() && !judged.doubts.empty() ? "not shown that " + good : good;
   };
-  std::string out = counted(judged.orders, "payment") + ": " + told(Wrong::Lost, "none was lost") +
-                    ", " + told(Wrong::PaidTwice, "none was paid twice");
+  std::string out = counted(judged.orders, "payment") + ": " +
+                    clause(Wrong::Lost, "none was lost") + ", " +
+                    clause(Wrong::PaidTwice, "none was paid twice");
   if (judged.failed > 0) out += ", " + std::to_string(judged.failed) + " given up by the service";
   for (const Breach& other : std::span(kBreaches).subspan(2)) {
-    if (count_of(judged, other.wrong) > 0) out += ", " + told(other.wrong);
+    if (count_of(judged, other.wrong) > 0) out += ", " + clause(other.wrong);
   }
   if (judged.findings.empty() && !history.plan().payment.status)
     out += "; later retries were not observed (the file has no `status`)";
@@ -129,7 +131,7 @@ void check_payments(SystemHistory& history, judge::Assessment& out) {
     if (verdict.invariants.empty() || verdict.invariants.back().id != breach.invariant)
       verdict.invariants.push_back(result_of(history, breach.invariant, judged));
   }
-  const judge::Progress progress = service_progress(history);
+  const judge::PaymentProgress progress = service_progress(history);
   verdict.load_requested = judged.orders;
   verdict.load_acknowledged = progress.done_us.size();
   verdict.load_settled = judged.paid;
@@ -140,7 +142,7 @@ void check_payments(SystemHistory& history, judge::Assessment& out) {
   for (const judge::Finding& doubt : judged.doubts) out.doubt(judge::Topic::Invariants, doubt);
   judge::measure_payments(history, progress, verdict);
   describe_coverage(history, verdict);
-  verdict.stories = stories_of(history, judged);
+  verdict.stories = payment_timelines(history, judged);
   note_results(history, judged, verdict);
   out.outcome = outcome_text(history, judged);
   out.watched_until_us = history.payments.end_us;

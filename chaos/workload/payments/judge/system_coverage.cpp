@@ -19,7 +19,7 @@ constexpr std::int64_t kClockSlackUs = 250'000;  // between two records of one m
 judge::FirstSuccess first_acceptances(const Payments& payments) {
   std::vector<judge::Interval> accepted;
   for (const Attempt& attempt : payments.attempts) {
-    if (attempt.outcome == Outcome::Accepted)
+    if (attempt.outcome == AttemptOutcome::Accepted)
       accepted.push_back({attempt.sent_us, attempt.ended_us});
   }
   return judge::first_success_among(std::move(accepted));
@@ -34,8 +34,8 @@ std::vector<judge::Interval> stalls_of(const Payments& payments) {
         orders.emplace(attempt.order, judge::Interval{judge::kForever, judge::kForever})
             .first->second;
     order.from = std::min(order.from, attempt.sent_us);
-    if (attempt.outcome == Outcome::Accepted) accepted_us.push_back(attempt.ended_us);
-    if (attempt.outcome == Outcome::Accepted || attempt.outcome == Outcome::Refused)
+    if (attempt.outcome == AttemptOutcome::Accepted) accepted_us.push_back(attempt.ended_us);
+    if (attempt.outcome == AttemptOutcome::Accepted || attempt.outcome == AttemptOutcome::Refused)
       order.to = std::min(order.to, attempt.ended_us);
   }
   std::vector<judge::Interval> waiting;
@@ -83,7 +83,7 @@ std::uint32_t hold_blocks_s(const SystemHistory& history) {
 }
 
 // A reorganisation needs a longer branch. Its proof shows that this branch confirms no payment.
-std::int64_t blocks_added_by_faults(const SystemHistory& history, const Hold& hold) {
+std::int64_t blocks_added_by_faults(const SystemHistory& history, const MiningHold& hold) {
   return std::ranges::count_if(history.faults, [&](const judge::FaultRecord& fault) {
     return fault.counts() && hold.from_us <= fault.sent_us && fault.sent_us <= hold.until_us &&
            adds_a_block(fault.signal);
@@ -92,16 +92,16 @@ std::int64_t blocks_added_by_faults(const SystemHistory& history, const Hold& ho
 
 void weigh_holds(const SystemHistory& history, const Payments& payments,
                  std::vector<judge::Finding>& doubts) {
-  const std::vector<Hold>& holds = payments.chain.holds;
+  const std::vector<MiningHold>& holds = payments.chain.holds;
   std::int64_t mined = 0;
-  for (const Hold& hold : holds)
+  for (const MiningHold& hold : holds)
     mined += std::abs(hold.until_height - hold.from_height - blocks_added_by_faults(history, hold));
   if (mined > 0) doubts.push_back(judge::Finding("mined-during-hold", {{"count", mined}}));
   const std::int64_t after_us = std::int64_t{hold_blocks_s(history)} * 1'000'000;
   for (const judge::FaultRecord& fault : history.faults) {
     if (after_us == 0 || !fault.fired || !fault.ready_us) continue;
     const std::int64_t due_us = *fault.ready_us + after_us - kClockSlackUs;
-    if (std::ranges::any_of(holds, [&](const Hold& hold) {
+    if (std::ranges::any_of(holds, [&](const MiningHold& hold) {
           return hold.from_us <= fault.sent_us + kClockSlackUs && hold.until_us >= due_us;
         }))
       continue;
@@ -136,7 +136,7 @@ void describe_coverage(const SystemHistory& history, judge::Verdict& verdict) {
   const PayoutPlan& plan = history.plan();
   judge::Coverage& coverage = verdict.coverage;
   coverage.points_observed = judge::observed_points(history);
-  const std::vector<Hold>& holds = payments.chain.holds;
+  const std::vector<MiningHold>& holds = payments.chain.holds;
   coverage.chain = {plan.chain.mine_every_ms,
                     plan.chain.confirmations,
                     holds.size(),

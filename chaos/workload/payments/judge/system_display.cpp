@@ -107,8 +107,8 @@ judge::Labels system_labels(const experiment::SystemPlan& system) {
 void describe_system(const SystemHistory& history, judge::Details& details) {
   judge::describe_payments(history, service_progress(history), details);
   std::vector<const judge::ClientRequest*> accepted;
-  for (const judge::Operation& op : history.operations) {
-    if (!op.get() && outcome_of(op, history.plan().payment) == Outcome::Accepted)
+  for (const judge::RecordedOperation& op : history.operations) {
+    if (!op.get() && outcome_of(op, history.plan().payment) == AttemptOutcome::Accepted)
       accepted.push_back(&op);
   }
   judge::describe_lanes(history, "promise", accepted, details);

@@ -12,16 +12,16 @@
 namespace roulette::chaos::workload::payments {
 namespace {
 
-std::optional<Told> told_of(std::string_view name) {
-  for (const Told told : kTolds) {
-    if (name == told_name(told)) return told;
+std::optional<PaymentStatus> payment_status_named(std::string_view name) {
+  for (const PaymentStatus reported : kPaymentStatuses) {
+    if (name == payment_status_name(reported)) return reported;
   }
   return std::nullopt;
 }
 
-void read_hold(judge::Fields& fields, std::vector<Hold>& holds) {
+void read_hold(judge::Fields& fields, std::vector<MiningHold>& holds) {
   const auto line = fields.read<HoldLine>();
-  const Hold hold{line.from_us, line.until_us, line.from_height, line.until_height};
+  const MiningHold hold{line.from_us, line.until_us, line.from_height, line.until_height};
   if (hold.from_us < (holds.empty() ? 0 : holds.back().until_us) || hold.until_us < hold.from_us ||
       hold.from_height < 0 || hold.until_height < 0)
     return fields.fail("holds are not in the order of time");
@@ -59,7 +59,7 @@ void read_blocks(const std::string& run_dir, SystemHistory& history, Payments& o
         }
       });
   judge::Source& source = history.sources.back();
-  if (source.whole() && (starts != 1 || tips != 1))
+  if (source.complete() && (starts != 1 || tips != 1))
     judge::note_defect(source, 0, "not one start and tip");
 }
 
@@ -67,28 +67,29 @@ void read_statuses(const std::string& run_dir, SystemHistory& history, Payments&
   judge::read_counted_file(
       run_dir, kStatusesRecord, history,
       [&](judge::Fields& fields, const std::string& record, std::int64_t t_us) {
-        const auto line = fields.read<StatusLine>();
-        const auto told = told_of(line.told);
-        if (record != StatusLine::kKind || !told) return fields.fail("no state of a payment");
-        out.statuses.push_back({std::string(line.key), *told, t_us});
+        const auto line = fields.read<PaymentStatusLine>();
+        const auto reported = payment_status_named(line.reported);
+        if (record != PaymentStatusLine::kKind || !reported)
+          return fields.fail("no state of a payment");
+        out.statuses.push_back({std::string(line.key), *reported, t_us});
       });
 }
 
 void take_operations(const SystemHistory& history, Payments& out) {
-  scratch::Index<scratch::Text, const judge::ClientKey*> orders;
-  for (const judge::ClientKey& key : history.keys) {
+  scratch::Index<scratch::Text, const judge::RecordedKey*> orders;
+  for (const judge::RecordedKey& key : history.keys) {
     out.orders.push_back({key.key, key.address, key.amount_sat});
     orders.emplace(key.key, &key);
   }
-  for (const judge::Operation& op : history.operations) {
+  for (const judge::RecordedOperation& op : history.operations) {
     if (op.get()) {
-      if (const auto told = told_of(op.state))
-        out.statuses.push_back({op.key, *told, op.answered_us});
+      if (const auto reported = payment_status_named(op.state))
+        out.statuses.push_back({op.key, *reported, op.answered_us});
       else if (!op.state.empty())
         out.defects.push_back(judge::Finding("state-unknown", {{"at", history.ref(op.answer_at)}}));
       continue;
     }
-    const judge::ClientKey& order = *orders.at(op.key);  // a record that has none is refused
+    const judge::RecordedKey& order = *orders.at(op.key);  // a record that has none is refused
     if (op.address != order.address || op.amount_sat != order.amount_sat)
       out.defects.push_back(judge::Finding("request-differs", {{"at", history.ref(op.at)}}));
     out.attempts.push_back({op.key, outcome_of(op, history.plan().payment), op.invoked_us,
@@ -132,27 +133,29 @@ void take_faults(SystemHistory& history) {
   history.payments.absences = judge::absences_of(history);
 }
 
-Outcome outcome_of(const judge::Operation& op, const PaymentPlan& plan) {
-  if (op.not_sent) return Outcome::NotSent;
-  if (!op.answered) return Outcome::Unanswered;
+AttemptOutcome outcome_of(const judge::RecordedOperation& op, const PaymentPlan& plan) {
+  if (op.not_sent) return AttemptOutcome::NotSent;
+  if (!op.answered) return AttemptOutcome::Unanswered;
   // The body is not recorded, only what the client made of it.
-  if (op.told == "accepted") return Outcome::Accepted;
-  if (!op.told.empty()) return op.told == "refused" ? Outcome::Refused : Outcome::Unanswered;
-  if (plan.accepted.contains(op.status)) return Outcome::Accepted;
-  return plan.refused.contains(op.status) ? Outcome::Refused : Outcome::Unanswered;
+  if (op.outcome == "accepted") return AttemptOutcome::Accepted;
+  if (!op.outcome.empty())
+    return op.outcome == "refused" ? AttemptOutcome::Refused : AttemptOutcome::Unanswered;
+  if (plan.accepted.contains(op.status)) return AttemptOutcome::Accepted;
+  return plan.refused.contains(op.status) ? AttemptOutcome::Refused : AttemptOutcome::Unanswered;
 }
 
-judge::Progress service_progress(const SystemHistory& history) {
-  judge::Progress out;
-  out.reply = [&history](const judge::Operation& op) {
-    const Outcome outcome = outcome_of(op, history.plan().payment);
-    const bool accepted = outcome == Outcome::Accepted, refused = outcome == Outcome::Refused;
+judge::PaymentProgress service_progress(const SystemHistory& history) {
+  judge::PaymentProgress out;
+  out.reply = [&history](const judge::RecordedOperation& op) {
+    const AttemptOutcome outcome = outcome_of(op, history.plan().payment);
+    const bool accepted = outcome == AttemptOutcome::Accepted,
+               refused = outcome == AttemptOutcome::Refused;
     // A 2xx may carry an error, which the first rules did not see.
-    return judge::Reply{history.rules == judge::kFirstRules ? op.ok() : accepted, refused,
-                        !accepted && !refused, "promised"};
+    return judge::RecordedReply{history.rules == judge::kFirstRules ? op.ok() : accepted, refused,
+                                !accepted && !refused, "promised"};
   };
-  for (const judge::Operation& op : history.operations) {
-    if (op.get() || outcome_of(op, history.plan().payment) != Outcome::Accepted) continue;
+  for (const judge::RecordedOperation& op : history.operations) {
+    if (op.get() || outcome_of(op, history.plan().payment) != AttemptOutcome::Accepted) continue;
     const auto known = out.done_us.emplace(op.key, op.answered_us).first;
     known->second = std::min(known->second, op.answered_us);
   }

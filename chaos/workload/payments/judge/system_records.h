@@ -31,9 +31,10 @@ void read_system(const std::string& run_dir, SystemHistory& history);
 // Completes `payments`, once the judge has proven the faults.
 void take_faults(SystemHistory& history);
 // What a request for a payment said to its client.
-[[nodiscard]] Outcome outcome_of(const judge::Operation& op, const PaymentPlan& plan);
+[[nodiscard]] AttemptOutcome outcome_of(const judge::RecordedOperation& op,
+                                        const PaymentPlan& plan);
 // A payment is done when the service first said yes.
-[[nodiscard]] judge::Progress service_progress(const SystemHistory& history);
+[[nodiscard]] judge::PaymentProgress service_progress(const SystemHistory& history);
 
 // ---- system_coverage.cpp: it finds no violation, only doubts and limits ----
 void describe_coverage(const SystemHistory& history, judge::Verdict& verdict);
@@ -45,9 +46,9 @@ void describe_coverage(const SystemHistory& history, judge::Verdict& verdict);
 [[nodiscard]] judge::InvariantResult transaction_nonces(const SystemHistory& history,
                                                         judge::Coverage& coverage);
 
-// ---- system_story.cpp: one for each of the first findings, in their order ----
-[[nodiscard]] std::vector<judge::PaymentStory> stories_of(const SystemHistory& history,
-                                                          const Judgement& judged);
+// ---- payment_timelines.cpp: one for each of the first findings, in their order ----
+[[nodiscard]] std::vector<judge::ViolationTimeline> payment_timelines(const SystemHistory& history,
+                                                                      const Judgement& judged);
 
 // ---- system_display.cpp ----
 [[nodiscard]] judge::Labels system_labels(const experiment::SystemPlan& system);

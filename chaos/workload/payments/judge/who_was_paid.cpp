@@ -23,7 +23,7 @@ struct Blocks {
 
 // Outputs of another branch would count as second payments, so a chain with one bad link counts for
 // nothing.
-Blocks read_chain(const Chain& chain, const std::set<Bytes>& wanted) {
+Blocks read_chain(const RecordedChain& chain, const std::set<Bytes>& wanted) {
   Blocks out;
   Hash32 last = chain.start.hash;
   std::int64_t height = chain.start.height;
@@ -56,19 +56,19 @@ Blocks read_chain(const Chain& chain, const std::set<Bytes>& wanted) {
 struct Word {
   std::uint64_t attempts = 0, refused = 0;
   std::optional<std::int64_t> accepted_us, first_sent_us;
-  std::optional<Told> last_status;
+  std::optional<PaymentStatus> last_status;
   bool ever_failed = false;  // whoever heard that pays by other means
   std::int64_t status_us = 0;
   std::string last_error;
 
   [[nodiscard]] bool only_refused() const { return attempts > 0 && refused == attempts; }
-  [[nodiscard]] bool told_failed() const { return last_status == Told::Failed; }
-  [[nodiscard]] bool told_paid() const { return last_status == Told::Paid; }
-  [[nodiscard]] bool told_either() const { return told_paid() || told_failed(); }
+  [[nodiscard]] bool reported_failed() const { return last_status == PaymentStatus::Failed; }
+  [[nodiscard]] bool reported_paid() const { return last_status == PaymentStatus::Paid; }
+  [[nodiscard]] bool reported_either() const { return reported_paid() || reported_failed(); }
   // Since when somebody relies on the payment.
   [[nodiscard]] std::optional<std::int64_t> promised_us() const {
     if (accepted_us) return accepted_us;
-    return told_paid() ? std::optional(status_us) : std::nullopt;
+    return reported_paid() ? std::optional(status_us) : std::nullopt;
   }
 };
 
@@ -128,11 +128,11 @@ class Judge {
   void collect_words() {
     for (const Attempt& attempt : payments_.attempts) {
       Word* word = word_of(attempt.order, "request");
-      if (word == nullptr || attempt.outcome == Outcome::NotSent) continue;
+      if (word == nullptr || attempt.outcome == AttemptOutcome::NotSent) continue;
       ++word->attempts;
       if (!attempt.error.empty()) word->last_error = attempt.error;
-      if (attempt.outcome == Outcome::Refused) ++word->refused;
-      if (attempt.outcome == Outcome::Accepted)
+      if (attempt.outcome == AttemptOutcome::Refused) ++word->refused;
+      if (attempt.outcome == AttemptOutcome::Accepted)
         word->accepted_us =
             std::min(word->accepted_us.value_or(attempt.ended_us), attempt.ended_us);
       word->first_sent_us =
@@ -141,9 +141,9 @@ class Judge {
     for (const StatusAnswer& answer : payments_.statuses) {
       Word* word = word_of(answer.order, "status");
       if (word == nullptr) continue;
-      word->ever_failed = word->ever_failed || answer.told == Told::Failed;
+      word->ever_failed = word->ever_failed || answer.reported == PaymentStatus::Failed;
       if (word->last_status && answer.at_us < word->status_us) continue;
-      word->last_status = answer.told;  // in the order of time
+      word->last_status = answer.reported;  // in the order of time
       word->status_us = answer.at_us;
     }
   }
@@ -173,7 +173,7 @@ class Judge {
   }
 
   void weigh_faults() {
-    for (const Fault& fault : payments_.faults) {
+    for (const JudgedFault& fault : payments_.faults) {
       if (fault.unproven) out_.doubts.push_back(*fault.unproven);
       last_fault_us_ = std::max(last_fault_us_, fault.at_us);
     }
@@ -226,11 +226,11 @@ class Judge {
       found(Wrong::OtherAmount, order, arrivals);
     }
     if (word.only_refused()) found(Wrong::RefusedAndPaid, order, arrivals);
-    if (word.ever_failed) found(Wrong::PaidButToldFailed, order, arrivals);
+    if (word.ever_failed) found(Wrong::PaidButReportedFailed, order, arrivals);
     if (word.refused > 0 && !word.only_refused() && !word.promised_us())
       doubt("paid-after-refusal", {{"order", order.id}});
     if (word.attempts == 0) doubt("paid-without-request", {{"order", order.id}});
-    if (terms_.asks_status && !word.told_either()) open_.push_back(order.id);
+    if (terms_.asks_status && !word.reported_either()) open_.push_back(order.id);
     const std::int64_t depth = payments_.chain.tip.height - newest + 1;
     if (depth < terms_.confirmations) {
       return doubt("too-few-confirmations",
@@ -238,19 +238,19 @@ class Judge {
     }
     ++out_.paid;
     if (word.first_sent_us) out_.paid_requested_us.insert(*word.first_sent_us);
-    status_speaks_ = status_speaks_ || word.told_either();
+    status_speaks_ = status_speaks_ || word.reported_either();
     if (word.first_sent_us && *word.first_sent_us > last_fault_us_) ++out_.paid_after_faults;
   }
 
   void weigh_unpaid(const Order& order, const Word& word) {
     if (word.attempts == 0) return;  // the run ended before it was asked for
-    if (word.told_failed()) {
+    if (word.reported_failed()) {
       ++out_.failed;
       return;
     }
     const std::optional<std::int64_t> promised = word.promised_us();
     if (!promised && word.only_refused()) {
-      if (word.last_status == Told::Open) open_.push_back(order.id);
+      if (word.last_status == PaymentStatus::Open) open_.push_back(order.id);
       ++out_.refused;
       return;
     }
@@ -287,19 +287,19 @@ class Judge {
 
 }  // namespace
 
-std::int64_t held_between(const std::vector<Hold>& holds, std::int64_t from_us,
+std::int64_t held_between(const std::vector<MiningHold>& holds, std::int64_t from_us,
                           std::int64_t until_us) {
   std::int64_t sum = 0;
-  for (const Hold& hold : holds) {
+  for (const MiningHold& hold : holds) {
     sum += std::max<std::int64_t>(
         0, std::min(hold.until_us, until_us) - std::max(hold.from_us, from_us));
   }
   return sum;
 }
 
-const char* told_name(Told told) {
+const char* payment_status_name(PaymentStatus status) {
   constexpr std::array kNames{"paid", "failed", "open"};
-  return kNames.at(static_cast<std::size_t>(told));
+  return kNames.at(static_cast<std::size_t>(status));
 }
 
 const char* wrong_name(Wrong rule) {

@@ -37,24 +37,25 @@ struct Order {
 
 // One request for an order's payment. No answer, or one that says neither yes nor no, is
 // Unanswered; NotSent never left us, so it says nothing about the order.
-enum class Outcome : std::uint8_t { Accepted, Refused, Unanswered, NotSent };
+enum class AttemptOutcome : std::uint8_t { Accepted, Refused, Unanswered, NotSent };
 struct Attempt {
   std::string order;
-  Outcome outcome = Outcome::Unanswered;
+  AttemptOutcome outcome = AttemptOutcome::Unanswered;
   std::int64_t sent_us = 0, ended_us = 0;
   std::string error = {};  // the service's own words, or why no answer came
 };
 
-enum class Told : std::uint8_t { Paid, Failed, Open };
-inline constexpr Told kTolds[] = {Told::Paid, Told::Failed, Told::Open};
-[[nodiscard]] const char* told_name(Told told);  // "paid", ...
+enum class PaymentStatus : std::uint8_t { Paid, Failed, Open };
+inline constexpr PaymentStatus kPaymentStatuses[] = {PaymentStatus::Paid, PaymentStatus::Failed,
+                                                     PaymentStatus::Open};
+[[nodiscard]] const char* payment_status_name(PaymentStatus status);  // "paid", ...
 struct StatusAnswer {
   std::string order;
-  Told told = Told::Open;
+  PaymentStatus reported = PaymentStatus::Open;
   std::int64_t at_us = 0;
 };
 
-struct Fault {
+struct JudgedFault {
   std::optional<judge::Finding> unproven;  // nothing: injected, with its proof
   std::int64_t at_us = 0;
 };
@@ -64,19 +65,19 @@ struct ChainPoint {
   Hash32 hash{};  // internal byte order
 };
 // A time in which the run mined nothing, and the height of the chain at both of its ends.
-struct Hold {
+struct MiningHold {
   std::int64_t from_us = 0, until_us = 0;
   std::int64_t from_height = 0, until_height = 0;
 };
-[[nodiscard]] std::int64_t held_between(const std::vector<Hold>& holds, std::int64_t from_us,
+[[nodiscard]] std::int64_t held_between(const std::vector<MiningHold>& holds, std::int64_t from_us,
                                         std::int64_t until_us);
 
 // Every block of the active chain behind `start` (the tip before the first order), up to `tip`.
-struct Chain {
+struct RecordedChain {
   ChainPoint start, tip;
   std::vector<Bytes> blocks;
   std::vector<std::string> unmined;  // txids that waited for a block when the chain was exported
-  std::vector<Hold> holds;           // in the order of time
+  std::vector<MiningHold> holds;     // in the order of time
 };
 
 struct Payments {
@@ -84,22 +85,22 @@ struct Payments {
   std::vector<Attempt> attempts;
   std::vector<StatusAnswer> statuses;  // in the order of their times
   std::vector<judge::Absence> absences;
-  std::vector<Fault> faults;
-  Chain chain;
+  std::vector<JudgedFault> faults;
+  RecordedChain chain;
   std::int64_t end_us = 0;              // when the chain was exported
   std::vector<judge::Finding> defects;  // of the records that all this was read from
 };
 
 enum class Wrong : std::uint8_t {
   PaidTwice,
-  Lost,               // accepted, or told as paid, and nothing arrived in time
-  RefusedAndPaid,     // whoever was refused asks elsewhere, and is paid twice
-  PaidButToldFailed,  // the next double payment
+  Lost,                   // accepted, or told as paid, and nothing arrived in time
+  RefusedAndPaid,         // whoever was refused asks elsewhere, and is paid twice
+  PaidButReportedFailed,  // the next double payment
   OtherAmount,
   NotBackInTime,
 };
 inline constexpr Wrong kWrongs[] = {Wrong::PaidTwice,      Wrong::Lost,
-                                    Wrong::RefusedAndPaid, Wrong::PaidButToldFailed,
+                                    Wrong::RefusedAndPaid, Wrong::PaidButReportedFailed,
                                     Wrong::OtherAmount,    Wrong::NotBackInTime};
 [[nodiscard]] const char* wrong_name(Wrong rule);  // "paid-twice", ...
 
@@ -109,7 +110,7 @@ struct Arrival {            // an output to an order's address
   std::int64_t amount_sat = 0, height = 0;
 };
 
-struct Finding {
+struct PaymentFinding {
   Wrong rule = Wrong::PaidTwice;
   std::string order, address;  // of a payment
   std::string part;            // of NotBackInTime
@@ -121,8 +122,8 @@ struct Finding {
 enum class Ruling : std::uint8_t { Pass, Fail, Inconclusive };
 struct Judgement {
   Ruling ruling = Ruling::Inconclusive;
-  std::vector<Finding> findings;       // each makes it fail
-  std::vector<judge::Finding> doubts;  // each makes it inconclusive where nothing was found
+  std::vector<PaymentFinding> findings;  // each makes it fail
+  std::vector<judge::Finding> doubts;    // each makes it inconclusive where nothing was found
   std::uint64_t orders = 0, paid = 0, refused = 0, failed = 0, unresolved = 0;
   std::uint64_t paid_after_faults = 0;
   std::set<std::int64_t> paid_requested_us;  // when each paid order was first sent

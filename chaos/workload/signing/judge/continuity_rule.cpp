@@ -222,7 +222,7 @@ struct Excuses {
   std::int64_t enough_us = std::max(kLeastFailoverUs, time_to_sign_us(history));
 
   // A fault that comes after the signer had enough time does not explain a request that hangs.
-  [[nodiscard]] bool is_undisturbed(const SignRequest& request) const {
+  [[nodiscard]] bool is_in_baseline(const SignRequest& request) const {
     const std::int64_t from_us = request.invoked_us;
     const std::int64_t to_us = from_us + std::min(request.answered_us - from_us, enough_us);
     const auto meets = [&](const judge::Interval& one) {
@@ -249,16 +249,16 @@ struct Excuses {
 
   [[nodiscard]] bool cover(const Digest& digest) const {
     const bool overtaken = may_be_overtaken(digest);
-    std::size_t undisturbed = 0;
+    std::size_t baseline = 0;
     for (const std::size_t number : digest.requests) {
       const SignRequest& request = history.requests[number];
-      if (!is_undisturbed(request)) continue;
-      ++undisturbed;
+      if (!is_in_baseline(request)) continue;
+      ++baseline;
       const bool waited = digest.until_us - request.invoked_us > history.outage_limit_us();
       if (!digest.refused && (waited || (!overtaken && !follows_change(request)))) return false;
     }
     // A signer may refuse to repeat work that a fault interrupted.
-    return !digest.refused || overtaken || undisturbed < digest.requests.size();
+    return !digest.refused || overtaken || baseline < digest.requests.size();
   }
 };
 
@@ -313,7 +313,7 @@ std::optional<judge::Finding> outage_doubt(const SigningHistory& history,
                                            const judge::Interval& time, std::int64_t length_us) {
   if (history.experiment.system->observed) return judge::Finding("slow-while-observed");
   std::int64_t own_us = 0;
-  for (const LateTurns& late : history.late) {
+  for (const RecordedLateTurns& late : history.late) {
     if (late.t_us > time.to + kLateLineUs) break;
     if (late.t_us >= time.from) own_us = std::max(own_us, late.longest_us);
     if (late.t_us >= time.to) break;

@@ -24,19 +24,19 @@ std::vector<std::string> absent_until(const Stretch& stretch, std::int64_t t_us)
   return out;
 }
 
-bool any_in(const Probe& probe, const std::vector<std::int64_t>& sorted_us) {
+bool any_in(const ProbeRun& probe, const std::vector<std::int64_t>& sorted_us) {
   const auto next = std::ranges::lower_bound(sorted_us, probe.time.from);
   return next != sorted_us.end() && *next <= probe.time.to;
 }
 
 // Each declared probe must have yielded evidence, at one of these times. A probe of all members has
 // several steps; one that had nothing to show (`idle_us`) is accepted if another step had evidence.
-void require_evidence(const std::vector<Probe>& probes,
+void require_evidence(const std::vector<ProbeRun>& probes,
                       const std::vector<std::int64_t>& evidence_us,
                       const std::vector<std::int64_t>& idle_us, const judge::Finding& why,
                       judge::Findings& findings) {
-  for (const Probe& probe : probes) {
-    const bool rule_showed = std::ranges::any_of(probes, [&](const Probe& step) {
+  for (const ProbeRun& probe : probes) {
+    const bool rule_showed = std::ranges::any_of(probes, [&](const ProbeRun& step) {
       return step.rule == probe.rule && any_in(step, evidence_us);
     });
     if (findings.failed() || any_in(probe, evidence_us) || (rule_showed && any_in(probe, idle_us)))
@@ -63,7 +63,7 @@ std::optional<std::int64_t> below_threshold_until(const SigningHistory& history,
 
 // A gateway's 502 or 504 and a driver's `unknown` may only mean that the member they asked is dead.
 bool is_own_answer(const SignRequest& request) {
-  return request.told == "refused" ||
+  return request.outcome == "refused" ||
          (request.status != 0 && request.status != 502 && request.status != 504);
 }
 
@@ -176,7 +176,7 @@ bool blame(SigningJudgement& judged, judge::Findings& findings, Stretch& stretch
                    "ready again, but no signature when it was needed",
                    first.requests,
                    {since_us, stretch.time.to - 1}});
-  for (const Probe& probe : fired_probes(history, "member-rejoins")) {
+  for (const ProbeRun& probe : fired_probes(history, "member-rejoins")) {
     if (probe.time.contains(stretch.time.from, stretch.time.to))
       stretch.down.insert(suspects.begin(), suspects.end());
   }
@@ -216,12 +216,12 @@ std::int64_t time_to_sign_us(const SigningHistory& history) {
   return times_us.empty() ? judge::kForever : 2 * stats::quantile(times_us, 0.5);
 }
 
-std::vector<Probe> fired_probes(const judge::RunRecords& records, const std::string& name) {
-  std::vector<Probe> out;
+std::vector<ProbeRun> fired_probes(const judge::RunRecords& records, const std::string& name) {
+  std::vector<ProbeRun> out;
   for (const judge::FaultRecord& fault : records.faults) {
     if (!fault.fired || fault.probe != name) continue;
     const judge::Interval time{fault.sent_us, fault.ready_us.value_or(judge::kForever)};
-    const auto known = std::ranges::find(out, fault.fault_id, &Probe::fault_id);
+    const auto known = std::ranges::find(out, fault.fault_id, &ProbeRun::fault_id);
     if (known == out.end())
       out.push_back({fault.fault_id, fault.rule, time});
     else
@@ -258,7 +258,7 @@ void threshold_enforced(SigningJudgement& judged, judge::Findings& findings) {
       longest_us = std::max(longest_us, *until_us - digest->sent_us);
     }
   }
-  const std::vector<Probe> probes = fired_probes(history, "threshold-enforced");
+  const std::vector<ProbeRun> probes = fired_probes(history, "threshold-enforced");
   require_evidence(probes, evidence_us, {}, judge::Finding("nothing-fresh-reached-signer"),
                    findings);
   if (!findings.failed()) check_signed_with_quorum(judged, findings);
@@ -266,7 +266,7 @@ void threshold_enforced(SigningJudgement& judged, judge::Findings& findings) {
   judged.limit(judge::Finding("threshold-watched", {{"watched_ms", longest_us / 1000}}));
   if (!findings.failed() && !never_left.empty())
     judged.limit(judge::Finding("threshold-members-untested", {{"members", never_left}}));
-  const auto asked_member = [&](const Probe& probe) { return any_in(probe, at_member_us); };
+  const auto asked_member = [&](const ProbeRun& probe) { return any_in(probe, at_member_us); };
   if (!findings.failed() && (at_member_us.empty() || !std::ranges::all_of(probes, asked_member)))
     judged.limit(judge::Finding("threshold-endpoint-unknown"));
 }

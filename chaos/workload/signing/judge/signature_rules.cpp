@@ -105,7 +105,7 @@ void signature_valid(SigningJudgement& judged, judge::Findings& findings) {
   }
   for (std::size_t number = 0; number < history.requests.size(); ++number) {
     const SignRequest& request = history.requests[number];
-    const bool success = request.told == "accepted" && !request.get();
+    const bool success = request.outcome == "accepted" && !request.get();
     if (!success && request.signature.empty() && request.undecodable.empty()) continue;
     findings.checked();
     if (request.valid) continue;
@@ -178,7 +178,7 @@ void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings)
   bool contested = false, across_kill = false;
   for (const SignRequest& request : history.requests) {
     const Digest& digest = history.digests[request.digest];
-    if (request.told != "refused" || !digest.refused || !digest.slot) continue;
+    if (request.outcome != "refused" || !digest.refused || !digest.slot) continue;
     const auto first = first_signed.find(*digest.slot);
     if (first == first_signed.end()) continue;
     findings.checked();

@@ -127,7 +127,7 @@ void check_signing(const SigningHistory& history, judge::Assessment& out) {
   judge::Verdict& verdict = out.verdict;
   verdict.coverage.points_observed = judge::observed_points(history);
   out.recovery_measured = true;
-  const auto damaged = std::ranges::find(history.sources, false, &judge::Source::whole);
+  const auto damaged = std::ranges::find(history.sources, false, &judge::Source::complete);
   if (damaged != history.sources.end()) return leave_open(history, *damaged, out);
   SigningJudgement judged{history, out, quorum_timeline(history), signing_outages(history)};
   count_digests(judged);
@@ -138,15 +138,17 @@ void check_signing(const SigningHistory& history, judge::Assessment& out) {
   check_load(judged);
   note_unwatched_return(judged);
   measure_signing(judged);
-  verdict.stories = signing_stories(judged);
+  verdict.stories = signing_timelines(judged);
   out.watched_until_us = history.end_us;
 }
 
 }  // namespace
 
-void SigningJudgement::violated(judge::Findings& findings, Incident incident) {
+void SigningJudgement::violated(judge::Findings& findings, SigningViolation incident) {
   findings.violation(incident.finding);
-  const auto same = [&](const Incident& one) { return one.finding.code == incident.finding.code; };
+  const auto same = [&](const SigningViolation& one) {
+    return one.finding.code == incident.finding.code;
+  };
   constexpr std::ptrdiff_t kTimelinesPerCode = 3;
   if (std::ranges::count_if(incidents, same) < kTimelinesPerCode)
     incidents.push_back(std::move(incident));

@@ -66,14 +66,14 @@ Json signing_words(const experiment::SystemPlan& system) {
 std::string outcome_of(const SignRequest& request) {
   if (request.valid) return "valid signature";
   if (!request.signature.empty()) return "invalid signature";
-  if (request.told == "accepted") return "success without a signature";
-  if (request.told == "refused") return "refusal";
+  if (request.outcome == "accepted") return "success without a signature";
+  if (request.outcome == "refused") return "refusal";
   if (request.answered) return "error";
   return request.not_sent ? "no connection" : "no response";
 }
 
 void add_request(const SigningHistory& history, const SignRequest& request,
-                 std::vector<judge::StoryStep>& steps) {
+                 std::vector<judge::TimelineStep>& steps) {
   const Digest& digest = history.digests[request.digest];
   const std::string name = "digest " + judge::short_hash(digest.hex);
   const std::string slot = digest.slot ? " in slot " + std::to_string(*digest.slot) : "";
@@ -88,12 +88,13 @@ void add_request(const SigningHistory& history, const SignRequest& request,
   steps.push_back({request.answered_us, "client", result, history.where(request.answer_at)});
 }
 
-judge::PaymentStory story_of(const SigningHistory& history, const Incident& incident) {
-  judge::PaymentStory out{incident.finding.code,
-                          incident.subject,
-                          incident.title,
-                          {},
-                          judge::remedy_of(incident.finding)};
+judge::ViolationTimeline timeline_of(const SigningHistory& history,
+                                     const SigningViolation& incident) {
+  judge::ViolationTimeline out{incident.finding.code,
+                               incident.subject,
+                               incident.title,
+                               {},
+                               judge::remedy_of(incident.finding)};
   for (std::size_t i = 0; i < incident.requests.size(); ++i) {
     if (i + 1 < kMostRequestsShown || i + 1 == incident.requests.size())
       add_request(history, history.requests[incident.requests[i]], out.steps);
@@ -113,7 +114,7 @@ std::vector<judge::UnknownOutcome> unknown_outcomes(const SigningHistory& histor
   std::vector<judge::UnknownOutcome> out;
   for (const Digest* digest : history.wanted) {
     const SignRequest& first = history.requests[digest->requests.front()];
-    if (first.answered && first.told != "unknown") continue;
+    if (first.answered && first.outcome != "unknown") continue;
     out.push_back({first.key, first.coordinator, first.invoked_us, first.at,
                    first.answered ? std::optional(first.status) : std::nullopt});
     if (!digest->signed_by) continue;
@@ -144,10 +145,10 @@ judge::Rows<std::vector<std::string>> request_table(const SigningHistory& histor
 // The longest outage that no threshold probe caused. One that lasted to the end never recovered.
 judge::Recoveries outages_of(const SigningHistory& history) {
   judge::Recoveries out{{0}, 0};
-  const std::vector<Probe> probes = fired_probes(history, "threshold-enforced");
+  const std::vector<ProbeRun> probes = fired_probes(history, "threshold-enforced");
   for (const SigningOutage& outage : signing_outages(history)) {
     std::int64_t from_us = outage.time.from;
-    for (const Probe& probe : probes) {
+    for (const ProbeRun& probe : probes) {
       if (probe.time.from < outage.time.to && probe.time.to > from_us)
         from_us = std::min(probe.time.to, outage.time.to);
     }
@@ -173,10 +174,10 @@ judge::Labels signing_labels(const experiment::SystemPlan& system) {
   return out;
 }
 
-std::vector<judge::PaymentStory> signing_stories(const SigningJudgement& judged) {
-  std::vector<judge::PaymentStory> out;
-  for (const Incident& incident : judged.incidents)
-    out.push_back(story_of(judged.history, incident));
+std::vector<judge::ViolationTimeline> signing_timelines(const SigningJudgement& judged) {
+  std::vector<judge::ViolationTimeline> out;
+  for (const SigningViolation& incident : judged.incidents)
+    out.push_back(timeline_of(judged.history, incident));
   return out;
 }
 

@@ -76,7 +76,7 @@ class SigningReader final : public judge::ClientReader {
 
   void take_result(judge::Fields& fields, std::size_t number) override {
     SignRequest& out = history_.requests[number];
-    if (out.told != "accepted" && out.told != "refused" && out.told != "unknown")
+    if (out.outcome != "accepted" && out.outcome != "refused" && out.outcome != "unknown")
       fields.fail("field 'told' is not accepted, refused or unknown");
     if (record::history_time_us(fields) < out.invoked_us)
       fields.fail("the answer precedes its request");
@@ -91,10 +91,10 @@ class SigningReader final : public judge::ClientReader {
 
   bool take_other(judge::Fields& fields, const std::string& type) override {
     if (type == record::SkippedLine::kType) take_skipped(fields);
-    if (type != record::BehindLine::kType) return type == record::SkippedLine::kType;
-    const auto line = fields.read<record::BehindLine>();
+    if (type != record::LateTurnsLine::kType) return type == record::SkippedLine::kType;
+    const auto line = fields.read<record::LateTurnsLine>();
     // The other cause is the limit of requests in flight, which a slow signer uses up.
-    if (line.cause == record::BehindLine::kGenerator)
+    if (line.cause == record::LateTurnsLine::kGenerator)
       judge::keep(fields, history_.late, {line.t_us, line.longest_us, line.turns});
     return true;
   }
@@ -120,7 +120,8 @@ void verify_signatures(SigningHistory& history) {
   const SigningPlan& plan = history.plan();
   const auto scheme = signature::scheme_named(plan.scheme);
   ROULETTE_ASSERT(scheme.has_value());
-  const Result<signature::PublicKey> key = signature::PublicKey::parse(*scheme, plan.test_key);
+  const Result<signature::VerifyingKey> key =
+      signature::VerifyingKey::parse(*scheme, plan.test_key);
   ROULETTE_ASSERT(key.ok());  // the experiment was refused otherwise
   for (SignRequest& request : history.requests) {
     if (!request.answered) continue;
@@ -141,7 +142,7 @@ void sum_up(const scratch::Stored<SignRequest>& requests, Digest& digest) {
       digest.refused = false;
     } else if (!digest.signed_by && !request.get()) {
       digest.until_us = std::max(digest.until_us, request.answered_us);
-      digest.refused = digest.refused || request.told == "refused";
+      digest.refused = digest.refused || request.outcome == "refused";
     }
   }
 }

@@ -46,7 +46,7 @@ struct Digest {
 };
 
 // Turns of the load that the tool itself sent late.
-struct LateTurns {
+struct RecordedLateTurns {
   std::int64_t t_us = 0, longest_us = 0;
   std::uint64_t turns = 0;
 };
@@ -66,7 +66,7 @@ struct SigningHistory : judge::RunRecords {
     return tap_members.contains(victim) ? tap_members.at(victim) : victim;
   }
   std::vector<std::string> replicated;  // parts whose other pods have to take over
-  std::vector<LateTurns> late;
+  std::vector<RecordedLateTurns> late;
   std::vector<std::int64_t> skipped_us;  // when the turns were due that were never sent
   std::int64_t end_us = 0;               // when the run stopped watching
 

@@ -18,7 +18,7 @@
 namespace roulette::chaos::workload::signing {
 
 // A violation, with what its timeline is made of.
-struct Incident {
+struct SigningViolation {
   judge::Finding finding;
   std::string subject, title;
   std::vector<std::size_t> requests;  // indexes into SigningHistory::requests
@@ -38,20 +38,20 @@ struct SigningJudgement {
   judge::Assessment& out;
   std::vector<Stretch> timeline;
   std::vector<SigningOutage> outages;  // in the order of time; none lies within another
-  std::vector<Incident> incidents = {};
+  std::vector<SigningViolation> incidents = {};
   std::map<const judge::FaultRecord*, std::int64_t> rejoined_us =
       {};  // when its victim was needed, and signed
 
   // Includes every outage that ends after this time, and few others.
   [[nodiscard]] std::span<const SigningOutage> outages_after(std::int64_t t_us) const;
-  void violated(judge::Findings& findings, Incident incident);
+  void violated(judge::Findings& findings, SigningViolation incident);
   void limit(judge::Finding finding) const {
     out.verdict.coverage.limits.push_back(std::move(finding));
   }
 };
 
 // A declared probe, from its first signal until its last victim was ready again.
-struct Probe {
+struct ProbeRun {
   std::uint64_t fault_id = 0, rule = 0;
   judge::Interval time;
 };
@@ -76,8 +76,8 @@ void check_signed_with_quorum(const SigningJudgement& judged, judge::Findings& f
 void check_cuts_are_clear(const SigningJudgement& judged, judge::Findings& findings);
 
 // ---- probe_rules.cpp ----
-[[nodiscard]] std::vector<Probe> fired_probes(const judge::RunRecords& records,
-                                              const std::string& name);
+[[nodiscard]] std::vector<ProbeRun> fired_probes(const judge::RunRecords& records,
+                                                 const std::string& name);
 // Whether the request can have reached a running signer before `until_us`. A paused member, and a
 // tap in front of a dead one, accept connections too.
 [[nodiscard]] bool reached_signer(const SigningJudgement& judged, const SignRequest& request,
@@ -87,7 +87,7 @@ void check_cuts_are_clear(const SigningJudgement& judged, judge::Findings& findi
 void threshold_enforced(SigningJudgement& judged, judge::Findings& findings);
 void member_rejoins(SigningJudgement& judged, judge::Findings& findings);
 
-// ---- signing_figures.cpp ----
+// ---- signing_metrics.cpp ----
 // Each digest of the load from its intended start. One that was never signed counts until the end.
 [[nodiscard]] std::vector<judge::Wait> signing_waits(const SigningHistory& history);
 // 1 for each of them that was signed within a second, else 0.
@@ -99,7 +99,8 @@ void check_load(const SigningJudgement& judged);
 
 // ---- signing_display.cpp ----
 [[nodiscard]] judge::Labels signing_labels(const experiment::SystemPlan& system);
-[[nodiscard]] std::vector<judge::PaymentStory> signing_stories(const SigningJudgement& judged);
+[[nodiscard]] std::vector<judge::ViolationTimeline> signing_timelines(
+    const SigningJudgement& judged);
 void describe_signing(const SigningHistory& history, judge::Details& details);
 
 }  // namespace roulette::chaos::workload::signing

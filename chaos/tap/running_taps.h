@@ -31,13 +31,13 @@ inline constexpr const char* kOutdatedTap =
 [[nodiscard]] Result<nlohmann::json> ask_tap(const std::string& control,
                                              const nlohmann::json& question);
 
-struct StandingTap {
+struct RunningTap {
   std::string listen, to;
   std::int64_t pid = 0, links = 0;
   bool held = false;  // by a run
   bool outdated = false;
 };
-[[nodiscard]] std::vector<StandingTap> standing_taps();
+[[nodiscard]] std::vector<RunningTap> running_taps();
 
 // The tap that listens there and leads on to `to`: as it stands (false), or started as a process of
 // `program`, whose words go to `log` (true). Refused where one stands there that leads elsewhere.

@@ -1,5 +1,5 @@
-// See door.h.
-#include "chaos/view/serve/door.h"
+// See access_control.h.
+#include "chaos/view/serve/access_control.h"
 
 #include <algorithm>
 
@@ -74,8 +74,8 @@ Result<std::string> read_or_make_token(const std::filesystem::path& path, Entrop
   return line;
 }
 
-Door::Door(std::string_view token, std::vector<std::string> origins, std::string cookie_name,
-           EntropySource& entropy)
+AccessControl::AccessControl(std::string_view token, std::vector<std::string> origins,
+                             std::string cookie_name, EntropySource& entropy)
     : token_(digest(token)),
       origins_(std::move(origins)),
       cookie_name_(std::move(cookie_name)),
@@ -83,33 +83,34 @@ Door::Door(std::string_view token, std::vector<std::string> origins, std::string
 
 // A page of another name that was pointed to this address would be let in by the browser: it sends
 // its own name, which is none of ours.
-bool Door::knows_host(const runtime::HttpRequest& request) const {
+bool AccessControl::knows_host(const runtime::HttpRequest& request) const {
   const std::string_view host = request.header("host");
   return std::any_of(origins_.begin(), origins_.end(), [&](const std::string& origin) {
     return runtime::same_word(without_scheme(origin), host);
   });
 }
 
-bool Door::from_us(std::string_view origin) const {
+bool AccessControl::from_us(std::string_view origin) const {
   return std::any_of(origins_.begin(), origins_.end(),
                      [&](const std::string& own) { return runtime::same_word(own, origin); });
 }
 
-Entry Door::may_enter(const runtime::HttpRequest& request) const {
+AccessDecision AccessControl::may_enter(const runtime::HttpRequest& request) const {
   constexpr std::string_view kBearer = "bearer ";
   const std::string_view origin = request.header("origin");
   const bool changes = request.method != "GET";
   const std::string_view given = request.header("authorization");
   if (given.size() > kBearer.size() && runtime::same_word(given.substr(0, kBearer.size()), kBearer))
-    return digest(runtime::trimmed(given.substr(kBearer.size()))) == token_ ? Entry::Granted
-                                                                            : Entry::NotSignedIn;
-  if (session_of(request) == nullptr) return Entry::NotSignedIn;
+    return digest(runtime::trimmed(given.substr(kBearer.size()))) == token_
+               ? AccessDecision::Granted
+               : AccessDecision::NotSignedIn;
+  if (session_of(request) == nullptr) return AccessDecision::NotSignedIn;
   // A browser sends the cookie for whichever page asks; only ours may change something with it.
-  if (changes && !from_us(origin)) return Entry::WrongOrigin;
-  return Entry::Granted;
+  if (changes && !from_us(origin)) return AccessDecision::WrongOrigin;
+  return AccessDecision::Granted;
 }
 
-const Door::Session* Door::session_of(const runtime::HttpRequest& request) const {
+const AccessControl::Session* AccessControl::session_of(const runtime::HttpRequest& request) const {
   for (const std::string_view cookie : cookies(request, cookie_name_)) {
     const Hash32 given = digest(cookie);
     const auto found = std::find_if(sessions_.begin(), sessions_.end(),
@@ -119,27 +120,28 @@ const Door::Session* Door::session_of(const runtime::HttpRequest& request) const
   return nullptr;
 }
 
-std::optional<crypto::Ed25519PublicKey> Door::key_of(const runtime::HttpRequest& request) const {
+std::optional<crypto::Ed25519PublicKey> AccessControl::key_of(
+    const runtime::HttpRequest& request) const {
   // Whoever shows the token as well is who has the token.
   const Session* session = request.header("authorization").empty() ? session_of(request) : nullptr;
   return session == nullptr ? std::nullopt : session->key;
 }
 
-std::string Door::issue(std::deque<Ticket>& tickets, std::size_t most, Instant until) {
+std::string AccessControl::issue(std::deque<Ticket>& tickets, std::size_t most, Instant until) {
   std::string secret = draw_secret(entropy_);
   tickets.push_back({digest(secret), until});
   if (tickets.size() > most) tickets.pop_front();
   return secret;
 }
 
-bool Door::redeem(std::deque<Ticket>& tickets, std::string_view secret, Instant now) {
+bool AccessControl::redeem(std::deque<Ticket>& tickets, std::string_view secret, Instant now) {
   const Hash32 given = digest(secret);
   std::erase_if(tickets, [&](const Ticket& one) { return one.until < now; });
   return std::erase_if(tickets, [&](const Ticket& one) { return one.secret == given; }) > 0;
 }
 
-std::string Door::begin_session(const runtime::HttpRequest& request,
-                                std::optional<crypto::Ed25519PublicKey> key) {
+std::string AccessControl::begin_session(const runtime::HttpRequest& request,
+                                         std::optional<crypto::Ed25519PublicKey> key) {
   const std::string secret = draw_secret(entropy_);
   sessions_.push_back({digest(secret), key});
   if (sessions_.size() > kMaxSessions) sessions_.pop_front();
@@ -148,32 +150,32 @@ std::string Door::begin_session(const runtime::HttpRequest& request,
          (from_us(secure_origin) ? "; Secure" : "");
 }
 
-std::string Door::make_link(Instant now) {
-  return issue(links_, kMaxSessions, now + kLinkLives);
+std::string AccessControl::make_link(Instant now) {
+  return issue(links_, kMaxSessions, now + kLinkLifetime);
 }
 
-std::optional<std::string> Door::open_by_link(const runtime::HttpRequest& request,
-                                              std::string_view secret, Instant now) {
+std::optional<std::string> AccessControl::open_by_link(const runtime::HttpRequest& request,
+                                                       std::string_view secret, Instant now) {
   if (!redeem(links_, secret, now)) return std::nullopt;
   return begin_session(request);
 }
 
-std::optional<std::string> Door::open_by_token(const runtime::HttpRequest& request,
-                                               std::string_view token) {
+std::optional<std::string> AccessControl::open_by_token(const runtime::HttpRequest& request,
+                                                        std::string_view token) {
   if (digest(runtime::trimmed(token)) != token_) return std::nullopt;
   return begin_session(request);
 }
 
-std::string Door::make_challenge(Instant now) {
-  return issue(challenges_, kMaxChallenges, now + kChallengeLives);
+std::string AccessControl::make_challenge(Instant now) {
+  return issue(challenges_, kMaxChallenges, now + kChallengeLifetime);
 }
 
 // The origin is signed, too: a page of another name that had somebody sign our challenge has got
 // nothing by it.
-std::optional<std::string> Door::open_by_key(const runtime::HttpRequest& request,
-                                             const std::string& challenge,
-                                             const crypto::Ed25519PublicKey& key,
-                                             ByteSpan signature, Instant now) {
+std::optional<std::string> AccessControl::open_by_key(const runtime::HttpRequest& request,
+                                                      const std::string& challenge,
+                                                      const crypto::Ed25519PublicKey& key,
+                                                      ByteSpan signature, Instant now) {
   const std::string origin(request.header("origin"));
   if (!from_us(origin) || !redeem(challenges_, challenge, now)) return std::nullopt;
   const std::string text = std::string(kSignInText) + origin + "\n" + challenge;

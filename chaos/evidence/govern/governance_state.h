@@ -26,7 +26,7 @@ inline constexpr char kLogsVerdict[] = "logs_verdict";
 // In place of a verdict, for a run that ended without one.
 inline constexpr char kNoVerdict[] = "error";
 
-struct Entry {
+struct AuditEntry {
   std::uint64_t number = 0;  // from 1
   std::int64_t at = 0;       // Unix seconds
   std::string who, act;      // acts.h
@@ -47,7 +47,7 @@ struct Plan {
 
 // One run, asked for where its operator's key is not: in a browser. A key that only this run has
 // signs its entries in his name.
-struct Order {
+struct DelegatedRun {
   nlohmann::json deed;
   std::string by;
   crypto::Ed25519PublicKey key{};
@@ -83,17 +83,17 @@ struct GovernedRunFacts {
   std::uint64_t ended_entry = 0, judged_entry = 0;
 };
 
-class Standing {
+class GovernanceState {
  public:
   // Refused, with why, when the rules do not allow this entry after those before it; nothing of it
   // is taken then.
-  [[nodiscard]] Status take(const Entry& entry);
+  [[nodiscard]] Status take(const AuditEntry& entry);
 
   [[nodiscard]] const People& people() const { return people_; }
   [[nodiscard]] const std::optional<Engaged>& lever() const { return lever_; }
   [[nodiscard]] const std::map<std::uint64_t, Plan>& plans() const { return plans_; }
   [[nodiscard]] const std::map<std::uint64_t, GovernedRunFacts>& runs() const { return runs_; }
-  [[nodiscard]] const std::map<std::uint64_t, Order>& orders() const { return orders_; }
+  [[nodiscard]] const std::map<std::uint64_t, DelegatedRun>& orders() const { return orders_; }
   [[nodiscard]] const std::map<std::uint64_t, Proposal>& proposals() const { return proposals_; }
   [[nodiscard]] std::int64_t last_at() const { return last_at_; }
   // In whose name a key signs now; nothing for a stranger's.
@@ -112,27 +112,27 @@ class Standing {
   [[nodiscard]] bool is_used_up(std::uint64_t plan) const;
 
  private:
-  Status found(const Entry& entry);
-  Status act(const Entry& entry);
-  void engage(const Entry& entry);
-  Status plan(const Entry& entry);
-  Status approve(const Entry& entry);
-  Status run(const Entry& entry);
-  Status close(const Entry& entry);
-  Status judge(const Entry& entry);
-  Status release(const Entry& entry);
-  Status order(const Entry& entry);
-  Status check_order(const Entry& entry) const;
-  Status withdraw(const Entry& entry);
-  Status propose(const Entry& entry);
-  Status agree(const Entry& entry);
+  Status create(const AuditEntry& entry);
+  Status act(const AuditEntry& entry);
+  void engage(const AuditEntry& entry);
+  Status plan(const AuditEntry& entry);
+  Status approve(const AuditEntry& entry);
+  Status run(const AuditEntry& entry);
+  Status close(const AuditEntry& entry);
+  Status judge(const AuditEntry& entry);
+  Status release(const AuditEntry& entry);
+  Status order(const AuditEntry& entry);
+  Status check_order(const AuditEntry& entry) const;
+  Status withdraw(const AuditEntry& entry);
+  Status propose(const AuditEntry& entry);
+  Status agree(const AuditEntry& entry);
   void put_in_force(const People& people);
 
   People people_;
   std::optional<Engaged> lever_;
   std::map<std::uint64_t, Plan> plans_;
   std::map<std::uint64_t, GovernedRunFacts> runs_;
-  std::map<std::uint64_t, Order> orders_;
+  std::map<std::uint64_t, DelegatedRun> orders_;
   std::map<std::uint64_t, Proposal> proposals_;
   std::int64_t last_at_ = 0;
 };

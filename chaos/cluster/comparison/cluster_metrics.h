@@ -11,7 +11,7 @@
 
 namespace roulette::chaos::cluster {
 
-void measure_figures(const History& history, std::uint32_t late_ms, engine::RunFigures& out);
+void measure_metrics(const History& history, std::uint32_t late_ms, engine::RunFigures& out);
 // For a variant whose key is in the token of this PKCS#11 module.
 [[nodiscard]] std::string token_caveat(const std::string& module_path);
 

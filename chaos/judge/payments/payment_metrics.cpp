@@ -13,9 +13,10 @@ namespace {
 constexpr std::int64_t kPromptAnswerUs = 1'000'000;  // availability: a promise within this time
 
 // From the moment the client first meant to send the key, whichever of its requests was answered.
-std::vector<Sample> prompt_promises(const PaymentHistory& history, const Progress& progress) {
+std::vector<Sample> prompt_promises(const PaymentHistory& history,
+                                    const PaymentProgress& progress) {
   scratch::Index<scratch::Text, std::int64_t> promised_us;
-  for (const Operation& op : history.operations) {
+  for (const RecordedOperation& op : history.operations) {
     if (op.get() || op.conflict() || !progress.reply(op).promised) continue;
     const auto known = promised_us.emplace(op.key, op.answered_us).first;
     known->second = std::min(known->second, op.answered_us);
@@ -31,11 +32,11 @@ std::vector<Sample> prompt_promises(const PaymentHistory& history, const Progres
 }
 
 std::vector<UnknownOutcome> unknown_outcomes(const PaymentHistory& history,
-                                             const Progress& progress) {
+                                             const PaymentProgress& progress) {
   std::vector<UnknownOutcome> out;
   scratch::Set<scratch::Text> asked;
   std::map<std::string, std::size_t> open;  // by key: where in `out`
-  for (const Operation& op : history.operations) {
+  for (const RecordedOperation& op : history.operations) {
     if (op.conflict()) continue;
     if (!op.get() && asked.insert(op.key).second) {
       if (!progress.reply(op).unknown) continue;
@@ -58,7 +59,7 @@ Rows<std::vector<std::string>> request_table(const PaymentHistory& history) {
   return [&history](const std::function<void(const std::vector<std::string>&)>& take) {
     take({"op", "intent", "key", "coordinator", "intended_us", "invoked_us", "ended_us", "outcome",
           "status", "withdrawal_id", "state", "txid", "problem"});
-    for (const Operation& op : history.operations) {
+    for (const RecordedOperation& op : history.operations) {
       const bool ended = op.answered || op.unanswered;
       const char* ending = op.answered ? "answer" : "no_answer";
       take({std::to_string(op.op), op.intent, op.key, op.coordinator,
@@ -73,7 +74,7 @@ Rows<std::vector<std::string>> request_table(const PaymentHistory& history) {
 
 std::vector<FirstInvoke> first_invokes(const PaymentHistory& history) {
   scratch::Index<scratch::Text, FirstInvoke> by_key;
-  for (const Operation& op : history.operations) {
+  for (const RecordedOperation& op : history.operations) {
     if (op.intent == "new")
       by_key.emplace(op.key, FirstInvoke{op.key, op.intended_us, op.invoked_us});
   }
@@ -86,13 +87,13 @@ std::vector<FirstInvoke> first_invokes(const PaymentHistory& history) {
 std::optional<std::int64_t> unanswered_until(const PaymentHistory& history) {
   if (history.rules == kFirstRules) return std::nullopt;
   std::int64_t end_us = phases_of(history.log()).settle.value_or(0);
-  for (const Operation& op : history.operations) end_us = std::max(end_us, op.answered_us);
+  for (const RecordedOperation& op : history.operations) end_us = std::max(end_us, op.answered_us);
   return end_us;
 }
 
-std::vector<Wait> payment_waits(const PaymentHistory& history, const Progress& progress) {
+std::vector<Wait> payment_waits(const PaymentHistory& history, const PaymentProgress& progress) {
   scratch::Set<scratch::Text> refused;  // they were answered, and have no time until a payment
-  for (const Operation& op : history.operations) {
+  for (const RecordedOperation& op : history.operations) {
     if (!op.get() && !op.conflict() && op.answered && progress.reply(op).refused)
       refused.insert(op.key);
   }
@@ -123,7 +124,8 @@ void note_harm(std::uint64_t count, std::uint64_t payments, const std::string& w
                   counted(payments, "payment") + (count == 1 ? " was " : " were ") + what;
 }
 
-void measure_payments(const PaymentHistory& history, const Progress& progress, Verdict& verdict) {
+void measure_payments(const PaymentHistory& history, const PaymentProgress& progress,
+                      Verdict& verdict) {
   const PhaseSamples samples = samples_by_phase(history.log(), payment_waits(history, progress));
   verdict.withdrawal_undisturbed = quantiles_of(samples.undisturbed);
   verdict.withdrawal_disturbed = quantiles_of(samples.disturbed);
@@ -133,7 +135,8 @@ void measure_payments(const PaymentHistory& history, const Progress& progress, V
       prompt.empty() ? 0 : static_cast<double>(good) / static_cast<double>(prompt.size());
 }
 
-void describe_payments(const PaymentHistory& history, const Progress& progress, Details& details) {
+void describe_payments(const PaymentHistory& history, const PaymentProgress& progress,
+                       Details& details) {
   details.waits = payment_waits(history, progress);
   details.latencies = samples_by_phase(history.log(), details.waits);
   details.prompt = prompt_promises(history, progress);

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <nlohmann/json.hpp>
 
-#include "chaos/view/serve/door.h"
+#include "chaos/view/serve/access_control.h"
 #include "chaos/view/serve/limits.h"
 #include "chaos/view/serve/routes.h"
 #include "common/runtime/process.h"
@@ -20,7 +20,8 @@ namespace {
 
 struct Entrance {
   runtime::KernelEntropy entropy;
-  Door door{"the-token", {"http://127.0.0.1:7180", "https://live.example.org"}, "c", entropy};
+  AccessControl access{
+      "the-token", {"http://127.0.0.1:7180", "https://live.example.org"}, "c", entropy};
   static HttpRequest request(const std::string& method, HttpFields headers) {
     HttpRequest out;
     out.method = method;
@@ -29,7 +30,7 @@ struct Entrance {
   }
   std::string cookie() {
     const auto set =
-        door.open_by_link(request("GET", {{"host", "127.0.0.1:7180"}}), door.make_link({}), {});
+        access.open_by_link(request("GET", {{"host", "127.0.0.1:7180"}}), access.make_link({}), {});
     REQUIRE(set);
     CHECK_THAT(*set, Catch::Contains("; HttpOnly; SameSite=Strict"));
     return set->substr(0, set->find(';'));
@@ -41,48 +42,50 @@ struct Entrance {
 TEST_CASE("the live page is served under its own names only") {
   Entrance e;
   for (const char* host : {"127.0.0.1:7180", "live.example.org", "LIVE.example.org"})
-    CHECK(e.door.knows_host(Entrance::request("GET", {{"host", host}})));
+    CHECK(e.access.knows_host(Entrance::request("GET", {{"host", host}})));
   for (const char* host : {"", "127.0.0.1", "evil.example.org", "evil.example.org:7180",
                            "live.example.org.evil.org", "127.0.0.1:7181"})
-    CHECK_FALSE(e.door.knows_host(Entrance::request("GET", {{"host", host}})));
+    CHECK_FALSE(e.access.knows_host(Entrance::request("GET", {{"host", host}})));
 }
 
 TEST_CASE("the token opens, another one and none do not") {
   Entrance e;
   const auto enter = [&](HttpFields headers) {
-    return e.door.may_enter(Entrance::request("POST", std::move(headers)));
+    return e.access.may_enter(Entrance::request("POST", std::move(headers)));
   };
-  CHECK(enter({{"authorization", "Bearer the-token"}}) == Entry::Granted);
-  CHECK(enter({{"authorization", "bearer the-token "}}) == Entry::Granted);
-  CHECK(enter({{"authorization", "Bearer the-tokem"}}) == Entry::NotSignedIn);
-  CHECK(enter({{"authorization", "Basic the-token"}}) == Entry::NotSignedIn);
-  CHECK(enter({{"authorization", "Bearer "}}) == Entry::NotSignedIn);
-  CHECK(enter({}) == Entry::NotSignedIn);
+  CHECK(enter({{"authorization", "Bearer the-token"}}) == AccessDecision::Granted);
+  CHECK(enter({{"authorization", "bearer the-token "}}) == AccessDecision::Granted);
+  CHECK(enter({{"authorization", "Bearer the-tokem"}}) == AccessDecision::NotSignedIn);
+  CHECK(enter({{"authorization", "Basic the-token"}}) == AccessDecision::NotSignedIn);
+  CHECK(enter({{"authorization", "Bearer "}}) == AccessDecision::NotSignedIn);
+  CHECK(enter({}) == AccessDecision::NotSignedIn);
 }
 
 TEST_CASE("a link opens once and not for ever, and its session changes nothing for other pages") {
   Entrance e;
   const HttpRequest any = Entrance::request("GET", {{"host", "live.example.org"}});
-  const std::string link = e.door.make_link({});
-  CHECK_FALSE(e.door.open_by_link(any, link + "0", {}));
-  const auto set = e.door.open_by_link(any, link, {});
+  const std::string link = e.access.make_link({});
+  CHECK_FALSE(e.access.open_by_link(any, link + "0", {}));
+  const auto set = e.access.open_by_link(any, link, {});
   REQUIRE(set);
   CHECK_THAT(*set, Catch::EndsWith("; Secure"));
-  CHECK_FALSE(e.door.open_by_link(any, link, {}));
-  CHECK_FALSE(e.door.open_by_link(any, e.door.make_link({}), Instant{} + kLinkLives + seconds(1)));
+  CHECK_FALSE(e.access.open_by_link(any, link, {}));
+  CHECK_FALSE(
+      e.access.open_by_link(any, e.access.make_link({}), Instant{} + kLinkLifetime + seconds(1)));
 
   const std::string cookie = "other=1; " + e.cookie();
   const auto enter = [&](const std::string& method, const std::string& origin) {
     HttpFields headers{{"cookie", cookie}};
     if (!origin.empty()) headers.emplace_back("origin", origin);
-    return e.door.may_enter(Entrance::request(method, headers));
+    return e.access.may_enter(Entrance::request(method, headers));
   };
-  CHECK(enter("GET", "") == Entry::Granted);
-  CHECK(enter("POST", "http://127.0.0.1:7180") == Entry::Granted);
-  CHECK(enter("POST", "") == Entry::WrongOrigin);
-  CHECK(enter("DELETE", "http://127.0.0.1:3000") == Entry::WrongOrigin);
-  CHECK(enter("POST", "null") == Entry::WrongOrigin);
-  CHECK(e.door.may_enter(Entrance::request("GET", {{"cookie", "c=00"}})) == Entry::NotSignedIn);
+  CHECK(enter("GET", "") == AccessDecision::Granted);
+  CHECK(enter("POST", "http://127.0.0.1:7180") == AccessDecision::Granted);
+  CHECK(enter("POST", "") == AccessDecision::WrongOrigin);
+  CHECK(enter("DELETE", "http://127.0.0.1:3000") == AccessDecision::WrongOrigin);
+  CHECK(enter("POST", "null") == AccessDecision::WrongOrigin);
+  CHECK(e.access.may_enter(Entrance::request("GET", {{"cookie", "c=00"}})) ==
+        AccessDecision::NotSignedIn);
 }
 
 TEST_CASE("a token's file is made for its owner alone, and one that others can read is refused") {

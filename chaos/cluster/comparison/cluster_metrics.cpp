@@ -1,5 +1,5 @@
-// See cluster_figures.h.
-#include "chaos/cluster/comparison/cluster_figures.h"
+// See cluster_metrics.h.
+#include "chaos/cluster/comparison/cluster_metrics.h"
 
 #include <filesystem>
 #include <set>
@@ -45,7 +45,7 @@ void measure_cpu(const History& history, engine::RunFigures& out) {
     spent_us += *e.cpu_us;
   }
   std::uint64_t begun = 0;
-  for (const judge::Spawned& e : history.events.spawned)
+  for (const judge::ProcessSpawned& e : history.events.spawned)
     begun += signs_or_coordinates(e.name) ? 1 : 0;
   if (begun != exits)
     out.no_cpu = std::to_string(begun) + " process starts were recorded, but " +
@@ -60,7 +60,7 @@ void measure_cpu(const History& history, engine::RunFigures& out) {
 // coordinator sent it, by the coordinator what a signer sent it.
 void measure_traffic(const History& history, engine::RunFigures& out) {
   std::set<std::string> wanted, reported;
-  for (const judge::Spawned& e : history.events.spawned) {
+  for (const judge::ProcessSpawned& e : history.events.spawned) {
     if (signs_or_coordinates(e.name)) wanted.insert(e.name);
   }
   std::uint64_t messages = 0, bytes = 0;
@@ -87,7 +87,7 @@ void measure_traffic(const History& history, engine::RunFigures& out) {
 
 }  // namespace
 
-void measure_figures(const History& history, std::uint32_t late_ms, engine::RunFigures& out) {
+void measure_metrics(const History& history, std::uint32_t late_ms, engine::RunFigures& out) {
   for (const judge::Wait& wait :
        judge::payment_waits(history, progress_until(history, first_signed(history))))
     out.late += !wait.unanswered && wait.ms() > late_ms ? 1 : 0;

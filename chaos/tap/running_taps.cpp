@@ -1,5 +1,5 @@
-// Finding, starting and ending taps: see standing_taps.h.
-#include "chaos/tap/standing_taps.h"
+// Finding, starting and ending taps: see running_taps.h.
+#include "chaos/tap/running_taps.h"
 
 #include <cerrno>
 #include <cstring>
@@ -33,16 +33,16 @@ Error missing(const std::string& what) {
   return {ErrorKind::Preflight, what};
 }
 
-Result<StandingTap> status_of(const std::string& control) {
-  const Result<json> told = ask_tap(control, {{"do", "status"}});
-  if (!told) return told.error();
-  return StandingTap{
-      told->value("listen", ""),           told->value("to", ""),
-      told->value("pid", std::int64_t{0}), told->value("links", std::int64_t{0}),
-      told->value("held", false),          told->value("protocol", 1) < kTapProtocol};
+Result<RunningTap> status_of(const std::string& control) {
+  const Result<json> reply = ask_tap(control, {{"do", "status"}});
+  if (!reply) return reply.error();
+  return RunningTap{
+      reply->value("listen", ""),           reply->value("to", ""),
+      reply->value("pid", std::int64_t{0}), reply->value("links", std::int64_t{0}),
+      reply->value("held", false),          reply->value("protocol", 1) < kTapProtocol};
 }
 
-Status check_standing(const StandingTap& tap, const std::string& to) {
+Status check_running_tap(const RunningTap& tap, const std::string& to) {
   if (same_place(tap.to, to)) return {};
   return Error{ErrorKind::Refused, "the tap at " + tap.listen + " leads to " + tap.to +
                                        "; end it first: roulette tap stop " + tap.listen};
@@ -58,8 +58,8 @@ Result<std::string> checked_control(const std::string& listen, const std::string
 Result<json> ask_tap(const std::string& control, const json& question) {
   const Result<runtime::Descriptor> tap = connect_tap(control);
   if (!tap) return tap.error();
-  const timeval patience{kAnswerS, 0};
-  ::setsockopt(tap->get(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+  const timeval timeout{kAnswerS, 0};
+  ::setsockopt(tap->get(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   const std::string line = question.dump() + "\n";
   std::string answer;
   if (::send(tap->get(), line.data(), line.size(), MSG_NOSIGNAL) ==
@@ -89,13 +89,13 @@ Result<runtime::Descriptor> connect_tap(const std::string& control) {
   return missing("no tap answers at " + control + ": " + std::strerror(errno));
 }
 
-std::vector<StandingTap> standing_taps() {
-  std::vector<StandingTap> out;
+std::vector<RunningTap> running_taps() {
+  std::vector<RunningTap> out;
   const Result<std::string> folder = private_folder(kFolder);
   if (!folder) return out;
   std::error_code error;
   for (fs::directory_iterator i(*folder, error), end; !error && i != end; i.increment(error)) {
-    if (Result<StandingTap> tap = status_of(i->path().string())) out.push_back(std::move(*tap));
+    if (Result<RunningTap> tap = status_of(i->path().string())) out.push_back(std::move(*tap));
   }
   return out;
 }
@@ -104,8 +104,8 @@ Result<bool> ensure_tap(const std::string& program, const std::string& listen,
                         const std::string& to, const std::string& log) {
   const Result<std::string> control = checked_control(listen, to);
   if (!control) return control.error();
-  if (const Result<StandingTap> standing = status_of(*control)) {
-    if (const Status fits = check_standing(*standing, to); !fits) return fits.error();
+  if (const Result<RunningTap> running = status_of(*control)) {
+    if (const Status fits = check_running_tap(*running, to); !fits) return fits.error();
     return false;
   }
   const Result<pid_t> pid = start_apart({program, "tap", "serve", listen, to}, log);
@@ -121,8 +121,8 @@ Result<std::string> describe_tap(const std::string& listen, const std::string& t
   const Result<std::string> control = checked_control(listen, to);
   if (!control) return control.error();
   const std::string line = listen + " to " + to;
-  const Result<StandingTap> standing = status_of(*control);
-  if (!standing) {
+  const Result<RunningTap> running = status_of(*control);
+  if (!running) {
     // A socket that is bound and does not listen takes no connection away from anybody.
     const SocketAddress address = loopback_addresses(listen).value().front();
     if (bound_socket(address)) return line;
@@ -130,9 +130,9 @@ Result<std::string> describe_tap(const std::string& listen, const std::string& t
     return missing("cannot listen on " + address.text() + " (" + why +
                    "): choose another address for `listen`");
   }
-  if (const Status fits = check_standing(*standing, to); !fits) return fits.error();
-  if (standing->held) return missing("another run holds the tap at " + listen);
-  return standing->outdated ? line + "; it " + kOutdatedTap : line;
+  if (const Status fits = check_running_tap(*running, to); !fits) return fits.error();
+  if (running->held) return missing("another run holds the tap at " + listen);
+  return running->outdated ? line + "; it " + kOutdatedTap : line;
 }
 
 Status check_network_faults(const std::string& control) {
@@ -147,9 +147,9 @@ Status check_network_faults(const std::string& control) {
 Status stop_tap(const std::string& listen) {
   const Result<std::string> control = tap_control(listen);
   if (!control) return control.error();
-  const Result<StandingTap> standing = status_of(*control);
-  if (!standing) return standing.error();
-  if (standing->held) return Error{ErrorKind::Refused, "a run holds the tap at " + listen};
+  const Result<RunningTap> running = status_of(*control);
+  if (!running) return running.error();
+  if (running->held) return Error{ErrorKind::Refused, "a run holds the tap at " + listen};
   static_cast<void>(ask_tap(*control, {{"do", "stop"}}));  // its end is the answer
   for (int i = 0; i < kTries; ++i) {
     if (!connect_tap(*control)) return {};

@@ -1,5 +1,5 @@
-// See standing.h.
-#include "chaos/evidence/govern/standing.h"
+// See governance_state.h.
+#include "chaos/evidence/govern/governance_state.h"
 
 #include <algorithm>
 #include <utility>
@@ -63,8 +63,8 @@ std::string search_defect(const json& plan, const json& deed,
 
 }  // namespace
 
-Status Standing::take(const Entry& entry) {
-  if (entry.number == 1 || entry.act == acts::kFounded) return found(entry);
+Status GovernanceState::take(const AuditEntry& entry) {
+  if (entry.number == 1 || entry.act == acts::kCreated) return create(entry);
   const Person* person = people_.by_name(entry.who);
   if (person == nullptr) return refused(entry.who + " is not registered in this log");
   if (!may(Role::Operator, entry.act) && !may(Role::Approver, entry.act))
@@ -84,7 +84,7 @@ Status Standing::take(const Entry& entry) {
   return taken;
 }
 
-Status Standing::act(const Entry& entry) {
+Status GovernanceState::act(const AuditEntry& entry) {
   if (entry.act == acts::kPlanned) return plan(entry);
   if (entry.act == acts::kApproved) return approve(entry);
   if (entry.act == acts::kRan) return run(entry);
@@ -98,7 +98,7 @@ Status Standing::act(const Entry& entry) {
   return {};
 }
 
-Status Standing::order(const Entry& entry) {
+Status GovernanceState::order(const AuditEntry& entry) {
   for (const auto& [key, what] : kDeed)
     if (!entry.facts.contains(key))
       return refused(std::string("the order does not state its ") + what);
@@ -109,7 +109,7 @@ Status Standing::order(const Entry& entry) {
 }
 
 // What its key may sign: the one run that was ordered, from its beginning to its end.
-Status Standing::check_order(const Entry& entry) const {
+Status GovernanceState::check_order(const AuditEntry& entry) const {
   const std::uint64_t which = unsigned_member(entry.facts, kOrder);
   if (which == 0) return {};
   const auto found = orders_.find(which);
@@ -130,7 +130,7 @@ Status Standing::check_order(const Entry& entry) const {
   return {};
 }
 
-Status Standing::withdraw(const Entry& entry) {
+Status GovernanceState::withdraw(const AuditEntry& entry) {
   const std::uint64_t which = unsigned_member(entry.facts, kWithdrawn);
   const auto found = orders_.find(which);
   if (found == orders_.end() || found->second.by != entry.who)
@@ -140,13 +140,13 @@ Status Standing::withdraw(const Entry& entry) {
   return {};
 }
 
-void Standing::engage(const Entry& entry) {
+void GovernanceState::engage(const AuditEntry& entry) {
   const std::string reason = entry.facts.at("reason").get<std::string>();
   if (lever_) return;  // the first one counts
   lever_ = Engaged{entry.number, entry.act == acts::kLeverEngaged ? entry.who : "", reason};
 }
 
-Status Standing::plan(const Entry& entry) {
+Status GovernanceState::plan(const AuditEntry& entry) {
   for (const auto& [key, what] : kDeed) {
     if (!entry.facts.contains(key))
       return refused(std::string("the plan does not state its ") + what);
@@ -161,7 +161,7 @@ Status Standing::plan(const Entry& entry) {
   return {};
 }
 
-Status Standing::approve(const Entry& entry) {
+Status GovernanceState::approve(const AuditEntry& entry) {
   const std::uint64_t which = unsigned_member(entry.facts, "plan");
   const auto found = plans_.find(which);
   if (found == plans_.end()) return refused("there is no plan " + number(which));
@@ -179,11 +179,12 @@ Status Standing::approve(const Entry& entry) {
   return {};
 }
 
-bool Standing::needs_approval(const json& deed) const {
+bool GovernanceState::needs_approval(const json& deed) const {
   return !people_.exempts(deed.at("kind"));
 }
 
-std::string Standing::plan_defect(std::uint64_t which, const json& deed, std::int64_t at) const {
+std::string GovernanceState::plan_defect(std::uint64_t which, const json& deed,
+                                         std::int64_t at) const {
   const std::string name = "plan " + number(which);
   const auto found = plans_.find(which);
   if (found == plans_.end()) return "there is no " + name;
@@ -211,7 +212,7 @@ std::string Standing::plan_defect(std::uint64_t which, const json& deed, std::in
   return "";
 }
 
-std::uint64_t Standing::remaining_s(std::uint64_t which) const {
+std::uint64_t GovernanceState::remaining_s(std::uint64_t which) const {
   std::uint64_t left = unsigned_member(plans_.at(which).facts, "duration_s");
   for (const auto& [entry, one] : runs_) {
     if (one.plan != which) continue;
@@ -222,13 +223,13 @@ std::uint64_t Standing::remaining_s(std::uint64_t which) const {
   return left;
 }
 
-bool Standing::is_used_up(std::uint64_t which) const {
+bool GovernanceState::is_used_up(std::uint64_t which) const {
   const Plan& planned = plans_.at(which);
   if (planned.facts.contains(kExplore)) return remaining_s(which) == 0;
   return planned.run != 0 && !allows_many_runs(planned);
 }
 
-Status Standing::run(const Entry& entry) {
+Status GovernanceState::run(const AuditEntry& entry) {
   if (lever_)
     return refused("the lever is engaged" + (lever_->who.empty() ? "" : " by " + lever_->who) +
                    ": " + lever_->reason);
@@ -250,7 +251,7 @@ Status Standing::run(const Entry& entry) {
   return {};
 }
 
-Status Standing::close(const Entry& entry) {
+Status GovernanceState::close(const AuditEntry& entry) {
   if (entry.act == acts::kStopped && entry.facts.contains(kWithdrawn)) return withdraw(entry);
   const std::uint64_t which = unsigned_member(entry.facts, "run");
   const auto found = runs_.find(which);
@@ -264,7 +265,7 @@ Status Standing::close(const Entry& entry) {
   return {};
 }
 
-Status Standing::judge(const Entry& entry) {
+Status GovernanceState::judge(const AuditEntry& entry) {
   const auto found = runs_.find(unsigned_member(entry.facts, "run"));
   if (found == runs_.end() || found->second.who != entry.who || found->second.ended_entry == 0)
     return refused("it names no ended run of " + entry.who);
@@ -279,7 +280,7 @@ Status Standing::judge(const Entry& entry) {
   return {};
 }
 
-Status Standing::release(const Entry& entry) {
+Status GovernanceState::release(const AuditEntry& entry) {
   if (!lever_) return refused("the lever is not engaged");
   if (lever_->who == entry.who) return refused("the lever must be released by another person");
   if (lever_->who.empty() && people_.by_name(entry.who)->role != Role::Approver)
@@ -290,8 +291,8 @@ Status Standing::release(const Entry& entry) {
 
 // ---- the people, and how they change ----
 
-Status Standing::found(const Entry& entry) {
-  if (entry.number != 1 || entry.act != acts::kFounded)
+Status GovernanceState::create(const AuditEntry& entry) {
+  if (entry.number != 1 || entry.act != acts::kCreated)
     return refused("only the first entry may list the people, and it must");
   const json people_there = entry.facts.value("people", json());
   const Result<People> people = read_people(people_there);
@@ -303,14 +304,15 @@ Status Standing::found(const Entry& entry) {
   return {};
 }
 
-std::optional<Signer> Standing::signer(const crypto::Ed25519PublicKey& key) const {
+std::optional<Signer> GovernanceState::signer(const crypto::Ed25519PublicKey& key) const {
   if (const Person* person = people_.by_key(key)) return Signer{person->name, 0};
   for (const auto& [number, order] : orders_)
     if (order.key == key) return Signer{order.by, number};
   return std::nullopt;
 }
 
-const crypto::Ed25519PublicKey* Standing::key_for(const std::string& who, const json& facts) const {
+const crypto::Ed25519PublicKey* GovernanceState::key_for(const std::string& who,
+                                                         const json& facts) const {
   if (facts.contains(kOrder)) {
     const auto order = orders_.find(unsigned_member(facts, kOrder));
     return order == orders_.end() ? nullptr : &order->second.key;
@@ -319,7 +321,7 @@ const crypto::Ed25519PublicKey* Standing::key_for(const std::string& who, const 
   return person == nullptr ? nullptr : &person->key;
 }
 
-Status Standing::propose(const Entry& entry) {
+Status GovernanceState::propose(const AuditEntry& entry) {
   const Result<People> next = read_people(entry.facts.at("people"));
   if (!next) return next.error();
   if (people_json(*next) == people_json(people_)) return refused("the proposal changes nothing");
@@ -330,7 +332,7 @@ Status Standing::propose(const Entry& entry) {
   return {};
 }
 
-Status Standing::agree(const Entry& entry) {
+Status GovernanceState::agree(const AuditEntry& entry) {
   const json& which = entry.facts.at("proposal");
   const auto found =
       which.is_number_unsigned() ? proposals_.find(which.get<std::uint64_t>()) : proposals_.end();
@@ -348,7 +350,7 @@ Status Standing::agree(const Entry& entry) {
 }
 
 // What somebody allowed who may no longer, or not with this key, is allowed no more.
-void Standing::put_in_force(const People& next) {
+void GovernanceState::put_in_force(const People& next) {
   const std::set<std::string> changed = changed_people(people_, next);
   for (auto& [number, plan] : plans_)
     if (plan.run == 0 || allows_many_runs(plan))

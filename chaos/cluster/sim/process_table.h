@@ -1,7 +1,7 @@
 // The processes of the simulated cluster as data: what each is, what its disk holds, what waits.
 //
-// Invariant: a seat outlives its process. `life` tells its lives apart, and what is not on the disk
-// is of one life. Who steps the machines in them: world_processes.h.
+// Invariant: a SimProcess outlives its restarts, which `incarnation` counts. What is not on the
+// disk is of one incarnation. Who steps the machines in them: world_processes.h.
 #pragma once
 
 #include <functional>
@@ -36,10 +36,10 @@ struct Place {
 
 struct Link;  // world_network.cpp
 
-struct Seat {
+struct SimProcess {
   ProcessName name;
   bool up = false;
-  std::uint64_t life = 0;
+  std::uint64_t incarnation = 0;
   std::uint64_t place = 0;
   std::uint64_t deed = 0;
   std::vector<Place> places;  // all that it passed
@@ -66,13 +66,13 @@ struct Seat {
   [[nodiscard]] bool at_work() const { return up && !paused && !stopping; }
 };
 
-struct SignerSeat : Seat {
+struct SimSigner : SimProcess {
   std::optional<signer::Signer> machine;
   std::vector<signer::Record> durable;
   std::vector<signer::Record> waiting;
   std::vector<signer::Record> taken;       // durable once, then taken by a roll-back
   std::vector<signer::Record> superseded;  // of journals before the one founded anew
-  std::set<Hash32> known_at_founding;      // transactions that it was founded with
+  std::set<Hash32> known_at_creation;      // transactions that it was founded with
   bool committing = false;
   bool quarantined = false;         // by its own word, in this life
   bool checked = false;             // its journal was compared, likewise
@@ -80,9 +80,9 @@ struct SignerSeat : Seat {
   std::set<Hash32> released;        // sessions whose share left
 };
 
-using Answered = std::function<void(std::optional<coordinator::ReplyBody>)>;  // nothing: no answer
-struct Ask {                                                                  // a client's request
-  Answered answered;
+using OnReply = std::function<void(std::optional<coordinator::ReplyBody>)>;  // nothing: no answer
+struct Ask {                                                                 // a client's request
+  OnReply answered;
   coordinator::RequestId request;
   bool done = false;
   void end(const std::optional<coordinator::ReplyBody>& reply) {
@@ -90,12 +90,12 @@ struct Ask {                                                                  //
     answered(reply);
   }
 };
-struct CoordinatorSeat : Seat {
+struct SimCoordinator : SimProcess {
   std::optional<coordinator::Coordinator> machine;
   std::map<coordinator::RequestId, std::shared_ptr<Ask>> open;
 };
 
-struct LedgerSeat : Seat {
+struct SimLedger : SimProcess {
   std::optional<ledger::Ledger> machine;
   std::uint64_t delivered = 0;
   bool watching = false;
@@ -112,36 +112,36 @@ struct LedgerSeat : Seat {
     std::uint64_t index = 0;
     Hash32 digest{};
   };
-  std::vector<Row> tables;             // digests by index, ascending
-  std::set<std::uint64_t> read_whole;  // snapshots, in this life, when last read
-  std::uint64_t signature_waits = 0;   // of this life, as its last proposal left them
-  bool read_damaged = false;           // one, and not started from another yet
+  std::vector<Row> tables;              // digests by index, ascending
+  std::set<std::uint64_t> read_intact;  // snapshots, in this life, when last read
+  std::uint64_t signature_waits = 0;    // of this life, as its last proposal left them
+  bool read_damaged = false;            // one, and not started from another yet
 };
 
-struct Seats {
-  explicit Seats(const WorldOptions& options);
+struct ProcessTable {
+  explicit ProcessTable(const WorldOptions& options);
 
-  std::vector<SignerSeat> signers;
-  std::vector<CoordinatorSeat> coordinators;
-  std::vector<LedgerSeat> ledgers;
+  std::vector<SimSigner> signers;
+  std::vector<SimCoordinator> coordinators;
+  std::vector<SimLedger> ledgers;
 
-  [[nodiscard]] Seat* find(ProcessName name);  // null: not of this shape
+  [[nodiscard]] SimProcess* find(ProcessName name);  // null: not of this shape
   template <class F>
   void each(F&& f) {
-    for (SignerSeat& seat : signers) f(seat);
-    for (CoordinatorSeat& seat : coordinators) f(seat);
-    for (LedgerSeat& seat : ledgers) f(seat);
+    for (SimSigner& process : signers) f(process);
+    for (SimCoordinator& process : coordinators) f(process);
+    for (SimLedger& process : ledgers) f(process);
   }
-  // Calls it with the seat as what it is.
+  // Calls it with the process as what it is.
   template <class F>
-  static void with(Seat& seat, F&& f) {
-    switch (seat.name.role) {
+  static void with(SimProcess& process, F&& f) {
+    switch (process.name.role) {
       case Role::Signer:
-        return f(static_cast<SignerSeat&>(seat));
+        return f(static_cast<SimSigner&>(process));
       case Role::Coordinator:
-        return f(static_cast<CoordinatorSeat&>(seat));
+        return f(static_cast<SimCoordinator&>(process));
       case Role::Ledger:
-        return f(static_cast<LedgerSeat&>(seat));
+        return f(static_cast<SimLedger&>(process));
       case Role::Etcd:
       case Role::Bitcoind:
       case Role::Tool:

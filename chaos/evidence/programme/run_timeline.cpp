@@ -1,7 +1,7 @@
-// See run_story.h. Reads the records as lines and judges nothing: what it shows stands in them,
+// See run_timeline.h. Reads the records as lines and judges nothing: what it shows stands in them,
 // with the place. The story follows names: the ids, keys and txids of the violation, and what the
 // ledger's rows and the sessions say belongs to them.
-#include "chaos/evidence/programme/run_story.h"
+#include "chaos/evidence/programme/run_timeline.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -29,13 +29,14 @@ std::int64_t plausible_us(std::int64_t t_us) {
   return t_us > 0 && t_us < kLatestUs ? t_us : 0;
 }
 
-class Story {
+class TimelineBuilder {
  public:
-  Story(std::string run_dir, const judge::Finding& violation) : run_dir_(std::move(run_dir)) {
+  TimelineBuilder(std::string run_dir, const judge::Finding& violation)
+      : run_dir_(std::move(run_dir)) {
     take_names(violation);
   }
 
-  std::vector<Moment> tell() {
+  std::vector<Moment> build() {
     const std::vector<std::string> files = ledgers();
     if (names_.empty() || files.empty()) return {};
     for (const auto& file : files) widen_by_rows(file);
@@ -52,8 +53,8 @@ class Story {
       if (concerns(line)) add(line, kEvents, prefix.t_us, prefix.process, prefix.event);
     });
     add_faults();
-    std::ranges::stable_sort(told_, {}, &Moment::t_us);
-    return std::move(told_);
+    std::ranges::stable_sort(moments_, {}, &Moment::t_us);
+    return std::move(moments_);
   }
 
  private:
@@ -130,14 +131,14 @@ class Story {
   void add(const FieldReader& line, const char* file, std::int64_t t_us, std::string_view process,
            std::string_view what) {
     if (plausible_us(t_us) == 0) return;
-    told_.push_back({t_us, std::string(process), words_of(line, what),
-                     file + (":" + std::to_string(line.at().line))});
+    moments_.push_back({t_us, std::string(process), words_of(line, what),
+                        file + (":" + std::to_string(line.at().line))});
   }
 
   // What the tool did to processes while the story went on.
   void add_faults() {
-    if (told_.empty()) return;
-    const auto [first, last] = std::ranges::minmax_element(told_, {}, &Moment::t_us);
+    if (moments_.empty()) return;
+    const auto [first, last] = std::ranges::minmax_element(moments_, {}, &Moment::t_us);
     const std::int64_t from = first->t_us - kAroundUs, to = last->t_us + kAroundUs;
     each_line(kEvents, [&](FieldReader& line) {
       const auto prefix = line.read<record::EventPrefix>();
@@ -152,13 +153,13 @@ class Story {
   std::string run_dir_;
   std::set<std::string> names_;
   std::set<std::uint64_t> ops_;  // of the client's requests that the story is about
-  std::vector<Moment> told_;
+  std::vector<Moment> moments_;
 };
 
 // Where a checker has already written it.
 std::vector<Moment> moments_of(const judge::Verdict& verdict) {
   std::vector<Moment> out;
-  for (const judge::StoryStep& step : verdict.stories.front().steps)
+  for (const judge::TimelineStep& step : verdict.stories.front().steps)
     out.push_back({step.t_us.value_or(0), step.who, step.what, step.record});
   return out;
 }
@@ -173,11 +174,11 @@ std::string first_violation(const judge::Verdict& verdict) {
 
 std::vector<Moment> records_of(const std::string& run_dir, const judge::Verdict& verdict) {
   for (const judge::InvariantResult& result : verdict.invariants)
-    if (!result.findings.empty()) return Story(run_dir, result.findings.front()).tell();
+    if (!result.findings.empty()) return TimelineBuilder(run_dir, result.findings.front()).build();
   return {};
 }
 
-std::vector<Moment> story_of(const std::string& run_dir, const judge::Verdict& verdict) {
+std::vector<Moment> timeline_of(const std::string& run_dir, const judge::Verdict& verdict) {
   return verdict.stories.empty() ? records_of(run_dir, verdict) : moments_of(verdict);
 }
 

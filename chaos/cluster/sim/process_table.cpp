@@ -1,5 +1,5 @@
-// Names of places, and seats by name: see world_seats.h.
-#include "chaos/cluster/sim/world_seats.h"
+// Names of places, and processes by name: see process_table.h.
+#include "chaos/cluster/sim/process_table.h"
 
 namespace roulette::chaos::cluster::sim {
 
@@ -21,16 +21,16 @@ bool Place::chatter() const {
          what == "signer_status" || what == "get_tip" || what == "get_mempool" || what == "barrier";
 }
 
-Seats::Seats(const WorldOptions& options)
+ProcessTable::ProcessTable(const WorldOptions& options)
     : signers(options.shape.signers),
       coordinators(options.shape.coordinators),
       ledgers(options.shape.ledgers) {
-  const auto name_all = [&options](auto& seats, Role role) {
+  const auto name_all = [&options](auto& group, Role role) {
     std::uint16_t index = 0;
-    for (Seat& seat : seats) {
-      seat.name = {role, index++};
-      const auto stream = static_cast<std::uint64_t>(role) << 16 | seat.name.index;
-      seat.entropy = std::make_unique<SimEntropy>(options.seed * 1'000'003 + stream);
+    for (SimProcess& process : group) {
+      process.name = {role, index++};
+      const auto stream = static_cast<std::uint64_t>(role) << 16 | process.name.index;
+      process.entropy = std::make_unique<SimEntropy>(options.seed * 1'000'003 + stream);
     }
   };
   name_all(signers, Role::Signer);
@@ -38,9 +38,9 @@ Seats::Seats(const WorldOptions& options)
   name_all(ledgers, Role::Ledger);
 }
 
-Seat* Seats::find(ProcessName name) {
-  const auto in = [&](auto& seats) -> Seat* {
-    return name.index < seats.size() ? &seats[name.index] : nullptr;
+SimProcess* ProcessTable::find(ProcessName name) {
+  const auto in = [&](auto& group) -> SimProcess* {
+    return name.index < group.size() ? &group[name.index] : nullptr;
   };
   if (name.role == Role::Signer) return in(signers);
   if (name.role == Role::Coordinator) return in(coordinators);

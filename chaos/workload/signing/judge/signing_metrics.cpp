@@ -94,7 +94,7 @@ void measure_each_fault(const SigningJudgement& judged) {
 
 std::vector<judge::Wait> waits_outside_threshold_probes(const SigningHistory& history) {
   std::vector<judge::Wait> out = signing_waits(history);
-  for (const Probe& probe : fired_probes(history, "threshold-enforced")) {
+  for (const ProbeRun& probe : fired_probes(history, "threshold-enforced")) {
     const std::int64_t until_us =
         history.next_signature_us(probe.time.to).value_or(judge::kForever);
     std::erase_if(out, [&](const judge::Wait& wait) {
@@ -108,7 +108,7 @@ std::vector<judge::Wait> waits_outside_threshold_probes(const SigningHistory& hi
 
 std::int64_t longest_own_delay_us(const SigningHistory& history) {
   std::int64_t out = 0;
-  for (const LateTurns& late : history.late) out = std::max(out, late.longest_us);
+  for (const RecordedLateTurns& late : history.late) out = std::max(out, late.longest_us);
   return out;
 }
 
@@ -186,7 +186,7 @@ void check_latency_objective(const SigningJudgement& judged) {
 void check_load(const SigningJudgement& judged) {
   const SigningHistory& history = judged.history;
   std::uint64_t turns = 0;
-  for (const LateTurns& late : history.late) turns += late.turns;
+  for (const RecordedLateTurns& late : history.late) turns += late.turns;
   const std::int64_t late_us = longest_own_delay_us(history);
   const judge::Finding behind("load-fell-behind", {{"turns", turns}, {"late_ms", late_us / 1000}});
   if (late_us > history.outage_limit_us())
@@ -195,7 +195,7 @@ void check_load(const SigningJudgement& judged) {
     judged.limit(behind);
   if (!history.skipped_us.empty())
     judged.limit(judge::Finding("turns-skipped", {{"turns", history.skipped_us.size()}}));
-  const std::int64_t began_us = judge::phases_of(history.events).undisturbed.value_or(0);
+  const std::int64_t began_us = judge::phases_of(history.events).baseline.value_or(0);
   std::int64_t busy_until_us = began_us, idle_us = 0;
   for (const Digest* digest : history.wanted) {
     idle_us = std::max(idle_us, digest->sent_us - busy_until_us);

@@ -3,7 +3,7 @@
 // Invariant: nothing is served under a name that is not ours (DNS rebinding), nothing is changed
 // for a page of another origin, and a link opens once. Secrets are kept and compared as their
 // SHA-256. Whoever signs a challenge with his key has a session that knows the key; what he may do
-// there is no question of the door's.
+// there is no question of AccessControl.
 #pragma once
 
 #include <cstdint>
@@ -29,24 +29,24 @@ namespace roulette::chaos::view::serve {
                                                      EntropySource& entropy);
 
 inline constexpr std::size_t kMaxChallenges = 256;
-inline constexpr Duration kChallengeLives = seconds(60);
+inline constexpr Duration kChallengeLifetime = seconds(60);
 
 // What a browser signs to come in: this, its origin, a line feed, and the challenge.
 inline constexpr std::string_view kSignInText = "quorum-roulette/console\n";
 
-enum class Entry : std::uint8_t { Granted, WrongOrigin, NotSignedIn };
+enum class AccessDecision : std::uint8_t { Granted, WrongOrigin, NotSignedIn };
 
-class Door {
+class AccessControl {
  public:
   // `origins`: where the page is, "http://127.0.0.1:7180", "https://console.example.org".
-  Door(std::string_view token, std::vector<std::string> origins, std::string cookie_name,
-       EntropySource& entropy);
+  AccessControl(std::string_view token, std::vector<std::string> origins, std::string cookie_name,
+                EntropySource& entropy);
 
   [[nodiscard]] bool knows_host(const runtime::HttpRequest& request) const;
   // By the bearer token or a session's cookie; what changes something also by its origin.
-  [[nodiscard]] Entry may_enter(const runtime::HttpRequest& request) const;
+  [[nodiscard]] AccessDecision may_enter(const runtime::HttpRequest& request) const;
 
-  // The secret of a link that opens once, within kLinkLives.
+  // The secret of a link that opens once, within kLinkLifetime.
   [[nodiscard]] std::string make_link(Instant now);
   // The value of Set-Cookie for whoever has a link's secret, or the token.
   [[nodiscard]] std::optional<std::string> open_by_link(const runtime::HttpRequest& request,
@@ -54,7 +54,7 @@ class Door {
   [[nodiscard]] std::optional<std::string> open_by_token(const runtime::HttpRequest& request,
                                                          std::string_view token);
 
-  // To be signed once, within kChallengeLives.
+  // To be signed once, within kChallengeLifetime.
   [[nodiscard]] std::string make_challenge(Instant now);
   [[nodiscard]] std::optional<std::string> open_by_key(const runtime::HttpRequest& request,
                                                        const std::string& challenge,

@@ -23,6 +23,6 @@ struct Moment {
 [[nodiscard]] std::vector<Moment> records_of(const std::string& run_dir,
                                              const judge::Verdict& verdict);
 // The first of the verdict's own timelines, in plain words; without one, `records_of`.
-[[nodiscard]] std::vector<Moment> story_of(const std::string& run_dir,
-                                           const judge::Verdict& verdict);
+[[nodiscard]] std::vector<Moment> timeline_of(const std::string& run_dir,
+                                              const judge::Verdict& verdict);
 }  // namespace roulette::chaos::evidence::programme

@@ -11,17 +11,17 @@
 
 namespace roulette::chaos::judge {
 
-struct StoryStep {
+struct TimelineStep {
   std::optional<std::int64_t> t_us;  // nothing: blocks have no time of this clock
   std::string who, what;             // "client", "asks for 20000 sat to bcrt1..."
   std::string record;                // "history.ndjson:12"
 };
 
-struct PaymentStory {
+struct ViolationTimeline {
   std::string rule;     // "paid-twice": what is wrong
   std::string subject;  // the order's id, or the part that did not come back in time
   std::string title;    // "paid twice: 20000 sat asked, 40000 sat paid"
-  std::vector<StoryStep> steps;
+  std::vector<TimelineStep> steps;
   std::string remedy;
 };
 

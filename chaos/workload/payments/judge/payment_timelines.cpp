@@ -1,6 +1,6 @@
-// Stories of wrong payments: see payment_story.h. Judges nothing: what is wrong was found by the
-// blocks (chaos/workload/payments/judge/who_was_paid.h), and who did what when stands in the other
-// records.
+// Stories of wrong payments: see violation_timeline.h. Judges nothing: what is wrong was found by
+// the blocks (chaos/workload/payments/judge/who_was_paid.h), and who did what when stands in the
+// other records.
 #include <algorithm>
 #include <array>
 #include <set>
@@ -17,7 +17,7 @@
 namespace roulette::chaos::workload::payments {
 namespace {
 
-constexpr std::size_t kMaxStories = 20;
+constexpr std::size_t kMaxTimelines = 20;
 constexpr char kRemedyForChain[] =
     " A transaction that is unconfirmed, or missing from your node, can still be mined. Keep "
     "watching it and broadcast it again, or replace it with one that spends the same coins.";
@@ -36,17 +36,17 @@ const char* title_of(Wrong rule) {
   return kNames.at(static_cast<std::size_t>(rule));
 }
 
-class Teller {
+class TimelineBuilder {
  public:
-  Teller(const SystemHistory& history, const Finding& finding)
+  TimelineBuilder(const SystemHistory& history, const PaymentFinding& finding)
       : history_(history), payments_(history.payments), finding_(finding) {}
 
-  judge::PaymentStory tell() {
-    judge::PaymentStory out{wrong_name(finding_.rule),
-                            finding_.order,
-                            title_of(finding_.rule),
-                            {},
-                            judge::remedy_of(finding_.stated)};
+  judge::ViolationTimeline build() {
+    judge::ViolationTimeline out{wrong_name(finding_.rule),
+                                 finding_.order,
+                                 title_of(finding_.rule),
+                                 {},
+                                 judge::remedy_of(finding_.stated)};
     if (finding_.rule == Wrong::PaidTwice) {
       if (was_sent_by(fault::Repetition::AtOnce))
         out.remedy = kRaceRemedy;
@@ -99,10 +99,10 @@ class Teller {
     const bool raced = was_sent_by(fault::Repetition::AtOnce);
     bool asked = false;
     const PaymentPlan& plan = history_.plan().payment;
-    for (const judge::Operation& op : history_.operations) {
+    for (const judge::RecordedOperation& op : history_.operations) {
       if (op.key != finding_.order || op.get()) continue;
-      const Outcome outcome = outcome_of(op, plan);
-      if (outcome == Outcome::NotSent) {
+      const AttemptOutcome outcome = outcome_of(op, plan);
+      if (outcome == AttemptOutcome::NotSent) {
         add(op.answered_us, "client", "cannot connect to the service", op.answer_at);
         continue;
       }
@@ -116,10 +116,11 @@ class Teller {
           op.at);
       // A driver reports no status.
       const std::string http = op.status == 0 ? "a response" : "HTTP " + std::to_string(op.status);
-      const std::string heard = outcome == Outcome::Accepted  ? "receives " + http + " (accepted)"
-                                : outcome == Outcome::Refused ? "receives " + http + " (refused)"
-                                : op.answered ? "receives " + http + " (outcome unknown)"
-                                              : "gets no response";
+      const std::string heard =
+          outcome == AttemptOutcome::Accepted  ? "receives " + http + " (accepted)"
+          : outcome == AttemptOutcome::Refused ? "receives " + http + " (refused)"
+          : op.answered                        ? "receives " + http + " (outcome unknown)"
+                                               : "gets no response";
       add(op.answered_us, "client", heard, op.answer_at);
     }
   }
@@ -128,9 +129,9 @@ class Teller {
   void add_messages() {
     std::set<std::string> ours;
     for (const Arrival& arrival : finding_.arrivals) ours.insert(arrival.txid);
-    std::set<std::tuple<std::string, std::string, std::string>> told;
+    std::set<std::tuple<std::string, std::string, std::string>> listed;
     for (const judge::TapSeen& seen : history_.taps) {
-      if (!ours.contains(seen.txid) || !told.emplace(seen.txid, seen.method, seen.fate).second)
+      if (!ours.contains(seen.txid) || !listed.emplace(seen.txid, seen.method, seen.fate).second)
         continue;
       const char* fate = seen.fate == "passed" ? "forwarded"
                          : seen.fate == "lost" ? "dropped"
@@ -164,13 +165,14 @@ class Teller {
   }
 
   void add_state() {
-    std::optional<Told> last;
+    std::optional<PaymentStatus> last;
     for (const StatusAnswer& answer : payments_.statuses) {
-      if (answer.order != finding_.order || answer.told == last) continue;
-      last = answer.told;
-      steps_.push_back({answer.at_us, "service",
-                        std::string("reports this payment as ") + told_name(answer.told),
-                        kStatusesRecord.path});
+      if (answer.order != finding_.order || answer.reported == last) continue;
+      last = answer.reported;
+      steps_.push_back(
+          {answer.at_us, "service",
+           std::string("reports this payment as ") + payment_status_name(answer.reported),
+           kStatusesRecord.path});
     }
   }
 
@@ -201,19 +203,20 @@ class Teller {
 
   const SystemHistory& history_;
   const Payments& payments_;
-  const Finding& finding_;
-  std::vector<judge::StoryStep> steps_;
+  const PaymentFinding& finding_;
+  std::vector<judge::TimelineStep> steps_;
   std::optional<std::int64_t> from_us_;
   std::int64_t to_us_ = 0;
 };
 
 }  // namespace
 
-std::vector<judge::PaymentStory> stories_of(const SystemHistory& history, const Judgement& judged) {
-  std::vector<judge::PaymentStory> out;
-  for (const Finding& finding : judged.findings) {
-    if (out.size() == kMaxStories) break;
-    out.push_back(Teller(history, finding).tell());
+std::vector<judge::ViolationTimeline> payment_timelines(const SystemHistory& history,
+                                                        const Judgement& judged) {
+  std::vector<judge::ViolationTimeline> out;
+  for (const PaymentFinding& finding : judged.findings) {
+    if (out.size() == kMaxTimelines) break;
+    out.push_back(TimelineBuilder(history, finding).build());
   }
   return out;
 }
