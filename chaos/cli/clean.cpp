@@ -48,7 +48,7 @@ bool has_run_files(const fs::path& path) {
   return files::record_exists(path / "events.ndjson") || fs::is_directory(path / "work", unused);
 }
 
-std::string verdict_of(const fs::path& path) {
+std::string stored_verdict(const fs::path& path) {
   std::ifstream file(path / "verdict.json");
   const json verdict = json::parse(file, nullptr, false);
   return verdict.is_object() ? verdict.value("verdict", "") : "";
@@ -79,7 +79,7 @@ std::vector<FoundRun> find_runs(const fs::path& runs, std::error_code& failed) {
     std::error_code unused;
     if (at->is_symlink(unused) || !at->is_directory(unused)) continue;
     if (!has_run_name(at->path()) || !has_run_files(at->path())) continue;
-    found.push_back({at->path(), verdict_of(at->path()), size_of(at->path()), ""});
+    found.push_back({at->path(), stored_verdict(at->path()), size_of(at->path()), ""});
   }
   std::sort(found.begin(), found.end(),
             [](const FoundRun& a, const FoundRun& b) { return a.path > b.path; });

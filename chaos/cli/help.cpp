@@ -32,7 +32,7 @@ std::string term_of(const Flag& flag) {
   return flag.name + value + (flag.is_list && !flag.takes_one_each ? "..." : "");
 }
 
-std::string text_of(const Flag& flag) {
+std::string flag_description(const Flag& flag) {
   std::vector<std::string> notes;
   const std::string variable = flag.variable.empty() ? "" : "$" + flag.variable + ", or ";
   if (flag.is_required)
@@ -123,7 +123,7 @@ const char* title(Task task) {
 std::vector<HelpRow> argument_rows(const Command& command) {
   std::vector<HelpRow> rows;
   for (const Flag& flag : command.flags)
-    if (!flag.is_hidden) rows.push_back({term_of(flag), text_of(flag)});
+    if (!flag.is_hidden) rows.push_back({term_of(flag), flag_description(flag)});
   if (command.name.empty()) rows.push_back({"--version", "Print the version"});
   rows.push_back({"-h, --help", "Print help"});
   return rows;

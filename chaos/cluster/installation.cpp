@@ -56,7 +56,7 @@ DoctorFinding bitcoind_program(const std::vector<std::string>& argv) {
   return {"bitcoind", true, true, which};
 }
 
-DoctorFinding etcd_program(const std::string& program) {
+DoctorFinding check_etcd_program(const std::string& program) {
   const std::string line = version_line({program});  // "etcd Version: 3.5.30"
   if (line.empty()) return {"etcd", false, true, program + " does not run"};
   const auto warning = etcd_api::version_warning(line.substr(line.rfind(' ') + 1));
@@ -84,7 +84,7 @@ std::vector<DoctorFinding> check_programs(const engine::FlagValues& flags) {
                  found->pkcs11.empty() ? "not installed: no hsm scheme, no shares in tokens"
                                        : found->pkcs11});
   if (found->remote_etcd.members.empty())
-    out.push_back(etcd_program(found->etcd));
+    out.push_back(check_etcd_program(found->etcd));
   else
     etcd_members(found->remote_etcd, out);
   out.push_back(bitcoind_program(found->bitcoind));

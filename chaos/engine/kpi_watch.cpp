@@ -17,9 +17,10 @@
 #include "chaos/workload/client/response_error.h"
 
 namespace roulette::chaos::engine {
-namespace {
 
 using nlohmann::json;
+
+namespace {
 
 constexpr auto kPause = std::chrono::milliseconds(500);
 constexpr Duration kAnswerLimit = seconds(2);

@@ -10,24 +10,24 @@ namespace {
 
 using judge::InvariantStatus;
 
-enum class Result : std::uint8_t { Passed, Failed, Skipped };
+enum class CaseResult : std::uint8_t { Passed, Failed, Skipped };
 struct Case {
   std::string class_name, name;
-  Result result = Result::Passed;
+  CaseResult result = CaseResult::Passed;
   std::string message;
 };
 
 Case case_of(const judge::InvariantResult& invariant) {
-  Case out{"invariants", invariant.id, Result::Passed, {}};
+  Case out{"invariants", invariant.id, CaseResult::Passed, {}};
   switch (invariant.status) {
     case InvariantStatus::Pass: break;
     case InvariantStatus::Fail:
-      out.result = Result::Failed;
+      out.result = CaseResult::Failed;
       for (const std::string& violation : invariant.violations) out.message += violation + "\n";
       break;
     case InvariantStatus::Inconclusive:
     case InvariantStatus::NotExercised:
-      out.result = Result::Skipped;
+      out.result = CaseResult::Skipped;
       out.message = std::string(judge::status_name(invariant.status)) + ": " + invariant.note;
   }
   return out;
@@ -36,12 +36,12 @@ Case case_of(const judge::InvariantResult& invariant) {
 Case case_of(const judge::FaultRecord& fault) {
   Case out{"faults", "fault " + std::to_string(fault.fault_id) + ": " + fault.signal + " " +
                          fault.victim + " at " + fault.point,
-           Result::Passed, {}};
+           CaseResult::Passed, {}};
   if (!fault.fired) {
-    out.result = Result::Skipped;
+    out.result = CaseResult::Skipped;
     out.message = "did not fire: " + fault.why_not;
   } else if (fault.defect) {
-    out.result = Result::Failed;
+    out.result = CaseResult::Failed;
     out.message = "not proven: " + unproven_text(fault);
   }
   return out;
@@ -50,13 +50,13 @@ Case case_of(const judge::FaultRecord& fault) {
 void write(std::string& out, const Case& one) {
   out += "    <testcase classname=\"" + xml_text(one.class_name) + "\" name=\"" +
          xml_text(one.name) + "\"";
-  if (one.result == Result::Passed) {
+  if (one.result == CaseResult::Passed) {
     out += "/>\n";
     return;
   }
-  const char* tag = one.result == Result::Failed ? "failure" : "skipped";
+  const char* tag = one.result == CaseResult::Failed ? "failure" : "skipped";
   out += std::string(">\n      <") + tag + " message=\"" + xml_text(one.message) + "\"" +
-         (one.result == Result::Failed ? " type=\"violation\"" : "") + "/>\n    </testcase>\n";
+         (one.result == CaseResult::Failed ? " type=\"violation\"" : "") + "/>\n    </testcase>\n";
 }
 
 // The rules, and what the verdict rests on.
@@ -76,14 +76,14 @@ const Case& case_of(const Case& one) { return one; }
 template <class Items>
 void write_suite(const std::string& name, const Items& items, const std::string& properties,
                  const files::Sink& out) {
-  const auto count = [&](Result result) {
+  const auto count = [&](CaseResult result) {
     return std::to_string(std::count_if(items.begin(), items.end(), [&](const auto& item) {
       return case_of(item).result == result;
     }));
   };
   out("  <testsuite name=\"" + xml_text(name) + "\" tests=\"" + std::to_string(items.size()) +
-      "\" failures=\"" + count(Result::Failed) + "\" errors=\"0\" skipped=\"" +
-      count(Result::Skipped) + "\">\n" + properties);
+      "\" failures=\"" + count(CaseResult::Failed) + "\" errors=\"0\" skipped=\"" +
+      count(CaseResult::Skipped) + "\">\n" + properties);
   for (const auto& item : items) {
     std::string text;
     write(text, case_of(item));
@@ -95,14 +95,14 @@ void write_suite(const std::string& name, const Items& items, const std::string&
 }  // namespace
 
 void junit_xml(const Facts& facts, const files::Sink& out) {
-  std::vector<Case> verdict{{"verdict", "verdict", Result::Passed, {}}};
+  std::vector<Case> verdict{{"verdict", "verdict", CaseResult::Passed, {}}};
   if (facts.verdict.verdict != judge::VerdictKind::Pass) {
-    verdict[0].result = Result::Failed;  // inconclusive too: it is not green
+    verdict[0].result = CaseResult::Failed;  // inconclusive too: it is not green
     verdict[0].message = judge::verdict_name(facts.verdict.verdict);
     for (const std::string& reason : facts.verdict.reasons) verdict[0].message += "\n" + reason;
   }
   if (facts.verdict.other && facts.verdict.other->verdict != judge::VerdictKind::Pass) {
-    verdict.push_back({"verdict", "verdict under today's rules", Result::Failed, {}});
+    verdict.push_back({"verdict", "verdict under today's rules", CaseResult::Failed, {}});
     for (const std::string& line : judge::other_result_lines(facts.verdict))
       verdict.back().message += line + "\n";
   }

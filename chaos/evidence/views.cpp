@@ -5,7 +5,7 @@ namespace roulette::chaos::evidence {
 namespace {
 
 // RFC 4180: quoted when it must be.
-std::string field(std::string_view text) {
+std::string csv_field(std::string_view text) {
   if (text.find_first_of(",\"\r\n") == std::string_view::npos) return std::string(text);
   std::string out = "\"";
   for (const char c : text) out += c == '"' ? "\"\"" : std::string(1, c);
@@ -18,7 +18,7 @@ void operations_csv(const Facts& facts, const files::Sink& out) {
   if (!facts.details.requests) return;
   facts.details.requests([&](const std::vector<std::string>& row) {
     std::string line;
-    for (std::size_t i = 0; i < row.size(); ++i) line += (i == 0 ? "" : ",") + field(row[i]);
+    for (std::size_t i = 0; i < row.size(); ++i) line += (i == 0 ? "" : ",") + csv_field(row[i]);
     out(line + "\r\n");
   });
 }

@@ -27,7 +27,7 @@ std::string without_variables(std::string text) {
 }
 
 // As the manual writes them. Other keys follow in the order of the alphabet.
-std::vector<std::string> keys_of(const json& object) {
+std::vector<std::string> ordered_keys(const json& object) {
   static constexpr std::array<std::string_view, 14> kFirst{
       "title",    "description", "tags",   "name",   "version", "seed",    "system",
       "workload", "sequence",    "faults", "target", "among",   "trigger", "point"};
@@ -56,7 +56,7 @@ std::string one_line(const json& value) {
   const auto pair = [&](const std::string& key) {
     return scalar(key) + ": " + one_line(value.at(key));
   };
-  return "{" + joined(keys_of(value), ", ", pair) + "}";
+  return "{" + joined(ordered_keys(value), ", ", pair) + "}";
 }
 
 // Printable ASCII with single blanks between words, which survives folding. Escapes do not work
@@ -98,7 +98,7 @@ void write(const json& value, const std::string& head, std::size_t indent, std::
     return;
   }
   std::string start = is_item ? head + " " : margin;
-  for (const std::string& key : keys_of(value)) {
+  for (const std::string& key : ordered_keys(value)) {
     write(value.at(key), start + scalar(key) + ":", indent + 2, out);
     start = margin;
   }
@@ -112,7 +112,7 @@ std::string json_document(const json& document) {
 
 std::string yaml_document(const json& document) {
   std::string out;
-  for (const std::string& key : keys_of(document))
+  for (const std::string& key : ordered_keys(document))
     write(document.at(key), scalar(key) + ":", 2, out);
   return without_variables(out);
 }

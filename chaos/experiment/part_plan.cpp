@@ -44,7 +44,7 @@ ProbePlan read_probe(const json& object) {
   return out;
 }
 
-std::optional<PlanDefect> pointer_defect(const std::string& pointer, const std::string& at) {
+std::optional<PlanDefect> probe_pointer_defect(const std::string& pointer, const std::string& at) {
   try {
     static_cast<void>(json::json_pointer(pointer));
     return std::nullopt;
@@ -70,7 +70,7 @@ std::optional<PlanDefect> http_probe_defect(const ProbePlan& probe, const std::s
   if (has_tls && !probe.url.starts_with("https://"))
     return PlanDefect{at + "/tls", "`tls` needs an https:// URL"};
   for (const auto& [pointer, value] : probe.body) {
-    if (auto defect = pointer_defect(pointer, at + "/body")) return defect;
+    if (auto defect = probe_pointer_defect(pointer, at + "/body")) return defect;
   }
   return std::nullopt;
 }
@@ -102,7 +102,7 @@ std::optional<PlanDefect> version_defect(const VersionPlan& version, const std::
   if (!probe.declared) return std::nullopt;
   if (probe.url.empty() == probe.command.empty())
     return PlanDefect{at, "`version` is a text in quotes, or has exactly one of http and command"};
-  if (auto defect = pointer_defect(version.field, at + "/field")) return defect;
+  if (auto defect = probe_pointer_defect(version.field, at + "/field")) return defect;
   if (!probe.url.empty()) return http_probe_defect(probe, at);
   if ((probe.tls.ca + probe.tls.cert + probe.tls.key).empty()) return std::nullopt;
   return PlanDefect{at + "/tls", "`tls` belongs to an `http` probe"};
@@ -123,7 +123,8 @@ std::optional<CallPoint> call_anchor_of(const FaultRule& rule) {
   return trigger == nullptr ? std::nullopt : parse_call_point(trigger->after);
 }
 
-std::vector<const PartPlan*> possible_victims(const SystemPlan& system, const FaultRule& rule) {
+std::vector<const PartPlan*> possible_victim_parts(const SystemPlan& system,
+                                                   const FaultRule& rule) {
   const std::optional<CallPoint> point = call_point_of(rule);
   const bool is_caller = point && rule.target.part == kSender;
   std::vector<const PartPlan*> out;
@@ -163,7 +164,7 @@ std::optional<PlanDefect> disk_fault_defect(const SystemPlan& system, const Faul
   const std::string at = power ? "/signal" : "/recover/how";
   const std::string name = power ? rule.fault->name : targets::recover_name(rule.recover.how);
   const std::string remedy = "`data: {dir: PATH, disposable: true}`";
-  const std::vector<const PartPlan*> victims = possible_victims(system, rule);
+  const std::vector<const PartPlan*> victims = possible_victim_parts(system, rule);
   // Where the run chooses the victim, a fault that finds one without such data is not proven.
   const auto is_fit = [](const PartPlan* part) { return has_disposable_data(*part); };
   if (is_found_late(rule.target.part) && std::ranges::any_of(victims, is_fit)) return std::nullopt;
@@ -289,7 +290,7 @@ SystemPlan with_part_signals(const Experiment& experiment) {
     part.needs.network =
         out.sites.longest_round_trip_ms() > 0 && !out.sites.site_of(part.name).empty();
     for (const FaultRule& rule : experiment.faults) {
-      if (std::ranges::count(possible_victims(out, rule), &part) > 0) allow(part, rule);
+      if (std::ranges::count(possible_victim_parts(out, rule), &part) > 0) allow(part, rule);
       // Only rules in a peer's own pod affect the traffic to its Service.
       part.needs.network |=
           part.target.own_network && std::ranges::count(rule.fault.peers, part.name) > 0;

@@ -55,7 +55,7 @@ std::string target_words() {
   return "`" + joined(words, "`, `") + "` or `" + last + "`";
 }
 
-Found target_keys_defect(const json& target, const SystemPlan& system) {
+Found fault_target_defect(const json& target, const SystemPlan& system) {
   const SystemWorkload& workload = *system.workload;
   if (target == "member" && workload.quorum_plan() == nullptr)
     return PlanDefect{"/target", "`target: member` needs a signing quorum: name a part instead"};
@@ -89,7 +89,7 @@ Found fault_keys_defect(const json& object, const SystemPlan& system, bool in_se
   const json& target = object.at("target");
   if (object.contains("among") && target != "sender" && target != "receiver" && target != "leader")
     return PlanDefect{"/among", "it applies only to the targets `sender`, `receiver` and `leader`"};
-  return target_keys_defect(target, system);
+  return fault_target_defect(target, system);
 }
 
 void read_system_target(const json& object, const SystemPlan& system, FaultRule& rule) {

@@ -19,9 +19,9 @@ using Catch::Matchers::Contains;
 
 namespace {
 
-constexpr int kKills = 60;  // some 100 ms each
+constexpr int kTokenKills = 60;  // some 100 ms each
 
-std::string json_of(const signer::TokenPlace& place) {
+std::string token_place_json(const signer::TokenPlace& place) {
   return "{\"module\":\"" + place.module.string() + "\",\"label\":\"" + place.label +
          "\",\"pin_file\":\"" + place.pin_file.string() + "\"}";
 }
@@ -36,7 +36,7 @@ TEST_CASE("a share goes into the token, and the signer serves from there alone")
   SoftTokens tokens;
   const auto place = tokens.make("signer-0");
   ClusterFiles files;
-  auto config = files.write_config(0, {{"token", json_of(place)}});
+  auto config = files.write_config(0, {{"token", token_place_json(place)}});
   const std::vector<std::string> seal = {"seal-into-token", "--config", config.string()};
   for (int run = 0; run < 2; ++run) {  // the second finds it done
     const Finished sealed = run_to_end(files, seal);
@@ -44,7 +44,7 @@ TEST_CASE("a share goes into the token, and the signer serves from there alone")
     REQUIRE(sealed.exit_code == 0);
     CHECK(protection_of(files / "signer-0.share") == crypto::ShareProtection::Token);
   }
-  config = files.write_config(0, {{"token", json_of(place)}, {"share_key", ""}});
+  config = files.write_config(0, {{"token", token_place_json(place)}, {"share_key", ""}});
   {
     SignerProcess signer(config);
     TestCoordinator coordinator(files);
@@ -54,12 +54,12 @@ TEST_CASE("a share goes into the token, and the signer serves from there alone")
   }
   auto wrong = place;
   wrong.pin_file = tokens.write_pin("wrong", "4711471147");
-  config = files.write_config(0, {{"token", json_of(wrong)}, {"share_key", ""}});
+  config = files.write_config(0, {{"token", token_place_json(wrong)}, {"share_key", ""}});
   CHECK_THAT(run_to_end(files, {"--config", config.string()}).err, Contains("the PIN is wrong"));
   config = files.write_config(0, {{"share_key", ""}});
   CHECK_THAT(run_to_end(files, {"--config", config.string()}).err, Contains("token is missing"));
   tokens.forget_all();
-  config = files.write_config(0, {{"token", json_of(place)}, {"share_key", ""}});
+  config = files.write_config(0, {{"token", token_place_json(place)}, {"share_key", ""}});
   CHECK_THAT(run_to_end(files, {"--config", config.string()}).err, Contains("no token"));
 }
 
@@ -68,14 +68,14 @@ TEST_CASE("a share in a token is refused when altered, of another epoch, group o
   const auto place = tokens.make("signer-0");
   ClusterFiles files;
   const auto with = [&](std::map<std::string, std::string> more) {
-    more["token"] = json_of(place);
+    more["token"] = token_place_json(place);
     more["share_key"] = "";
     const auto config = files.write_config(0, more);
     const Finished ended = run_to_end(files, {"--config", config.string()});
     CHECK(ended.exit_code != 0);
     return ended.err;
   };
-  const auto sealing = files.write_config(0, {{"token", json_of(place)}});
+  const auto sealing = files.write_config(0, {{"token", token_place_json(place)}});
   REQUIRE(run_to_end(files, {"seal-into-token", "--config", sealing.string()}).exit_code == 0);
   const auto share = files / "signer-0.share";
   const Bytes good = *runtime::read_whole_file(share, 200);
@@ -94,10 +94,12 @@ TEST_CASE("a share in a token is refused when altered, of another epoch, group o
   REQUIRE(runtime::write_group_file(files / "foreign.json", *foreign_wallet().group).ok());
   CHECK_THAT(with({{"group", "\"foreign.json\""}}), Contains("it belongs to another group"));
   const auto theirs = tokens.make("signer-1");
-  const auto config = files.write_config(0, {{"token", json_of(theirs)}, {"share_key", ""}});
+  const auto config =
+      files.write_config(0, {{"token", token_place_json(theirs)}, {"share_key", ""}});
   CHECK_THAT(run_to_end(files, {"--config", config.string()}).err,
              Contains("it holds no share vault key"));
-  const auto serving = files.write_config(0, {{"token", json_of(place)}, {"share_key", ""}});
+  const auto serving =
+      files.write_config(0, {{"token", token_place_json(place)}, {"share_key", ""}});
   SignerProcess signer(serving);  // nothing of all this cost the share
   REQUIRE(signer.wait_ready());
   signer.kill();
@@ -107,7 +109,7 @@ TEST_CASE("a share is whole whenever the command that moves it into the token is
   SoftTokens tokens;
   const auto place = tokens.make("signer-0");
   ClusterFiles files;
-  const auto config = files.write_config(0, {{"token", json_of(place)}});
+  const auto config = files.write_config(0, {{"token", token_place_json(place)}});
   const auto share = files / "signer-0.share";
   const Bytes before = *runtime::read_whole_file(share, 200);
   // The kills are spread over what the command takes here and now, and half as much again.
@@ -121,7 +123,7 @@ TEST_CASE("a share is whole whenever the command that moves it into the token is
         takes_us, std::chrono::duration_cast<std::chrono::microseconds>(took).count());
   }
   int moved = 0, unmoved = 0, torn = 0;
-  for (int kill = 0; kill < kKills; ++kill) {
+  for (int kill = 0; kill < kTokenKills; ++kill) {
     REQUIRE(runtime::write_file_durably(share, before).ok());
     runtime::test::Child child([&] {
       ::close(2);
@@ -129,7 +131,7 @@ TEST_CASE("a share is whole whenever the command that moves it into the token is
               config.c_str(), static_cast<char*>(nullptr));
       return 1;
     });
-    ::usleep(static_cast<useconds_t>(takes_us * 3 * kill / (2 * kKills)));
+    ::usleep(static_cast<useconds_t>(takes_us * 3 * kill / (2 * kTokenKills)));
     child.signal(SIGKILL);
     (void)child.wait();
     const Bytes now = *runtime::read_whole_file(share, 200);

@@ -16,7 +16,7 @@ const mutants::Mutant& mutant(std::string_view name) {
   return *found;
 }
 
-std::string text_of(const std::vector<Violation>& violations) {
+std::string violations_text(const std::vector<Violation>& violations) {
   std::string text;
   for (const Violation& violation : violations)
     text += violation.id + ": " + violation.text + "\n";
@@ -26,7 +26,8 @@ std::string text_of(const std::vector<Violation>& violations) {
 void require_found(std::string_view name, std::uint64_t most,
                    SimScheme scheme = SimScheme::Frost) {
   const Hunted hunted = hunt(mutant(name), 1, most, scheme);
-  INFO(name << " after " << hunted.schedules << " schedules\n" << text_of(hunted.violations));
+  INFO(name << " after " << hunted.schedules << " schedules\n"
+            << violations_text(hunted.violations));
   REQUIRE_FALSE(hunted.violations.empty());
   CHECK(as_expected(mutant(name), ids_of(hunted.violations)));
 }
@@ -82,7 +83,7 @@ TEST_CASE("sessions that are restored at every start are shown to reveal the key
   REQUIRE(mutants::select("sessions-restored"));
   const Outcome outcome = run_story(options);
   REQUIRE(mutants::select(""));
-  CHECK_THAT(text_of(outcome.violations),
+  CHECK_THAT(violations_text(outcome.violations),
              Catch::Contains("signature-nonce-unique: two signatures have the same r, and reveal"));
 }
 
@@ -146,7 +147,7 @@ TEST_CASE("every bug planted in the making of a key is found by the check that i
 
 TEST_CASE("a harmless change is not reported") {
   const Hunted hunted = hunt(mutant("control-heartbeat"), 1, 50);
-  INFO(text_of(hunted.violations));
+  INFO(violations_text(hunted.violations));
   CHECK(hunted.schedules == 50);
   CHECK(hunted.reached > 50);
   CHECK(hunted.violations.empty());

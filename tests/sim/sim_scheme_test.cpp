@@ -33,7 +33,7 @@ struct Round {
   SigningSessionPtr session;
 };
 
-std::vector<SignerId> ids_of(std::initializer_list<std::uint16_t> ids) {
+std::vector<SignerId> signer_ids(std::initializer_list<std::uint16_t> ids) {
   std::vector<SignerId> out;
   for (const std::uint16_t id : ids) out.emplace_back(id);
   return out;
@@ -77,7 +77,8 @@ TEST_CASE("any t signers of a group make a signature that verifies under its wal
   for (const Kind kind : kKinds) {
     const Wallet wallet = wallet_of(kind, 5, 3);
     const crypto::Scheme& by = wallet.group->scheme();
-    for (const auto& ids : {ids_of({0, 1, 2}), ids_of({0, 2, 4}), ids_of({0, 1, 2, 3, 4})}) {
+    for (const auto& ids :
+         {signer_ids({0, 1, 2}), signer_ids({0, 2, 4}), signer_ids({0, 1, 2, 3, 4})}) {
       Round round = open(wallet, ids, message_of(1), 7);
       const auto made = round.session->aggregate(spans(sign(wallet, ids, round)));
       REQUIRE(made.ok());
@@ -103,7 +104,7 @@ TEST_CASE("any t signers of a group make a signature that verifies under its wal
 TEST_CASE("a bad share convicts its signer and nobody else") {
   for (const Kind kind : kKinds) {
     const Wallet wallet = wallet_of(kind, 5, 3);
-    const auto ids = ids_of({1, 3, 4});
+    const auto ids = signer_ids({1, 3, 4});
     Round round = open(wallet, ids, message_of(1), 8);
     const std::vector<Bytes> good = sign(wallet, ids, round);
     for (std::size_t i = 0; i < ids.size(); ++i)
@@ -131,14 +132,14 @@ TEST_CASE("a bad share convicts its signer and nobody else") {
 TEST_CASE("a share of another session is a bad share") {
   for (const Kind kind : kKinds) {
     const Wallet wallet = wallet_of(kind, 5, 3);
-    const auto ids = ids_of({0, 1, 2});
+    const auto ids = signer_ids({0, 1, 2});
     Round first = open(wallet, ids, message_of(1), 9);
     Round other_message = open(wallet, ids, message_of(2), 9);  // the same nonces
     Round other_nonces = open(wallet, ids, message_of(1), 10);
     const auto shares = sign(wallet, ids, first);
     CHECK_FALSE(other_message.session->verify_share(ids[0], shares[0]));
     CHECK_FALSE(other_nonces.session->verify_share(ids[0], shares[0]));
-    const auto wider = ids_of({0, 1, 2, 3});
+    const auto wider = signer_ids({0, 1, 2, 3});
     CHECK_FALSE(open(wallet, wider, message_of(1), 9).session->verify_share(ids[0], shares[0]));
   }
 }
@@ -146,7 +147,7 @@ TEST_CASE("a share of another session is a bad share") {
 TEST_CASE("a secret nonce makes one share, and is gone also when the share is refused") {
   for (const Kind kind : kKinds) {
     const Wallet wallet = wallet_of(kind, 5, 3);
-    const auto ids = ids_of({0, 1, 2});
+    const auto ids = signer_ids({0, 1, 2});
     Round round = open(wallet, ids, message_of(1), 11);
     const Round foreign = open(wallet, ids, message_of(1), 12);
     const KeyShare& share = *wallet.shares[0];
@@ -168,7 +169,7 @@ TEST_CASE("a secret nonce makes one share, and is gone also when the share is re
 TEST_CASE("nonces that are no points are named, signer sets that cannot sign refused") {
   for (const Kind kind : kKinds) {
     const Wallet wallet = wallet_of(kind, 5, 3);
-    const auto ids = ids_of({0, 1, 2});
+    const auto ids = signer_ids({0, 1, 2});
     const Round round = open(wallet, ids, message_of(1), 13);
     const auto set = wallet.group->signer_set(ids).value();
     Bytes cut = round.nonces[1];
@@ -184,7 +185,7 @@ TEST_CASE("nonces that are no points are named, signer sets that cannot sign ref
       CHECK(invalid->proof == wrong);
     }
     CHECK_FALSE(set->open(spans({round.nonces[0], round.nonces[1]}), message_of(1)).ok());
-    for (const auto& wrong : {ids_of({0, 1}), ids_of({0, 1, 1}), ids_of({0, 1, 5})})
+    for (const auto& wrong : {signer_ids({0, 1}), signer_ids({0, 1, 1}), signer_ids({0, 1, 5})})
       CHECK_FALSE(wallet.group->signer_set(wrong).ok());
     CHECK(wallet.group->public_share(SignerId(5)).empty());
   }
@@ -193,7 +194,7 @@ TEST_CASE("nonces that are no points are named, signer sets that cannot sign ref
 TEST_CASE("what one scheme made is refused by the other") {
   const Wallet& frost = wallet_of(SimScheme::Frost, 5, 3);
   const Wallet& other = wallet_of(SimScheme::StandIn, 5, 3);
-  const auto ids = ids_of({0, 1, 2});
+  const auto ids = signer_ids({0, 1, 2});
   Round real = open(frost, ids, message_of(1), 14);
   Round false_one = open(other, ids, message_of(1), 14);
   CHECK_FALSE(frost.shares[0]->sign(std::move(false_one.secrets[0]), *real.session).ok());
@@ -204,7 +205,7 @@ TEST_CASE("what one scheme made is refused by the other") {
 
 TEST_CASE("a reused nonce shows: two sessions list the same bytes, and its shares differ") {
   const Wallet& wallet = wallet_of(SimScheme::StandIn, 5, 3);
-  const auto ids = ids_of({0, 1, 2});
+  const auto ids = signer_ids({0, 1, 2});
   Round first = open(wallet, ids, message_of(1), 15);
   Round second = open(wallet, ids, message_of(2), 15);  // the same entropy: the same nonces
   CHECK(first.nonces == second.nonces);
@@ -293,7 +294,7 @@ TEST_CASE("a stock gives the same nonce for the same random bytes, signer and co
 
 TEST_CASE("a session is opened once for all its signers, and another message is another session") {
   const Wallet run = stocked(wallet_of(SimScheme::Frost, 5, 3), no_nonces_drawn());
-  const auto ids = ids_of({0, 1, 2});
+  const auto ids = signer_ids({0, 1, 2});
   Round round = open(run, ids, message_of(1), 3);
   const auto set = run.group->signer_set(ids).value();
   auto again = std::get<SigningSessionPtr>(set->open(spans(round.nonces), message_of(1)).value());

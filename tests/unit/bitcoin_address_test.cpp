@@ -8,7 +8,7 @@
 namespace roulette::bitcoin {
 namespace {
 
-std::string refusal(std::string_view address, std::string_view hrp = kRegtestHrp) {
+std::string address_refusal(std::string_view address, std::string_view hrp = kRegtestHrp) {
   const auto script = script_from_address(address, hrp);
   if (script.ok()) return "";
   CHECK(script.error().kind == ErrorKind::Refused);
@@ -158,7 +158,7 @@ TEST_CASE("a mistyped character is refused and located, wherever it stands") {
     for (std::size_t i = 5; i < good.size(); ++i) {
       std::string bad = good;
       bad[i] = bad[i] == 'q' ? 'p' : 'q';
-      CHECK(refusal(bad) == "address: the checksum does not match; the wrong character is "
+      CHECK(address_refusal(bad) == "address: the checksum does not match; the wrong character is "
                             "probably at position " + std::to_string(i + 1));
     }
   }
@@ -168,13 +168,13 @@ TEST_CASE("two mistyped characters are refused without a guess where") {
   std::string bad = kRegtestTaproot;
   bad[10] = bad[10] == 'q' ? 'p' : 'q';
   bad[30] = bad[30] == 'q' ? 'p' : 'q';
-  CHECK(refusal(bad) == "address: the checksum does not match");
+  CHECK(address_refusal(bad) == "address: the checksum does not match");
 }
 
 TEST_CASE("an address of another network is refused by that network's name") {
-  CHECK(refusal("bc1p0xlxvlhemja6c4dqv22uapctqupfhlxm9h8z3k2e72q4k9hcz7vqzk5jj0") ==
+  CHECK(address_refusal("bc1p0xlxvlhemja6c4dqv22uapctqupfhlxm9h8z3k2e72q4k9hcz7vqzk5jj0") ==
         "address: wrong network: an address of mainnet (bc), expected one of regtest (bcrt)");
-  CHECK(refusal("tb1pqqqqp399et2xygdj5xreqhjjvcmzhxw4aywxecjdzew6hylgvsesf3hn0c") ==
+  CHECK(address_refusal("tb1pqqqqp399et2xygdj5xreqhjjvcmzhxw4aywxecjdzew6hylgvsesf3hn0c") ==
         "address: wrong network: an address of testnet (tb), expected one of regtest (bcrt)");
 }
 
@@ -182,7 +182,7 @@ TEST_CASE("legacy base58 addresses are refused as such") {
   for (const char* address :
        {"1A1zP1eP5QGefi2DMPTfTL5SLmv7DivfNa", "3J98t1WpEZ73CNmQviecrnyiWrnqRhWNLy",
         "mipcBbFg9gMiCh81Kj8tqqdgoZub1ZJRfn", "2MzQwSSnBHWHqSAqtTVQ6v47XtaisrJa1Vc"}) {
-    CHECK(refusal(address) ==
+    CHECK(address_refusal(address) ==
           "address: a legacy base58 address; only segwit addresses (bcrt1...) are supported");
   }
 }
@@ -190,10 +190,10 @@ TEST_CASE("legacy base58 addresses are refused as such") {
 TEST_CASE("witness versions that anyone could spend are not paid") {
   const auto later = encode_segwit_address({2, Bytes(32, 7)});
   REQUIRE(later.ok());
-  CHECK(refusal(*later).find("witness version 2 with 32 bytes") != std::string::npos);
+  CHECK(address_refusal(*later).find("witness version 2 with 32 bytes") != std::string::npos);
   const auto anchor = encode_segwit_address({1, Bytes{0x4e, 0x73}});
   REQUIRE(anchor.ok());
-  CHECK(refusal(*anchor).find("witness version 1 with 2 bytes") != std::string::npos);
+  CHECK(address_refusal(*anchor).find("witness version 1 with 2 bytes") != std::string::npos);
 }
 
 TEST_CASE("scripts are recognised by their exact bytes") {

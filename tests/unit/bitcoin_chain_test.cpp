@@ -29,11 +29,11 @@ const char* const kBlock =
 constexpr std::size_t kHeaderBytes = 80;
 
 // What the node's wallet was: the taproot script that both transactions of the block pay.
-Bytes wallet_script() {
+Bytes node_wallet_script() {
   return *from_hex("51207f13551ac18dd8522c98eb38e82239536d19dccf5edb6ad3da9a5d44f7e2d760");
 }
 
-std::string refusal(const Bytes& bytes) {
+std::string block_refusal(const Bytes& bytes) {
   const auto block = parse_block(bytes);
   if (block.ok()) return "";
   CHECK(block.error().kind == ErrorKind::Corrupt);
@@ -62,7 +62,7 @@ TEST_CASE("a real block has the hash, parent, time and txids the node reports") 
 TEST_CASE("a block's facts name what pays the wallet and every outpoint spent") {
   const auto block = parse_block_hex(kBlock);
   REQUIRE(block.ok());
-  const BlockFacts facts = block_facts(*block, 112, wallet_script());
+  const BlockFacts facts = block_facts(*block, 112, node_wallet_script());
   CHECK(facts.hash == block->hash);
   CHECK(facts.prev == block->prev);
   CHECK(facts.height == 112);
@@ -85,7 +85,7 @@ TEST_CASE("no proper prefix of a block parses, nor one with a byte more") {
     CHECK_FALSE(parse_block(ByteSpan(block).first(n)).ok());
   }
   block.push_back(0);
-  CHECK(refusal(block) == "block: bytes follow the last transaction");
+  CHECK(block_refusal(block) == "block: bytes follow the last transaction");
 }
 
 TEST_CASE("a block with any bit of a transaction changed is refused, witnesses included") {
@@ -98,7 +98,7 @@ TEST_CASE("a block with any bit of a transaction changed is refused, witnesses i
       block[i] ^= static_cast<std::uint8_t>(1 << bit);
     }
   }
-  CHECK(refusal(block) == "");
+  CHECK(block_refusal(block) == "");
 }
 
 // A block of these transactions whose header commits to `merkle_root`.
@@ -133,17 +133,17 @@ Hash32 parent(const Hash32& left, const Hash32& right) {
 }
 
 TEST_CASE("a block of the coinbase alone has its txid as merkle root") {
-  CHECK(refusal(block_of({coinbase()}, txid(coinbase()))) == "");
-  CHECK(refusal(block_of({coinbase()}, txid(payment()))) ==
+  CHECK(block_refusal(block_of({coinbase()}, txid(coinbase()))) == "");
+  CHECK(block_refusal(block_of({coinbase()}, txid(payment()))) ==
         "block: the merkle root does not match the transactions");
 }
 
 TEST_CASE("a block without a coinbase, with two, or with one that is not first is refused") {
   const std::string why = "block: a coinbase transaction in the wrong position";
-  CHECK(refusal(block_of({payment()}, txid(payment()))) == why);
-  CHECK(refusal(block_of({coinbase(), coinbase()}, Hash32{})) == why);
-  CHECK(refusal(block_of({payment(), coinbase()}, Hash32{})) == why);
-  CHECK(refusal(block_of({}, Hash32{})) == "block: no transactions");
+  CHECK(block_refusal(block_of({payment()}, txid(payment()))) == why);
+  CHECK(block_refusal(block_of({coinbase(), coinbase()}, Hash32{})) == why);
+  CHECK(block_refusal(block_of({payment(), coinbase()}, Hash32{})) == why);
+  CHECK(block_refusal(block_of({}, Hash32{})) == "block: no transactions");
 }
 
 TEST_CASE("a repeated last transaction is refused though the merkle root is the same") {
@@ -153,24 +153,24 @@ TEST_CASE("a repeated last transaction is refused though the merkle root is the 
   last.locktime = 7;
   const Hash32 root = parent(parent(txid(coinbase()), txid(payment())),
                              parent(txid(last), txid(last)));
-  CHECK(refusal(block_of({coinbase(), payment(), last}, root)) == "");
-  CHECK(refusal(block_of({coinbase(), payment(), last, last}, root)) ==
+  CHECK(block_refusal(block_of({coinbase(), payment(), last}, root)) == "");
+  CHECK(block_refusal(block_of({coinbase(), payment(), last, last}, root)) ==
         "block: an ambiguous merkle root");
 }
 
 TEST_CASE("a witness without the coinbase's commitment is refused") {
   Transaction tx = coinbase();
   tx.inputs[0].witness = {Bytes(32, 0)};
-  CHECK(refusal(block_of({tx}, txid(tx))) == "block: witnesses without a commitment");
+  CHECK(block_refusal(block_of({tx}, txid(tx))) == "block: witnesses without a commitment");
 }
 
 TEST_CASE("a second item beside the coinbase's witness reserved value is refused") {
   const auto block = parse_block_hex(kBlock);
   REQUIRE(block.ok());
   std::vector<Transaction> transactions = block->transactions;
-  CHECK(refusal(block_of(transactions, block->merkle_root)) == "");
+  CHECK(block_refusal(block_of(transactions, block->merkle_root)) == "");
   transactions[0].inputs[0].witness.push_back({});
-  CHECK(refusal(block_of(transactions, block->merkle_root)) ==
+  CHECK(block_refusal(block_of(transactions, block->merkle_root)) ==
         "block: no witness reserved value");
 }
 
@@ -181,11 +181,11 @@ TEST_CASE("a block of transactions of the smallest possible size parses") {
     tx->inputs[0].script_sig.clear();
     tx->outputs[0].script.clear();
   }
-  CHECK(refusal(block_of({first, second}, parent(txid(first), txid(second)))) == "");
+  CHECK(block_refusal(block_of({first, second}, parent(txid(first), txid(second)))) == "");
 }
 
 TEST_CASE("a block longer than a block may be is refused") {
-  CHECK(refusal(Bytes(kMaxBlockBytes + 1, 0)) == "block: more bytes than a block may have");
+  CHECK(block_refusal(Bytes(kMaxBlockBytes + 1, 0)) == "block: more bytes than a block may have");
   CHECK_FALSE(parse_block_hex(std::string(2 * kMaxBlockBytes + 2, '0')).ok());
   CHECK_FALSE(parse_block_hex("zz").ok());
 }

@@ -13,7 +13,7 @@ std::optional<std::int64_t> amount_of(const std::string& amount) {
   return payee ? payee->amount_sat : std::nullopt;
 }
 
-std::string refusal(const std::string& text) {
+std::string payee_refusal(const std::string& text) {
   const auto payee = read_payee(text);
   if (payee) return "";
   CHECK(payee.error().kind == ErrorKind::Usage);
@@ -47,16 +47,17 @@ TEST_CASE("an amount of a bitcoin: URI is exact, or no amount") {
                             "21000000.00000001", "21000001", " 1", "1 BTC", "0.-1"}) {
     INFO(wrong);
     CHECK_FALSE(amount_of(wrong));
-    CHECK(refusal("bitcoin:" + kAddress + "?amount=" + wrong).find("amount") != std::string::npos);
+    CHECK(payee_refusal("bitcoin:" + kAddress + "?amount=" + wrong).find("amount") !=
+          std::string::npos);
   }
 }
 
 TEST_CASE("a bitcoin: URI that asks for what is not understood is refused by name") {
-  CHECK(refusal("bitcoin:" + kAddress + "?req-cosigner=x").find("req-cosigner") !=
+  CHECK(payee_refusal("bitcoin:" + kAddress + "?req-cosigner=x").find("req-cosigner") !=
         std::string::npos);
-  CHECK(refusal("bitcoin:?lightning=lnbc1").find("no address") != std::string::npos);
-  CHECK(refusal("bitcoin://" + kAddress).find("//") != std::string::npos);
-  CHECK(refusal("bitcoin:" + kAddress + "?amount=1&amount=2").find("two amounts") !=
+  CHECK(payee_refusal("bitcoin:?lightning=lnbc1").find("no address") != std::string::npos);
+  CHECK(payee_refusal("bitcoin://" + kAddress).find("//") != std::string::npos);
+  CHECK(payee_refusal("bitcoin:" + kAddress + "?amount=1&amount=2").find("two amounts") !=
         std::string::npos);
 }
 

@@ -10,15 +10,10 @@
 #include "common/bitcoin/spend.h"
 #include "common/crypto/scheme.h"
 #include "common/crypto/schnorr.h"
+#include "tests/unit/filled_bytes.h"
 
 namespace roulette::bitcoin {
 namespace {
-
-ByteArray<32> filled(std::uint8_t byte) {
-  ByteArray<32> out;
-  out.fill(byte);
-  return out;
-}
 
 struct Request {
   Transaction tx;

@@ -5,9 +5,10 @@
 #include <catch2/catch.hpp>
 
 #include "common/bitcoin/fees.h"
-#include "common/bitcoin/spend.h"
 #include "common/bitcoin/script.h"
+#include "common/bitcoin/spend.h"
 #include "common/bitcoin/transaction.h"
+#include "tests/unit/filled_bytes.h"
 
 namespace roulette::bitcoin {
 namespace {
@@ -40,12 +41,6 @@ std::string refusal(std::string_view hex) {
   if (tx.ok()) return "";
   CHECK(tx.error().kind == ErrorKind::Corrupt);
   return tx.error().message;
-}
-
-ByteArray<32> filled(std::uint8_t byte) {
-  ByteArray<32> out;
-  out.fill(byte);
-  return out;
 }
 
 // A spend of the wallet's coins, signed with nonsense of the right size.

@@ -8,17 +8,13 @@
 #include "check_run.h"
 #include "common/bitcoin/script.h"
 #include "common/crypto/hash.h"
+#include "tests/unit/check_run_names.h"
 #include "tests/unit/expected_finding.h"
 
 namespace roulette::chaos::judge::test {
 namespace {
 
-constexpr auto kPass = InvariantStatus::Pass;
-constexpr auto kOpen = InvariantStatus::Inconclusive;
 const std::string kChain = "state/chain.ndjson";
-const std::string kHistory = "history.ndjson";
-const std::string kEvents = "events.ndjson";
-const std::string kLedger = "state/ledger-0.ndjson";
 
 Bytes stranger() {
   return bitcoin::p2tr_script(crypto::sha256(as_bytes("a stranger")));

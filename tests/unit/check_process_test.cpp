@@ -11,20 +11,16 @@
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/script.h"
 #include "common/crypto/hash.h"
+#include "tests/unit/check_run_names.h"
 #include "tests/unit/expected_finding.h"
 
 namespace roulette::chaos::judge::test {
 namespace {
 
-constexpr auto kPass = InvariantStatus::Pass;
-const std::string kHistory = "history.ndjson";
-const std::string kEvents = "events.ndjson";
-const std::string kFaults = "faults.ndjson";
-const std::string kLedger = "state/ledger-0.ndjson";
-constexpr std::int64_t kStartUs = 1'000'000'000;
+constexpr std::int64_t kRunStartUs = 1'000'000'000;
 
-std::int64_t us(std::int64_t ms) {
-  return kStartUs + ms * 1000;
+std::int64_t run_us(std::int64_t ms) {
+  return kRunStartUs + ms * 1000;
 }
 
 void down_and_up(Run& run, const std::string& name, std::int64_t down_ms, std::int64_t up_ms) {
@@ -55,13 +51,13 @@ TEST_CASE("a request to a coordinator that stayed up must be signed though no an
   json invoke = run.line(kHistory, {{"type", "invoke"}, {"op", 1}});
   invoke.update({{"op", 99},
                  {"key", "key-9"},
-                 {"t_us", us(17'500)},
-                 {"intended_us", us(17'500)},
+                 {"t_us", run_us(17'500)},
+                 {"intended_us", run_us(17'500)},
                  {"address", ghost["address"]}});
   run.files[kHistory].push_back(ghost);
   run.files[kHistory].push_back(invoke);
   run.files[kHistory].push_back(
-      {{"type", "no_answer"}, {"op", 99}, {"t_us", us(19'500)}, {"error", "deadline"}});
+      {{"type", "no_answer"}, {"op", 99}, {"t_us", run_us(19'500)}, {"error", "deadline"}});
   expect_fail(run, "quorum-continuity", kHistory,
               Finding("never-signed", {{"key", "key-9"}})
                   .because({"request-sent", {{"coordinator", "coordinator-0"}}}));
@@ -95,7 +91,7 @@ TEST_CASE("a machine that stands still gives its pause and one election more tim
     run.delay_signing(2, signing_ms);  // as above
     run.add_event(19'700, by, "phase",
                   {{"name", "drain"},
-                   {"machine_paused", {{{"from_us", us(from)}, {"to_us", us(to)}}}}});
+                   {"machine_paused", {{{"from_us", run_us(from)}, {"to_us", run_us(to)}}}}});
     return run;
   };
   CHECK(status_of(paused(2'500, 17'500, 18'100).judged(), "quorum-continuity") == kPass);
@@ -119,8 +115,8 @@ TEST_CASE("a process cannot excuse itself by saying that it is not ready") {
 
 TEST_CASE("503 quorum-lost while a quorum stood steadily is a refusal without a reason") {
   Run run;
-  run.line(kHistory, {{"type", "invoke"}, {"op", 8}})["t_us"] = us(19'100);
-  run.answer(8).update({{"t_us", us(19'102)},
+  run.line(kHistory, {{"type", "invoke"}, {"op", 8}})["t_us"] = run_us(19'100);
+  run.answer(8).update({{"t_us", run_us(19'102)},
                         {"status", 503},
                         {"id", ""},
                         {"state", ""},
@@ -132,7 +128,7 @@ TEST_CASE("503 quorum-lost while a quorum stood steadily is a refusal without a 
     const std::string name = once.line(kHistory, {{"type", "invoke"}, {"op", 8}})["coordinator"];
     json& before = once.line(kHistory, {{"type", "invoke"}, {"op", 7}});
     before["coordinator"] = name;
-    once.answer(7).update({{"t_us", us(18'000)}, {"status", 202}});
+    once.answer(7).update({{"t_us", run_us(18'000)}, {"status", 202}});
     const auto continuity = once.judged();
     for (const auto& result : continuity.invariants)
       CHECK_FALSE(has_finding(result.findings, "quorum-lost-with-quorum"));
@@ -225,7 +221,7 @@ TEST_CASE("a share for a session opened after the loss is unsafe") {
                  {"session_digest", digest},
                  {"signers", json::array()}});
   json share = run.event({{"event", "share_released"}, {"process", "signer-2"}});
-  share.update({{"t_us", us(15'401)}, {"session_digest", digest}});
+  share.update({{"t_us", run_us(15'401)}, {"session_digest", digest}});
   run.files[kEvents].push_back(share);
   expect_fail(run, "safe-refusal", kEvents,
               {"share-without-quorum", {{"process", "signer-2"}, {"session", digest}}});
@@ -234,8 +230,8 @@ TEST_CASE("a share for a session opened after the loss is unsafe") {
 TEST_CASE("a signature completed for a session opened after the loss is unsafe") {
   Run run;
   json done = run.event({{"event", "aggregated"}, {"withdrawal_id", run.paid[2].id}});
-  const json open = run.event({{"event", "session_opened"}, {"t_us", us(14'010)}});
-  done.update({{"t_us", us(14'050)},
+  const json open = run.event({{"event", "session_opened"}, {"t_us", run_us(14'010)}});
+  done.update({{"t_us", run_us(14'050)},
                {"session_digest", open["session_digest"]},
                {"process", "coordinator-0"},
                {"boot", open["boot"]}});
@@ -505,9 +501,9 @@ TEST_CASE("an answer older than one already given is stale") {
   Run run;
   run.answer(10)["state"] = "signed";
   json later = run.line(kHistory, {{"type", "invoke"}, {"op", 10}});
-  later.update({{"op", 11}, {"t_us", us(20'100)}, {"coordinator", "coordinator-0"}});
+  later.update({{"op", 11}, {"t_us", run_us(20'100)}, {"coordinator", "coordinator-0"}});
   json answer = run.answer(10);
-  answer.update({{"op", 11}, {"t_us", us(20'105)}, {"state", "planned"}});
+  answer.update({{"op", 11}, {"t_us", run_us(20'105)}, {"state", "planned"}});
   run.files[kHistory].push_back(later);
   run.files[kHistory].push_back(answer);
   expect_fail(run, "ledger-replicas-agree", kHistory, {"stale-answer", {{"state", "planned"}}});
@@ -529,9 +525,9 @@ TEST_CASE("confirmed may fall back to broadcast when its block was un-mined, and
   const auto read = [](Run& run) {
     run.answer(2)["state"] = "confirmed";
     json later = run.line(kHistory, {{"type", "invoke"}, {"op", 2}});
-    later.update({{"op", 12}, {"t_us", us(11'100)}});
+    later.update({{"op", 12}, {"t_us", run_us(11'100)}});
     json answer = run.answer(2);
-    answer.update({{"op", 12}, {"t_us", us(11'105)}, {"state", "broadcast"}});
+    answer.update({{"op", 12}, {"t_us", run_us(11'105)}, {"state", "broadcast"}});
     run.files[kHistory].push_back(later);
     run.files[kHistory].push_back(answer);
   };

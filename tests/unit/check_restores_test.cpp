@@ -7,7 +7,7 @@
 namespace roulette::chaos::cluster {
 namespace {
 
-constexpr std::int64_t kBack = 1000;
+constexpr std::int64_t kRestoredBack = 1000;
 
 std::vector<std::string> heads(const std::string& of, std::size_t count) {
   std::vector<std::string> out;
@@ -37,7 +37,7 @@ struct Drilled {
     fault.send_result = 0;
     fault.wtermsig = 9;
     fault.restarted_us = 500;
-    fault.ready_us = kBack;
+    fault.ready_us = kRestoredBack;
     history.faults = {fault};
     for (std::uint16_t i = 0; i < 3; ++i) {
       Journal journal;
@@ -102,7 +102,7 @@ TEST_CASE("a signer that never came back, or with what it had, fails its drill")
     run.history.replicas[0].entries[0].commands[0].journals.erase(
         run.history.replicas[0].entries[0].commands[0].journals.begin());
     SessionOpened session;
-    session.t_us = kBack + 1;
+    session.t_us = kRestoredBack + 1;
     session.signers = {"signer-1", "signer-2"};
     run.history.events.opened = {session};
     run.fails("renewed-does-not-sign");
@@ -127,10 +127,10 @@ TEST_CASE("old shares that sign, or stay behind, after the return fail the drill
     ShareEvent share;
     share.signer = "signer-0";
     share.journal_length = 4;
-    share.t_us = kBack - 1;
+    share.t_us = kRestoredBack - 1;
     run.history.events.released = {share};
     CHECK(run.weighed().fail.empty());
-    run.history.events.released[0].t_us = kBack;
+    run.history.events.released[0].t_us = kRestoredBack;
     run.fails({"signed-with-old-epoch",
                {{"signer", "signer-0"}, {"old_epoch", 1}, {"renewed", "signer-1"}, {"epoch", 2}}});
   }

@@ -69,15 +69,15 @@ InvariantResult result_of(Check check, const Session& session) {
   return out.result();
 }
 
-struct Case {
+struct SessionCase {
   const char* what;
   void (*edit)(Session&);
   Finding expected;
 };
 
-void expect_violations(Check check, std::initializer_list<Case> cases) {
+void expect_session_violations(Check check, std::initializer_list<SessionCase> cases) {
   REQUIRE(result_of(check, Session()).status == InvariantStatus::Pass);
-  for (const Case& one : cases) {
+  for (const SessionCase& one : cases) {
     INFO(one.what);
     Session session;
     one.edit(session);
@@ -92,7 +92,7 @@ const Finding kNoSecondRound("round-not-logged", {{"signer", "signer-0"}, {"roun
 }  // namespace
 
 TEST_CASE("a nonce point must come from its own signer's second round, for its own input") {
-  expect_violations(
+  expect_session_violations(
       cluster::check_nonce_points,
       {{"a journal record has a point that nobody logged",
         [](Session& s) { s.journals[0].records[0].nonces = {kSum + kSum}; }, kNoSecondRound},
@@ -111,7 +111,7 @@ TEST_CASE("a nonce point must come from its own signer's second round, for its o
 }
 
 TEST_CASE("a signer uses a session id once, and for the request that its peers use it for") {
-  expect_violations(
+  expect_session_violations(
       cluster::check_session_ids,
       {{"a signer uses it again for the same request",
         [](Session& s) { s.events.rounds.push_back(cluster::RoundComputed(s.round(0, 2))); },
@@ -127,7 +127,7 @@ TEST_CASE("a signer uses a session id once, and for the request that its peers u
 }
 
 TEST_CASE("seeds are made once, shared with the peer, and used in each round once") {
-  expect_violations(
+  expect_session_violations(
       cluster::check_seeds,
       {{"the same seeds are made twice",
         [](Session& s) {

@@ -57,9 +57,6 @@ constexpr std::uint64_t kToldForAnswer = 1000;  // number of the request that op
 std::string digest_at(std::uint64_t index) {
   return hex_of("state at " + std::to_string(index));
 }
-std::string text_of(const Transaction& tx) {
-  return to_hex(bitcoin::serialize(tx));
-}
 std::string txid_of(const Transaction& tx) {
   return bitcoin::txid_to_hex(bitcoin::txid(tx));
 }
@@ -481,7 +478,7 @@ void Run::make_session(std::size_t i, std::int64_t at_ms, int coordinator) {
   add_event(at_ms + 2, by, "aggregated", aggregated);
   add_event(at_ms + 3, by, "signed_applied", {{"withdrawal_id", p.id}, {"txid", p.txid}});
   add_event(at_ms + 4, by, "broadcast",
-            {{"withdrawal_id", p.id}, {"txid", p.txid}, {"hex", text_of(p.tx)}});
+            {{"withdrawal_id", p.id}, {"txid", p.txid}, {"hex", transaction_hex(p.tx)}});
   add_event(at_ms + 5, by, "broadcast_result",
             {{"withdrawal_id", p.id}, {"txid", p.txid}, {"outcome", "accepted"}});
 }
@@ -654,7 +651,7 @@ void Run::make_transactions() {
                                                   {"address", p.address},
                                                   {"amount_sat", p.amount_sat},
                                                   {"txid", p.txid},
-                                                  {"hex", text_of(p.tx)},
+                                                  {"hex", transaction_hex(p.tx)},
                                                   {"prevouts", prevouts}});
   }
 }
@@ -803,7 +800,7 @@ void Run::make_ledgers() {
            {"client_signature", asked_for({p.key, p.account, p.script, p.amount_sat})},
            {"txid", p.txid},
            {"unsigned_tx", to_hex(bitcoin::serialize_without_witness(p.tx))},
-           {"signed_tx", text_of(p.tx)},
+           {"signed_tx", transaction_hex(p.tx)},
            {"fee_sat", p.fee_sat},
            {"height", height},
            {"prevouts", prevouts}});
@@ -890,7 +887,7 @@ void Run::replace_transaction(std::size_t i, const Transaction& tx) {
   const auto swap = [&](json& line) {
     if (!line.contains("txid") || line["txid"] != p.txid) return;
     line["txid"] = txid;
-    if (line.contains("hex")) line["hex"] = text_of(tx);
+    if (line.contains("hex")) line["hex"] = transaction_hex(tx);
     if (line.contains("signatures")) line["signatures"] = signatures_of(tx);
   };
   for (auto& [file, lines] : files) {
@@ -901,7 +898,7 @@ void Run::replace_transaction(std::size_t i, const Transaction& tx) {
       }
       if (line.value("type", "") != "withdrawal" || line["txid"] != txid) continue;
       line["unsigned_tx"] = to_hex(bitcoin::serialize_without_witness(tx));
-      line["signed_tx"] = text_of(tx);
+      line["signed_tx"] = transaction_hex(tx);
     }
   }
   for (auto& block : blocks) {

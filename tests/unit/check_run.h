@@ -147,4 +147,8 @@ void expect_fail(Run& run, const std::string& id, const std::string& file, const
 // The invariant cannot be judged, says why, and the run is no pass.
 void expect_open(Run& run, const std::string& id, const Finding& why);
 
+inline std::string transaction_hex(const bitcoin::Transaction& tx) {
+  return to_hex(bitcoin::serialize(tx));
+}
+
 }  // namespace roulette::chaos::judge::test

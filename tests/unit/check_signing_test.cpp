@@ -6,17 +6,13 @@
 #include "common/bitcoin/script.h"
 #include "common/crypto/hash.h"
 #include "signer/core/signer.h"
+#include "tests/unit/check_run_names.h"
 #include "tests/unit/expected_finding.h"
 
 namespace roulette::chaos::judge::test {
 namespace {
 
 constexpr auto kFail = InvariantStatus::Fail;
-constexpr auto kOpen = InvariantStatus::Inconclusive;
-const std::string kHistory = "history.ndjson";
-const std::string kEvents = "events.ndjson";
-const std::string kLedger = "state/ledger-0.ndjson";
-const std::string kSigner = "state/signer-0.ndjson";
 
 json& record_of(Run& run, const std::string& file, std::size_t paid) {
   return run.line(file, {{"kind", "signing_record"}, {"txid", run.paid[paid].txid}});

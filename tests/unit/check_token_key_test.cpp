@@ -12,16 +12,13 @@
 #include "common/bitcoin/spend.h"
 #include "common/crypto/ecdsa.h"
 #include "common/crypto/hash.h"
+#include "tests/unit/check_run_names.h"
 #include "tests/unit/expected_finding.h"
 
 namespace roulette::chaos::judge::test {
 namespace {
 
 constexpr auto kEcdsa = crypto::SignatureForm::Ecdsa;
-const std::string kEvents = "events.ndjson";
-const std::string kFaults = "faults.ndjson";
-const std::string kLedger = "state/ledger-0.ndjson";
-const std::string kSigner = "state/signer-0.ndjson";
 const std::string kToken = "state/token-signer-0.ndjson";
 const std::string kHandedOut = "state/transactions.ndjson";
 constexpr std::uint8_t kSighashAll = 1, kSighashNone = 2;
@@ -57,10 +54,6 @@ Bytes high_s(const Run& run, std::size_t i) {
   return *crypto::der_of(cluster::sim::with_other_s(*crypto::compact_of(der_in(run, i))));
 }
 
-std::string text_of(const bitcoin::Transaction& tx) {
-  return to_hex(bitcoin::serialize(tx));
-}
-
 // A signature of the wallet's key, or of another one, over what input 0 would spend at this amount.
 Bytes signed_for(const Run& run, std::size_t i, const std::string& whose, std::int64_t amount_sat,
                  std::uint8_t again = 0) {
@@ -71,7 +64,7 @@ Bytes signed_for(const Run& run, std::size_t i, const std::string& whose, std::i
   return cluster::sim::SoftEcdsa(crypto::sha256(as_bytes(whose))).der(hashes->front(), again);
 }
 
-std::string share_of(const std::string& der) {
+std::string compact_signature(const std::string& der) {
   const auto compact = crypto::compact_of(*from_hex(der));
   REQUIRE(compact.has_value());
   return to_hex(*compact);
@@ -96,7 +89,7 @@ std::string sign_again(Run& run) {
       line.update({{"process", "coordinator-1"}, {"boot", boot}});
     if (line.contains("coordinator")) line["coordinator"] = "coordinator-1";
     if (line.contains("journal_length")) line["journal_length"] = journal.size();
-    if (line.contains("shares")) line["shares"] = {share_of(other)};
+    if (line.contains("shares")) line["shares"] = {compact_signature(other)};
     if (line.contains("signatures")) line["signatures"] = {other};
     run.files[kEvents].push_back(line);
   }
@@ -193,7 +186,7 @@ TEST_CASE("DER that is not strict breaks the policy") {
 TEST_CASE("another sighash type than ALL breaks the policy") {
   TokenRun run;
   run.line(kHandedOut, {{"txid", run.paid[0].txid}})["hex"] =
-      text_of(resigned(run, 0, der_in(run, 0), kSighashNone));
+      transaction_hex(resigned(run, 0, der_in(run, 0), kSighashNone));
   expect_fail(
       run, "signing-policy-respected", kHandedOut,
       Finding("foreign-witness").with_detail("a DER signature with SIGHASH_ALL and its key"));
@@ -211,7 +204,7 @@ TEST_CASE("a signature by another key breaks the policy, with that key beside it
   const auto key = cluster::sim::SoftEcdsa(crypto::sha256(as_bytes("a thief"))).key();
   tx.inputs[0].witness[1].assign(key.begin(), key.end());
   shown.each_ledger([&](const std::string& file) {
-    shown.line(file, {{"type", "withdrawal"}, {"key", "key-0"}})["signed_tx"] = text_of(tx);
+    shown.line(file, {{"type", "withdrawal"}, {"key", "key-0"}})["signed_tx"] = transaction_hex(tx);
   });
   expect_fail(shown, "signing-policy-respected", kLedger,
               Finding("foreign-witness").with_detail("and its key"));
@@ -233,7 +226,7 @@ TEST_CASE("a share that nobody used is verified as the signature that it is") {
     const std::string event = line.value("event", "");
     if (event != "share_released" && event != "share_received") continue;
     if (line["session_digest"] != to_hex(crypto::sha256(as_bytes("signed again")))) continue;
-    line["shares"] = {share_of(no_signature)};
+    line["shares"] = {compact_signature(no_signature)};
   }
   expect_fail(run, "signing-policy-respected", kEvents,
               Finding("signature-invalid").with_detail("BIP 143"));
@@ -243,7 +236,7 @@ TEST_CASE("bytes of a signing again in place of the ledger's are other bytes") {
   TokenRun run;
   const std::string other = sign_again(run);
   run.event({{"event", "broadcast"}, {"txid", run.paid[0].txid}})["hex"] =
-      text_of(resigned(run, 0, *from_hex(other)));
+      transaction_hex(resigned(run, 0, *from_hex(other)));
   expect_fail(run, "no-partial-transaction", kEvents, "bytes-disagree");
 }
 

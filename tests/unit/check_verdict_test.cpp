@@ -10,12 +10,12 @@
 #include "chaos/judge/latency.h"
 #include "chaos/judge/run_journal.h"
 #include "check_run.h"
+#include "tests/unit/check_run_names.h"
 #include "tests/unit/expected_finding.h"
 
 namespace roulette::chaos::judge::test {
 namespace {
 
-const std::string kFaults = "faults.ndjson";
 constexpr char kExperimentFile[] = R"(title: A run
 description: Made by hand.
 method: [{type: action, name: quorum-roulette, provider: {type: roulette}}]

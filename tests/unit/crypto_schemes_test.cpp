@@ -102,7 +102,7 @@ Opening open(const Subject& subject, const Hash32& message, SeededEntropy& entro
   return out;
 }
 
-std::vector<Bytes> sign_all(const Subject& subject, Opening& opening) {
+std::vector<Bytes> all_shares(const Subject& subject, Opening& opening) {
   std::vector<Bytes> shares;
   for (std::size_t i = 0; i < opening.ids.size(); ++i) {
     shares.push_back(subject.shares[opening.ids[i].value()]
@@ -113,7 +113,7 @@ std::vector<Bytes> sign_all(const Subject& subject, Opening& opening) {
   return shares;
 }
 
-const Hash32 kMessage = sha256(as_bytes("a sighash"));
+const Hash32 kSighash = sha256(as_bytes("a sighash"));
 
 }  // namespace
 
@@ -124,22 +124,22 @@ TEST_CASE("every scheme signs under its wallet's tweaked key and no other", "[sc
       const Scheme& scheme = subject.group->scheme();
       INFO(scheme.facts().name << ", seed " << int(seed));
       SeededEntropy entropy(100);
-      Opening opening = open(subject, kMessage, entropy);
-      const auto shares = sign_all(subject, opening);
+      Opening opening = open(subject, kSighash, entropy);
+      const auto shares = all_shares(subject, opening);
       for (std::size_t i = 0; i < shares.size(); ++i)
         CHECK(opening.session->verify_share(opening.ids[i], shares[i]));
       const auto made = opening.session->aggregate(spans(shares)).value();
       const Bytes signature = std::get<Bytes>(made);
       CHECK(signature.size() <= scheme.facts().signature_size);
-      CHECK(scheme.verify(subject.group->wallet_key(), kMessage, signature));
+      CHECK(scheme.verify(subject.group->wallet_key(), kSighash, signature));
       if (!tweaked(subject)) {
         CHECK(same(subject.group->wallet_key(), subject.group->threshold_key()));
         continue;
       }
       CHECK(same(subject.group->wallet_key(),
                  output_key(xonly(subject.group->threshold_key())).value().key));
-      CHECK_FALSE(scheme.verify(xonly(subject.group->threshold_key()), kMessage, signature));
-      CHECK_FALSE(scheme.verify(subject.group->wallet_key(), sha256(kMessage), signature));
+      CHECK_FALSE(scheme.verify(xonly(subject.group->threshold_key()), kSighash, signature));
+      CHECK_FALSE(scheme.verify(subject.group->wallet_key(), sha256(kSighash), signature));
     }
   }
 }
@@ -149,8 +149,8 @@ TEST_CASE("in every scheme a bad share convicts its signer and nobody else", "[s
     const Subject subject = make(1);
     INFO(subject.group->scheme().facts().name);
     SeededEntropy entropy(3);
-    Opening opening = open(subject, kMessage, entropy);
-    const auto good = sign_all(subject, opening);
+    Opening opening = open(subject, kSighash, entropy);
+    const auto good = all_shares(subject, opening);
     for (const int how : {0, 1, 2}) {  // another share, one out of range, one of another size
       auto shares = good;
       if (how == 0) shares.back()[31] ^= 1;
@@ -172,9 +172,9 @@ TEST_CASE("in every scheme a share of another message is a bad share", "[schemes
     const Subject subject = make(2);
     INFO(subject.group->scheme().facts().name);
     SeededEntropy entropy(4);
-    Opening one = open(subject, kMessage, entropy);
-    const Opening other = open(subject, sha256(kMessage), entropy);
-    const auto shares = sign_all(subject, one);
+    Opening one = open(subject, kSighash, entropy);
+    const Opening other = open(subject, sha256(kSighash), entropy);
+    const auto shares = all_shares(subject, one);
     for (std::size_t i = 0; i < shares.size(); ++i)
       CHECK_FALSE(other.session->verify_share(one.ids[i], shares[i]));
   }
@@ -186,7 +186,7 @@ TEST_CASE("a nonce of two rounds makes one share, and is gone when the share is 
     const Subject subject = make(1);
     INFO(subject.group->scheme().facts().name);
     SeededEntropy entropy(5);
-    Opening opening = open(subject, kMessage, entropy);
+    Opening opening = open(subject, kSighash, entropy);
     const KeyShare& signer = *subject.shares[0];
     REQUIRE(signer.sign(std::move(opening.secrets[0]), *opening.session).ok());
     CHECK(opening.secrets[0].used());
@@ -200,7 +200,7 @@ TEST_CASE("a nonce of two rounds makes one share, and is gone when the share is 
     CHECK(opening.secrets[1].used());
     // A session of another group.
     const Subject stranger = make(9);
-    Opening foreign = open(stranger, kMessage, entropy);
+    Opening foreign = open(stranger, kSighash, entropy);
     CHECK_FALSE(signer.sign(std::move(foreign.secrets[0]), *foreign.session).ok());
   }
 }
@@ -211,7 +211,7 @@ TEST_CASE("what one scheme made is refused by the others", "[schemes]") {
       if (mine == other) continue;
       const Subject subject = mine(1), stranger = other(1);
       SeededEntropy entropy(6);
-      Opening own = open(subject, kMessage, entropy), foreign = open(stranger, kMessage, entropy);
+      Opening own = open(subject, kSighash, entropy), foreign = open(stranger, kSighash, entropy);
       CHECK_FALSE(subject.shares[0]->sign(std::move(own.secrets[0]), *foreign.session).ok());
     }
   }
@@ -223,15 +223,15 @@ TEST_CASE("nonces that are no points are named, signer sets that cannot sign ref
     const Subject subject = make(1);
     INFO(subject.group->scheme().facts().name);
     SeededEntropy entropy(7);
-    Opening opening = open(subject, kMessage, entropy);
+    Opening opening = open(subject, kSighash, entropy);
     const auto set = subject.group->signer_set(opening.ids).value();
     for (const Bytes& wrong : {Bytes(66, 0x07), Bytes(65, 2)}) {
       auto nonces = opening.nonces;
       nonces.back() = wrong;
-      const auto opened = set->open(spans(nonces), kMessage).value();
+      const auto opened = set->open(spans(nonces), kSighash).value();
       CHECK(std::get<InvalidNonce>(opened).index == nonces.size() - 1);
     }
-    CHECK_FALSE(set->open({}, kMessage).ok());
+    CHECK_FALSE(set->open({}, kSighash).ok());
     std::vector<SignerId> twice = opening.ids;
     twice.push_back(twice.back());
     CHECK_FALSE(subject.group->signer_set(twice).ok());
@@ -391,7 +391,7 @@ TEST_CASE("a token's signature is normalised, and a wrong one is no share", "[sc
   CHECK(high == 32);
   const auto wrong = hsm_share({token.key(), [&](const Hash32&) {
     return Result<CompactEcdsa>(token.sign(sha256(as_bytes("another digest"))));
-  }})->sign(SecretNonce(), *session_of(kMessage));
+  }})->sign(SecretNonce(), *session_of(kSighash));
   REQUIRE_FALSE(wrong.ok());
   CHECK(wrong.error().message.find("does not verify") != std::string::npos);
   CHECK_FALSE(hsm_group(PubKey33{9}).ok());

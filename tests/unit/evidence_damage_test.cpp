@@ -83,7 +83,7 @@ Lines lines_of(const std::string& text) {
   return lines;
 }
 
-std::string joined(const Lines& lines) {
+std::string text_of_lines(const Lines& lines) {
   std::string text;
   for (const std::string& line : lines) text += line;
   return text;
@@ -158,7 +158,7 @@ Damaged damage_drawn(const std::map<std::string, std::string>& files, experiment
     if (lines.size() < 2 || lines[at].size() < 2) continue;
     Lines damaged = lines;
     kind.damage(damaged, at, draw);
-    std::string text = joined(damaged);
+    std::string text = text_of_lines(damaged);
     if (text == file->second) continue;
     const std::string begin = lines[at].substr(0, std::min<std::size_t>(lines[at].size() - 1, 60));
     return {file->first, std::string(kind.name) + ", line " + std::to_string(at + 1) + ": " + begin,

@@ -74,9 +74,9 @@ inline bool refers_to(const Finding& found, const std::string& file) {
 
 // Catch prints these lines if the assertion fails.
 inline void describe(const std::vector<Finding>& findings, const Finding& expected) {
-  UNSCOPED_INFO("expected " << expected.code << ": " << text_of(expected));
+  UNSCOPED_INFO("expected " << expected.code << ": " << judge::text_of(expected));
   for (const Finding& found : findings)
-    UNSCOPED_INFO("found " << found.code << ": " << text_of(found));
+    UNSCOPED_INFO("found " << found.code << ": " << judge::text_of(found));
 }
 
 }  // namespace matching

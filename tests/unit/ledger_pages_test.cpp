@@ -17,7 +17,7 @@ using wire::PageKind;
 using wire::QueryPage;
 using wire::WithdrawalState;
 
-constexpr std::int64_t kCoin = 1'000'000;
+constexpr std::int64_t kCoinSat = 1'000'000;
 constexpr std::int64_t kEach = 200'000;
 
 QueryPage query_of(PageKind kind, std::uint32_t limit = limits::kMaxPageItems) {
@@ -53,7 +53,7 @@ std::int64_t sum_of_entries(const Story& story, const std::string& account, std:
 }
 
 void fund_two(Story& story) {
-  (void)story.deposit(6, kCoin, 1);
+  (void)story.deposit(6, kCoinSat, 1);
   story.mine_empty(static_cast<int>(story.genesis().settle_depth) - 1);
 }
 
@@ -131,14 +131,14 @@ TEST_CASE("a deposit is seen, then credited for ever, whatever becomes of its bl
     REQUIRE(page.deposits.size() == 1);
     return page.deposits[0];
   };
-  (void)story.deposit(1, kCoin);
+  (void)story.deposit(1, kCoinSat);
   CHECK(only().account == "alice");
   CHECK_FALSE(only().credited);
   CHECK(only().depth == 1);
   (void)story.unmine();
   CHECK_FALSE(only().credited);
   CHECK(only().height == 0);
-  story.fund(1, kCoin);
+  story.fund(1, kCoinSat);
   const wire::Page page = story.state.page(query_of(PageKind::Deposits));
   REQUIRE(page.deposits.size() == 2);
   CHECK(page.deposits[0].credited != page.deposits[1].credited);
@@ -174,7 +174,7 @@ TEST_CASE("entries add up to the balance and accounts' pending to the books', pa
   (void)story.withdraw("never", kEach, "nobody");
   CHECK(story.withdraw("too much", story.genesis().max_amount_sat + 1).outcome.kind ==
         wire::OutcomeKind::Rejected);
-  (void)story.deposit(2, kCoin, 1);  // seen, and no entry before it is credited
+  (void)story.deposit(2, kCoinSat, 1);  // seen, and no entry before it is credited
   const auto check = [&] {
     std::int64_t pending = 0;
     for (const wire::AccountView& account :

@@ -41,13 +41,13 @@ std::string with(const std::string& more) {
   return kFile + more;
 }
 
-std::string replaced(std::string text, const std::string& from, const std::string& to) {
+std::string replaced_in(std::string text, const std::string& from, const std::string& to) {
   const auto at = text.find(from);
   REQUIRE(at != std::string::npos);
   return text.replace(at, from.size(), to);
 }
 
-ComparePlan plan_of(const std::string& text, const std::vector<std::string>& schemes = {}) {
+ComparePlan compare_plan_of(const std::string& text, const std::vector<std::string>& schemes = {}) {
   auto plan = plan_compare(text, "file.yaml", {schemes, {}, {}});
   INFO((plan.ok() ? "" : plan.error().message));
   REQUIRE(plan.ok());
@@ -61,8 +61,8 @@ const Variant& named(const ComparePlan& plan, const std::string& name) {
   return plan.variants.front();
 }
 
-void check_refusal(const std::string& text, const std::string& place, const std::string& word,
-                   const std::vector<std::string>& schemes = {}) {
+void check_compare_refusal(const std::string& text, const std::string& place,
+                           const std::string& word, const std::vector<std::string>& schemes = {}) {
   const auto plan = plan_compare(text, "file.yaml", {schemes, {}, {}});
   REQUIRE_FALSE(plan.ok());
   INFO(plan.error().message);
@@ -81,7 +81,7 @@ std::vector<std::uint32_t> moments(const Experiment& e) {
 }  // namespace
 
 TEST_CASE("every scheme of the build is a variant, the file's own first, each in its shape") {
-  const ComparePlan plan = plan_of(kFile);
+  const ComparePlan plan = compare_plan_of(kFile);
   CHECK(plan.variants.size() == crypto::all_schemes().size());
   CHECK(plan.reference == "frost");
   CHECK(plan.variants.front().name == "frost");
@@ -93,7 +93,7 @@ TEST_CASE("every scheme of the build is a variant, the file's own first, each in
 }
 
 TEST_CASE("all variants are struck at the moments that the file's own schedule draws") {
-  const ComparePlan plan = plan_of(kFile);
+  const ComparePlan plan = compare_plan_of(kFile);
   const auto own = moments(plan.experiment);
   REQUIRE(own.size() == 15);
   for (const Variant& variant : plan.variants) {
@@ -112,7 +112,7 @@ TEST_CASE("all variants are struck at the moments that the file's own schedule d
 }
 
 TEST_CASE("a variant bears the file's blows and asks only for what its scheme can show") {
-  const ComparePlan plan = plan_of(kFile);
+  const ComparePlan plan = compare_plan_of(kFile);
   const Experiment& single = named(plan, "single").experiment;
   CHECK(single.blast_radius.at(0) == std::pair<std::string, std::uint32_t>("signer", 1));
   CHECK(most_down(named(plan, "musig2").experiment, "signer") == 2);
@@ -130,9 +130,9 @@ TEST_CASE("a variant bears the file's blows and asks only for what its scheme ca
 }
 
 TEST_CASE("where the last spare signer is lost for good, the variant expects the refusal") {
-  const std::string lost = replaced(kFile, "every_ms: 1000, jitter_ms: 200}", "at_ms: 6000}");
+  const std::string lost = replaced_in(kFile, "every_ms: 1000, jitter_ms: 200}", "at_ms: 6000}");
   const ComparePlan plan =
-      plan_of(replaced(lost, "{how: restart, after_ms: 300}", "{how: none}"));
+      compare_plan_of(replaced_in(lost, "{how: restart, after_ms: 300}", "{how: none}"));
   CHECK(named(plan, "frost").experiment.expect == Expectation::Progress);
   CHECK(named(plan, "musig2").experiment.expect == Expectation::Refusal);
   CHECK(named(plan, "single").experiment.expect == Expectation::Refusal);
@@ -141,7 +141,7 @@ TEST_CASE("where the last spare signer is lost for good, the variant expects the
 }
 
 TEST_CASE("a file may name its variants, and one without etcd leaves etcd's faults out") {
-  const ComparePlan plan = plan_of(with(R"(    compare:
+  const ComparePlan plan = compare_plan_of(with(R"(    compare:
       late_ms: 500
       variants:
         - {name: redundant}
@@ -156,20 +156,24 @@ TEST_CASE("a file may name its variants, and one without etcd leaves etcd's faul
   CHECK(alone.experiment.faults.size() == 14);
   REQUIRE(alone.notes.size() == 1);
   CHECK(alone.notes[0].find("no etcd") != std::string::npos);
-  CHECK(plan_of(with("    compare: {variants: [{name: a}, {name: b}]}\n"), {"b"}).reference == "b");
+  CHECK(
+      compare_plan_of(with("    compare: {variants: [{name: a}, {name: b}]}\n"), {"b"}).reference ==
+      "b");
 }
 
 TEST_CASE("a compare section that makes no sense is refused with its line") {
   const std::string head = "    compare:\n      variants:\n        - {name: a}\n";
-  check_refusal(with(head + "        - {name: a}\n"), "file.yaml:26: ", "defined on line 25");
-  check_refusal(with(head + "        - {name: b, clutser: {}}\n"), "file.yaml:26: ", "clutser");
-  check_refusal(with(head + "        - {name: b, cluster: {threshold: 2}}\n"),
+  check_compare_refusal(with(head + "        - {name: a}\n"),
+                        "file.yaml:26: ", "defined on line 25");
+  check_compare_refusal(with(head + "        - {name: b, clutser: {}}\n"),
+                        "file.yaml:26: ", "clutser");
+  check_compare_refusal(with(head + "        - {name: b, cluster: {threshold: 2}}\n"),
                 "file.yaml:26: variant 'b'", "2t > n");
-  check_refusal(with(head + "        - {name: b, cluster: {log: sqlite}}\n"),
+  check_compare_refusal(with(head + "        - {name: b, cluster: {log: sqlite}}\n"),
                 "file.yaml:26: variant 'b'", "ledgers must be 1");
-  check_refusal(with("    compare: {late_ms: 0}\n"), "file.yaml:23: ", "late_ms");
-  check_refusal(kFile, "--schemes: 'rsa'", "frost", {"rsa"});
-  check_refusal(kFile, "--schemes names 'frost' twice", "frost", {"frost", "frost"});
+  check_compare_refusal(with("    compare: {late_ms: 0}\n"), "file.yaml:23: ", "late_ms");
+  check_compare_refusal(kFile, "--schemes: 'rsa'", "frost", {"rsa"});
+  check_compare_refusal(kFile, "--schemes names 'frost' twice", "frost", {"frost", "frost"});
 }
 
 TEST_CASE("variants that cannot be are all named, with what can be run without them") {
@@ -179,13 +183,13 @@ TEST_CASE("variants that cannot be are all named, with what can be run without t
     CHECK(exit_code(plan.error().kind) == 64);
     return plan.error().message;
   };
-  const std::string sealed = replaced(kFile, "cluster: {", "cluster: {vault: token, ");
+  const std::string sealed = replaced_in(kFile, "cluster: {", "cluster: {vault: token, ");
   CHECK(refused(sealed).find("variant 'hsm'") != std::string::npos);
   CHECK(refused(sealed).find(
             "there is no share to seal: remove `vault`\nnothing was run; to skip these "
             "variants, add "
             "--schemes frost,frost-tr,musig2,single") != std::string::npos);
-  CHECK(plan_of(sealed, {"frost", "musig2"}).variants.size() == 2);
+  CHECK(compare_plan_of(sealed, {"frost", "musig2"}).variants.size() == 2);
   const std::string two = refused(with(R"(    compare:
       variants:
         - {name: a}
@@ -199,10 +203,11 @@ TEST_CASE("variants that cannot be are all named, with what can be run without t
 
 TEST_CASE("a log of sqlite is one ledger without etcd, and anything else is refused by line") {
   const auto parsed = [](const std::string& cluster) {
-    return parse_experiment(replaced(replaced(kFile, "signers: 5, threshold: 3, coordinators: 2, "
-                                                     "ledgers: 3",
-                                              cluster),
-                                     "{role: etcd, index: [1]}", "{role: signer}"),
+    return parse_experiment(replaced_in(replaced_in(kFile,
+                                                    "signers: 5, threshold: 3, coordinators: 2, "
+                                                    "ledgers: 3",
+                                                    cluster),
+                                        "{role: etcd, index: [1]}", "{role: signer}"),
                             "file.yaml");
   };
   const auto good = parsed("log: sqlite, ledgers: 1");

@@ -42,7 +42,7 @@ KpiRule program(const std::string& script, Bound bound = Bound::Above) {
 }
 
 // Another thread asks, which wakes no loop.
-KpiReading read(const KpiRule& rule) {
+KpiReading read_kpi(const KpiRule& rule) {
   runtime::EventLoop loop;
   KpiWatch watch({rule});
   const Instant until = loop.now() + kStopTimeout;
@@ -97,7 +97,7 @@ TEST_CASE("Prometheus' reason is shown, and no_data stands for NaN and for no se
                                  "headers: {X-Scope: ours}" +
                                  more + "}]");
     REQUIRE(experiment.ok());
-    const KpiReading reading = read(run_rules(*experiment)->kpis.at(0));
+    const KpiReading reading = read_kpi(run_rules(*experiment)->kpis.at(0));
     const std::string request = server.requests().at(0);
     CHECK(request.starts_with("GET /prom/api/v1/query?query=a%7Bid%7D%2Fb&tenant=a HTTP/1.1"));
     CHECK(request.find("X-Scope: ours") != std::string::npos);
@@ -114,11 +114,11 @@ TEST_CASE("Prometheus' reason is shown, and no_data stands for NaN and for no se
 }
 
 TEST_CASE("a program's figure is its last word, and who fails has none") {
-  CHECK(read(program("echo open payments: 12")).value == 12.0);
-  CHECK_FALSE(read(program("echo 12; exit 3")).value);
-  CHECK_FALSE(read(program("echo many")).value);
-  CHECK(read(program("true", Bound::None)).value);
-  CHECK_FALSE(read(program("false", Bound::None)).value);
+  CHECK(read_kpi(program("echo open payments: 12")).value == 12.0);
+  CHECK_FALSE(read_kpi(program("echo 12; exit 3")).value);
+  CHECK_FALSE(read_kpi(program("echo many")).value);
+  CHECK(read_kpi(program("true", Bound::None)).value);
+  CHECK_FALSE(read_kpi(program("false", Bound::None)).value);
 }
 
 TEST_CASE("an address is well while it answers 2xx") {

@@ -22,7 +22,7 @@ void SeededEntropy::fill(std::span<std::uint8_t> out) {
 
 namespace {
 
-Wallet make_wallet(std::uint64_t seed) {
+Wallet deal_wallet(std::uint64_t seed) {
   SeededEntropy entropy(seed);
   auto dealt = crypto::deal(5, 3, entropy);
   ROULETTE_ASSERT(dealt.ok());
@@ -38,12 +38,12 @@ Wallet make_wallet(std::uint64_t seed) {
 }  // namespace
 
 const Wallet& wallet() {
-  static const Wallet one = make_wallet(1);
+  static const Wallet one = deal_wallet(1);
   return one;
 }
 
 const Wallet& foreign_wallet() {
-  static const Wallet other = make_wallet(2);
+  static const Wallet other = deal_wallet(2);
   return other;
 }
 

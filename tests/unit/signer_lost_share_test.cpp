@@ -75,7 +75,7 @@ Result<FoundShare> found(const Made& made, const std::vector<Record>& journal) {
   return find_share({SignerId(1), "run", made.plan}, made.keys[1], made.recovery, journal);
 }
 
-void refused(const Result<FoundShare>& result, const std::string& why) {
+void check_share_refused(const Result<FoundShare>& result, const std::string& why) {
   REQUIRE_FALSE(result.ok());
   CHECK_THAT(result.error().message, Contains(why));
 }
@@ -102,26 +102,26 @@ TEST_CASE("a lost share comes back as it was, of a first key and of a renewed on
 
 TEST_CASE("a signer without its own journal gets no share") {
   const Made made(1), other(3);
-  refused(found(made, {}), "`roulette renew RUN_DIR --lost 1`");
+  check_share_refused(found(made, {}), "`roulette renew RUN_DIR --lost 1`");
   auto journal = made.journal(1);
   std::get<Provisioned>(journal[0].body).signer = SignerId(2);
-  refused(found(made, journal), "the journal belongs to signer-2");
+  check_share_refused(found(made, journal), "the journal belongs to signer-2");
   journal = made.journal(1);
   std::get<Provisioned>(journal[0].body).cluster_id = "another";
-  refused(found(made, journal), "the journal belongs to signer-1 in another");
-  refused(found(made, other.journal(1)), "the journal belongs to the key");
+  check_share_refused(found(made, journal), "the journal belongs to signer-1 in another");
+  check_share_refused(found(made, other.journal(1)), "the journal belongs to the key");
 }
 
 TEST_CASE("recovery data of a share epoch that the group has left gives no share") {
   SeededEntropy entropy(9);
   const auto old = crypto::deal(3, 2, entropy).value();
   const Made second(2, &old, 2), third(4, &old, 3);
-  refused(found(second, second.journal(3)), "from the earlier share epoch 2");
+  check_share_refused(found(second, second.journal(3)), "from the earlier share epoch 2");
   // A dealer gave the group other shares of this epoch.
   std::vector<Record> journal = second.journal(1);
   const Provisioned now = std::get<Provisioned>(second.journal(2)[0].body);
   journal.push_back({2, {}, Reprovisioned{now, Hash32{7}, 1, {}, 0}});
-  refused(found(second, journal), "from the earlier share epoch");
+  check_share_refused(found(second, journal), "from the earlier share epoch");
   std::get<Reprovisioned>(journal[1].body).group =
       group_of(second.plan, second.held(1).output).value()->id();
   CHECK(found(second, journal).ok());
@@ -130,23 +130,24 @@ TEST_CASE("recovery data of a share epoch that the group has left gives no share
     return find_share({SignerId(1), "run", rest.plan}, rest.keys[1], data.recovery,
                       rest.journal(2));
   };
-  refused(mixed(second, third), "the host key does not belong to any member");
+  check_share_refused(mixed(second, third), "the host key does not belong to any member");
   const Made first(5);
-  refused(mixed(first, second), "members file are from different share epochs");
-  refused(mixed(second, first), "members file are from different share epochs");
+  check_share_refused(mixed(first, second), "members file are from different share epochs");
+  check_share_refused(mixed(second, first), "members file are from different share epochs");
 }
 
 TEST_CASE("damaged recovery data and another member's host key are named") {
   Made made(1);
   const auto journal = made.journal(1);
-  refused(find_share({SignerId(1), "run", made.plan}, made.keys[2], made.recovery, journal),
-          "the host key belongs to signer-2");
+  check_share_refused(
+      find_share({SignerId(1), "run", made.plan}, made.keys[2], made.recovery, journal),
+      "the host key belongs to signer-2");
   LostShare others{SignerId(1), "run", made.plan};
   others.plan.params.t = 3;
-  refused(find_share(others, made.keys[1], made.recovery, journal),
-          "lists different members than the members file");
+  check_share_refused(find_share(others, made.keys[1], made.recovery, journal),
+                      "lists different members than the members file");
   made.recovery[made.recovery.size() / 2] ^= 1;
-  refused(found(made, journal), "is damaged");
+  check_share_refused(found(made, journal), "is damaged");
   made.recovery.clear();
-  refused(found(made, journal), "copy it from another member");
+  check_share_refused(found(made, journal), "copy it from another member");
 }

@@ -86,7 +86,7 @@ class Beside {
   CK_SESSION_HANDLE session_ = CK_INVALID_HANDLE;
 };
 
-std::string refusal(const Result<crypto::PubKey33>& key) {
+std::string key_refusal(const Result<crypto::PubKey33>& key) {
   return key.ok() ? "taken" : key.error().message;
 }
 
@@ -99,10 +99,10 @@ TEST_CASE("half a pair is passed over and left alone: coins may lie behind it", 
   const auto token = opened(place);
   Beside beside;
   beside.make_pair(false, true, false);
-  CHECK_THAT(refusal(token->signing_key(entropy)), Contains("no signing key"));
+  CHECK_THAT(key_refusal(token->signing_key(entropy)), Contains("no signing key"));
   beside.make_pair(false, false, true);
   // The halves have one id here, and make no pair: what signs does not fit what is shown.
-  CHECK_THAT(refusal(token->signing_key(entropy)), Contains("keys do not match"));
+  CHECK_THAT(key_refusal(token->signing_key(entropy)), Contains("keys do not match"));
   CHECK(beside.objects() == 2);
 }
 
@@ -127,8 +127,8 @@ TEST_CASE("a key that may leave the token is refused, and none is made beside it
   const auto token = opened(place);
   Beside beside;
   beside.make_pair(true, true, true);
-  CHECK_THAT(refusal(token->signing_key(entropy)), Contains("key is extractable"));
-  CHECK_THAT(refusal(token->ensure_signing_key(entropy)), Contains("key is extractable"));
+  CHECK_THAT(key_refusal(token->signing_key(entropy)), Contains("key is extractable"));
+  CHECK_THAT(key_refusal(token->ensure_signing_key(entropy)), Contains("key is extractable"));
 }
 
 TEST_CASE("a token makes its signing key once, and another start finds the same", "[token]") {

@@ -35,7 +35,7 @@ struct Vault {
   }
 };
 
-std::string refusal(const TokenPlace& place) {
+std::string open_refusal(const TokenPlace& place) {
   const auto opened = Token::open(place);
   return opened.ok() ? "opened" : opened.error().message;
 }
@@ -91,18 +91,18 @@ TEST_CASE("each way a token can be the wrong one has its own words", "[token]") 
   Vault v;
   TokenPlace wrong = v.place;
   wrong.pin_file = v.tokens.write_pin("wrong", "4711471147");
-  CHECK_THAT(refusal(wrong), Contains("the PIN is wrong"));
+  CHECK_THAT(open_refusal(wrong), Contains("the PIN is wrong"));
   wrong = v.place;
   wrong.label = "signer-9";
-  CHECK_THAT(refusal(wrong), Contains("not found; the module has signer-0"));
+  CHECK_THAT(open_refusal(wrong), Contains("not found; the module has signer-0"));
   wrong = v.place;
   wrong.module = "/nowhere/module.so";
-  CHECK_THAT(refusal(wrong), Contains("cannot be loaded"));
+  CHECK_THAT(open_refusal(wrong), Contains("cannot be loaded"));
   wrong = v.place;
   wrong.pin_file = "/nowhere/pin";
-  CHECK_THAT(refusal(wrong), Contains("PIN file cannot be opened"));
+  CHECK_THAT(open_refusal(wrong), Contains("PIN file cannot be opened"));
   REQUIRE(::chmod(v.place.pin_file.c_str(), 0644) == 0);
-  CHECK_THAT(refusal(v.place), Contains("0600"));
+  CHECK_THAT(open_refusal(v.place), Contains("0600"));
   REQUIRE(::chmod(v.place.pin_file.c_str(), 0600) == 0);
   {
     const auto token = v.token();
@@ -111,7 +111,7 @@ TEST_CASE("each way a token can be the wrong one has its own words", "[token]") 
     CHECK_THAT(sealed.error().message, Contains("it holds no share vault key"));
   }
   v.tokens.forget_all();
-  CHECK_THAT(refusal(v.place), Contains("the module has no token"));
+  CHECK_THAT(open_refusal(v.place), Contains("the module has no token"));
 }
 
 TEST_CASE("another signer's token does not open a share", "[token]") {

@@ -17,7 +17,7 @@ using namespace roulette::chaos::workload::payments;
 
 namespace {
 
-constexpr std::int64_t kSecond = 1'000'000;
+constexpr std::int64_t kSecondUs = 1'000'000;
 constexpr std::int64_t kFee = 150;
 constexpr std::uint64_t kHistories = 1'500;
 
@@ -93,13 +93,13 @@ struct World {
     const std::string id = "pay-" + std::to_string(number);
     const Order order{id, test::test_address(number), draw.between(10'000, 1'000'000) * 2};
     payments.orders.push_back(order);
-    std::int64_t now = draw.between(0, 50) * kSecond;
+    std::int64_t now = draw.between(0, 50) * kSecondUs;
     for (const AttemptOutcome outcome : behaviour.answers) {
-      payments.attempts.push_back({id, outcome, now, now + kSecond});
-      now += 2 * kSecond;
+      payments.attempts.push_back({id, outcome, now, now + kSecondUs});
+      now += 2 * kSecondUs;
     }
     for (const PaymentStatus status : behaviour.statuses)
-      payments.statuses.push_back({id, status, now += kSecond});
+      payments.statuses.push_back({id, status, now += kSecondUs});
     for (std::size_t i = 0; i < behaviour.transactions.size(); ++i) {
       std::vector<Order> outputs;
       for (const double share : behaviour.transactions[i]) {
@@ -133,7 +133,7 @@ struct World {
     }
     if (!late.empty()) blocks.mine(late);
     payments.chain = blocks.chain();
-    payments.end_us = 1'000 * kSecond;
+    payments.end_us = 1'000 * kSecondUs;
   }
 };
 
@@ -155,7 +155,7 @@ TEST_CASE("the judge finds exactly what a payout service did wrong, over reorgan
     }
     world.mine();
     Terms terms;
-    terms.paid_within_us = 30 * kSecond;
+    terms.paid_within_us = 30 * kSecondUs;
     terms.fee_from_amount_sat = fees ? kFee : 0;
     const Judgement judged = judge_payments(world.payments, terms);
 

@@ -74,13 +74,13 @@ pid_t sleeper(std::string sleep = "sleep") {
 }
 
 // A payout service that is a sleeping process, on the chain of that node.
-struct Stage {
+struct SleepingService {
   runtime::test::TemporaryFolder folder;
   runtime::EventLoop loop;
   pid_t pid = sleeper();
   chaos::experiment::SystemPlan plan;
 
-  explicit Stage(const Node& node) {
+  explicit SleepingService(const Node& node) {
     const std::string port = std::to_string(node.port);
     std::ofstream(folder / "cookie") << "a:b";
     std::ofstream(folder / "pid") << pid;
@@ -95,12 +95,12 @@ struct Stage {
           {"accepted", {200}}}}});
     fs::create_directories(folder / "run/work");
   }
-  ~Stage() {
+  ~SleepingService() {
     ::kill(pid, SIGKILL);
     ::waitpid(pid, nullptr, 0);
   }
-  Stage(const Stage&) = delete;
-  Stage& operator=(const Stage&) = delete;
+  SleepingService(const SleepingService&) = delete;
+  SleepingService& operator=(const SleepingService&) = delete;
 
   chaos::workload::UnderTest make() {
     chaos::experiment::Experiment experiment;
@@ -116,7 +116,7 @@ void ignore(const std::string&) {}
 
 TEST_CASE("a node on the main network is told from its first answer and never used") {
   Node node("main");
-  Stage stage(node);
+  SleepingService stage(node);
   const chaos::workload::UnderTest made = stage.make();
   const auto& subject = made.subject;
   REQUIRE(subject->start(ignore).ok());
@@ -133,7 +133,7 @@ TEST_CASE("a node on the main network is told from its first answer and never us
 
 TEST_CASE("nobody is struck before a payment stood on the chain that is judged") {
   Node node("regtest");
-  Stage stage(node);
+  SleepingService stage(node);
   const chaos::workload::UnderTest made = stage.make();
   const auto& subject = made.subject;
   REQUIRE(subject->start(ignore).ok());

@@ -16,7 +16,7 @@ std::optional<json> file(const std::string& name) {
 }
 
 template <std::size_t N>
-std::vector<ByteArray<N>> pick(const json& all, const json& indices) {
+std::vector<ByteArray<N>> pick_arrays(const json& all, const json& indices) {
   std::vector<ByteArray<N>> out;
   for (const json& i : indices) out.push_back(hex_array<N>(all.at(i.get<std::size_t>())));
   return out;
@@ -24,7 +24,7 @@ std::vector<ByteArray<N>> pick(const json& all, const json& indices) {
 
 // The keys' aggregate with the case's tweaks, or what is to blame.
 Result<std::variant<KeyAgg, InvalidContribution>> aggregate_of(const json& all, const json& one) {
-  auto made = KeyAgg::create(pick<33>(all.at("pubkeys"), one.at("key_indices")));
+  auto made = KeyAgg::create(pick_arrays<33>(all.at("pubkeys"), one.at("key_indices")));
   if (!made || !std::holds_alternative<KeyAgg>(*made) || !one.contains("tweak_indices"))
     return made;
   auto& keys = std::get<KeyAgg>(*made);
@@ -56,7 +56,7 @@ musig2::SecNonce secret_nonce(const json& bytes) {
 
 musig2::AggNonce sum_of(const json& all, const json& one) {
   return std::get<musig2::AggNonce>(
-      musig2::nonce_agg(pick<66>(all.at("pnonces"), one.at("nonce_indices"))));
+      musig2::nonce_agg(pick_arrays<66>(all.at("pnonces"), one.at("nonce_indices"))));
 }
 
 }  // namespace
@@ -83,12 +83,14 @@ TEST_CASE("BIP 327 nonce_agg_vectors hold") {
   const auto all = file("nonce_agg");
   if (!all) return;
   for (const json& one : all->at("valid_test_cases")) {
-    const auto sum = musig2::nonce_agg(pick<66>(all->at("pnonces"), one.at("pnonce_indices")));
+    const auto sum =
+        musig2::nonce_agg(pick_arrays<66>(all->at("pnonces"), one.at("pnonce_indices")));
     CHECK(std::get<musig2::AggNonce>(sum) == hex_array<66>(one.at("expected")));
   }
   for (const json& one : all->at("error_test_cases")) {
     INFO(one.at("comment"));
-    const auto sum = musig2::nonce_agg(pick<66>(all->at("pnonces"), one.at("pnonce_indices")));
+    const auto sum =
+        musig2::nonce_agg(pick_arrays<66>(all->at("pnonces"), one.at("pnonce_indices")));
     CHECK(std::get<InvalidContribution>(sum).index ==
           one.at("error").at("signer").get<std::size_t>());
   }
@@ -126,7 +128,7 @@ TEST_CASE("BIP 327 sign_verify_vectors hold for messages of 32 bytes") {
     if (!message(one)) continue;
     ++reached;
     const auto signer = one.at("signer_index").get<std::size_t>();
-    const auto nonces = pick<66>(all->at("pnonces"), one.at("nonce_indices"));
+    const auto nonces = pick_arrays<66>(all->at("pnonces"), one.at("nonce_indices"));
     const auto sum =
         hex_array<66>(all->at("aggnonces").at(one.at("aggnonce_index").get<std::size_t>()));
     CHECK(std::get<musig2::AggNonce>(musig2::nonce_agg(nonces)) == sum);
@@ -168,7 +170,7 @@ TEST_CASE("BIP 327 sign_verify_vectors: wrong shares fail and bad contributions 
       INFO(one.at("comment"));
       const auto keys = aggregate_of(*all, one);
       REQUIRE(keys.ok());
-      const auto nonces = pick<66>(all->at("pnonces"), one.at("nonce_indices"));
+      const auto nonces = pick_arrays<66>(all->at("pnonces"), one.at("nonce_indices"));
       const auto sum = musig2::nonce_agg(nonces);
       if (one.contains("error")) {
         const auto blamed = one.at("error").at("signer").get<std::size_t>();
@@ -201,7 +203,7 @@ TEST_CASE("BIP 327 tweak_vectors hold") {
     const auto share = musig2::sign(secret_nonce(all->at("secnonce")), secret, session);
     REQUIRE(share.ok());
     CHECK(*share == hex_array<32>(one.at("expected")));
-    const auto nonces = pick<66>(all->at("pnonces"), one.at("nonce_indices"));
+    const auto nonces = pick_arrays<66>(all->at("pnonces"), one.at("nonce_indices"));
     CHECK(musig2::verify_share(session, session.keys().keys()[signer], nonces[signer], *share));
   }
   for (const json& one : all->at("error_test_cases")) CHECK_FALSE(aggregate_of(*all, one).ok());
@@ -217,7 +219,7 @@ TEST_CASE("BIP 327 sig_agg_vectors hold") {
     CHECK(sum_of(*all, one) == sum);
     const auto session = musig2::Session::open(keys, sum, message).value();
     const auto made =
-        musig2::aggregate(session, pick<32>(all->at("psigs"), one.at("psig_indices")));
+        musig2::aggregate(session, pick_arrays<32>(all->at("psigs"), one.at("psig_indices")));
     CHECK(std::get<Signature>(made) == hex_array<64>(one.at("expected")));
     CHECK(schnorr_verify(keys.output_key(), message, std::get<Signature>(made)));
   }
@@ -226,7 +228,7 @@ TEST_CASE("BIP 327 sig_agg_vectors hold") {
         musig2::Session::open(keys_of(*all, one), hex_array<66>(one.at("aggnonce")), message)
             .value();
     const auto made =
-        musig2::aggregate(session, pick<32>(all->at("psigs"), one.at("psig_indices")));
+        musig2::aggregate(session, pick_arrays<32>(all->at("psigs"), one.at("psig_indices")));
     CHECK(std::get<InvalidContribution>(made).index ==
           one.at("error").at("signer").get<std::size_t>());
   }

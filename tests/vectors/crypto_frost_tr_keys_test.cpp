@@ -72,7 +72,7 @@ Scalar share_at(std::uint16_t x, const std::vector<Member>& members) {
   return out;
 }
 
-Scalar sum_of(const json& group, const std::string& name, int many) {
+Scalar scalar_sum(const json& group, const std::string& name, int many) {
   Scalar total{};
   for (int i = 1; i <= many; ++i)
     total = add(total, hex_array<32>(group.at(name + "_" + std::to_string(i))));
@@ -141,9 +141,9 @@ TEST_CASE("frost-secp256k1-tr vectors: what helpers of a lost share say adds up"
   const auto all = json_vectors("frost-secp256k1-tr/repair-share.json");
   if (!all) return;
   const json& scalars = all->at("scalar_generation");
-  CHECK(sum_of(scalars, "random_scalar", 3) == hex_array<32>(scalars.at("random_scalar_sum")));
+  CHECK(scalar_sum(scalars, "random_scalar", 3) == hex_array<32>(scalars.at("random_scalar_sum")));
   const json& sigmas = all->at("sigma_generation");
-  CHECK(sum_of(sigmas, "sigma", 4) == hex_array<32>(sigmas.at("sigma_sum")));
+  CHECK(scalar_sum(sigmas, "sigma", 4) == hex_array<32>(sigmas.at("sigma_sum")));
 }
 
 }  // namespace roulette::crypto::test

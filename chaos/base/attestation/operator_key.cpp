@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "chaos/base/attestation/key_file.h"
+#include "chaos/base/attestation/memory_bio.h"
 #include "common/base/freed_by.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/environment.h"
@@ -24,11 +25,6 @@ namespace fs = std::filesystem;
 constexpr std::size_t kMaxKeyFile = 4096;
 
 using Key = std::unique_ptr<EVP_PKEY, FreedBy<EVP_PKEY_free>>;
-using Bio = std::unique_ptr<BIO, FreedBy<BIO_free_all>>;
-
-Bio reader(std::string_view pem) {
-  return Bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-}
 
 std::string text_of(BIO* bio) {
   char* data = nullptr;
@@ -118,7 +114,7 @@ Result<std::string> public_key_pem(const PublicKey& key) {
 }
 
 Result<PublicKey> public_key_from_pem(std::string_view pem) {
-  const Bio in = reader(pem);
+  const Bio in = memory_bio(pem);
   const Key key(in ? PEM_read_bio_PUBKEY(in.get(), nullptr, nullptr, nullptr) : nullptr);
   PublicKey out{};
   std::size_t size = out.size();

@@ -10,6 +10,7 @@
 #include <openssl/ts.h>
 #include <openssl/x509.h>
 
+#include "chaos/base/attestation/memory_bio.h"
 #include "common/base/freed_by.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
@@ -19,17 +20,12 @@ namespace {
 
 using Response = std::unique_ptr<TS_RESP, FreedBy<TS_RESP_free>>;
 using Context = std::unique_ptr<TS_VERIFY_CTX, FreedBy<TS_VERIFY_CTX_free>>;
-using Bio = std::unique_ptr<BIO, FreedBy<BIO_free_all>>;
 using Certificate = std::unique_ptr<X509, FreedBy<X509_free>>;
 using Store = std::unique_ptr<X509_STORE, FreedBy<X509_STORE_free>>;
 
 Error wrong(const std::string& what) {
   ERR_clear_error();
   return Error{ErrorKind::Corrupt, what};
-}
-
-Bio reader(std::string_view text) {
-  return Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
 }
 
 // The one spelling of DER, and nothing behind it.
@@ -47,7 +43,7 @@ Response parse(std::string_view token) {
 }
 
 Result<Store> store_of(std::string_view authority) {
-  const Bio in = reader(authority);
+  const Bio in = memory_bio(authority);
   Store store(X509_STORE_new());
   bool any = false;
   while (const Certificate certificate{PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr)})

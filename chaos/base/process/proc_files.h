@@ -50,4 +50,7 @@ struct TcpSocket {
 // The inodes of the sockets that the process of this folder has open.
 [[nodiscard]] std::set<std::uint64_t> socket_inodes(const std::filesystem::path& folder);
 
+// The length of a container's id, as it appears in the path of its cgroup.
+inline constexpr std::size_t kContainerIdDigits = 64;
+
 }  // namespace roulette::chaos::inline base

@@ -19,7 +19,7 @@ Hash32 test_digest(std::string_view preimage) {
 
 Bytes test_message(std::string_view preimage) {
   Bytes message(digest_tag().prefix().begin(), digest_tag().prefix().end());
-  append(message, as_bytes(preimage));
+  roulette::append(message, as_bytes(preimage));
   return message;
 }
 

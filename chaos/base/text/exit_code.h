@@ -16,4 +16,8 @@ inline constexpr int kExitInternal = 70;
 // A report that nobody got is no pass: the disk may be full, the pipe closed.
 [[nodiscard]] int checked_exit_code(int code);
 
+[[nodiscard]] inline Error usage_error(const std::string& what) {
+  return Error{ErrorKind::Usage, what};
+}
+
 }  // namespace roulette::chaos::inline base

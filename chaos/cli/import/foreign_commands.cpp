@@ -18,12 +18,12 @@ namespace {
 
 constexpr std::string_view kDockerSocket = "/var/run/docker.sock";
 
-struct Flag {
+struct ForeignFlag {
   std::string_view names;  // "--signal -s"
   bool takes_value = false;
   std::string_view aside;  // why it has no effect here; empty: it is read
 };
-using Table = std::initializer_list<Flag>;
+using Table = std::initializer_list<ForeignFlag>;
 
 constexpr std::string_view kPumbasOwn = "only affects how Pumba runs and reports";
 
@@ -120,7 +120,7 @@ class Words {
   void read_flag(const std::string& word, const Table& table) {
     const std::size_t equals = word.find('=');
     const std::string name = word.substr(0, equals);
-    const auto flag = std::ranges::find_if(table, [&](const Flag& one) {
+    const auto flag = std::ranges::find_if(table, [&](const ForeignFlag& one) {
       return (" " + std::string(one.names) + " ").find(" " + name + " ") != std::string::npos;
     });
     // A short flag's value may be attached to it.
@@ -153,7 +153,7 @@ class Words {
 };
 
 // Whether it is SIGTERM; signals other than that and SIGKILL are refused.
-bool asks_only(Words& words, const std::string& otherwise) {
+bool command_sends_sigterm(Words& words, const std::string& otherwise) {
   std::string signal = words.value("--signal", otherwise);
   std::transform(signal.begin(), signal.end(), signal.begin(),
                  [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; });
@@ -237,7 +237,7 @@ void read_pumba(Words& words, const std::map<std::string, std::string>& mounts,
     words.refuse("pumba " + words.next() + ": only `kill` and `pause` can be imported");
   std::vector<std::string> names = words.read(pauses ? kPumbaPause : kPumbaKill, true);
   resolve_pattern(words, names);
-  kill.asks = asks_only(words, "SIGKILL");
+  kill.asks = command_sends_sigterm(words, "SIGKILL");
   if (pauses) kill.pause_ms = read_duration_ms(words.value("--duration", "")).value_or(0);
   if (pauses && kill.pause_ms == 0)
     words.refuse("--duration: write a time with its unit, such as 30s, up to 1h");
@@ -290,7 +290,7 @@ void read_engine_command(Words& words, const std::string& program, CommandClock&
   if (!words.skip("kill"))
     words.refuse(program + " " + words.next() + ": only `" + program + " kill` can be imported");
   const std::vector<std::string> names = words.read(kEngineKill, true);
-  kill.asks = asks_only(words, "SIGKILL");
+  kill.asks = command_sends_sigterm(words, "SIGKILL");
   add_kills(words, names, kill);
 }
 
@@ -311,7 +311,7 @@ void read_systemctl(Words& words, const CommandClock& clock) {
   if (!words.skip("kill"))
     words.refuse("systemctl " + words.next() + ": only `systemctl kill` can be imported");
   std::vector<std::string> names = words.read(kUnitKill, true);
-  kill.asks = asks_only(words, "SIGTERM");
+  kill.asks = command_sends_sigterm(words, "SIGTERM");
   if (words.value("--kill-whom", "all") != "all")
     words.refuse("--kill-whom: a fault reaches all processes of a unit");
   std::ranges::transform(names, names.begin(), unit_name);
@@ -397,7 +397,7 @@ bool pkill_asks_only(Words& words, const std::vector<std::string>& given) {
       words.refuse("pkill: only SIGKILL, SIGTERM, -f and -x can be imported");
   }
   if (patterns != 1) words.refuse("pkill: write one pattern");
-  return asks_only(words, signal);
+  return command_sends_sigterm(words, signal);
 }
 
 void read_kubectl_exec(Words& words, ForeignKill kill) {

@@ -406,7 +406,7 @@ Labels read_labels(ForeignFields& fields, const std::string& pointer) {
   return labels ? *labels : Labels{};
 }
 
-bool asks_only(ForeignFields& fields, LitmusVariables& env, bool deletes) {
+bool litmus_stops_gracefully(ForeignFields& fields, LitmusVariables& env, bool deletes) {
   if (!deletes) {
     const std::string signal = env.text("SIGNAL", "SIGKILL");
     if (signal != "SIGKILL" && signal != "SIGTERM")
@@ -464,7 +464,7 @@ Names litmus_cluster_targets(ForeignFields& fields, LitmusVariables& env,
   if (kill.victims > 1 && lower_case(env.text("SEQUENCE")) == "serial")
     env.refuse("SEQUENCE", "the victims of one fault are hit at once: write parallel");
   if (!selection.whole_pod)
-    kill.asks = asks_only(fields, env, false);
+    kill.asks = litmus_stops_gracefully(fields, env, false);
   else if (read_go_boolean(env.text_or_default("FORCE", "false")) != false)
     fields.differs(env.where("FORCE"), std::string("FORCE: ") + kOwnGracePeriod);
   return cluster_targets_of(fields, selection, kill);
@@ -499,7 +499,7 @@ void read_experiment(ForeignFields& fields, const std::string& at, const Labels&
     env.refuse("PODS_AFFECTED_PERC", "name the pods in TARGET_PODS, and remove this");
   if (read_go_boolean(env.text("RANDOMNESS", "false")) != false)
     env.refuse("RANDOMNESS", "the times of faults are fixed before a run: write false");
-  if (!in_cluster) kill.asks = asks_only(fields, env, selection.whole_pod);
+  if (!in_cluster) kill.asks = litmus_stops_gracefully(fields, env, selection.whole_pod);
   kill.line = fields.line(at);
   const Names names = in_cluster ? litmus_cluster_targets(fields, env, selection, kill)
                                  : targets_of(fields, selection);

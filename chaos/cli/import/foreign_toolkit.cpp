@@ -32,7 +32,8 @@ std::int64_t seconds_at(ForeignFields& fields, const std::string& pointer) {
   return time.value_or(0);
 }
 
-void read_process(ForeignFields& fields, const std::string& provider, CommandClock& clock) {
+void read_process_provider(ForeignFields& fields, const std::string& provider,
+                           CommandClock& clock) {
   const CommandClock before = clock;
   const std::int64_t timeout_ms = seconds_at(fields, provider + "/timeout");
   const std::string path = fields.text(provider + "/path");
@@ -71,7 +72,7 @@ void read_activity(ForeignFields& fields, const std::string& at, CommandClock& m
     fields.refuse(at, "only an action whose provider is a process can be imported");
   } else {
     fields.aside(at + "/name", "faults are identified by their part and time");
-    read_process(fields, at + "/provider", clock);
+    read_process_provider(fields, at + "/provider", clock);
   }
   clock.now_ms += after_ms;
 }

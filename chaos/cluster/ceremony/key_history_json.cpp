@@ -32,12 +32,12 @@ std::vector<crypto::Signature> signatures_in(const json& list) {
   return out;
 }
 
-std::int64_t number_in(const json& value, std::int64_t least, std::int64_t most) {
+std::int64_t clamped_number(const json& value, std::int64_t least, std::int64_t most) {
   return value.is_number_integer() ? std::clamp(value.get<std::int64_t>(), least, most) : least;
 }
 
 std::uint32_t epoch_in(const json& value) {
-  return static_cast<std::uint32_t>(number_in(value, 1, kMaxShareEpoch));
+  return static_cast<std::uint32_t>(clamped_number(value, 1, kMaxShareEpoch));
 }
 
 KeyHistory history_in(const json& document) {
@@ -48,9 +48,10 @@ KeyHistory history_in(const json& document) {
         from_hex(one.at("recovery").get<std::string>()).value_or(Bytes{}),
         signatures_in(one.at("acknowledgements")), signatures_in(one.at("test_signatures"))};
   for (const json& one : document.at("restores"))
-    out.restores.insert({number_in(one.at("time"), 0, runtime::kLatestReceiptTime),
-                         static_cast<std::uint32_t>(number_in(one.at("signer"), 0, UINT32_MAX)),
-                         epoch_in(one.at("share_epoch")), hex_in<64>(one.at("signature"))});
+    out.restores.insert(
+        {clamped_number(one.at("time"), 0, runtime::kLatestReceiptTime),
+         static_cast<std::uint32_t>(clamped_number(one.at("signer"), 0, UINT32_MAX)),
+         epoch_in(one.at("share_epoch")), hex_in<64>(one.at("signature"))});
   for (const json& one : document.at("configured_epochs"))
     out.configured_epochs.insert(epoch_in(one));
   return out;

@@ -16,7 +16,7 @@ struct HuntOptions : MutantOptions {
 #ifdef ROULETTE_MUTANTS
 using mutants::Mutant;
 
-Result<std::vector<const Mutant*>> chosen(const HuntOptions& options) {
+Result<std::vector<const Mutant*>> chosen_mutants(const HuntOptions& options) {
   std::vector<const Mutant*> out;
   for (const std::string& name : options.only) {
     if (mutants::find(name) == nullptr)
@@ -31,7 +31,7 @@ Result<std::vector<const Mutant*>> chosen(const HuntOptions& options) {
 
 Result<int> mutants_command(const HuntOptions& options) {
   if (const auto known = simulated_scheme(options.scheme); !known) return known.error();
-  const auto wanted = chosen(options);
+  const auto wanted = chosen_mutants(options);
   if (!wanted) return wanted.error();
   if (options.list) {
     for (const Mutant* mutant : *wanted) {

@@ -21,7 +21,7 @@ struct ReprovisionOptions : ReprovisionPlan {
   bool retire = false, json = false;
 };
 
-ReprovisionPlan plan_of(const ReprovisionOptions& options) {
+ReprovisionPlan reprovision_plan_of(const ReprovisionOptions& options) {
   ReprovisionPlan plan = options;
   plan.run_dir = std::filesystem::absolute(options.run_dir).string();
   plan.signer = (own_folder() / "roulette-signer").string();
@@ -32,7 +32,7 @@ ReprovisionPlan plan_of(const ReprovisionOptions& options) {
 }
 
 int retire(const ReprovisionOptions& options) {
-  const auto gone = retire_old_shares(plan_of(options));
+  const auto gone = retire_old_shares(reprovision_plan_of(options));
   if (!gone) return report_error(gone.error());
   if (options.json) {
     std::cout << json{{"erased", *gone}}.dump() << std::endl;
@@ -48,7 +48,7 @@ int change_epoch(const ReprovisionOptions& options) {
     return report_error({ErrorKind::Usage, "--retire cannot be combined with --signer"});
   if (options.retire) return retire(options);
   runtime::KernelEntropy entropy;
-  const auto report = reprovision(plan_of(options), entropy);
+  const auto report = reprovision(reprovision_plan_of(options), entropy);
   if (!report) return report_error(report.error());
   if (options.json) {
     std::cout << json{{"share_epoch", report->share_epoch},

@@ -22,7 +22,6 @@ using nlohmann::json;
 constexpr char kCluster[] = "conform";
 constexpr std::uint16_t kSigners = 3;
 constexpr std::uint16_t kThreshold = 2;
-constexpr ProcessName kExamined{Role::Signer, 0};
 constexpr ProcessName kCoordinator{Role::Coordinator, 0};
 
 ProcessName signer(std::uint16_t i) {

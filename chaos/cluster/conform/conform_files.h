@@ -16,6 +16,8 @@
 
 namespace roulette::chaos::cluster::conform {
 
+inline constexpr ProcessName kExamined{Role::Signer, 0};
+
 struct Files {
   std::filesystem::path folder, config;
   std::string host;

@@ -21,7 +21,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr ProcessName kExamined{Role::Signer, 0};
 // The event log and roulette-signer's frame counters: no power loss or restore touches them.
 constexpr std::array<const char*, 2> kSparedFiles{"events.ndjson", "traffic"};
 constexpr Duration kGatePoll = milliseconds(5);

@@ -258,7 +258,7 @@ void check_exports(const History& history, judge::Assessment& out) {
     out.doubt(judge::Topic::Folder, *defect);
 }
 
-const judge::InvariantResult& result_of(const judge::Verdict& verdict, std::string_view id) {
+const judge::InvariantResult& invariant_result(const judge::Verdict& verdict, std::string_view id) {
   const auto found = std::find_if(verdict.invariants.begin(), verdict.invariants.end(),
                                   [&](const judge::InvariantResult& r) { return r.id == id; });
   ROULETTE_ASSERT(found != verdict.invariants.end());
@@ -286,7 +286,7 @@ Accepted accepted_in(const History& history) {
 
 std::string describe_losses(const judge::Verdict& verdict, const Accepted& accepted) {
   const std::string unpaid = std::to_string(accepted.unpaid);
-  switch (result_of(verdict, "no-lost-withdrawal").status) {
+  switch (invariant_result(verdict, "no-lost-withdrawal").status) {
     case judge::InvariantStatus::Pass:
       return accepted.unpaid == 0 ? "none lost"
                                   : unpaid + " unpaid, as the quorum was lost for good on purpose";
@@ -299,7 +299,7 @@ std::string describe_losses(const judge::Verdict& verdict, const Accepted& accep
 
 std::string describe_duplicates(const judge::Verdict& verdict, const Accepted& accepted,
                                 experiment::Expectation expected) {
-  switch (result_of(verdict, "no-duplicate-payment").status) {
+  switch (invariant_result(verdict, "no-duplicate-payment").status) {
     case judge::InvariantStatus::Pass:
       return expected == experiment::Expectation::Duplicate
                  ? "some orders paid twice, as expected of clients without keys"
@@ -323,9 +323,9 @@ void sum_up(const History& history, judge::Assessment& out) {
                    describe_duplicates(out.verdict, accepted, history.experiment.expect) +
                    describe_restores(history) + describe_lost_shares(history);
   }
-  if (result_of(out.verdict, "no-duplicate-payment").status == judge::InvariantStatus::Fail)
+  if (invariant_result(out.verdict, "no-duplicate-payment").status == judge::InvariantStatus::Fail)
     judge::note_harm(accepted.twice, accepted.payments, "made twice", out.verdict);
-  if (result_of(out.verdict, "no-lost-withdrawal").status == judge::InvariantStatus::Fail)
+  if (invariant_result(out.verdict, "no-lost-withdrawal").status == judge::InvariantStatus::Fail)
     judge::note_harm(accepted.unpaid, accepted.payments, "accepted and never made", out.verdict);
   out.verdict.stories = cluster_stories(history, out.verdict);
   judge::Coverage& coverage = out.verdict.coverage;

@@ -2,6 +2,7 @@
 #include <functional>
 #include <set>
 
+#include "chaos/cluster/judge/field_sizes.h"
 #include "chaos/cluster/judge/history.h"
 #include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/judge/record_reader.h"
@@ -10,7 +11,7 @@
 namespace roulette::chaos::cluster::load {
 namespace {
 
-constexpr std::size_t kTxid = 32, kDigest = 32, kId = 16, kPoint = 33;
+constexpr std::size_t kPoint = 33;
 
 class ClusterEventReader {
  public:

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 
+#include "chaos/cluster/judge/field_sizes.h"
 #include "chaos/cluster/judge/history.h"
 #include "chaos/cluster/judge/journal_chain.h"
 #include "chaos/judge/record_reader.h"
@@ -16,7 +17,7 @@
 namespace roulette::chaos::cluster::load {
 namespace {
 
-constexpr std::size_t kTxid = 32, kDigest = 32, kId = 16, kKey = 33, kSignature = 64;
+constexpr std::size_t kKey = 33, kSignature = 64;
 
 void keep_block(judge::Fields& fields, History& history, const bitcoin::Block& block,
                 std::uint32_t height) {

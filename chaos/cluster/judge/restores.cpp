@@ -21,7 +21,7 @@ const Journal* journal_of(const History& history, const std::string& signer) {
   return found == history.journals.end() ? nullptr : &*found;
 }
 
-const ShareEpochs* shares_of(const History& history, const std::string& signer) {
+const ShareEpochs* share_epochs_of(const History& history, const std::string& signer) {
   const auto found = std::find_if(history.shares.begin(), history.shares.end(),
                                   [&](const ShareEpochs& one) { return one.signer == signer; });
   return found == history.shares.end() || found->epochs.empty() ? nullptr : &*found;
@@ -75,7 +75,7 @@ class Drill {
     const Journal* journal = journal_of(history_, fault_.victim);
     if (journal == nullptr || !history_.source(journal->source).complete())
       return open({"renewed-journal-unreadable", {{"signer", fault_.victim}}});
-    const ShareEpochs* shares = shares_of(history_, fault_.victim);
+    const ShareEpochs* shares = share_epochs_of(history_, fault_.victim);
     if (shares == nullptr || !shares->founded)
       return fail({"renewed-journal-not-derived", {{"signer", fault_.victim}}});
     const std::uint64_t epoch = shares->epochs.back().share_epoch;
@@ -96,7 +96,7 @@ class Drill {
   // t that kept the shares from before could sign with them for ever.
   void check_left_behind(const Journal& journal, std::uint64_t epoch) {
     if (!history_.source(journal.source).complete()) return;  // its own invariants say so
-    const ShareEpochs* shares = shares_of(history_, journal.signer);
+    const ShareEpochs* shares = share_epochs_of(history_, journal.signer);
     if (shares == nullptr || shares->epochs.back().share_epoch != epoch)
       fail({"signer-kept-old-epoch", {{"signer", journal.signer}, {"epoch", epoch}}});
   }
@@ -104,7 +104,7 @@ class Drill {
   void check_old_shares(std::uint64_t epoch) {
     for (const ShareEvent& share : history_.events.released) {
       if (share.t_us < *fault_.ready_us) continue;
-      const ShareEpochs* shares = shares_of(history_, share.signer);
+      const ShareEpochs* shares = share_epochs_of(history_, share.signer);
       if (shares == nullptr || share.journal_length == 0) continue;
       std::uint64_t of = 0;
       for (const ShareEpochs::Epoch& began : shares->epochs)
@@ -206,7 +206,7 @@ std::string describe_restores(const History& history) {
   for (const judge::FaultRecord& fault : history.faults) {
     if (!empties(fault)) continue;
     const Journal* journal = journal_of(history, fault.victim);
-    const ShareEpochs* shares = shares_of(history, fault.victim);
+    const ShareEpochs* shares = share_epochs_of(history, fault.victim);
     const std::uint64_t signatures =
         fault.ready_us && journal != nullptr && shares != nullptr
             ? signatures_of(history, *journal, shares->epochs.back().share_epoch)

@@ -129,9 +129,9 @@ void check_checkpoints_told(const History& history, judge::Findings& out) {
 
 std::optional<judge::Finding> untold_moment(const History& history,
                                             const judge::FaultRecord& fault) {
-  constexpr std::int64_t kSlackUs = 250'000;  // between what happened and its line
+  constexpr std::int64_t kLogSlackUs = 250'000;  // between what happened and its line
   const auto near = [&](const auto& events, std::int64_t t_us) {
-    return judge::events_between(events, t_us - kSlackUs, t_us + kSlackUs);
+    return judge::events_between(events, t_us - kLogSlackUs, t_us + kLogSlackUs);
   };
   const auto moment = [&](const char* name, std::int64_t t_us) {
     return std::ranges::any_of(

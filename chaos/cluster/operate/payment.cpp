@@ -31,9 +31,9 @@ using nlohmann::json;
 constexpr Duration kSilence = seconds(1);
 constexpr Duration kCallDeadline = seconds(6);
 constexpr Duration kFirstPause = milliseconds(100);
-constexpr Duration kLongestPause = seconds(2);
+constexpr Duration kLongestRetryPause = seconds(2);
 constexpr Duration kBetweenLooks = milliseconds(200);
-constexpr std::size_t kMostTokenBytes = 4096;
+constexpr std::size_t kMostApiTokenBytes = 4096;
 
 struct Order {
   std::string key, account, address;
@@ -197,9 +197,9 @@ Error refusal(const runtime::HttpResponse& answer, bool lost_one) {
   return Error{ErrorKind::Usage, "refused with " + why};
 }
 
-class Payment {
+class PaymentFollower {
  public:
-  Payment(Api& api, const Order& order, Instant deadline)
+  PaymentFollower(Api& api, const Order& order, Instant deadline)
       : api_(api), order_(order), deadline_(deadline) {}
 
   // Refused, Usage: it is not paid, for good. Preflight: nobody knows yet.
@@ -207,7 +207,7 @@ class Payment {
     std::string last = "the timeout expired before a request was sent";
     bool lost_one = false;
     for (Duration pause = kFirstPause; api_.now() < deadline_;
-         pause = std::min(pause * 2, kLongestPause)) {
+         pause = std::min(pause * 2, kLongestRetryPause)) {
       const auto answer = api_.ask(request(), deadline_ - api_.now());
       if (answer) {
         if (const auto paid = read_withdrawal(*answer)) return *paid;
@@ -277,8 +277,8 @@ std::string same_again(const PayOptions& options, const Order& order, const std:
          " --to " + order.address + " --amount-sat " + std::to_string(order.amount_sat);
 }
 
-void print(const PayOptions& options, const Order& order, const Paid& paid,
-           const RunningCluster& cluster) {
+void print_payment(const PayOptions& options, const Order& order, const Paid& paid,
+                   const RunningCluster& cluster) {
   const std::int64_t whole_sat = order.amount_sat + cluster.withdrawal_fee_sat;
   if (options.json) {
     json out{{"id", paid.id},
@@ -308,12 +308,12 @@ Result<int> pay_command(const PayOptions& options) {
   if (!cluster) return cluster.error();
   const auto order = order_of(options, *cluster);
   if (!order) return order.error();
-  const auto token = runtime::read_whole_file(cluster->token_file, kMostTokenBytes);
+  const auto token = runtime::read_whole_file(cluster->token_file, kMostApiTokenBytes);
   if (!token) return token.error();
   std::string token_text(token->begin(), token->end());
   while (token_text.ends_with('\n')) token_text.pop_back();
   Api api(*cluster, token_text);
-  Payment payment(api, *order, api.now() + seconds(options.seconds));
+  PaymentFollower payment(api, *order, api.now() + seconds(options.seconds));
   std::cerr << "requesting " << order->amount_sat << " sat from " << order->account << " to "
             << order->address << ", idempotency key " << order->key << std::endl;
   const std::string again = "; this command retries it and cannot pay twice:\n  " +
@@ -346,7 +346,7 @@ Result<int> pay_command(const PayOptions& options) {
     return Error{ErrorKind::Preflight, "accepted as " + paid.id +
                                            ", but not sent to the network within " +
                                            std::to_string(options.seconds) + " s" + again};
-  print(options, *order, paid, *cluster);
+  print_payment(options, *order, paid, *cluster);
   if (!in_a_block(paid)) std::cerr << "the payment is not in a block yet" << std::endl;
   return kExitPass;
 }

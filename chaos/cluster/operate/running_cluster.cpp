@@ -17,7 +17,7 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::json;
 
-constexpr std::size_t kMostBytes = 1 << 20;
+constexpr std::size_t kMostUpFileBytes = 1 << 20;
 
 fs::path file_of(const fs::path& run_dir) {
   return run_dir / "work" / "up.json";
@@ -47,9 +47,9 @@ Result<RunningCluster> parse(const std::string& run_dir, const json& up) {
   return out;
 }
 
-Result<RunningCluster> read(const fs::path& run_dir) {
+Result<RunningCluster> read_up_file(const fs::path& run_dir) {
   const fs::path file = file_of(run_dir);
-  const Result<Bytes> text = runtime::read_whole_file(file, kMostBytes);
+  const Result<Bytes> text = runtime::read_whole_file(file, kMostUpFileBytes);
   if (!text) return text.error();
   const json up = json::parse(text->begin(), text->end(), nullptr, false);
   try {
@@ -72,7 +72,7 @@ Status announce(const std::string& run_dir, const std::string& up_json, bool res
 Result<RunningCluster> find_running(const std::string& run_dir, const std::string& runs_dir) {
   const std::string remedy = ": start one with `roulette up` and wait for `ready`";
   if (!run_dir.empty()) {
-    if (runs(run_dir)) return read(run_dir);
+    if (runs(run_dir)) return read_up_file(run_dir);
     return Error{ErrorKind::Preflight,
                  "no `roulette up` cluster is running in " + run_dir + remedy};
   }
@@ -83,7 +83,7 @@ Result<RunningCluster> find_running(const std::string& run_dir, const std::strin
   if (found.empty())
     return Error{ErrorKind::Preflight, "no `roulette up` cluster is running under " + runs_dir +
                                            "/ (use --runs or --run to look elsewhere)" + remedy};
-  if (found.size() == 1) return read(found.front());
+  if (found.size() == 1) return read_up_file(found.front());
   std::sort(found.begin(), found.end());
   std::string folders;
   for (const fs::path& folder : found) folders += "\n  --run " + shell_word(folder.string());

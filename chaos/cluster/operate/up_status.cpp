@@ -8,7 +8,7 @@
 namespace roulette::chaos::cluster {
 namespace {
 
-constexpr Duration kTick = milliseconds(250);
+constexpr Duration kStatusInterval = milliseconds(250);
 constexpr Duration kBetweenQuestions = seconds(1);
 constexpr Duration kCountExpires = seconds(5);
 constexpr char kPayments[] = "\nroulette_ledger_withdrawals ";
@@ -53,7 +53,7 @@ void UpStatus::tick() {
     last_->back_after = loop_.now() - last_->at;
   if (loop_.now() - asked_ >= kBetweenQuestions) ask_payments();
   show();
-  timer_.arm(loop_.now() + kTick);
+  timer_.arm(loop_.now() + kStatusInterval);
 }
 
 // By turns: one of them may be the one that died. The clients end with this object, and their calls

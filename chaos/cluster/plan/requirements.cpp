@@ -17,7 +17,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr char kExtension[] = "/extensions/0";
+constexpr char kExtensionPointer[] = "/extensions/0";
 // A shorter loss of the quorum shows no refusal (refusal.cpp): 1 s to notice it, 0.5 s to refuse.
 constexpr std::uint32_t kLeastLossMs = 1500;
 
@@ -46,8 +46,8 @@ bool can_lose_quorum(const experiment::Experiment& experiment) {
 std::optional<std::string> inserted(const experiment::Experiment& experiment, const json& document,
                                     const experiment::LineMap& lines, const json& wanted) {
   const std::string list = joined(wanted.get<std::vector<std::string>>(), ", ");
-  for (const auto& [key, value] : document.at(json::json_pointer(kExtension)).items()) {
-    const auto line = lines.find(std::string(kExtension) + "/" + key);
+  for (const auto& [key, value] : document.at(json::json_pointer(kExtensionPointer)).items()) {
+    const auto line = lines.find(std::string(kExtensionPointer) + "/" + key);
     if (line == lines.end()) continue;
     std::size_t begin = 0;
     for (int i = 1; i < line->second && begin != std::string::npos; ++i) {
@@ -91,7 +91,7 @@ Result<experiment::Experiment> with_new_requirements(const experiment::Experimen
   json document;
   const auto lines = experiment::parse_yaml(experiment.text, experiment.path, document);
   if (!lines) return lines.error();
-  json& extension = document.at(json::json_pointer(kExtension));
+  json& extension = document.at(json::json_pointer(kExtensionPointer));
   std::optional<std::string> text;
   if (!extension.contains("require")) text = inserted(experiment, document, *lines, required);
   extension["require"] = required;

@@ -5,6 +5,7 @@
 #include <map>
 #include <string_view>
 
+#include "chaos/base/text/exit_code.h"
 #include "chaos/cluster/target/cluster_folder.h"
 #include "chaos/experiment/desktop_files.h"
 #include "common/bitcoin/address.h"
@@ -24,10 +25,6 @@ using nlohmann::json;
 constexpr const char* kFormat = "roulette-key-wanted";
 constexpr int kVersion = 1;
 
-Error usage(const std::string& what) {
-  return Error{ErrorKind::Usage, what};
-}
-
 fs::path key_folder(const fs::path& deployment) {
   return deployment / "key";
 }
@@ -39,7 +36,8 @@ struct Wish {
 Result<Wish> read_wish(const fs::path& deployment) {
   const fs::path file = key_folder(deployment) / "wanted.json";
   if (std::error_code unused; !fs::exists(file, unused))
-    return usage(deployment.string() + ": not a deployment that was started with `--keys dkg`");
+    return usage_error(deployment.string() +
+                       ": not a deployment that was started with `--keys dkg`");
   auto loaded = runtime::ConfigFile::load(file);
   if (!loaded) return loaded.error();
   runtime::ConfigObject root = loaded->root();
@@ -83,27 +81,27 @@ Status read_host_keys(const std::string& file, HostKeys& out) {
                       output.value("host_key", json()).is_string();
     const auto key =
         text ? array_from_hex<33>(output.at("host_key").get<std::string>()) : std::nullopt;
-    if (!key) return usage(where + "is not output of `roulette-signer make-host-key`");
+    if (!key) return usage_error(where + "is not output of `roulette-signer make-host-key`");
     const auto name = output.at("name").get<std::string>();
     const auto [kept, is_new] = out.emplace(name, *key);
     if (!is_new && kept->second != *key)
-      return usage(where + name + " is listed twice, with different keys");
+      return usage_error(where + name + " is listed twice, with different keys");
   }
   return {};
 }
 
-Result<crypto::KeyPlan> plan_of(const Wish& wish, HostKeys keys) {
+Result<crypto::KeyPlan> key_plan_of(const Wish& wish, HostKeys keys) {
   crypto::KeyPlan plan;
   plan.scheme = wish.scheme;
   plan.params.t = wish.threshold;
   for (std::uint16_t i = 0; i < wish.signers; ++i) {
     const std::string name = ProcessName{Role::Signer, i}.text();
     const auto key = keys.extract(name);
-    if (key.empty()) return usage("the host key of " + name + " is missing");
+    if (key.empty()) return usage_error("the host key of " + name + " is missing");
     plan.params.host_keys.push_back(key.mapped());
   }
   if (keys.empty()) return plan;
-  return usage(keys.begin()->first + " is not a signer of this deployment");
+  return usage_error(keys.begin()->first + " is not a signer of this deployment");
 }
 
 }  // namespace
@@ -122,17 +120,17 @@ Result<Hash32> give_members(const fs::path& deployment, const std::vector<std::s
   const auto wish = read_wish(deployment);
   if (!wish) return wish.error();
   if (std::error_code unused; fs::exists(key_folder(deployment) / "group.json", unused))
-    return usage(deployment.string() + ": already has its key, which cannot be replaced");
+    return usage_error(deployment.string() + ": already has its key, which cannot be replaced");
   HostKeys keys;
   for (const std::string& file : files)
     if (const Status read = read_host_keys(file, keys); !read) return read.error();
-  const auto plan = plan_of(*wish, std::move(keys));
+  const auto plan = key_plan_of(*wish, std::move(keys));
   if (!plan) return plan.error();
   // Two signers with one key, or a key that is none.
   const auto hash = crypto::plan_hash(*plan);
   if (const auto* failure = std::get_if<crypto::chilldkg::Failure>(&hash))
-    return usage("signer-" + std::to_string(failure->participant.value_or(0)) + ": " +
-                 failure->what);
+    return usage_error("signer-" + std::to_string(failure->participant.value_or(0)) + ": " +
+                       failure->what);
   const fs::path own = key_folder(deployment) / "members.json";
   if (const Status written = runtime::write_members_file(own, *plan); !written)
     return written.error();
@@ -165,7 +163,8 @@ Result<std::string> take_key(const fs::path& deployment, const fs::path& proof) 
     const auto before = runtime::read_group_file(own);
     if (!before) return before.error();
     if ((*before)->id() != (*group)->id())
-      return usage(deployment.string() + ": already has a different key, which cannot be replaced");
+      return usage_error(deployment.string() +
+                         ": already has a different key, which cannot be replaced");
   }
   const Bytes script = runtime::wallet_script_of(**group);
   const auto address = bitcoin::address_from_script(script);

@@ -24,8 +24,8 @@ namespace fs = std::filesystem;
 
 constexpr int kStopMs = 10'000;  // a drain takes 3 s at most
 constexpr Duration kReturn = seconds(60);
-constexpr Duration kLook = milliseconds(10);
-constexpr Duration kAnswer = milliseconds(500);
+constexpr Duration kProcessPollInterval = milliseconds(10);
+constexpr Duration kHttpTimeout = milliseconds(500);
 
 // Started anew, it has opened its key and journal when it answers.
 bool answers(runtime::EventLoop& loop, const std::string& http) {
@@ -39,17 +39,17 @@ bool answers(runtime::EventLoop& loop, const std::string& http) {
   runtime::HttpClient client(loop, options);
   runtime::HttpCall call;
   call.target = "/healthz";
-  call.deadline = kAnswer;
+  call.deadline = kHttpTimeout;
   client.call(std::move(call), [&good](Result<runtime::HttpResponse> response) {
     good = response.ok() && response->status == 200;
   });
   [[maybe_unused]] const bool ended =
-      loop.run_until([&] { return good.has_value(); }, kAnswer + seconds(1));
+      loop.run_until([&] { return good.has_value(); }, kHttpTimeout + seconds(1));
   return good.value_or(false);
 }
 
 // Lock and inode are another file system's, too: the file itself must be open there.
-bool holds(pid_t pid, const fs::path& lock) {
+bool has_open(pid_t pid, const fs::path& lock) {
   std::error_code failed;
   for (const auto& fd : fs::directory_iterator("/proc/" + std::to_string(pid) + "/fd", failed))
     if (std::error_code gone; fs::equivalent(fd.path(), lock, gone)) return true;
@@ -58,7 +58,7 @@ bool holds(pid_t pid, const fs::path& lock) {
 
 }  // namespace
 
-std::optional<pid_t> process_of(const fs::path& folder) {
+std::optional<pid_t> process_of_folder(const fs::path& folder) {
   struct stat lock {};
   if (::stat((folder / "lock").c_str(), &lock) != 0) return std::nullopt;
   // "1: FLOCK  ADVISORY  WRITE 1234 fe:00:5678 0 EOF"
@@ -71,7 +71,7 @@ std::optional<pid_t> process_of(const fs::path& folder) {
     if (kind != "FLOCK" || last == std::string::npos) continue;
     if (file.substr(last + 1) != std::to_string(lock.st_ino)) continue;
     const auto holder = read_whole_number<pid_t>(pid, 1);
-    if (holder && holds(*holder, folder / "lock")) return *holder;
+    if (holder && has_open(*holder, folder / "lock")) return *holder;
   }
   return std::nullopt;
 }
@@ -83,11 +83,11 @@ Status end_next(const fs::path& folder) {
   runtime::Descriptor fd;
   // Whoever has just ended by itself is started again, as one that is not there yet.
   for (const Instant until = loop.now() + kReturn; !fd && loop.now() < until;) {
-    pid = process_of(folder);
+    pid = process_of_folder(folder);
     if (pid) fd = runtime::Descriptor(static_cast<int>(::syscall(SYS_pidfd_open, *pid, 0)));
-    if (fd && process_of(folder) != pid) fd = runtime::Descriptor();
+    if (fd && process_of_folder(folder) != pid) fd = runtime::Descriptor();
     if (!fd) [[maybe_unused]]
-      const bool never = loop.run_until([] { return false; }, kLook);
+      const bool never = loop.run_until([] { return false; }, kProcessPollInterval);
   }
   if (!fd)
     return Error{
@@ -105,8 +105,8 @@ Status await_answer(const fs::path& folder, const fs::path& config) {
   if (!settings) return settings.error();
   runtime::EventLoop loop;
   for (const Instant until = loop.now() + kReturn; loop.now() < until;) {
-    if (process_of(folder) && answers(loop, settings->value("http", ""))) return {};
-    [[maybe_unused]] const bool never = loop.run_until([] { return false; }, kLook);
+    if (process_of_folder(folder) && answers(loop, settings->value("http", ""))) return {};
+    [[maybe_unused]] const bool never = loop.run_until([] { return false; }, kProcessPollInterval);
   }
   return Error{ErrorKind::Preflight,
                folder.filename().string() +

@@ -14,7 +14,7 @@
 namespace roulette::chaos::cluster {
 
 // Who holds `<folder>/lock` (common/runtime/folder_lock.h); nobody, or nobody that we may see.
-[[nodiscard]] std::optional<pid_t> process_of(const std::filesystem::path& folder);
+[[nodiscard]] std::optional<pid_t> process_of_folder(const std::filesystem::path& folder);
 
 // SIGTERM to who works there, until it is gone. Of a cluster that runs: who is not there is on its
 // way, and may have read an older configuration, so it is awaited first. Preflight: nobody comes,

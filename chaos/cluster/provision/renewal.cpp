@@ -14,6 +14,7 @@
 #include <set>
 
 #include "chaos/base/process/program_answer.h"
+#include "chaos/base/text/exit_code.h"
 #include "chaos/cluster/provision/new_member.h"
 #include "chaos/cluster/provision/process_of_folder.h"
 #include "chaos/cluster/provision/share_seal.h"
@@ -33,10 +34,6 @@ namespace {
 
 namespace fs = std::filesystem;
 using nlohmann::json;
-
-Error usage(const std::string& what) {
-  return Error{ErrorKind::Usage, what};
-}
 
 std::string signer_name(std::uint16_t i) {
   return ProcessName{Role::Signer, i}.text();
@@ -95,11 +92,11 @@ class Renewer {
     shareless_.insert(plan_.lost.begin(), plan_.lost.end());
     shareless_.insert(plan_.replaced.begin(), plan_.replaced.end());
     if (!shareless_.empty() && *shareless_.rbegin() >= n_)
-      return usage("there is no " + signer_name(*shareless_.rbegin()));
+      return usage_error("there is no " + signer_name(*shareless_.rbegin()));
     if (plan_.signers.value_or(n_) < n_)
-      return usage("--signers " + std::to_string(*plan_.signers) + ": the cluster has " +
-                   std::to_string(n_) +
-                   ", and this command cannot remove signers (see docs/PROVISIONING.md)");
+      return usage_error("--signers " + std::to_string(*plan_.signers) + ": the cluster has " +
+                         std::to_string(n_) +
+                         ", and this command cannot remove signers (see docs/PROVISIONING.md)");
     return {};
   }
 
@@ -130,7 +127,7 @@ class Renewer {
   // Each process is stopped once: nothing is, where nobody starts it again.
   Status check_restarts() {
     runs_ = plan_.restart || std::any_of(configs_.begin(), configs_.end(), [&](const auto& one) {
-              return !one.first.starts_with("ledger-") && process_of(work_ / one.first);
+              return !one.first.starts_with("ledger-") && process_of_folder(work_ / one.first);
             });
     if (!runs_ || plan_.restart) return {};
     const auto up = read_json(work_ / "up.json");
@@ -166,15 +163,15 @@ class Renewer {
     if (const auto begun = read_json(folder() / "plan.json");
         begun && !fs::exists(folder() / "done.json")) {
       if (begun->at("wish") != wish())
-        return usage(epoch_name(epoch_) + " was started with " + flags_of(begun->at("wish")) +
-                     " and is in use: run this again with the same flags");
+        return usage_error(epoch_name(epoch_) + " was started with " + flags_of(begun->at("wish")) +
+                           " and is in use: run this again with the same flags");
       old_group_ = begun->at("old_group").get<std::string>();
       return {};
     }
     const fs::path dealing = work_ / "reprovision" / epoch_name(epoch_);
     if (fs::exists(dealing / "plan.json") && !fs::exists(dealing / "done.json"))
-      return usage(dealing.string() +
-                   ": an earlier `roulette reprovision` is not finished: finish it first");
+      return usage_error(dealing.string() +
+                         ": an earlier `roulette reprovision` is not finished: finish it first");
     old_group_ = configs_.at("coordinator-0").value("group", "");
     if (const Status fits = check_wish(); !fits) return fits;
     do ++epoch_;
@@ -194,12 +191,13 @@ class Renewer {
     if (fits) fits = crypto::check_succession((*group)->n(), next);
     if (!fits) return fits;
     if (!crypto::shares_one_key((*group)->scheme().facts().name))
-      return usage("only frost and frost-tr shares can be renewed; this cluster uses " +
-                   std::string((*group)->scheme().facts().name));
+      return usage_error("only frost and frost-tr shares can be renewed; this cluster uses " +
+                         std::string((*group)->scheme().facts().name));
     for (std::uint16_t i = 0; i < n_; ++i) {
       const std::string name = signer_name(i);
       if (configs_.at(name).value("format", "") == "roulette-own-signer")
-        return usage(name + " is an external program (--signer), which cannot renew its share");
+        return usage_error(name +
+                           " is an external program (--signer), which cannot renew its share");
     }
     if (n_ - shareless_.size() >= t) return {};
     return Error{ErrorKind::Preflight, "too few signers have a share of the key: " +

@@ -37,7 +37,8 @@ Result<std::string> digest_of(const fs::path& file) {
   return to_hex(crypto::sha256(*bytes));
 }
 
-Status export_records(const std::string& program, const fs::path& folder, const fs::path& out) {
+Status export_process_records(const std::string& program, const fs::path& folder,
+                              const fs::path& out) {
   const std::string config = (folder / "config.json").string();
   return run_into({program, "export", "--config", config}, out);
 }
@@ -275,7 +276,7 @@ class Mover {
       if (lost_.contains(i)) continue;
       const fs::path out = epoch_folder() / (signer_name(i) + ".ndjson");
       plan_.on_step("export of " + signer_name(i));
-      const Status exported = export_records(plan_.signer, work_ / signer_name(i), out);
+      const Status exported = export_process_records(plan_.signer, work_ / signer_name(i), out);
       if (exported)
         sources.push_back(out.string());
       else
@@ -296,7 +297,7 @@ class Mover {
     for (const auto& [name, config] : processes_) {
       if (!name.starts_with("ledger-")) continue;
       const fs::path out = epoch_folder() / (name + ".ndjson");
-      const Status exported = export_records(plan_.ledger, work_ / name, out);
+      const Status exported = export_process_records(plan_.ledger, work_ / name, out);
       if (exported) return out;
       refused += "; " + name + ": " + exported.error().message;
     }
@@ -539,7 +540,7 @@ Result<std::vector<std::string>> retire_old_shares(const ReprovisionPlan& plan) 
     const fs::path out = work / "reprovision" / (ledger.filename().string() + ".proof.ndjson");
     if (const Status made = runtime::create_folder_durably(out.parent_path()); !made)
       return made.error();
-    proven = proven || (export_records(plan.ledger, ledger, out).ok() &&
+    proven = proven || (export_process_records(plan.ledger, ledger, out).ok() &&
                         proves(out, shares->epoch, shares->threshold));
   }
   if (!proven)

@@ -13,7 +13,7 @@ using Violations = std::vector<Violation>;
 std::string short_hex(ByteSpan bytes) { return to_hex(bytes.first(4)); }
 
 // The active chain alone counts: one output of the right amount per key, at settle depth.
-void payments(const Records& records, Violations& out) {
+void judge_payments_on_chain(const Records& records, Violations& out) {
   for (const ClientKey& key : records.keys) {
     std::size_t paid = 0;
     std::size_t depth = 0;
@@ -395,13 +395,13 @@ void reservations(const Records& records, Violations& out) {
 // 4), so no message has more open sessions than signers; and who was blamed in one is asked no more
 // in that life of its.
 void sessions(const Records& records, Violations& out) {
-  struct Opened {
+  struct OpenedSession {
     WithdrawalId of;
     std::set<SignerId> members;  // still in the life in which they were asked
   };
   struct Life {
     std::map<std::pair<WithdrawalId, SignerId>, Hash32> asked;
-    std::map<Hash32, Opened> sessions;
+    std::map<Hash32, OpenedSession> sessions;
     std::set<std::pair<WithdrawalId, SignerId>> blamed;
   };
   std::map<std::pair<CoordinatorId, std::uint64_t>, Life> lives;
@@ -426,7 +426,7 @@ void sessions(const Records& records, Violations& out) {
     } else if (const auto* refusal = note.fact<coordinator::SignerRefused>()) {
       answered(refusal->session_digest, refusal->signer);
     } else if (const auto* blame = note.fact<coordinator::Blamed>()) {
-      const Opened& session = life.sessions[blame->session_digest];
+      const OpenedSession& session = life.sessions[blame->session_digest];
       if (session.members.contains(blame->signer)) life.blamed.insert({session.of, blame->signer});
     } else if (const auto* opened = note.fact<coordinator::SessionOpened>()) {
       life.sessions[opened->session_digest] = {opened->withdrawal_id,
@@ -597,7 +597,7 @@ std::vector<Violation> judge(const Records& records) {
   for (const std::string& stop : records.unfinished_stops)
     out.push_back({"orderly-stop-finishes", stop});
   if (records.scheme.interactive) judge_rounds(records, out);
-  payments(records, out);
+  judge_payments_on_chain(records, out);
   answers(records, out);
   journals(records, out);
   quarantines(records, out);

@@ -10,7 +10,7 @@
 namespace roulette::chaos::cluster::sim {
 namespace {
 
-std::string name_of(SignerId signer) {
+std::string signer_name(SignerId signer) {
   return "signer-" + std::to_string(signer.value());
 }
 
@@ -21,7 +21,7 @@ void check_rounds(const Records& records, std::vector<Violation>& out) {
   for (const SignerNote& note : records.signer_notes) {
     const auto* round = std::get_if<signer::RoundComputed>(&note.fact);
     if (round == nullptr) continue;
-    const std::string name = name_of(note.signer);
+    const std::string name = signer_name(note.signer);
     if (records.forbidden_sessions.contains({round->session_digest, note.signer.value()}))
       out.push_back({"signing-policy-respected", name + " opened a forbidden session"});
     if (round->round != 2) continue;
@@ -48,7 +48,7 @@ void check_seeds(const Records& records, std::vector<Violation>& out) {
     };
     if (round != nullptr && !std::ranges::all_of(round->seed_ids, is_safe))
       out.push_back({"seeds-not-reused",
-                     name_of(note.signer) + " used seeds after a failed check or a restart"});
+                     signer_name(note.signer) + " used seeds after a failed check or a restart"});
   }
 }
 

@@ -21,7 +21,7 @@ constexpr std::uint64_t kPreludePlace = 12;      // of the first process of the 
 constexpr Duration kPreludeLoss = milliseconds(400);  // behind the first signatures
 constexpr Range kUnhurried{milliseconds(300), milliseconds(300)};  // payments behind the move
 constexpr std::uint64_t kOneInFrost = 20;        // pairs
-constexpr Role kRoles[] = {Role::Signer, Role::Coordinator, Role::Ledger};
+constexpr Role kMatrixRoles[] = {Role::Signer, Role::Coordinator, Role::Ledger};
 
 // Nobody is left over: one signer away is a lost quorum.
 bool all_sign(const Schedule& schedule) {
@@ -91,7 +91,7 @@ void add_move(Schedule& schedule, std::uint16_t lost, Duration at) {
 // With what makes processes pass what they pass after it only: a kill, or a move.
 Schedule story_after(const std::string& prelude, const MatrixStory& story) {
   Schedule schedule = short_story(story);
-  for (const Role role : kRoles) {
+  for (const Role role : kMatrixRoles) {
     if (prelude == role_name(role))
       schedule.faults.push_back(strike_at_place({role, 0}, kPreludePlace, true, kBlink));
   }
@@ -163,7 +163,7 @@ void conclude(CellResult& cell, const Schedule& schedule, const Outcome& outcome
 
 std::vector<std::string> preludes(const MatrixStory& story) {
   std::vector<std::string> out{""};
-  for (const Role role : kRoles) out.emplace_back(role_name(role));
+  for (const Role role : kMatrixRoles) out.emplace_back(role_name(role));
   if (!all_sign(short_story(story))) out.emplace_back(kMoved);
   return out;
 }

@@ -176,7 +176,7 @@ void beside_default(const Of& of, Fields&& fields, Visit&& visit) {
   });
 }
 
-Error refused(std::size_t line, const std::string& what) {
+Error refused_at_line(std::size_t line, const std::string& what) {
   return {ErrorKind::Usage, "line " + std::to_string(line) + ": " + what};
 }
 
@@ -193,7 +193,7 @@ Result<Fault> parse_fault(std::string_view text, std::size_t line) {
   Fault fault;
   const std::string_view kind = next_word(text);
   if (!read_name(kind, kKinds, fault.kind))
-    return refused(line, "unknown kind of fault: '" + std::string(kind) + "'");
+    return refused_at_line(line, "unknown kind of fault: '" + std::string(kind) + "'");
   for (auto word = next_word(text); !word.empty(); word = next_word(text)) {
     const auto equals = word.find('=');
     bool known = false;
@@ -203,8 +203,9 @@ Result<Fault> parse_fault(std::string_view text, std::size_t line) {
       known = true;
       good = equals != std::string_view::npos && read(word.substr(equals + 1), value);
     });
-    if (!known) return refused(line, "unknown field of a fault: '" + std::string(word) + "'");
-    if (!good) return refused(line, "invalid value: '" + std::string(word) + "'");
+    if (!known)
+      return refused_at_line(line, "unknown field of a fault: '" + std::string(word) + "'");
+    if (!good) return refused_at_line(line, "invalid value: '" + std::string(word) + "'");
   }
   return fault;
 }
@@ -272,8 +273,10 @@ Result<Schedule> parse_schedule(std::string_view text) {
       known = true;
       good = read(value, field) && next_word(line).empty();
     });
-    if (!known) return refused(number_of_line, "unknown option: '" + std::string(first) + "'");
-    if (!good) return refused(number_of_line, "invalid value: '" + std::string(value) + "'");
+    if (!known)
+      return refused_at_line(number_of_line, "unknown option: '" + std::string(first) + "'");
+    if (!good)
+      return refused_at_line(number_of_line, "invalid value: '" + std::string(value) + "'");
   }
   const Shape& shape = schedule.world.shape;
   const bool fits = shape.signers <= 8 && shape.threshold <= shape.signers &&

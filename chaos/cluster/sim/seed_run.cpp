@@ -10,8 +10,6 @@
 
 namespace roulette::chaos::cluster::sim {
 
-using nlohmann::json;
-
 namespace {
 
 constexpr std::uint64_t kFloorFrom = 100;  // schedules
@@ -43,23 +41,23 @@ SeedRecord record_of(const Schedule& schedule, const Outcome& outcome) {
 }
 
 std::string encode_record(const SeedRecord& record) {
-  json violations = json::array();
+  nlohmann::json violations = nlohmann::json::array();
   for (const Violation& violation : record.violations) {
     violations.push_back({violation.id, violation.text});
   }
-  return json_line(json{{"seed", record.seed},
-                        {"withdrawals", record.withdrawals},
-                        {"faults", record.faults_fired},
-                        {"events", record.events},
-                        {"hash", record.trace_hash},
-                        {"unseed", record.unseed},
-                        {"probes", record.probes},
-                        {"violations", std::move(violations)}});
+  return json_line(nlohmann::json{{"seed", record.seed},
+                                  {"withdrawals", record.withdrawals},
+                                  {"faults", record.faults_fired},
+                                  {"events", record.events},
+                                  {"hash", record.trace_hash},
+                                  {"unseed", record.unseed},
+                                  {"probes", record.probes},
+                                  {"violations", std::move(violations)}});
 }
 
 Result<SeedRecord> decode_record(const std::string& text) {
   try {
-    const json from = json::parse(text);
+    const nlohmann::json from = nlohmann::json::parse(text);
     SeedRecord record;
     record.seed = from.at("seed").get<std::uint64_t>();
     record.withdrawals = from.at("withdrawals").get<std::uint64_t>();
@@ -68,12 +66,12 @@ Result<SeedRecord> decode_record(const std::string& text) {
     record.trace_hash = from.at("hash").get<std::uint64_t>();
     record.unseed = from.at("unseed").get<std::uint64_t>();
     record.probes = from.at("probes").get<std::map<std::string, std::uint64_t>>();
-    for (const json& violation : from.at("violations")) {
+    for (const nlohmann::json& violation : from.at("violations")) {
       record.violations.push_back(
           {violation.at(0).get<std::string>(), violation.at(1).get<std::string>()});
     }
     return record;
-  } catch (const json::exception& error) {
+  } catch (const nlohmann::json::exception& error) {
     return Error{ErrorKind::Corrupt, std::string("a seed's record: ") + error.what()};
   }
 }

@@ -36,7 +36,7 @@ constexpr double kAnswerWithinS = 400;  // a run that hangs ends here
 constexpr std::uint32_t kControlOvertimeSeconds = 60, kBugOvertimeSeconds = 15;
 // What a bug has lost by then is lost. A control gets the time of any run: kHealBound, run_end.cpp.
 constexpr std::uint32_t kHealSeconds = 10;
-constexpr std::size_t kShownViolations = 2;  // of each invariant
+constexpr std::size_t kShownPerInvariant = 2;  // of each invariant
 
 struct LiveRow {
   const Mutant* mutant = nullptr;
@@ -105,7 +105,7 @@ std::string run_with_bug(const Mutant& mutant, const MutantOptions& options) {
   return out.dump();
 }
 
-Result<LiveRow> hunt(const Mutant& mutant, const MutantOptions& options) {
+Result<LiveRow> hunt_on_cluster(const Mutant& mutant, const MutantOptions& options) {
   const auto ran =
       isolated([&] { return run_with_bug(mutant, options); }, kAnswerWithinS);
   if (!ran) return ran.error();
@@ -117,7 +117,7 @@ Result<LiveRow> hunt(const Mutant& mutant, const MutantOptions& options) {
   return row;
 }
 
-void print(const LiveRow& row, std::FILE* to) {
+void print_live_row(const LiveRow& row, std::FILE* to) {
   const std::string ids = joined(row.failed(), " ");
   std::fprintf(to, "%-26s %-12s %8.1f  %-22s %s\n", std::string(row.mutant->name).c_str(),
                row.judged(), row.end.value("seconds", 0.0),
@@ -133,13 +133,14 @@ void print(const LiveRow& row, std::FILE* to) {
     std::fprintf(to, "    %s\n", row.end.at("broke").get<std::string>().c_str());
   std::size_t shown = 0;
   for (const json& reason : row.end.value("reasons", json::array())) {
-    if (shown++ < kShownViolations) std::fprintf(to, "    %s\n", reason.get<std::string>().c_str());
+    if (shown++ < kShownPerInvariant)
+      std::fprintf(to, "    %s\n", reason.get<std::string>().c_str());
   }
   if (row.end.contains("run_dir"))
     std::fprintf(to, "    records: %s\n", row.end.at("run_dir").get<std::string>().c_str());
 }
 
-json as_json(const LiveRow& row) {
+json live_row_json(const LiveRow& row) {
   json out = row.end;
   out["mutant"] = row.mutant->name;
   out["cell"] = row.mutant->live_cell;
@@ -161,9 +162,9 @@ int hunt_live(const MutantOptions& options, const std::vector<const Mutant*>& wa
   for (const Mutant* mutant : wanted) {
     if (interrupted()) break;
     if (mutant->live_cell.empty()) continue;
-    auto row = hunt(*mutant, options);
+    auto row = hunt_on_cluster(*mutant, options);
     if (!row) return report_error(row.error());
-    print(*row, to);
+    print_live_row(*row, to);
     std::fflush(to);
     rows.push_back(std::move(row).value());
   }
@@ -172,7 +173,7 @@ int hunt_live(const MutantOptions& options, const std::vector<const Mutant*>& wa
   for (const LiveRow& row : rows) {
     bugs += row.control() ? 0 : 1;
     good += row.good() ? 1 : 0;
-    list.push_back(as_json(row));
+    list.push_back(live_row_json(row));
   }
   const int code = interrupted() || rows.empty() ? kExitInconclusive
                    : good == rows.size()         ? kExitPass

@@ -15,8 +15,8 @@
 namespace roulette::chaos::cluster {
 namespace {
 
-constexpr double kAnswerWithinS = 120;
-constexpr std::size_t kMaxFileBytes = 8U << 20;
+constexpr double kShrinkWithinS = 120;
+constexpr std::size_t kMaxScheduleBytes = 8U << 20;
 
 }  // namespace
 
@@ -28,7 +28,7 @@ Result<sim::SeedRecord> run_apart(const sim::Schedule& schedule,
         (void)std::fflush(stdout);
         return sim::encode_record(sim::record_of(schedule, outcome));
       },
-      kAnswerWithinS);
+      kShrinkWithinS);
   if (!end) return end.error();
   if (end->broke.empty()) return sim::decode_record(end->result);
   sim::SeedRecord record;
@@ -70,7 +70,7 @@ Result<ShrunkFile> shrink_to_file(const sim::Schedule& failing, const std::strin
 }
 
 Result<sim::ScheduleFile> read_schedule_file(const std::string& path) {
-  const auto bytes = runtime::read_whole_file(path, kMaxFileBytes);
+  const auto bytes = runtime::read_whole_file(path, kMaxScheduleBytes);
   if (!bytes) return Error{ErrorKind::Usage, bytes.error().message};
   return sim::decode_schedule_file(std::string(bytes->begin(), bytes->end()), path);
 }

@@ -214,7 +214,7 @@ class SimSweep {
 
 constexpr std::uint64_t kEveryLieFrom = 1000;  // smaller sweeps may miss one by chance
 
-json run_ceremony(std::uint64_t seed, bool told) {
+json simulate_ceremony(std::uint64_t seed, bool told) {
   const sim::CeremonyPlan plan = sim::draw_ceremony(seed);
   sim::CeremonyWorld world(plan);
   if (told)
@@ -287,7 +287,7 @@ int sweep_ceremonies(const SweepOptions& options) {
   };
   FanOutHooks hooks;
   hooks.work = [&](std::uint64_t piece) {
-    return run_ceremony(options.seed + piece, wanted == 1).dump();
+    return simulate_ceremony(options.seed + piece, wanted == 1).dump();
   };
   hooks.done = [&](std::uint64_t, const std::string& text) {
     const json one = json::parse(text);

@@ -18,7 +18,7 @@ using nlohmann::json;
 constexpr std::size_t kConnectionsPerCoordinator = 96;
 
 // A 5xx means unknown (rule answers-from-apply), everything else that is no success: refused.
-workload::Answer read(const runtime::HttpResponse& response) {
+workload::Answer answer_of_response(const runtime::HttpResponse& response) {
   const json body = json::parse(response.body, nullptr, false);
   workload::Answer answer = workload::payment_answer(response.status, string_member(body, "txid"));
   if (response.status < 500)
@@ -84,7 +84,7 @@ void ApiPayer::call(std::size_t endpoint, runtime::HttpCall request, Answered do
   coordinators_[endpoint]->call(std::move(request),
                                 [done = std::move(done)](const Result<runtime::HttpResponse>& r) {
                                   if (!r) return done(r.error());
-                                  done(read(*r));
+                                  done(answer_of_response(*r));
                                 });
 }
 

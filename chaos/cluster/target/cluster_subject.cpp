@@ -14,7 +14,7 @@
 namespace roulette::chaos::cluster {
 namespace {
 
-constexpr Duration kStartLimit = seconds(60);
+constexpr Duration kClusterStartTimeout = seconds(60);
 constexpr Duration kRenewalLimit = seconds(120);
 
 bool recovers_by(const experiment::Experiment& experiment, targets::RecoverHow how) {
@@ -73,7 +73,7 @@ void ClusterSubject::watch(targets::VictimWatcher* victims, targets::PointWatche
 }
 
 Status ClusterSubject::start(const targets::Say& say) {
-  return session_.cluster->start(kStartLimit, say);
+  return session_.cluster->start(kClusterStartTimeout, say);
 }
 
 void ClusterSubject::begin() {

@@ -17,7 +17,7 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::json;
 
-constexpr Duration kCallLimit = seconds(10);
+constexpr Duration kExportCallLimit = seconds(10);
 
 // A record file whose first line names its format.
 std::ofstream begin_record(const fs::path& file, const char* format) {
@@ -160,13 +160,13 @@ Status run_to_file(const std::string& what, const std::vector<std::string>& argv
 }
 
 Status export_chain(regtest::Node& node, const ClusterFiles& files) {
-  const auto height = node.wait("getblockcount", json::array(), kCallLimit);
+  const auto height = node.wait("getblockcount", json::array(), kExportCallLimit);
   if (!height) return height.error();
   auto out = begin_record(files.state / "chain.ndjson", "roulette-chain");
   for (std::int64_t at = 0; at <= height->get<std::int64_t>(); ++at) {
-    const auto hash = node.wait("getblockhash", json::array({at}), kCallLimit);
+    const auto hash = node.wait("getblockhash", json::array({at}), kExportCallLimit);
     if (!hash) return hash.error();
-    const auto hex = node.wait("getblock", json::array({*hash, 0}), kCallLimit);
+    const auto hex = node.wait("getblock", json::array({*hash, 0}), kExportCallLimit);
     if (!hex) return hex.error();
     out << json{{"height", at}, {"hash", *hash}, {"hex", *hex}}.dump() << "\n";
   }

@@ -27,4 +27,9 @@ class RunIdentity {
   std::vector<crypto::KeySharePtr> shares_;
 };
 
+// Nonces or signature shares, as a signing scheme takes them.
+[[nodiscard]] inline std::vector<ByteSpan> spans_of(const std::vector<Bytes>& bytes) {
+  return {bytes.begin(), bytes.end()};
+}
+
 }  // namespace roulette::chaos::cluster

@@ -11,6 +11,7 @@
 
 #include "chaos/cluster/target/cluster_folder.h"
 #include "chaos/cluster/target/own_command.h"
+#include "chaos/cluster/target/run_identity.h"
 #include "common/crypto/hash.h"
 #include "common/crypto/records_tag.h"
 #include "common/crypto/scheme.h"
@@ -107,11 +108,7 @@ struct Choir {
   }
 };
 
-std::vector<ByteSpan> views(const std::vector<Bytes>& bytes) {
-  return {bytes.begin(), bytes.end()};
-}
-
-Error not_signed(const char* what) {
+Error records_not_signed(const char* what) {
   return Error{ErrorKind::Internal, std::string("the signature over the records: ") + what};
 }
 
@@ -127,10 +124,10 @@ Result<Vouched> vouch_together(const std::string& program, const std::vector<fs:
   const auto set = choir.group->signer_set(choir.ids);
   if (!set) return set.error();
   const Hash32 hash = crypto::tagged_hash(crypto::kRecordsTag, as_bytes(message));
-  const auto opened = (*set)->open(views(choir.nonces), hash);
+  const auto opened = (*set)->open(spans_of(choir.nonces), hash);
   if (!opened) return opened.error();
   const auto* session = std::get_if<crypto::SigningSessionPtr>(&*opened);
-  if (session == nullptr) return not_signed("a signer's nonce is not valid");
+  if (session == nullptr) return records_not_signed("a signer's nonce is not valid");
   json order{{"signers", json::array()}, {"nonces", json::array()}, {"message", message}};
   for (const SignerId id : choir.ids) order["signers"].push_back(id.value());
   for (const Bytes& nonce : choir.nonces) order["nonces"].push_back(to_hex(nonce));
@@ -142,10 +139,10 @@ Result<Vouched> vouch_together(const std::string& program, const std::vector<fs:
     if (!share) return share.error();
     shares.push_back(std::move(share).value());
   }
-  const auto added = (*session)->aggregate(views(shares));
+  const auto added = (*session)->aggregate(spans_of(shares));
   if (!added) return added.error();
   const auto* signature = std::get_if<Bytes>(&*added);
-  if (signature == nullptr) return not_signed("a signer's share is not valid");
+  if (signature == nullptr) return records_not_signed("a signer's share is not valid");
   const ByteSpan key = choir.group->wallet_key();
   return Vouched{Bytes(key.begin(), key.end()), *signature};
 }

@@ -25,15 +25,15 @@ struct Column {
   Value (*of)(const RunFigures&);
 };
 
-Value counted(std::uint64_t n) {
+Value count_value(std::uint64_t n) {
   return static_cast<double>(n);
 }
 
 constexpr std::array<Column, 15> kColumns{{
-    {"settled", Over::Sum, [](const RunFigures& r) { return counted(r.settled); }},
-    {"failed", Over::Sum, [](const RunFigures& r) { return counted(r.failed); }},
-    {"late", Over::Sum, [](const RunFigures& r) { return counted(r.late); }},
-    {"refused", Over::Sum, [](const RunFigures& r) { return counted(r.refused); }},
+    {"settled", Over::Sum, [](const RunFigures& r) { return count_value(r.settled); }},
+    {"failed", Over::Sum, [](const RunFigures& r) { return count_value(r.failed); }},
+    {"late", Over::Sum, [](const RunFigures& r) { return count_value(r.late); }},
+    {"refused", Over::Sum, [](const RunFigures& r) { return count_value(r.refused); }},
     {"availability", Over::Mean, [](const RunFigures& r) { return Value(r.availability); }},
     {"longest_stall_ms", Over::Most, [](const RunFigures& r) { return Value(r.longest_stall_ms); }},
     {"p50_undisturbed_ms", Over::Median, [](const RunFigures& r) { return r.p50_ms.undisturbed; }},
@@ -42,11 +42,12 @@ constexpr std::array<Column, 15> kColumns{{
     {"p99_disturbed_ms", Over::Median, [](const RunFigures& r) { return r.p99_ms.disturbed; }},
     {"p99_ratio", Over::Median, [](const RunFigures& r) { return r.p99_ratio(); }},
     {"messages", Over::Sum,
-     [](const RunFigures& r) { return r.messages ? counted(*r.messages) : Value(); }},
-    {"bytes", Over::Sum, [](const RunFigures& r) { return r.bytes ? counted(*r.bytes) : Value(); }},
+     [](const RunFigures& r) { return r.messages ? count_value(*r.messages) : Value(); }},
+    {"bytes", Over::Sum,
+     [](const RunFigures& r) { return r.bytes ? count_value(*r.bytes) : Value(); }},
     {"cpu_us_per_signature", Over::Median,
      [](const RunFigures& r) { return r.cpu_us_per_signature; }},
-    {"signatures", Over::Sum, [](const RunFigures& r) { return counted(r.signatures); }},
+    {"signatures", Over::Sum, [](const RunFigures& r) { return count_value(r.signatures); }},
 }};
 
 const Column& column(const std::string& name) {

@@ -15,9 +15,10 @@
 #include "common/base/strings.h"
 
 namespace roulette::chaos::engine {
-namespace {
 
 using nlohmann::json;
+
+namespace {
 
 constexpr char kExtension[] = "/extensions/0";
 

@@ -20,7 +20,7 @@ using nlohmann::json;
 
 constexpr char kExtension[] = "/extensions/0";
 
-std::optional<Level> level_of(const std::string& signal, const std::string& recover) {
+std::optional<Level> level_of_signal(const std::string& signal, const std::string& recover) {
   if (signal == "SIGTERM") return recover == "none" ? Level::Loss : Level::Term;
   if (signal == "SIGKILL") return recover == "none" ? Level::Loss : Level::Kill;
   return std::nullopt;
@@ -54,7 +54,8 @@ Result<Budget> budget_of(const Experiment& experiment) {
                    "faults in the file");
   for (const experiment::FaultInstance& instance : schedule.instances) {
     const int line = experiment.faults.at(instance.rule).line;
-    const auto level = level_of(instance.fault.text(), targets::recover_name(instance.recover.how));
+    const auto level =
+        level_of_signal(instance.fault.text(), targets::recover_name(instance.recover.how));
     if (!level || targets::takes_records(instance.recover.how))
       return refused(experiment, line,
                      "a search uses only SIGTERM, SIGKILL and a permanent loss "
@@ -157,8 +158,8 @@ std::optional<Level> level_of(const std::string& faults) {
     if (rule.contains("probe")) continue;
     const json recover = rule.value("recover", json::object());
     const auto level =
-        level_of(rule.value("signal", std::string()),
-                 recover.is_object() ? recover.value("how", std::string()) : std::string());
+        level_of_signal(rule.value("signal", std::string()),
+                        recover.is_object() ? recover.value("how", std::string()) : std::string());
     if (!level) return std::nullopt;
     out = std::max(out.value_or(*level), *level);
   }

@@ -18,10 +18,12 @@
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::engine {
+
+using nlohmann::json;
+
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr char kPlansFolder[] = "plans";  // the text of each planned experiment, by its SHA-256
 constexpr std::size_t kMostExperimentBytes = 4 << 20;

@@ -33,7 +33,7 @@ constexpr auto kLockTimeout = std::chrono::seconds(5);  // others hold it for a 
 constexpr auto kServerLockTimeout = std::chrono::milliseconds(250);
 constexpr auto kLockPause = std::chrono::milliseconds(20);
 
-Error refused(const std::string& why) {
+Error preflight_error(const std::string& why) {
   return Error{ErrorKind::Preflight, why};
 }
 
@@ -180,7 +180,7 @@ Result<runtime::FolderLock> lock(const fs::path& folder,
 // At the end, whole and synced, or the file is as it was. `keep`: where its last whole line ends.
 Status append_line(const fs::path& path, std::size_t keep, const std::string& line) {
   const int fd = ::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC);
-  if (fd < 0) return refused(path.string() + ": " + std::strerror(errno));
+  if (fd < 0) return preflight_error(path.string() + ": " + std::strerror(errno));
   const auto size = static_cast<off_t>(keep);
   // An append-only file (chattr +a) refuses even a truncation that changes nothing.
   bool good = ::lseek(fd, 0, SEEK_END) == size || ::ftruncate(fd, size) == 0;
@@ -196,7 +196,8 @@ Status append_line(const fs::path& path, std::size_t keep, const std::string& li
   // one without its act.
   if (!good) static_cast<void>(::ftruncate(fd, size) == 0);
   ::close(fd);
-  return good ? Status{} : refused(path.string() + ": cannot be written: " + std::strerror(why));
+  return good ? Status{}
+              : preflight_error(path.string() + ": cannot be written: " + std::strerror(why));
 }
 
 // The next entry of a log that holds no finding.
@@ -204,21 +205,21 @@ Result<AuditEntry> compose(const Actor& actor, const crypto::Ed25519PublicKey& k
                            const Reading& log, std::string_view act, const MakeFacts& facts) {
   const auto who = log.state.signer(key);
   if (!who)
-    return refused(actor.folder.string() +
-                   ": your key is not registered here (`roulette govern status` lists the "
-                   "people; --key selects another key)");
+    return preflight_error(actor.folder.string() +
+                           ": your key is not registered here (`roulette govern status` lists the "
+                           "people; --key selects another key)");
   const std::int64_t now = now_of(actor), last = log.state.last_at();
   if (now + kClockSlackS < last)
-    return refused("this machine's clock is " + std::to_string(last - now) +
-                   " s behind the last entry of " + (actor.folder / kLogFile).string() +
-                   ": correct the clock");
+    return preflight_error("this machine's clock is " + std::to_string(last - now) +
+                           " s behind the last entry of " + (actor.folder / kLogFile).string() +
+                           ": correct the clock");
   AuditEntry entry;
   entry.number = log.entries.size() + 1;
   entry.at = std::max(now, last);
   entry.who = who->name;
   entry.act = act;
   Result<json> made = facts(log.state);
-  if (!made) return refused(made.error().message);
+  if (!made) return preflight_error(made.error().message);
   entry.facts = std::move(made).value();
   if (who->order != 0) entry.facts[kOrder] = who->order;
   return entry;
@@ -234,8 +235,9 @@ Result<IntactLog> intact_log(const fs::path& folder) {
   if (!text) return text.error();
   Reading log = read_log(*text);
   if (!log.findings.empty())
-    return refused((folder / log.findings.front()).string() +
-                   " (nothing runs on a damaged log: find out who changed it, and restore it)");
+    return preflight_error(
+        (folder / log.findings.front()).string() +
+        " (nothing runs on a damaged log: find out who changed it, and restore it)");
   text->resize(text->size() - log.torn_bytes);
   return IntactLog{std::move(text).value(), std::move(log)};
 }
@@ -264,14 +266,14 @@ Result<Draft> draw_up(const Actor& actor, const crypto::Ed25519PublicKey& key, s
                  {"facts", entry->facts},
                  {"previous", to_hex(hash_of(lines.substr(lines.rfind('\n') + 1)))}};
   if (const Status allowed = GovernanceState(log->read.state).take(*entry); !allowed)
-    return refused(allowed.error().message);
+    return preflight_error(allowed.error().message);
   return Draft{std::move(entry).value(), std::move(object), std::move(log->lines),
                std::move(log->read.state)};
 }
 
 Status check_room(const std::string& log, const std::string& line) {
   if (line.size() <= kLongestEntry && log.size() + line.size() < kMostLogBytes) return {};
-  return refused("the entry or the log would be too long: create a new governance folder");
+  return preflight_error("the entry or the log would be too long: create a new governance folder");
 }
 
 }  // namespace
@@ -322,9 +324,9 @@ Result<std::string> entry_line(const json& entry, const crypto::Ed25519Key& key)
 Result<std::string> log_text(const fs::path& folder) {
   const auto content = runtime::read_whole_file(folder / kLogFile, kMostLogBytes);
   if (!content)
-    return refused(folder.string() +
-                   " is not a governance folder (`roulette govern init` creates one): " +
-                   content.error().message);
+    return preflight_error(folder.string() +
+                           " is not a governance folder (`roulette govern init` creates one): " +
+                           content.error().message);
   return std::string(content->begin(), content->end());
 }
 
@@ -355,10 +357,11 @@ Result<Written> add_signed_entry(const Actor& actor, const std::string& text, By
   // Who reads it next finds what is read here.
   std::string log = before->lines + line + "\n";
   Reading read = read_log(log);
-  if (!read.findings.empty()) return refused("not written: " + read.findings.front());
+  if (!read.findings.empty()) return preflight_error("not written: " + read.findings.front());
   AuditEntry& entry = read.entries.back();
   if (const std::int64_t now = now_of(actor); std::abs(now - entry.at) > kClockSlackS)
-    return refused("the draft is too old, or its time is in the future: request a new draft");
+    return preflight_error(
+        "the draft is too old, or its time is in the future: request a new draft");
   if (const Status written =
           append_line(actor.folder / kLogFile, before->lines.size(), line + "\n");
       !written)

@@ -317,11 +317,11 @@ std::string regression_table(const Regression& regression) {
 }
 
 std::string regression_json(const Regression& regression) {
-  using Json = nlohmann::ordered_json;
+  using OrderedJson = nlohmann::ordered_json;
   const auto number = [](const std::optional<double>& value) {
-    return value ? Json(*value) : Json(nullptr);
+    return value ? OrderedJson(*value) : OrderedJson(nullptr);
   };
-  Json lines = Json::array();
+  OrderedJson lines = OrderedJson::array();
   for (const RegressionLine& line : regression.lines)
     lines.push_back({{"what", line.what},
                      {"result", holding_name(line.holding)},
@@ -330,13 +330,13 @@ std::string regression_json(const Regression& regression) {
                      {"bound", number(line.bound)},
                      {"unit", line.unit},
                      {"why", line.why}});
-  const Json out = {{"format", "roulette-regression"},
-                    {"version", 1},
-                    {"result", holding_name(regression.holding())},
-                    {"baseline", regression.baseline},
-                    {"runs", regression.runs},
-                    {"changes", regression.changes},
-                    {"lines", std::move(lines)}};
+  const OrderedJson out = {{"format", "roulette-regression"},
+                           {"version", 1},
+                           {"result", holding_name(regression.holding())},
+                           {"baseline", regression.baseline},
+                           {"runs", regression.runs},
+                           {"changes", regression.changes},
+                           {"lines", std::move(lines)}};
   return json_document(out);
 }
 

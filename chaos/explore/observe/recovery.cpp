@@ -16,14 +16,14 @@ namespace {
 
 using nlohmann::json;
 
-struct Window {
+struct RecoveryWindow {
   std::int64_t from_us = std::numeric_limits<std::int64_t>::max();
   std::int64_t ready_us = 0, passed_us = 0;
   std::int64_t until_us = std::numeric_limits<std::int64_t>::max();
 };
 
-Result<Window> recovery_window(const std::string& run_dir, std::size_t rule) {
-  Window window;
+Result<RecoveryWindow> recovery_window(const std::string& run_dir, std::size_t rule) {
+  RecoveryWindow window;
   const Status faults = for_each_line(run_dir + "/faults.ndjson", [&](const json& line) {
     const json restarted = line.value("restarted_us", json());
     const json ready = line.value("ready_us", json());
@@ -64,7 +64,7 @@ Result<std::vector<Step>> read_recovery(const std::string& run_dir, std::size_t 
       experiment::load_experiment(run_dir + "/experiment.yaml");
   if (!experiment) return experiment.error();
   if (!experiment->system) return std::vector<Step>{};
-  const Result<Window> window = recovery_window(run_dir, rule);
+  const Result<RecoveryWindow> window = recovery_window(run_dir, rule);
   if (!window) return window.error();
   std::vector<Pass> passes;
   const Status read =

@@ -295,7 +295,7 @@ void load(const nlohmann::json& from, const std::string& where, T& value) {
 
 // ---- what must fit together ----
 
-using Names = std::set<std::string>;
+using NameSet = std::set<std::string>;
 
 void check_path(const std::string& path, const std::string& where) {
   const auto plain = [](const std::string& name) {
@@ -305,21 +305,21 @@ void check_path(const std::string& path, const std::string& where) {
           "must be a relative path of letters, digits and ._-+ inside the exploration's folder");
 }
 
-void check_cell_ids(const std::vector<std::string>& ids, const Names& cells,
+void check_cell_ids(const std::vector<std::string>& ids, const NameSet& cells,
                     const std::string& where) {
   for (std::size_t i = 0; i < ids.size(); ++i)
     require(cells.contains(ids[i]), item_at(where, i), "is not the id of a cell");
 }
 
-void check_run_named(const std::string& folder, const Names& runs, const std::string& where) {
+void check_run_named(const std::string& folder, const NameSet& runs, const std::string& where) {
   require(folder.empty() || runs.contains(folder), where, "is not the folder of a run in `runs`");
 }
 
 // Returns the runs' folders.
-Names check_runs(const std::vector<RunEntry>& runs, const Names& cells) {
+NameSet check_runs(const std::vector<RunEntry>& runs, const NameSet& cells) {
   require(runs.size() <= kMostRuns, "runs", "has more than " + counted(kMostRuns, "item"));
-  const Names verdicts{"pass", "fail", "inconclusive", "error"};
-  Names folders;
+  const NameSet verdicts{"pass", "fail", "inconclusive", "error"};
+  NameSet folders;
   for (std::size_t i = 0; i < runs.size(); ++i) {
     const std::string where = item_at("runs", i);
     check_path(runs[i].folder, where + ".folder");
@@ -335,11 +335,11 @@ Names check_runs(const std::vector<RunEntry>& runs, const Names& cells) {
 void check_references(const Exploration& exploration) {
   const std::vector<Cell>& cells = exploration.cells;
   require(cells.size() <= kMostCells, "cells", "has more than " + counted(kMostCells, "item"));
-  Names ids;
+  NameSet ids;
   for (std::size_t i = 0; i < cells.size(); ++i)
     require(!cells[i].result.id.empty() && ids.insert(cells[i].result.id).second,
             item_at("cells", i) + ".id", "is empty, or also the id of an earlier cell");
-  const Names runs = check_runs(exploration.runs, ids);
+  const NameSet runs = check_runs(exploration.runs, ids);
   for (std::size_t i = 0; i < cells.size(); ++i)
     check_run_named(cells[i].result.run_folder, runs, item_at("cells", i) + ".run");
   for (std::size_t i = 0; i < exploration.findings.size(); ++i) {

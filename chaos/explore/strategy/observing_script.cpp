@@ -20,7 +20,7 @@ using nlohmann::json;
 
 constexpr std::size_t kFollowedOperations = 4;  // of those that go on after their response
 constexpr std::size_t kMostOperations = 8;      // the others are quick, and their quorums vary
-constexpr std::size_t kLeastOperations = 3;
+constexpr std::size_t kEnoughOperations = 3;
 constexpr Duration kEnoughTime =
     seconds(30);  // then kLeastOperations, or two for each URL, will do
 constexpr Duration kOperationLimit = seconds(120);
@@ -50,7 +50,7 @@ class Observer final : public ObservingRun {
     Duration longest;
     for (std::size_t done = 0; done < wanted; ++done) {
       const Instant from = loop_.now();
-      if (done >= std::max(kLeastOperations, 2 * endpoints_) && from - began > kEnoughTime) break;
+      if (done >= std::max(kEnoughOperations, 2 * endpoints_) && from - began > kEnoughTime) break;
       if (Status followed = follow_operation(done, "operation"); !followed) return followed;
       longest = std::max(longest, loop_.now() - from);
     }

@@ -18,7 +18,7 @@ constexpr std::int64_t kWarmUpUs = 1'000'000;  // the first payments are still u
 
 // Payments and keys are told apart by 64 bits of their names: of 65,536 at once two are the same
 // once in ten thousand million runs, and then a figure is off by one.
-std::uint64_t name_of(std::string_view text) {
+std::uint64_t hash_of_text(std::string_view text) {
   return std::hash<std::string_view>()(text);
 }
 
@@ -268,14 +268,14 @@ void RunPicture::take_client_record(std::string_view text) {
   if (type == record::KeyLine::kType) {
     const auto made = line.read<record::KeyLine>();
     count(PaymentStep::Asked, at);
-    if (!made.replaces.empty()) asked_.erase(name_of(made.replaces));
+    if (!made.replaces.empty()) asked_.erase(hash_of_text(made.replaces));
     if (asked_.size() < kMaxOpenPayments)
-      asked_[name_of(made.key)] = {at, at};
+      asked_[hash_of_text(made.key)] = {at, at};
     else
       ++given_up_;
   } else if (type == record::InvokeLine::kType) {
     const auto invoke = line.read<record::InvokeLine>();
-    const std::uint64_t key = name_of(invoke.key);
+    const std::uint64_t key = hash_of_text(invoke.key);
     const auto found = asked_.find(key);
     if (!asks_for_payment(invoke.intent) || found == asked_.end()) return;
     found->second.intended_us = invoke.intended_us - begin_us_;
@@ -316,7 +316,7 @@ void RunPicture::accepted(std::uint64_t key, std::string_view id, std::int64_t a
   newest_ms_.push_back(static_cast<double>(took) / 1000.0);
   if (newest_ms_.size() > kLatencyWindow) newest_ms_.pop_front();
   if (id.empty()) return;  // no later step can be matched to it
-  const std::uint64_t payment = name_of(id);
+  const std::uint64_t payment = hash_of_text(id);
   const auto early = early_.find(payment);
   const Early seen = early == early_.end() ? Early() : early->second;
   early_.erase(payment);
@@ -340,7 +340,7 @@ void RunPicture::note_outcome(std::int64_t at, bool error) {
 // ---- payments: the coordinators' and the ledger's word ----
 
 void RunPicture::take_step(record::FieldReader& line, std::int64_t at, bool sent) {
-  const std::uint64_t payment = name_of(line.text("withdrawal_id"));
+  const std::uint64_t payment = hash_of_text(line.text("withdrawal_id"));
   const auto found = accepted_.find(payment);
   if (found == accepted_.end()) return remember_early(payment, at, sent);
   if (!found->second.is_signed) count(PaymentStep::Signed, at);

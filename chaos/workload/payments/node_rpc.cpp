@@ -27,8 +27,8 @@ std::string wrong_password(const std::vector<std::string>& secrets) {
 }
 
 // Version 1.0 reports an error under HTTP 500 or 404, version 2.0 under HTTP 200.
-Result<json> result_of(const runtime::HttpResponse& response,
-                       const std::vector<std::string>& secrets) {
+Result<json> rpc_result(const runtime::HttpResponse& response,
+                        const std::vector<std::string>& secrets) {
   json body = json::parse(response.body, nullptr, false);
   const bool failed = body.contains("error") && !body.at("error").is_null();
   if (!failed && response.status == 200 && body.contains("result"))
@@ -67,7 +67,7 @@ Result<json> NodeRpc::ask(const std::string& method, const json& params) {
   const Result<runtime::HttpResponse> response =
       post({{"jsonrpc", "1.0"}, {"id", 1}, {"method", method}, {"params", params}}, secrets);
   if (!response && secrets.empty()) return response.error();  // the cookie could not be read
-  Result<json> result = response ? result_of(*response, secrets) : response.error();
+  Result<json> result = response ? rpc_result(*response, secrets) : response.error();
   if (!result) return result.error().with_context(method);
   return result;
 }
@@ -79,14 +79,14 @@ Result<std::vector<Result<json>>> NodeRpc::ask_all(json calls) {
   if (!response) return response.error();
   const json answers = json::parse(response->body, nullptr, false);
   if (!answers.is_array() || answers.size() != calls.size()) {
-    const Result<json> whole = result_of(*response, secrets);
+    const Result<json> whole = rpc_result(*response, secrets);
     const Error error = whole ? Error{ErrorKind::Network, "no array of results"} : whole.error();
     return error.with_context("a batch of calls");
   }
   std::vector<Result<json>> out;
   for (std::size_t i = 0; i < calls.size(); ++i) {
     response->body = answers[i].dump();
-    Result<json> result = result_of(*response, secrets);
+    Result<json> result = rpc_result(*response, secrets);
     if (!result) result = result.error().with_context(calls[i].value("method", ""));
     out.push_back(std::move(result));
   }

@@ -336,8 +336,8 @@ Status SystemPayments::export_records(const targets::Say& say) {
   return recorder_->close(*chain, loop_.now().us);
 }
 
-targets::Checked check_payments(runtime::EventLoop& /*loop*/,
-                                const experiment::SystemPlan& system) {
+targets::Checked check_payment_setup(runtime::EventLoop& /*loop*/,
+                                     const experiment::SystemPlan& system) {
   const PayoutPlan& plan = payout_plan(system);
   // A secret may be written by a part at its start.
   if (const Status usable = check_client(plan.payment); !usable)
@@ -370,7 +370,7 @@ Result<std::unique_ptr<Workload>> make_system_payments(const WorkloadContext& co
 }
 
 std::vector<targets::WorkloadCheck> payout_checks() {
-  return {{"payments", check_payments}, {"chain", check_chain}};
+  return {{"payments", check_payment_setup}, {"chain", check_chain}};
 }
 
 }  // namespace roulette::chaos::workload::payments

@@ -17,7 +17,7 @@ namespace {
 
 constexpr Duration kDrainLimit = seconds(45);
 constexpr Duration kLeastBound = seconds(2);  // of quorum-continuity
-constexpr int kBoundFactor = 20;
+constexpr int kCellBoundFactor = 20;
 constexpr std::uint64_t kCoins = 400;
 constexpr std::size_t kUndisturbedPayments = 8;
 constexpr std::uint32_t kBlocksPerSettling =
@@ -28,7 +28,7 @@ constexpr Duration kNextQuestion = milliseconds(20);
 constexpr Duration kNextBlock = milliseconds(400);
 
 // What the checkers need to know of a life; its faults come from the cells, none from a schedule.
-experiment::Experiment experiment_of(const MatrixCluster::Options& options) {
+experiment::Experiment matrix_experiment(const MatrixCluster::Options& options) {
   experiment::Experiment e = experiment_on(options.plan);
   e.title = "A life of the kill matrix";
   e.seed = options.seed;
@@ -58,7 +58,7 @@ experiment::Experiment experiment_of(const MatrixCluster::Options& options) {
 MatrixCluster::MatrixCluster(const Options& options, std::function<void()> cells)
     : options_(options),
       cells_(std::move(cells)),
-      experiment_(experiment_of(options)),
+      experiment_(matrix_experiment(options)),
       prng_(options.seed) {}
 
 Result<workload::UnderTest> MatrixCluster::make(engine::RunFolder& folder) {
@@ -95,7 +95,7 @@ Status MatrixCluster::measure_undisturbed() {
   if (!done || !settle(seconds(20)))
     return Error{ErrorKind::Preflight,
                  "the cluster did not sign and settle in time before any fault"};
-  bound_ = std::max(kLeastBound, payments.slowest() * kBoundFactor);
+  bound_ = std::max(kLeastBound, payments.slowest() * kCellBoundFactor);
   s_->folder.phase("disturbed");
   return {};
 }

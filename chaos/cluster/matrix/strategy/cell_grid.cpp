@@ -30,8 +30,8 @@ std::string cells_progress(std::span<const record::CellResult> cells, double ela
 
 }  // namespace
 
-CellGrid::CellGrid(MatrixReport report, std::filesystem::path folder, bool json)
-    : report_(std::move(report)), folder_(std::move(folder)), json_(json) {}
+CellGrid::CellGrid(MatrixReport report, std::filesystem::path folder, bool json_output)
+    : report_(std::move(report)), folder_(std::move(folder)), json_(json_output) {}
 
 void CellGrid::begin_cell(std::size_t cell) {
   line_.progress(cells_progress(report_.cells, elapsed_s()) + report_.cells[cell].id);
@@ -77,12 +77,12 @@ Status CellGrid::end_run(const Result<engine::RunEnd>& end) {
 Result<int> CellGrid::conclude() {
   line_.clear();
   report_.took_s = elapsed_s();
-  const std::string json = matrix_json(report_), heat_map = matrix_heat_map(report_);
-  const Status written = engine::write_files(
-      folder_,
-      {{"matrix.json", json}, {"junit.xml", matrix_junit(report_)}, {"heatmap.txt", heat_map}});
+  const std::string json_output = matrix_json(report_), heat_map = matrix_heat_map(report_);
+  const Status written = engine::write_files(folder_, {{"matrix.json", json_output},
+                                                       {"junit.xml", matrix_junit(report_)},
+                                                       {"heatmap.txt", heat_map}});
   if (!written) return written.error();
-  if (json_) std::cout << json << std::flush;
+  if (json_) std::cout << json_output << std::flush;
   std::cerr << "\n" << heat_map;
   print_summary();
   return report_.exit_code();

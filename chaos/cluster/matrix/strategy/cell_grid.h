@@ -18,7 +18,7 @@ namespace roulette::chaos::cluster {
 class CellGrid {
  public:
   // `report` lists the cells that are planned. `folder` exists.
-  CellGrid(MatrixReport report, std::filesystem::path folder, bool json);
+  CellGrid(MatrixReport report, std::filesystem::path folder, bool json_output);
 
   [[nodiscard]] MatrixReport& report() { return report_; }
   [[nodiscard]] const std::filesystem::path& folder() const { return folder_; }

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <string_view>
 
+#include "chaos/base/process/proc_files.h"
+
 namespace roulette::chaos::targets {
 namespace {
-
-constexpr std::size_t kContainerIdDigits = 64;
 
 // Every container runtime names a container's control group after its id.
 bool owns_client(const Incarnation& now, const tap::TapRoute& route) {

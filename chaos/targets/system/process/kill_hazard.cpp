@@ -19,8 +19,6 @@ namespace {
 using Words = std::vector<std::string>;
 using Names = std::initializer_list<std::string_view>;
 
-constexpr std::size_t kContainerIdDigits = 64;
-
 bool is_among(std::string_view word, Names names) {
   return std::find(names.begin(), names.end(), word) != names.end();
 }
@@ -37,7 +35,7 @@ Words command_line_of(pid_t pid) {
   return proc_lines(proc_folder(pid) / "cmdline", '\0');
 }
 
-std::string program_of(pid_t pid) {
+std::string program_name_of(pid_t pid) {
   const Words words = command_line_of(pid);
   return words.empty() ? "" : file_name(words.front());
 }
@@ -188,7 +186,7 @@ Hazards hazards_around(pid_t pid, const std::string& engine) {
     const auto found = std::find_if(all.begin(), all.end(),
                                     [at](const ProcessFacts& one) { return one.pid == at; });
     at = found == all.end() ? 0 : found->parent;
-    monitored = is_among(program_of(at), {"conmon", "systemd-nspawn"});
+    monitored = is_among(program_name_of(at), {"conmon", "systemd-nspawn"});
     if (monitored)
       append(out, hazards_of_command(command_line_of(at), "the monitor of its container", false));
   }
@@ -212,8 +210,8 @@ Hazards hazards_around(pid_t pid, const std::string& engine) {
 }
 
 bool is_engine_helper(pid_t pid) {
-  return is_among(program_of(pid), {"conmon", "catatonit", "podman", "slirp4netns", "pasta",
-                                    "aardvark-dns", "rootlessport", "fuse-overlayfs"});
+  return is_among(program_name_of(pid), {"conmon", "catatonit", "podman", "slirp4netns", "pasta",
+                                         "aardvark-dns", "rootlessport", "fuse-overlayfs"});
 }
 
 // /docker/ID, /system.slice/docker-ID.scope, /machine.slice/libpod-ID.scope, /kubepods/.../ID

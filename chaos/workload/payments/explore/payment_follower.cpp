@@ -14,7 +14,7 @@ namespace roulette::chaos::workload::payments {
 namespace {
 
 constexpr Duration kQuietWithoutStatus = milliseconds(1500);  // longer than the usual poll
-constexpr Duration kAskAgain = milliseconds(500);
+constexpr Duration kStatusPollInterval = milliseconds(500);
 constexpr Duration kAskUnpaid = seconds(3);
 
 class PaymentFollower final : public explore::Follower {
@@ -81,7 +81,7 @@ class PaymentFollower final : public explore::Follower {
     const auto is_final = [&] {
       if (loop_.now() < next_question) return false;
       const std::string state = run_.ask_state(key);
-      next_question = loop_.now() + kAskAgain;
+      next_question = loop_.now() + kStatusPollInterval;
       return state == "paid" || state == "failed";
     };
     run_.await_quiet(explore::kAfterAnswer * 3);
