@@ -23,26 +23,50 @@ target_link_libraries(roulette_chaos
   PRIVATE roulette_soft_ecdsa secp256k1 simdjson::simdjson utf8proc yaml-cpp CURL::libcurl
     OpenSSL::Crypto ZLIB::ZLIB ${NGHTTP2_LIBRARY} ${SODIUM_LIBRARY})
 
-add_executable(roulette)
+# The tool computes little, and -O1 compiles a fifth sooner. What does compute is in chaos_fast.
+add_library(chaos_fast OBJECT)
+add_library(chaos_commands OBJECT)
+foreach(target roulette_chaos chaos_fast chaos_commands)
+  target_link_libraries(${target} PRIVATE chaos_settings)
+endforeach()
+target_compile_options(roulette_chaos PRIVATE $<$<CONFIG:Release>:-O1>)
+target_compile_options(chaos_commands PRIVATE $<$<CONFIG:Release>:-O1>)
+target_link_libraries(chaos_commands PRIVATE roulette_etcd)
+target_sources(roulette_chaos PRIVATE $<TARGET_OBJECTS:chaos_fast>)
+
+add_executable(roulette $<TARGET_OBJECTS:chaos_commands>)
 target_link_libraries(roulette PRIVATE roulette_chaos ${ROULETTE_ALLOCATOR})
 
-# chaos_module([FAST] [COMMANDS] SOURCE...) compiles the calling folder as the target chaos_FOLDER.
-#   FAST      optimise fully. Other modules compute little, and -O1 compiles a fifth sooner.
-#   COMMANDS  each source registers its command (cli/command.h), so `roulette` links all of them.
+# chaos_module([FAST | COMMANDS] [UNIT name] SOURCE...) adds sources of the calling folder.
+#   FAST      They are optimised fully.
+#   COMMANDS  Each registers its command (cli/command.h), so `roulette` links all of them.
+#   UNIT      Their unit in a unity build (tools/unity.cmake), if not that of their top folder. A
+#             unit of 7,000 lines takes about 2 GB in the compiler.
+# Checkers are edited often, so the sources of a judge/ folder form small units.
 function(chaos_module)
-  cmake_parse_arguments(MODULE "FAST;COMMANDS" "" "" ${ARGN})
-  file(RELATIVE_PATH name ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
-  string(REPLACE / _ name ${name})
-  add_library(${name} OBJECT ${MODULE_UNPARSED_ARGUMENTS})
-  target_link_libraries(${name} PRIVATE chaos_settings)
-  if(NOT MODULE_FAST)
-    target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>)
+  cmake_parse_arguments(MODULE "FAST;COMMANDS" UNIT "" ${ARGN})
+  set(target roulette_chaos)
+  if(MODULE_FAST)
+    set(target chaos_fast)
+  elseif(MODULE_COMMANDS)
+    set(target chaos_commands)
+    set(MODULE_UNIT commands)
   endif()
-  if(MODULE_COMMANDS)
-    target_sources(roulette PRIVATE $<TARGET_OBJECTS:${name}>)
-  else()
-    target_sources(roulette_chaos PRIVATE $<TARGET_OBJECTS:${name}>)
+  file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR}/chaos ${CMAKE_CURRENT_SOURCE_DIR})
+  if(NOT MODULE_UNIT)
+    string(REGEX MATCH "^[a-z]+" MODULE_UNIT ${folder})
   endif()
+  set(checkers 0)
+  foreach(source ${MODULE_UNPARSED_ARGUMENTS})
+    set(unit ${MODULE_UNIT})
+    if("${folder}/${source}" MATCHES "(^|/)judge/")
+      math(EXPR batch "${checkers} / 7")
+      math(EXPR checkers "${checkers} + 1")
+      string(MAKE_C_IDENTIFIER "${folder}_checkers_${batch}" unit)
+    endif()
+    target_sources(${target} PRIVATE ${source})
+    set_source_files_properties(${source} TARGET_DIRECTORY ${target} PROPERTIES UNITY_GROUP ${unit})
+  endforeach()
 endfunction()
 
 # chaos_embed(kName FILE) makes the text of FILE the constant embedded::kName. Its header is
@@ -63,7 +87,7 @@ inline constexpr char @constant@[] = R"EMBEDDED(@text@)EMBEDDED";
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
 endfunction()
 
-chaos_module(registry.cpp)
+chaos_module(UNIT experiment registry.cpp)
 add_subdirectory(base/attestation)
 add_subdirectory(base/files)
 add_subdirectory(base/http)

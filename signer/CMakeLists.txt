@@ -42,6 +42,6 @@ target_link_libraries(roulette-signer PRIVATE
   roulette_runtime roulette_group_file roulette_clients_file roulette_passphrase
   nlohmann_json::nlohmann_json)
 
-# These look at a secret's bytes; the others only hand it on (tools/together.cmake).
+# These look at a secret's bytes; the others only hand it on (tools/unity.cmake).
 set_source_files_properties(app/key_material.cpp token/module.cpp token/token.cpp
-  PROPERTIES ROULETTE_ALONE TRUE)
+  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -5,13 +5,13 @@
 # sanitizers have presets of their own.
 set -euo pipefail
 
-# The heaviest groups of sources take 1.4 GB each in the compiler, so memory bounds the jobs as well
+# The heaviest units of sources take 2 GB each in the compiler, so memory bounds the jobs as well
 # as cores do.
 build_jobs() {
   local cores memory_mb jobs
   cores=$(nproc)
   memory_mb=$(($(sed -n 's/^MemAvailable: *\([0-9]*\) kB$/\1/p' /proc/meminfo) / 1024))
-  jobs=$((memory_mb / 1500))
+  jobs=$((memory_mb / 2000))
   [ "$jobs" -lt "$cores" ] || jobs=$cores
   [ "$jobs" -ge 1 ] || jobs=1
   echo "$jobs"

@@ -53,16 +53,15 @@ def content_hash(path: Path) -> str:
 
 
 def compile_flags(build: Path) -> dict[Path, list[str]]:
-    """The macros and include folders of each source. One that is compiled in a group
-    (tools/together.cmake) has those of its group."""
+    """The macros and include folders of each source. One that is compiled in a unit
+    (tools/unity.cmake) has those of its unit."""
     found: dict[Path, list[str]] = {}
     for entry in json.loads((build / "compile_commands.json").read_text(encoding="utf-8")):
         file = Path(entry["directory"], entry["file"])
         words = shlex.split(entry["command"].replace(" -isystem ", " -isystem"))
         flags = [word for word in words if word.startswith(("-D", "-I", "-isystem"))]
-        if file.parent == build / "generated/together":
-            members = OWN_INCLUDE.findall(file.read_text(encoding="utf-8"))
-            files = [ROOT / name for name in members if name.endswith(".cpp")]
+        if file.parent.name == "Unity":
+            files = [Path(name) for name in OWN_INCLUDE.findall(file.read_text(encoding="utf-8"))]
         else:
             files = [] if file.is_relative_to(build) else [file]
         for source in files:

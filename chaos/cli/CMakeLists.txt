@@ -4,5 +4,7 @@ chaos_module(COMMANDS agent.cpp bundle.cpp canary.cpp clean.cpp command.cpp comp
   govern.cpp help.cpp import.cpp init.cpp judge.cpp key.cpp lever.cpp main.cpp man.cpp node.cpp
   postmortem.cpp programme.cpp report.cpp run.cpp serve.cpp setup.cpp tap.cpp verify.cpp
   version.cpp)
-set_source_files_properties(doctor.cpp PROPERTIES
+set_source_files_properties(doctor.cpp TARGET_DIRECTORY chaos_commands PROPERTIES
   COMPILE_DEFINITIONS ROULETTE_SECP256K1_VERSION="${SECP256K1_VERSION}")
+set_source_files_properties(main.cpp TARGET_DIRECTORY chaos_commands
+  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # CLI11 is slow to compile

@@ -8,4 +8,5 @@ chaos_module(attached.cpp bundle.cpp bundle_files.cpp bundle_writer.cpp control_
   controls.cpp event_chain.cpp known_faults.cpp seal.cpp statement.cpp tested.cpp
   unpacked_records.cpp ustar.cpp verify.cpp view_chaos_toolkit.cpp view_junit.cpp view_oscal.cpp
   view_report.cpp view_times.cpp views.cpp)
-set_source_files_properties(event_chain.cpp PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2>)
+set_source_files_properties(event_chain.cpp TARGET_DIRECTORY roulette_chaos
+  PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2>)

@@ -36,7 +36,8 @@ add_library(roulette_runtime STATIC
   tls_transport.cpp
   traffic.cpp)
 # It cannot be in one group with http_client.cpp, and that one shares Beast with http_server.cpp.
-set_source_files_properties(grpc_client.cpp PROPERTIES ROULETTE_ALONE TRUE)
+set_source_files_properties(grpc_client.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(asio_build.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # Asio itself
 target_compile_definitions(roulette_runtime PRIVATE
   BOOST_ASIO_SEPARATE_COMPILATION)
 target_link_libraries(roulette_runtime

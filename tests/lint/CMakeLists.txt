@@ -21,10 +21,10 @@ lint_test("lint: the usual linters report what is planted, in new files only"
 lint_test("lint: no changed file escapes the record of clang-tidy"
   ${CMAKE_CURRENT_SOURCE_DIR}/linters_test.py
   Linters.test_no_changed_file_escapes_the_record_of_clang_tidy)
-lint_test("lint: sources that could take each other's names are compiled apart"
-  ${CMAKE_CURRENT_SOURCE_DIR}/source_groups_test.py SLOW)
-lint_test("lint: the daemons and common/ are compiled from their sources as written"
-  ${CMAKE_CURRENT_SOURCE_DIR}/as_written_test.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
+if(ROULETTE_GROUPS)
+  lint_test("lint: no two sources of a unit share a private function, and secrets are in no unit"
+    ${CMAKE_CURRENT_SOURCE_DIR}/unity_test.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
+endif()
 lint_test("lint: the manual's links and source paths exist"
   ${CMAKE_CURRENT_SOURCE_DIR}/links_test.py)
 lint_test("lint: every finding has a template that fits its arguments"

@@ -5,4 +5,3 @@ chaos_module(api_payer.cpp binaries.cpp binary_flags.cpp ceremony.cpp cluster.cp
   guest_signer.cpp health_watch.cpp key_backup.cpp own_command.cpp reconciliation.cpp relay.cpp
   relay_link.cpp remote_etcd.cpp restoration.cpp run_identity.cpp session.cpp session_watch.cpp
   soft_token.cpp supervisor.cpp supervisor_metrics.cpp token_command.cpp vouching.cpp)
-target_link_libraries(chaos_cluster_target PRIVATE roulette_etcd)

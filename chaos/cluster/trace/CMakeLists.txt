@@ -1,2 +1,2 @@
 # Exports the withdrawals of a run as OpenTelemetry traces.
-chaos_module(otlp.cpp)
+chaos_module(UNIT cluster_operation otlp.cpp)

@@ -1,3 +1,3 @@
 # Parts in Docker or Podman containers.
 chaos_embed(kContainerSchema schema.json)
-chaos_module(plug_in.cpp)
+chaos_module(UNIT target_kinds plug_in.cpp)

@@ -6,4 +6,4 @@ configure_file(report_style.h.in
   ${CMAKE_BINARY_DIR}/generated/chaos/view/exploration/report_style.h @ONLY)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${style} report.css)
 
-chaos_module(view_html.cpp view_junit.cpp view_text.cpp)
+chaos_module(UNIT explore view_html.cpp view_junit.cpp view_text.cpp)

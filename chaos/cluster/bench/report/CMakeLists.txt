@@ -1,2 +1,2 @@
 # Runs the benchmarks and writes their tables and JSON.
-chaos_module(load_report.cpp report.cpp)
+chaos_module(UNIT cluster_series load_report.cpp report.cpp)

@@ -1,2 +1,2 @@
 # The kill matrix on real processes.
-chaos_module(cell_payments.cpp cell_run.cpp matrix_cluster.cpp stranger.cpp)
+chaos_module(UNIT cluster_series cell_payments.cpp cell_run.cpp matrix_cluster.cpp stranger.cpp)

@@ -1,2 +1,2 @@
 # `roulette matrix`: every cell of the kill matrix, live or simulated.
-chaos_module(cell_grid.cpp matrix_sim.cpp matrix_strategy.cpp)
+chaos_module(UNIT cluster_series cell_grid.cpp matrix_sim.cpp matrix_strategy.cpp)
