@@ -3,8 +3,8 @@
 
 namespace roulette {
 
-Error not_sent_error(const std::string& why) {
-  return {ErrorKind::Network, "not sent: " + why, true};
+Error not_sent_error(const std::string& why, NetworkCause cause) {
+  return {ErrorKind::Network, "not sent: " + why, true, cause};
 }
 
 int exit_code(ErrorKind kind) noexcept {

@@ -26,19 +26,33 @@ enum class ErrorKind {
   Internal,   // our own bug or a broken environment: 70
 };
 
+// Where a connection failed, for the callers that need to know.
+enum class NetworkCause : unsigned char {
+  Other,
+  Connect,   // no connection was established
+  Transfer,  // reading or writing failed on an established connection
+  NoGrpc,    // the peer accepts connections and serves no gRPC, or died just then
+};
+
 struct Error {
   ErrorKind kind = ErrorKind::Internal;
   std::string message;
-  bool not_sent = false;  // no byte of a request has left, so its server cannot have acted on it
+  bool not_sent = false;  // the server has certainly not begun with the request
+  NetworkCause cause = NetworkCause::Other;
 
-  // The same error with "context: " before its message, and without `not_sent`.
+  // The same error with "context: " before its message, and without `not_sent` and `cause`.
   [[nodiscard]] Error with_context(const std::string& context) const {
     return Error{kind, context + ": " + message};
   }
+  // The same error with `remark` after its message.
+  [[nodiscard]] Error with_remark(const std::string& remark) const {
+    return Error{kind, message + remark, not_sent, cause};
+  }
 };
 
-// The error of a request of which no byte has left.
-[[nodiscard]] Error not_sent_error(const std::string& why);
+// The error of a request of which no byte has left, or which its server declined to begin.
+[[nodiscard]] Error not_sent_error(const std::string& why,
+                                   NetworkCause cause = NetworkCause::Other);
 
 // 64 for Usage, 2 for Preflight, 70 for everything else.
 [[nodiscard]] int exit_code(ErrorKind kind) noexcept;

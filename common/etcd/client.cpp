@@ -56,7 +56,7 @@ template <>
 constexpr Method kMethod<WatchRequest> = {"/etcdserverpb.Watch/Watch", "/v3/watch"};
 
 Error explained(const Error& error) {
-  return {error.kind, error.message + remedy_of(0, error.message)};
+  return error.with_remark(remedy_of(0, error.message));
 }
 
 Error refusal(int status, std::string body) {
@@ -131,7 +131,7 @@ void Client::State::ask(const Request& request, Duration deadline, Callback<Requ
              done = std::move(done)](const Result<std::string>& answer) {
               if (answer) return done(decoded<Answer>(*answer));
               const auto self = weak.lock();
-              if (!self || !runtime::GrpcClient::no_grpc(answer.error()))
+              if (!self || answer.error().cause != NetworkCause::NoGrpc)
                 return done(explained(answer.error()));
               Request again;
               ROULETTE_ASSERT(again.ParseFromString(*bytes));
@@ -196,10 +196,6 @@ bool Client::denied(const Error& error) {
          error.message.find("etcdserver: permission denied") != std::string::npos;
 }
 
-bool Client::not_sent(const Error& error) {
-  return runtime::GrpcClient::not_sent(error);
-}
-
 // ---- watching ----
 
 struct Watch::State : std::enable_shared_from_this<Watch::State> {
@@ -237,7 +233,7 @@ void Watch::State::start(Client::State& by) {
     const auto self = weak.lock();
     if (!self) return;
     const auto owner = self->client.lock();
-    if (status || !owner || !runtime::GrpcClient::no_grpc(status.error()))
+    if (status || !owner || status.error().cause != NetworkCause::NoGrpc)
       return self->end(status ? Status() : Status(explained(status.error())));
     owner->take_gateway();
     self->start_at_gateway(*owner);

@@ -51,8 +51,8 @@ class Watch {
 class Client {
  public:
   using Options = runtime::GrpcClient::Options;
-  // Refused: the member's own word, in its words. Network: see not_sent(). Corrupt: no answer of
-  // etcd's.
+  // Refused: the member's own word, in its words. Network: see Error::not_sent. Corrupt: no answer
+  // of etcd's.
   template <class Request>
   using Callback = std::function<void(Result<typename AnswerOf<Request>::Type>)>;
 
@@ -77,8 +77,6 @@ class Client {
   [[nodiscard]] std::unique_ptr<Watch> watch(const WatchRequest& request, Duration deadline,
                                              WatchCallbacks callbacks);
 
-  // The member has certainly not begun with it.
-  [[nodiscard]] static bool not_sent(const Error& error);
   // The member knows our user, whose roles do not allow the call.
   [[nodiscard]] static bool denied(const Error& error);
 

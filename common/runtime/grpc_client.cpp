@@ -37,7 +37,6 @@ namespace {
 namespace asio = boost::asio;
 using boost::system::error_code;
 
-constexpr std::string_view kNoGrpc = "not sent: it serves no gRPC";
 constexpr std::string_view kProtocols = "\x02h2\x08http/1.1";  // ALPN's wire format
 constexpr std::size_t kPrefixBytes = 5;  // of a message: whether compressed, and its length
 constexpr std::size_t kReadBytes = 64 * 1024;
@@ -53,6 +52,10 @@ constexpr std::array<const char*, 17> kStatusNames = {
     "NOT_FOUND", "ALREADY_EXISTS", "PERMISSION_DENIED", "RESOURCE_EXHAUSTED", "FAILED_PRECONDITION",
     "ABORTED",   "OUT_OF_RANGE",   "UNIMPLEMENTED",     "INTERNAL",           "UNAVAILABLE",
     "DATA_LOSS", "UNAUTHENTICATED"};
+
+Error no_grpc_error() {
+  return not_sent_error("it serves no gRPC", NetworkCause::NoGrpc);
+}
 
 std::string with_prefix(const std::string& message) {
   const auto size = static_cast<std::uint32_t>(message.size());
@@ -109,11 +112,11 @@ Status Call::outcome(std::uint32_t reset) const {
   if (!grpc_status.empty())
     return Error{ErrorKind::Refused, grpc_message + " (" + status_name(grpc_status) + ")"};
   if (reset == NGHTTP2_REFUSED_STREAM || !sent)
-    return network_error(std::string(kNotSent) + "the server takes no more calls here");
+    return not_sent_error("the server takes no more calls here");
   if (reset != NGHTTP2_NO_ERROR)
     return network_error(std::string("reset: ") + nghttp2_http2_strerror(reset));
   // Nobody serves the method there: of etcd, its gateway under TLS.
-  if (http_status == "404") return network_error(std::string(kNoGrpc));
+  if (http_status == "404") return no_grpc_error();
   return network_error("HTTP " + http_status + " and no gRPC status");
 }
 
@@ -337,7 +340,7 @@ struct GrpcClient::State : std::enable_shared_from_this<GrpcClient::State> {
   void on_read(const ConnectionPtr& c, std::size_t size);
   void flush(const ConnectionPtr& c);
   void hand_on(const ConnectionPtr& c);
-  void lost(const ConnectionPtr& c, const std::string& why);
+  void lost(const ConnectionPtr& c, const Error& failure);
   void close(const ConnectionPtr& c);
   void close_if_done(const ConnectionPtr& c);
   void on_deadline(const CallPtr& call);
@@ -405,8 +408,8 @@ ConnectionPtr GrpcClient::State::dial() {
 }
 
 void GrpcClient::State::on_connected(const ConnectionPtr& c, bool connected) {
-  if (!connected) return lost(c, c->link.why());
-  if (options.tls && c->link.protocol() != "h2") return lost(c, std::string(kNoGrpc));
+  if (!connected) return lost(c, c->link.connect_error());
+  if (options.tls && c->link.protocol() != "h2") return lost(c, no_grpc_error());
   c->greet();
   flush(c);
   read(c);
@@ -446,8 +449,8 @@ void GrpcClient::State::read(const ConnectionPtr& c) {
     if (!c->open) return;
     // Under TLS both have agreed on HTTP/2 before.
     const bool speaks_it = c->greeted || self->options.tls != nullptr;
-    if (error)
-      return self->lost(c, speaks_it ? "read: " + c->link.why(error) : std::string(kNoGrpc));
+    if (error && !speaks_it) return self->lost(c, no_grpc_error());
+    if (error) return self->lost(c, transfer_error("read: " + c->link.why(error)));
     self->on_read(c, size);
   });
 }
@@ -459,7 +462,8 @@ void GrpcClient::State::on_read(const ConnectionPtr& c, std::size_t size) {
   hand_on(c);
   if (!c->open) return;
   if (taken < 0) {
-    return lost(c, std::string("read: ") + nghttp2_strerror(static_cast<int>(taken)));
+    return lost(c,
+                transfer_error(std::string("read: ") + nghttp2_strerror(static_cast<int>(taken))));
   }
   if (c->greeted && !was_greeted) on_greeted(c);
   if (c->greeted)
@@ -474,7 +478,8 @@ void GrpcClient::State::close_if_done(const ConnectionPtr& c) {
   if (c->retired && c->unused() && c != spare) return close(c);
   // It broke HTTP/2's rules, and nghttp2 has ended the session.
   if (nghttp2_session_want_read(c->session.get()) == 0)
-    lost(c, c->greeted ? "read: the server does not speak HTTP/2" : std::string(kNoGrpc));
+    lost(c,
+         c->greeted ? transfer_error("read: the server does not speak HTTP/2") : no_grpc_error());
 }
 
 // One write for everything that is ready; what comes meanwhile goes with the next one.
@@ -495,7 +500,8 @@ void GrpcClient::State::flush(const ConnectionPtr& c) {
                     [self = shared_from_this(), c](const error_code& error, std::size_t) {
                       if (!c->open) return;
                       c->writing = false;
-                      if (error) return self->lost(c, "write: " + c->link.why(error));
+                      if (error)
+                        return self->lost(c, transfer_error("write: " + c->link.why(error)));
                       self->flush(c);
                       self->close_if_done(c);
                     });
@@ -513,16 +519,14 @@ void GrpcClient::State::hand_on(const ConnectionPtr& c) {
   }
 }
 
-void GrpcClient::State::lost(const ConnectionPtr& c, const std::string& why) {
+void GrpcClient::State::lost(const ConnectionPtr& c, const Error& failure) {
   c->retired = true;  // whoever hears of it may call again
-  if (c == spare && why == kNoGrpc) spare_found_no_grpc = true;
+  if (c == spare && failure.cause == NetworkCause::NoGrpc) spare_found_no_grpc = true;
   hand_on(c);
   std::vector<CallPtr> calls = std::exchange(c->waiting, {});
   for (const auto& [stream, call] : std::exchange(c->calls, {})) calls.push_back(call);
   close(c);
-  const bool told = why.starts_with(kNotSent);
-  for (const CallPtr& call : calls)
-    finish(call, network_error((call->sent || told ? "" : std::string(kNotSent)) + why));
+  for (const CallPtr& call : calls) finish(call, call_error(failure, call->sent));
 }
 
 void GrpcClient::State::close(const ConnectionPtr& c) {
@@ -566,8 +570,8 @@ void GrpcClient::State::give_up(const CallPtr& call, bool in_vain) {
 void GrpcClient::State::on_deadline(const CallPtr& call) {
   give_up(call, true);
   if (call->stream == 0 && std::exchange(spare_found_no_grpc, false))
-    return finish(call, network_error(std::string(kNoGrpc)));
-  finish(call, network_error((call->sent ? "" : std::string(kNotSent)) + "deadline passed"));
+    return finish(call, no_grpc_error());
+  finish(call, call_error(network_error("deadline passed"), call->sent));
 }
 
 void GrpcClient::State::finish(const CallPtr& call, const Status& end) {
@@ -623,14 +627,6 @@ GrpcStream::~GrpcStream() {
   state_->call->timer.cancel();
   const auto client = state_->client.lock();
   if (client) client->give_up(state_->call, false);
-}
-
-bool GrpcClient::not_sent(const Error& error) {
-  return error.kind == ErrorKind::Network && error.message.starts_with(kNotSent);
-}
-
-bool GrpcClient::no_grpc(const Error& error) {
-  return error.message == kNoGrpc;
 }
 
 }  // namespace roulette::runtime

@@ -49,7 +49,7 @@ class GrpcClient {
   GrpcClient& operator=(const GrpcClient&) = delete;
 
   // `method`: "/package.Service/Method". The server's own refusals are ErrorKind::Refused with its
-  // words and the status' name; all else is ErrorKind::Network, see not_sent() and no_grpc().
+  // words and the status' name; all else is ErrorKind::Network, with `not_sent` and `cause`.
   using Callback = std::function<void(Result<std::string> message)>;
   void call(const std::string& method, const std::string& message, Duration deadline,
             Callback done);
@@ -62,11 +62,6 @@ class GrpcClient {
   [[nodiscard]] std::unique_ptr<GrpcStream> stream(const std::string& method,
                                                    const std::string& message, Duration deadline,
                                                    StreamCallbacks callbacks);
-
-  // The server has certainly not begun with it.
-  [[nodiscard]] static bool not_sent(const Error& error);
-  // Somebody takes connections there and serves no gRPC, or died just then: not sent, either.
-  [[nodiscard]] static bool no_grpc(const Error& error);
 
  private:
   friend class GrpcStream;

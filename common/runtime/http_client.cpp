@@ -118,7 +118,7 @@ struct HttpClient::State : std::enable_shared_from_this<HttpClient::State> {
   void on_response(const ConnectionPtr& c, const error_code& error);
   void release(const ConnectionPtr& c);
   void drop(const ConnectionPtr& c);
-  void fail(const ConnectionPtr& c, const std::string& what);
+  void fail(const ConnectionPtr& c, const Error& failure);
   void on_deadline(const CallPtr& call);
   void start_next();
   void shut();
@@ -153,7 +153,7 @@ void HttpClient::State::dial(CallPtr call) {
   c->link.connect(endpoint, options.tls, host_of(options),
                   [self = shared_from_this(), c](bool connected) {
                     if (!c->open) return;
-                    if (!connected) return self->fail(c, c->link.why());
+                    if (!connected) return self->fail(c, c->link.connect_error());
                     self->send(c);
                   });
 }
@@ -171,7 +171,7 @@ void HttpClient::State::on_written(const ConnectionPtr& c, const error_code& err
                                    std::size_t bytes) {
   if (error) {
     if (bytes == 0) c->call->sent = false;
-    return fail(c, "write: " + c->link.why(error));
+    return fail(c, transfer_error("write: " + c->link.why(error)));
   }
   read_response(c);
 }
@@ -188,7 +188,7 @@ void HttpClient::State::read_response(const ConnectionPtr& c) {
 }
 
 void HttpClient::State::on_response(const ConnectionPtr& c, const error_code& error) {
-  if (error) return fail(c, "read: " + c->link.why(error));
+  if (error) return fail(c, transfer_error("read: " + c->link.why(error)));
   if (is_interim(*c->parser)) return read_response(c);
   HttpResponse response = header_of(c->parser->get());
   response.body = std::move(c->parser->get().body());
@@ -213,12 +213,12 @@ void HttpClient::State::drop(const ConnectionPtr& c) {
   connections.erase(c);
 }
 
-void HttpClient::State::fail(const ConnectionPtr& c, const std::string& what) {
+void HttpClient::State::fail(const ConnectionPtr& c, const Error& failure) {
   const CallPtr call = std::move(c->call);
   c->call.reset();
   drop(c);
   const auto alive = shared_from_this();
-  finish(call, call->sent ? network_error(what) : not_sent_error(what));
+  finish(call, call_error(failure, call->sent));
   start_next();
 }
 
@@ -229,7 +229,7 @@ void HttpClient::State::on_deadline(const CallPtr& call) {
     return finish(call, not_sent_error("deadline passed while queued"));
   }
   for (const ConnectionPtr& c : connections) {
-    if (c->call == call) return fail(ConnectionPtr(c), "deadline passed");
+    if (c->call == call) return fail(ConnectionPtr(c), network_error("deadline passed"));
   }
 }
 
@@ -324,8 +324,7 @@ void HttpStream::State::connect(const tcp::endpoint& endpoint,
   link.connect(endpoint, options.tls, host_of(options),
                [self = shared_from_this()](bool connected) {
                  if (!self->open) return;
-                 if (!connected)
-                   return self->end(not_sent_error(self->link.why()));
+                 if (!connected) return self->end(self->link.connect_error());
                  self->send();
                });
 }

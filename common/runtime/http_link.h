@@ -23,10 +23,18 @@
 
 namespace roulette::runtime {
 
-// Begins the message of an error after which no byte of the request has left.
-inline constexpr std::string_view kNotSent = "not sent: ";
+inline Error network_error(std::string message, NetworkCause cause = NetworkCause::Other) {
+  return {ErrorKind::Network, std::move(message), false, cause};
+}
 
-inline Error network_error(std::string message) { return {ErrorKind::Network, std::move(message)}; }
+inline Error transfer_error(std::string message) {
+  return network_error(std::move(message), NetworkCause::Transfer);
+}
+
+// How a failure of its connection ends a call. `sent`: a byte of the call may have left.
+inline Error call_error(const Error& failure, bool sent) {
+  return sent || failure.not_sent ? failure : not_sent_error(failure.message, failure.cause);
+}
 
 template <class Options>
 const std::string& host_of(const Options& options) {
@@ -45,7 +53,7 @@ class HttpLink {
   explicit HttpLink(boost::asio::io_context& io) : socket_(io.get_executor()) {}
 
   // Connects and, with a context, shakes hands as a client of `host` that offers `protocols`
-  // (tls_client.h). On an error why() has it.
+  // (tls_client.h). On an error connect_error() has it.
   void connect(const boost::asio::ip::tcp::endpoint& endpoint,
                std::shared_ptr<const TlsClientContext> tls, const std::string& host,
                std::function<void(bool connected)> done, std::string_view protocols = {});
@@ -56,7 +64,10 @@ class HttpLink {
   [[nodiscard]] bool closed();
   // Of an operation that ended with `error`: the words for it.
   [[nodiscard]] std::string why(const ErrorCode& error) const;
-  [[nodiscard]] const std::string& why() const { return why_; }
+  // There is a TLS session only once the socket is connected.
+  [[nodiscard]] Error connect_error() const {
+    return not_sent_error(why_, tls_ ? NetworkCause::Other : NetworkCause::Connect);
+  }
   // By ALPN; empty: nobody chose.
   [[nodiscard]] std::string_view protocol() const {
     return tls_ ? tls_->protocol() : std::string_view();

@@ -40,6 +40,8 @@ using wire::ReadinessChanged;
 using wire::ShutdownRequested;
 
 inline constexpr std::uint64_t kSnapshotBytesPerInterval = 4 << 20;
+// Begins the reason of ReadinessChanged when the log was trimmed and every snapshot was refused.
+inline constexpr char kNoUsableSnapshot[] = "no usable snapshot";
 
 struct LedgerConfig {
   LedgerId id;

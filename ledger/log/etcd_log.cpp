@@ -168,10 +168,9 @@ void EtcdLog::State::ask_member(std::size_t tries_left, std::shared_ptr<const Re
     };
     if (!says(kNoSpace) && !says(kCompacted)) self->leave_member(asked);
     self->tell(asked, error.message);
-    if (tries_left > 1 && etcd_api::Client::not_sent(error))
+    if (tries_left > 1 && error.not_sent)
       return self->ask_member(tries_left - 1, request, deadline, done);
-    // "not sent" stays in front.
-    done(Error{error.kind, error.message + " (" + self->url_of(asked) + ")"});
+    done(error.with_remark(" (" + self->url_of(asked) + ")"));
   };
   clients[asked]->ask(*request, deadline, std::move(on_answer));
 }
@@ -386,7 +385,7 @@ void EtcdLog::propose(const std::vector<wire::Command>& batch, ProposeCallback d
               if (!self) return;
               if (!answer) {
                 // Nothing left this process, so nothing can be in the log.
-                const bool unsent = etcd_api::Client::not_sent(answer.error());
+                const bool unsent = answer.error().not_sent;
                 if (answer.error().message.find(kNoSpace) != std::string::npos) {
                   ++self->counters.no_space;
                   return done(ProposeOutcome::NoSpace);

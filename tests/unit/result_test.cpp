@@ -35,3 +35,12 @@ TEST_CASE("a result owns its value exactly once through copies, moves and assign
   }
   CHECK(value.use_count() == 1);
 }
+
+TEST_CASE("a remark keeps what is known of a request, and a context drops it") {
+  const Error error = roulette::not_sent_error("refused", roulette::NetworkCause::Connect);
+  const Error remarked = error.with_remark(" (member 1)");
+  CHECK(remarked.message == "not sent: refused (member 1)");
+  CHECK(remarked.not_sent);
+  CHECK(remarked.cause == roulette::NetworkCause::Connect);
+  CHECK_FALSE(error.with_context("step 2").not_sent);
+}

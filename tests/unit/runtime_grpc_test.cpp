@@ -235,7 +235,7 @@ TEST_CASE("a gRPC server's refusal is told in its words, with the status' name")
   REQUIRE_FALSE(answer.ok());
   CHECK(answer.error().kind == ErrorKind::Refused);
   CHECK(answer.error().message == "no space: 100%, %zz (RESOURCE_EXHAUSTED)");
-  CHECK_FALSE(GrpcClient::not_sent(answer.error()));
+  CHECK_FALSE(answer.error().not_sent);
 }
 
 TEST_CASE("a gRPC call that no server has begun with is told as such") {
@@ -245,8 +245,9 @@ TEST_CASE("a gRPC call that no server has begun with is told as such") {
     Caller caller(port->front());
     const auto answer = caller.call("x");
     REQUIRE_FALSE(answer.ok());
-    CHECK(GrpcClient::not_sent(answer.error()));
-    CHECK_FALSE(GrpcClient::no_grpc(answer.error()));
+    CHECK(answer.error().not_sent);
+    CHECK(answer.error().cause == NetworkCause::Connect);
+    CHECK(answer.error().message.starts_with("not sent: connect: "));
   }
   SECTION("the server says farewell first: the next call has a connection of its own") {
     GrpcServer server([](Talk& talk, std::int32_t id, int connection) {
@@ -256,7 +257,7 @@ TEST_CASE("a gRPC call that no server has begun with is told as such") {
     Caller caller(server.port());
     const auto answer = caller.call("x");
     REQUIRE_FALSE(answer.ok());
-    CHECK(GrpcClient::not_sent(answer.error()));
+    CHECK(answer.error().not_sent);
     CHECK(caller.call("y").ok());
     CHECK(server.connections == 2);
   }
@@ -265,7 +266,7 @@ TEST_CASE("a gRPC call that no server has begun with is told as such") {
     Caller caller(server.port());
     const auto answer = caller.call("x");
     REQUIRE_FALSE(answer.ok());
-    CHECK(GrpcClient::no_grpc(answer.error()));
+    CHECK(answer.error().cause == NetworkCause::NoGrpc);
   }
   SECTION("it speaks HTTP/1.1 alone") {
     EventLoop loop;
@@ -284,8 +285,8 @@ TEST_CASE("a gRPC call that no server has begun with is told as such") {
                 [&answer](Result<std::string> given) { answer = std::move(given); });
     REQUIRE(loop.run_until([&] { return answer.has_value(); }, kGrpcTimeout));
     REQUIRE_FALSE(answer->ok());
-    CHECK(GrpcClient::no_grpc(answer->error()));
-    CHECK(GrpcClient::not_sent(answer->error()));
+    CHECK(answer->error().cause == NetworkCause::NoGrpc);
+    CHECK(answer->error().not_sent);
     CHECK(asked == 0);
   }
 }
@@ -297,7 +298,8 @@ TEST_CASE("a gRPC call whose outcome nobody knows is never told as not sent") {
     const auto answer = caller.call("x");
     REQUIRE_FALSE(answer.ok());
     CHECK(answer.error().kind == ErrorKind::Network);
-    CHECK_FALSE(GrpcClient::not_sent(answer.error()));
+    CHECK(answer.error().cause == NetworkCause::Transfer);
+    CHECK_FALSE(answer.error().not_sent);
   }
   SECTION("it is silent: the next call does not wait for the same connection") {
     std::atomic<bool> stands = true;
@@ -349,7 +351,7 @@ TEST_CASE("what is no gRPC answer is refused by name") {
     const auto answer = caller.call("x");
     REQUIRE_FALSE(answer.ok());
     CHECK(answer.error().message.find(c.words) != std::string::npos);
-    CHECK_FALSE(GrpcClient::not_sent(answer.error()));
+    CHECK_FALSE(answer.error().not_sent);
   }
 }
 

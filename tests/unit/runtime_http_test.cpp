@@ -557,6 +557,7 @@ TEST_CASE("a refused connection is reported as not sent") {
   REQUIRE(loop.run_until([&] { return answer.has_value(); }, kPatience));
   REQUIRE_FALSE(answer->ok());
   CHECK(answer->error().kind == ErrorKind::Network);
+  CHECK(answer->error().cause == NetworkCause::Connect);
   CHECK(HttpClient::not_sent(answer->error()));
 }
 

@@ -93,7 +93,7 @@ Status reached(runtime::EventLoop& loop, const conform::Files& files, const fs::
       loop, files, files.coordinator(),
       process != nullptr ? conform::kStartTimeout : conform::kAnswerTimeout,
       [process] { return process != nullptr && !process->runs(); });
-  if (talk || talk.error().message.find("cannot be reached") == std::string::npos) return {};
+  if (talk || talk.error().cause != NetworkCause::Connect) return {};
   std::ifstream log(folder / "signer.log");
   std::string last;
   for (std::string line; std::getline(log, line);)

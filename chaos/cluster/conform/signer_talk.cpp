@@ -60,7 +60,8 @@ Result<std::unique_ptr<SignerTalk>> SignerTalk::open(runtime::EventLoop& loop, c
     return Error{ErrorKind::Preflight,
                  "the signer at " + files.host + ":" + std::to_string(files.port) +
                      (s->open_ ? " does not send its greeting and status" : " cannot be reached") +
-                     (s->why_.empty() ? "" : ": " + s->why_)};
+                     (s->why_.empty() ? "" : ": " + s->why_),
+                 false, s->open_ ? NetworkCause::Other : NetworkCause::Connect};
   s->first_ = *status;
   s->inbox_.pop_front();
   return talk;

@@ -23,8 +23,8 @@ inline constexpr Duration kStartTimeout = seconds(30);
 
 class SignerTalk {
  public:
-  // Connects and greets, until the signer's first status is there. Preflight: it is not.
-  // It stops waiting when `give_up` says so.
+  // Connects and greets, until the signer's first status is there. Preflight: it is not; the
+  // cause is Connect if no connection is open. It stops waiting when `give_up` says so.
   [[nodiscard]] static Result<std::unique_ptr<SignerTalk>> open(
       runtime::EventLoop& loop, const Files& files, const runtime::TlsIdentity& caller,
       Duration timeout = kAnswerTimeout, const std::function<bool()>& give_up = {});

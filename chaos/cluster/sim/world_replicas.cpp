@@ -13,11 +13,6 @@
 #include "chaos/cluster/sim/world_witness.h"
 
 namespace roulette::chaos::cluster::sim {
-namespace {
-
-constexpr std::string_view kNoSnapshot = "no usable snapshot";
-
-}  // namespace
 
 void ReplicaHost::start(SimLedger& process) {
   ledger::LedgerConfig config;
@@ -131,7 +126,8 @@ void ReplicaHost::died(SimLedger& process) {
 void ReplicaHost::readiness_changed(SimLedger& process, const ledger::ReadinessChanged& order) {
   process.ready = order.ready;
   if (!order.ready) log_.expect_nothing();
-  if (process.altered != SimLedger::Altered::No && order.reason.starts_with(kNoSnapshot))
+  if (process.altered != SimLedger::Altered::No &&
+      order.reason.starts_with(ledger::kNoUsableSnapshot))
     altered_.stopped(process, order.reason);  // its tables contradict every snapshot
 }
 

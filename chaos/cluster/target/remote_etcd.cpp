@@ -111,9 +111,9 @@ class Member {
   }
 
   [[nodiscard]] std::string explain(const Error& error) const {
-    const bool spoken = error.message.starts_with("read: ") || error.message.starts_with("write: ");
+    const bool spoken = error.cause == NetworkCause::Transfer && !error.not_sent;
     if (!url_.tls && spoken) return error.message + ": does this member use https?";
-    if (error.message.find("connect: ") == std::string::npos) return error.message;
+    if (error.cause != NetworkCause::Connect) return error.message;
     return error.message + ": is this member up, and may this machine connect to it?";
   }
 

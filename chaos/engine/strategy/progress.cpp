@@ -12,6 +12,7 @@
 
 #include "chaos/base/text/shell_word.h"
 #include "chaos/judge/verdict_summary.h"
+#include "chaos/record/run_files.h"
 #include "common/base/strings.h"
 #include "common/runtime/clock.h"
 
@@ -115,7 +116,7 @@ void StatusLine::progress(const std::string& text) {
 void Progress::began(const experiment::Experiment& experiment, const std::string& run_dir) {
   duration_s_ = experiment.workload.duration_s;
   say("roulette " ROULETTE_VERSION);
-  say("run folder: " + run_dir);
+  say(std::string(record::kRunFolderLine) + run_dir);
 }
 
 void Progress::phase(const std::string& name, const targets::Victims& victims) {

@@ -1,8 +1,8 @@
 // What a run shows while it works: a rewritten line on a terminal, one plain line every ten seconds
 // elsewhere; all on stderr.
 //
-// Invariant: `roulette serve` reads the line "run folder: ", and no program reads any other. A run
-// ends with its verdict, the reasons, its folder and the next command.
+// Invariant: `roulette serve` reads record::kRunFolderLine, and no program reads any other line. A
+// run ends with its verdict, the reasons, its folder and the next command.
 #pragma once
 
 #include <cstdint>

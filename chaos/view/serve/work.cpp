@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "chaos/record/run_files.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::view::serve {
@@ -14,7 +15,6 @@ using Json = nlohmann::ordered_json;
 
 constexpr std::size_t kMaxShortPrograms = 4;
 constexpr Duration kFolderLook = milliseconds(250);
-constexpr std::string_view kFolderLine = "run folder: ";
 constexpr char kKeyEnding[] = ".pem";
 constexpr std::array kJobStates{"waiting", "running", "stopping", "ended", "withdrawn"};
 
@@ -131,11 +131,11 @@ void Work::note_folder() {
   Job* one = job(running_);
   if (!run_ || one == nullptr || !one->run_id.empty()) return;
   const std::string words = last_words(output_of(*one), kMaxOutputShown);
-  const std::size_t at = words.find(kFolderLine);
+  const std::size_t at = words.find(record::kRunFolderLine);
   const std::size_t end = words.find('\n', at);
   if (at == std::string::npos || end == std::string::npos)
     return folder_timer_.arm(loop_.now() + kFolderLook);
-  const std::size_t from = at + kFolderLine.size();
+  const std::size_t from = at + record::kRunFolderLine.size();
   one->run_id = fs::path(words.substr(from, end - from)).filename().string();
 }
 
