@@ -12,7 +12,7 @@ import run_tool
 from client_side import ed25519
 from govern_test import People
 from run_tool import PATIENCE, fresh_runs, records, wait_for
-from serve_test import Server
+from serve_test import Server, nested
 
 
 class Person:
@@ -78,6 +78,16 @@ class GovernedPage(unittest.TestCase):
         people.call(0, "key", "new", "--key", people.key("eve"))
         vera.file = people.key("eve")
         self.assertEqual(vera.sign_in()[0], 401, "another's key")
+
+    def test_deep_bodies(self):
+        """A body that is too deep counts as no JSON, and still engages the lever."""
+        server, people = self.open("page-deep")
+        ada = Person(server, people, "ada")
+        order = {"act": "ordered", "experiment": "own/mine.yaml"}
+        deepest = nested(130_000, order)
+        self.assertEqual(ada.ask("POST", "/v1/sign-in", deepest)[0], 401)
+        self.assertEqual(ada.ask("POST", "/v1/rules/drafts", deepest)[0], 400)
+        self.assertTrue(server.json("POST", "/v1/rules/lever", deepest)["engaged"])
 
     def test_roles(self):
         """What each role sees and does, and the token alone: it looks, and has the lever."""

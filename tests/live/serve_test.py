@@ -75,6 +75,11 @@ def start(server, **wanted):
     return wait_for(begun, 30, "the run has a folder")
 
 
+def nested(levels, members):
+    """A JSON object with these members. One more, before them, makes it `levels` deep."""
+    return '{"deep":' + "[" * (levels - 1) + "]" * (levels - 1) + "," + json.dumps(members)[1:]
+
+
 class Serve(unittest.TestCase):
     def test_who_comes_in(self):
         with Server(fresh_runs("serve-door")) as server:
@@ -109,6 +114,9 @@ class Serve(unittest.TestCase):
                                  ({"experiment": "own/mine.yaml", "duration_s": 0}, 400),
                                  ({"experiment": "own/mine.yaml", "runs": "/"}, 400)):
                 self.assertEqual(server.ask("POST", "/v1/jobs", body)[0], status, body)
+            for levels, status in ((64, 404), (65, 400), (130_000, 400)):
+                body = nested(levels, {"experiment": "no"})
+                self.assertEqual(server.ask("POST", "/v1/jobs", body)[0], status, levels)
             path = "/v1/experiments/own%2Fmine.yaml/preview"
             drawn = server.json("GET", path + "?seed=7")
             self.assertEqual(drawn["code"], 0, drawn)

@@ -12,6 +12,8 @@ tool_test(NAME "page, status line and metrics show processes stopped from outsid
 # Under a governance folder's rules.
 tool_test(NAME "the live page opens to a key of the folder's people, once a challenge" TIMEOUT 60
   COMMAND governed_page_test.py GovernedPage.test_who_comes_in)
+tool_test(NAME "the governed live page survives bodies that are nested too deeply" TIMEOUT 60
+  COMMAND governed_page_test.py GovernedPage.test_deep_bodies)
 tool_test(NAME "each role sees and does on the live page what the rules give it" TIMEOUT 60
   COMMAND governed_page_test.py GovernedPage.test_roles)
 tool_test(NAME "the live page's lever stops a run within a second, and another person releases it"

@@ -1,6 +1,7 @@
 // Acts under a governance folder's rules, asked for and signed in a browser: see rules.h.
 #include <ctime>
 
+#include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/govern/acts.h"
 #include "chaos/evidence/govern/chosen_plan.h"
 #include "chaos/evidence/govern/lever.h"
@@ -67,7 +68,7 @@ void Console::sign_in(const Found& found, const HttpRequest& request,
   if (!rules_) return respond(no_rules());
   if (found.operation == ApiOperation::AskChallenge)
     return respond(json_answer({{"challenge", access_->make_challenge(loop_.now())}}));
-  const Json given = Json::parse(request.body, nullptr, false);
+  const Json given = parse_shallow<Json>(request.body);
   const auto key = array_from_hex<32>(string_member(given, "public_key"));
   const auto signature = from_hex(string_member(given, "signature"));
   if (const Status read = rules_->look(); !read) return respond(refused(read.error()));
@@ -93,7 +94,7 @@ void Console::operate_on_rules(const Found& found, const HttpRequest& request,
       return respond(json_answer({{"governed", false}}));
     return respond(no_rules());
   }
-  const Json given = Json::parse(request.body, nullptr, false);
+  const Json given = parse_shallow<Json>(request.body);
   if (found.operation == ApiOperation::PullLever) return pull_lever(given, respond);
   if (const Status read = rules_->look(); !read) return respond(refused(read.error()));
   const auto key = access_->key_of(request);

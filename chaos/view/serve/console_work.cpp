@@ -1,6 +1,7 @@
 // What the live page's server does for whoever came in: see console.h.
 #include <fstream>
 
+#include "chaos/base/text/shallow_json.h"
 #include "chaos/view/exploration/views.h"
 #include "chaos/view/serve/answers.h"
 #include "chaos/view/serve/console.h"
@@ -284,7 +285,7 @@ Result<RunOrder> Console::ordered_run(const Json& wanted) {
 }
 
 void Console::queue(const HttpRequest& request, const HttpResponder& respond) {
-  const Json wanted = Json::parse(request.body, nullptr, false);
+  const Json wanted = parse_shallow<Json>(request.body);
   const std::string id = string_member(wanted, "experiment");
   if (id.empty())
     return respond(problem(400, "bad-request", "The body names no experiment",
