@@ -7,6 +7,7 @@
 #include "chaos/cluster/comparison/scheme_variants.h"
 #include "chaos/cluster/installation.h"
 #include "chaos/cluster/judge/checkers.h"
+#include "chaos/cluster/live_page.h"
 #include "chaos/cluster/plan/cluster_keys.h"
 #include "chaos/cluster/target/binary_flags.h"
 #include "chaos/cluster/target/cluster_payments.h"
@@ -72,6 +73,7 @@ void register_cluster(experiment::Registry& registry) {
                                                 .find_setups = find_variant_setups,
                                                 .measure = measure_variant});
   registry.add(kClusterKey, cluster_installation());
+  registry.add(kClusterKey, cluster_live_source());
   registry.add("ceremonies", ceremony_bundle_kind());
   register_binary_flags(registry);
 }

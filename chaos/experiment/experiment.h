@@ -20,7 +20,7 @@
 #include "chaos/experiment/site_plan.h"
 #include "chaos/fault/fault.h"
 #include "chaos/targets/recovery.h"
-#include "common/base/ids.h"
+#include "chaos/targets/victim.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::experiment {
@@ -55,21 +55,21 @@ inline constexpr char kLeader[] = "(leader)";
 // The clients of the workload, named likewise.
 inline constexpr char kClient[] = "(client)";
 struct Target {
-  std::string part, tap;  // of somebody's own system, whose file names no role; else empty
+  std::string part, tap;  // of somebody's own system, whose file names no group; else empty
   // Instead of `part`: several parts. With a target that is found late: those that it may be.
   std::vector<std::string> parts;
   std::string workload;  // instead of both: kClient, or another fault::workload_victim()
-  Role role = Role::Signer;
+  std::string group;     // of the built-in system: one of its Cast::groups
   TargetMode mode = TargetMode::One;
   std::uint32_t value = 1;           // count (fixed) or percent
   std::vector<std::uint16_t> index;  // named one by one; overrides mode
-  std::vector<ProcessName> processes;  // of a site; overrides role and mode
+  std::vector<targets::Victim> processes;  // of a site; overrides group and mode
 };
 struct PointTrigger {
   std::string point;
   std::uint32_t occurrence = 1;  // passes in the triggering process since arming, over its restarts
-  std::optional<ProcessName>
-      process;  // which one; without: the first victim when the roles agree, else drawn
+  std::optional<targets::Victim>
+      process;  // which one; without: the first victim when the groups agree, else drawn
   std::string after = {};  // another point: passes count only from its next pass on
 };
 struct AtTrigger {

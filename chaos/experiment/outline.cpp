@@ -25,6 +25,8 @@ Outline outline_of_system(const SystemPlan& plan) {
     out.groups = {{workload.kind.member, workload.kind.member + "s",
                    static_cast<std::uint32_t>(quorum->parts.size()), quorum->threshold,
                    quorum->parts}};
+    out.quorum = workload.kind.member;
+    out.lane_order = {out.quorum};
   }
   out.places = plan.places;
   out.sites = plan.sites.members;

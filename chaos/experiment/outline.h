@@ -31,7 +31,9 @@ struct Outline {
   std::vector<std::string> periodic_events;  // that the tool writes with or without load
   std::uint32_t settle_depth = 0;  // blocks until a payment is settled, if its events show blocks
   std::vector<TargetGroup> groups;
-  std::map<std::string, std::string> locations;        // target -> "unit payout.service"
+  std::string quorum;                            // the group with a threshold, if there is one
+  std::vector<std::string> lane_order;           // the groups whose processes a chart shows first
+  std::map<std::string, std::string> locations;  // target -> "unit payout.service"
   std::map<std::string, std::uint32_t> shared_limits;  // blast radii that span several groups
   std::string approval_scope;  // as `approvals_for` of a people file names it
   std::string base_folder;     // where the file's relative paths start; empty if it has no paths

@@ -32,7 +32,7 @@ std::vector<std::uint16_t> drawn_order(std::uint16_t count, Prng& prng) {
 std::string group_of(const Target& target) {
   if (!target.workload.empty()) return target.workload;
   if (!target.tap.empty()) return target.tap;
-  return target.part.empty() ? role_name(target.role) : target.part;
+  return target.part.empty() ? target.group : target.part;
 }
 
 // Parts and taps; of the many messages that a tap can see those that the file waits for.
@@ -113,7 +113,7 @@ class Drawer {
 
  private:
   std::vector<targets::Victim> victims_of(const Target& target) {
-    if (!target.processes.empty()) return {target.processes.begin(), target.processes.end()};
+    if (!target.processes.empty()) return target.processes;
     if (target.parts.empty() || !target.part.empty())
       return draw_victims(target, cast_.groups.at(group_of(target)), prng_);
     std::vector<targets::Victim> listed;

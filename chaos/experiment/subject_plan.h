@@ -83,9 +83,7 @@ struct SubjectKind {
   // The sequence and the faults' other keys have been read.
   void (*read)(const nlohmann::json& extension, Experiment& out) = nullptr;
 
-  // Only of the built-in system.
-  std::string_view starter_file = {};      // what `roulette init` writes
-  Outline (*default_outline)() = nullptr;  // for a folder without an experiment file
+  std::string_view starter_file = {};  // only of the built-in system: what `roulette init` writes
 };
 
 // Of files without `system`. It is the only entry of its type in the registry.

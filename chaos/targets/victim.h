@@ -25,7 +25,4 @@ struct Victim {
   friend auto operator<=>(const Victim&, const Victim&) = default;
 };
 
-// Of a victim that was made of one; our own bug where it was not.
-[[nodiscard]] ProcessName process_of(const Victim& victim);
-
 }  // namespace roulette::chaos::targets

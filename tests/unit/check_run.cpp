@@ -213,10 +213,12 @@ void Run::make_experiment() {
   experiment.workload.undisturbed_s = 2;
   experiment::FaultRule kill;
   const auto victim = static_cast<std::uint16_t>(in_token() ? 0 : 1);
+  kill.target.group = "signer";
   kill.target.index = {victim};
   kill.trigger = experiment::PointTrigger{"signer.persist.signing_record.after", 1,
                                      ProcessName{Role::Signer, victim}};
   experiment::FaultRule pause;
+  pause.target.group = "signer";
   pause.target.index = {0, 1};
   pause.trigger = experiment::AtTrigger{4000};
   pause.fault = fault::Fault("SIGSTOP");

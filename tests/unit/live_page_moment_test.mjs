@@ -17,6 +17,7 @@ const PLAN = {
   labels: {operation: "payment", operations: "payments"},
   steps: ["asked", "accepted", "signed", "sent", "confirmed"],
   periodic_events: ["usage", "health"],
+  quorum: "signer",
   groups: [
     {name: "signer", label: "signers", members: 5, needed: 3},
     {name: "ledger", label: "ledger replicas", members: 3, needed: null},
@@ -211,6 +212,15 @@ test("the steps, groups and probes of a run are those that its plan lists", () =
   for (const bucket of one.recent.buckets) bucket[3] = 0;
   assert.deepEqual(levels(now(one)), ["good", "good", "good"]);
   assert.match(now({...one, absences: away(["api-1"], 50000)}).go.detail, /of the API servers/);
+});
+
+test("the quorum is the group that the plan names", () => {
+  const groups = [{name: "voter", label: "voters", members: 3, needed: 2}];
+  const plan = {...PLAN, periodic_events: [], groups, quorum: "voter"};
+  const processes = [0, 1, 2].map((i) => ({name: `voter-${i}`}));
+  const one = run({plan, processes, health: []});
+  assert.equal(now(one).go.detail, "the quorum can lose 1 voter");
+  assert.match(now({...one, absences: away(["voter-1"], 50000)}).down.detail, /2 of 3 voters up/);
 });
 
 test("spans are words that can be read at a glance", () => {

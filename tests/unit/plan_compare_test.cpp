@@ -105,9 +105,9 @@ TEST_CASE("all variants are struck at the moments that the file's own schedule d
   const auto single = draw_schedule(named(plan, "single").experiment).instances;
   for (std::size_t i = 0; i < drawn.size(); ++i) {
     CHECK(frost[i].victims == drawn[i].victims);
-    const Role role = chaos::targets::process_of(drawn[i].victims.front()).role;
+    const Role role = chaos::cluster::process_of(drawn[i].victims.front()).role;
     const std::uint16_t index = role == Role::Signer ? 0 : 1;
-    CHECK(chaos::targets::process_of(single[i].victims.front()) == ProcessName{role, index});
+    CHECK(chaos::cluster::process_of(single[i].victims.front()) == ProcessName{role, index});
   }
 }
 

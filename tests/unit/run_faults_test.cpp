@@ -9,6 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/engine/faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/targets/senders.h"
@@ -324,7 +325,7 @@ TEST_CASE("a victim's name leads back to its process") {
   for (const Role role :
        {Role::Signer, Role::Coordinator, Role::Ledger, Role::Etcd, Role::Bitcoind}) {
     const ProcessName process{role, 12};
-    CHECK(process_of(process) == process);
+    CHECK(chaos::cluster::process_of(process) == process);
     CHECK(Victim(process).group == role_name(role));
   }
 }

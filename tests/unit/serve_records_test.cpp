@@ -109,6 +109,20 @@ TEST_CASE("a run is live while its tool holds it, and broken when it went withou
   CHECK(state_of(run) == RunState::Finished);
 }
 
+TEST_CASE("a folder without an experiment has the quorum of its group file, once that is there") {
+  const TemporaryFolder runs;
+  const fs::path run = runs / kRun;
+  append(run / "work" / "tool-0.events.ndjson", "");
+  CHECK(live_source().outline_of_folder(run).groups.empty());
+  append(run / "work" / "group.json", "{\n  \"n\": 7,\n  \"t\": 4\n}\n");
+  const auto outline = live_source().outline_of_folder(run);
+  REQUIRE(outline.groups.size() > 1);
+  CHECK(outline.groups[0].name == outline.quorum);
+  CHECK(outline.groups[0].members == 7);
+  CHECK(outline.groups[0].needed == 4U);
+  CHECK(outline.groups[1].members == 0);
+}
+
 TEST_CASE("a run that is watched is read from all its logs and followed past its end") {
   const TemporaryFolder runs;
   const fs::path run = runs / kRun, work = run / "work";

@@ -133,7 +133,7 @@ class Deriver {
                                            std::uint16_t count) {
     std::vector<std::uint16_t> out;
     for (const targets::Victim& victim : victims) {
-      const auto index = static_cast<std::uint16_t>(targets::process_of(victim).index % count);
+      const auto index = static_cast<std::uint16_t>(process_of(victim).index % count);
       if (std::find(out.begin(), out.end(), index) == out.end()) out.push_back(index);
     }
     return out;
@@ -147,7 +147,7 @@ class Deriver {
     const bool is_site = !e_.faults[instance.rule].target.processes.empty();
     std::vector<targets::Victim> own = instance.victims;
     std::erase_if(own, [&](const targets::Victim& victim) {
-      const ProcessName name = targets::process_of(victim);
+      const ProcessName name = process_of(victim);
       return count == 0 || name.role != role || (is_site && name.index >= count);
     });
     return mapped(own, count);
@@ -158,7 +158,7 @@ class Deriver {
     const json& rules = document_.at(json::json_pointer(kExtension)).value("faults", json::array());
     std::set<Role> absent;
     for (const experiment::FaultInstance& instance : schedule_.instances) {
-      const Role role = targets::process_of(instance.victims.front()).role;
+      const Role role = process_of(instance.victims.front()).role;
       const std::uint16_t count = instances_of(plan, role);
       const bool is_site = !e_.faults[instance.rule].target.processes.empty();
       if (count == 0 && !is_site) {
@@ -172,7 +172,7 @@ class Deriver {
       if (!instance.trigger_process) {
         rule["trigger"] = {{"at_ms", instance.at_ms.value_or(0)}};
       } else {
-        ProcessName by = targets::process_of(*instance.trigger_process);
+        ProcessName by = process_of(*instance.trigger_process);
         by.index = static_cast<std::uint16_t>(by.index % instances_of(plan, by.role));
         rule["trigger"] = {{"point", instance.point},
                            {"occurrence", point != nullptr ? point->occurrence : 1},

@@ -28,6 +28,10 @@ using experiment::TargetMode;
 using nlohmann::json;
 using Found = std::optional<PlanDefect>;  // in a rule, its pointer starts at that rule
 
+Role role_hit_by(const FaultRule& rule) {
+  return role_named(rule.target.group);
+}
+
 // How many processes the rule can hit at once.
 std::uint32_t victims_at_most(const Target& target, std::uint32_t count) {
   if (!target.index.empty()) return static_cast<std::uint32_t>(target.index.size());
@@ -62,23 +66,23 @@ Found trigger_defect(const FaultRule& rule, const Experiment& e) {
           "'" + point->point +
               "' is the name recorded for timed faults, not a kill point: use at_ms or every_ms"};
     }
-    if (point->process && (point->process->role != found->role ||
-                           point->process->index >= instances_of(plan, found->role))) {
+    if (point->process && (point->process->group != role_name(found->role) ||
+                           process_of(*point->process).index >= instances_of(plan, found->role))) {
       return PlanDefect{
           "/trigger/process",
-          "'" + point->process->text() +
+          "'" + point->process->name +
               "' is not a process that reaches this point: see `roulette killpoints`"};
     }
   }
   if (const auto* roulette = std::get_if<RouletteTrigger>(&rule.trigger)) {
     for (const std::string& glob : roulette->points) {
       const bool any = std::any_of(known.begin(), known.end(), [&](const auto& k) {
-        return k.when != runtime::PointWhen::AtTime && k.role == rule.target.role &&
+        return k.when != runtime::PointWhen::AtTime && k.role == role_hit_by(rule) &&
                glob_match(glob, k.point);
       });
       if (!any) {
-        return PlanDefect{"/trigger/roulette/points",
-                          "'" + glob + "' matches no point of role " + role_name(rule.target.role)};
+        return PlanDefect{"/trigger/roulette/points", "'" + glob + "' matches no point of role " +
+                                                          role_name(role_hit_by(rule))};
       }
     }
   }
@@ -101,12 +105,13 @@ Found renewal_defect(const FaultRule& rule, std::uint32_t victims, const Experim
   const auto others = std::count_if(e.faults.begin(), e.faults.end(), [](const FaultRule& other) {
     return other.recover.how == targets::RecoverHow::Renewed;
   });
-  if (rule.target.role != Role::Signer || victims != 1 || !once || others != 1)
+  if (role_hit_by(rule) != Role::Signer || victims != 1 || !once || others != 1)
     return PlanDefect{"",
                       "only one signer per run can recover as `renewed`, and only once: use one "
                       "victim, with a point or at_ms"};
   for (const FaultRule& other : e.faults) {
-    const bool signs = other.target.role == Role::Signer || other.target.role == Role::Coordinator;
+    const bool signs =
+        role_hit_by(other) == Role::Signer || role_hit_by(other) == Role::Coordinator;
     const targets::RecoverHow how = other.recover.how;
     const bool stays_away = how == targets::RecoverHow::None || how == targets::RecoverHow::Wiped ||
                             how == targets::RecoverHow::RolledBack;
@@ -122,7 +127,7 @@ Found renewal_defect(const FaultRule& rule, std::uint32_t victims, const Experim
 // By what signers keep who made their key together, and by what they remember of it.
 Found backup_defect(const FaultRule& rule, const Experiment& e) {
   const ClusterPlan& plan = cluster_plan(e);
-  if (rule.target.role != Role::Signer)
+  if (role_hit_by(rule) != Role::Signer)
     return PlanDefect{
         "/target", "only a signer can recover as `restored`: change the target or `recover.how`"};
   if (plan.keys != "dkg")
@@ -131,7 +136,7 @@ Found backup_defect(const FaultRule& rule, const Experiment& e) {
                       "does not create: set `cluster: {keys: dkg}`"};
   for (const FaultRule& other : e.faults) {
     const targets::RecoverHow how = other.recover.how;
-    if (other.target.role == Role::Signer && targets::takes_records(how) &&
+    if (role_hit_by(other) == Role::Signer && targets::takes_records(how) &&
         how != targets::RecoverHow::Restored)
       return PlanDefect{"/recover",
                         "`restored` needs the signer's journal and the original key shares, so "
@@ -144,11 +149,11 @@ Found backup_defect(const FaultRule& rule, const Experiment& e) {
 
 Found rule_defect(const FaultRule& rule, const Experiment& e) {
   const ClusterPlan& plan = cluster_plan(e);
-  if (rule.target.role == Role::Etcd && plan.log == kRemoteEtcd)
+  if (role_hit_by(rule) == Role::Etcd && plan.log == kRemoteEtcd)
     return PlanDefect{"/target", kNotOurEtcd};
-  const std::uint32_t count = instances_of(plan, rule.target.role);
+  const std::uint32_t count = instances_of(plan, role_hit_by(rule));
   const std::uint32_t victims = victims_at_most(rule.target, count);
-  const std::string role = role_name(rule.target.role);
+  const std::string role = role_name(role_hit_by(rule));
   for (const std::uint16_t index : rule.target.index) {
     if (index >= count) {
       return PlanDefect{"/target/index", "there is no " + role + "-" + std::to_string(index) +
@@ -168,7 +173,7 @@ Found rule_defect(const FaultRule& rule, const Experiment& e) {
                                      "): use fewer, or allow it with `over_budget: true`"};
   }
   if (rule.fault->applies_to(fault::FaultTarget::Token) &&
-      (rule.target.role != Role::Signer || !has_token(plan)))
+      (role_hit_by(rule) != Role::Signer || !has_token(plan)))
     return PlanDefect{"/signal", rule.fault->name +
                                      " requires a signer with a token: use scheme hsm, or "
                                      "vault token (which uses the token only at startup)"};
@@ -177,7 +182,7 @@ Found rule_defect(const FaultRule& rule, const Experiment& e) {
     if (Found defect = renewal_defect(rule, victims, e)) return defect;
   if (rule.recover.how == targets::RecoverHow::Restored)
     if (Found defect = backup_defect(rule, e)) return defect;
-  const bool has_records = rule.target.role == Role::Signer || rule.target.role == Role::Ledger;
+  const bool has_records = role_hit_by(rule) == Role::Signer || role_hit_by(rule) == Role::Ledger;
   if (targets::takes_records(rule.recover.how) && !has_records) {
     return PlanDefect{
         "",
@@ -193,10 +198,13 @@ Found site_rule_defect(const FaultRule& rule, const Experiment& e) {
       !std::holds_alternative<EveryTrigger>(rule.trigger))
     return PlanDefect{"/trigger", "a site can only be hit at a time: write `at_ms`"};
   std::map<Role, std::vector<std::uint16_t>> by_role;
-  for (const ProcessName& one : rule.target.processes) by_role[one.role].push_back(one.index);
+  for (const targets::Victim& victim : rule.target.processes) {
+    const ProcessName process = process_of(victim);
+    by_role[process.role].push_back(process.index);
+  }
   for (const auto& [role, index] : by_role) {
     FaultRule of_role = rule;
-    of_role.target.role = role;
+    of_role.target.group = role_name(role);
     of_role.target.index = index;
     if (Found defect = rule_defect(of_role, e)) return defect;
   }
@@ -262,7 +270,7 @@ Result<Experiment> on_remote_etcd(const Experiment& file) {
   if (log != "etcd")
     return refuse(1, "log: " + log + " does not use etcd: run it without --etcd URL");
   for (const FaultRule& rule : file.faults)
-    if (rule.target.role == Role::Etcd) return refuse(rule.line, kNotOurEtcd);
+    if (role_hit_by(rule) == Role::Etcd) return refuse(rule.line, kNotOurEtcd);
   json document;
   const Result<experiment::LineMap> lines = experiment::parse_yaml(file.text, file.path, document);
   if (!lines) return lines.error();

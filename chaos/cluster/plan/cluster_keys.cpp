@@ -9,7 +9,6 @@
 #include "chaos/cluster/plan/starter.yaml.h"
 #include "chaos/experiment/fault_keys.h"
 #include "chaos/experiment/network_rules.h"
-#include "chaos/experiment/outline.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/crypto/schemes.h"
@@ -28,16 +27,9 @@ using experiment::TargetMode;
 using experiment::Trigger;
 using nlohmann::json;
 
-Role role_named(const std::string& name) {
-  for (const Role role : kClusterRoles) {
-    if (name == role_name(role)) return role;
-  }
-  return Role::Tool;  // the schema admits only the five
-}
-
 Target read_target(const json& object) {
   Target target;
-  target.role = role_named(object.value("role", ""));
+  read_key(object, "role", target.group);
   read_key(object, "value", target.value);
   read_key(object, "index", target.index);
   std::string mode = "one";
@@ -67,13 +59,13 @@ experiment::SitePlan read_cluster_sites(json object, const ClusterPlan& plan) {
   return experiment::read_sites(object);
 }
 
-std::vector<ProcessName> processes_at(const ClusterPlan& plan, const std::string& site) {
+std::vector<targets::Victim> processes_at(const ClusterPlan& plan, const std::string& site) {
   const auto found = plan.sites.members.find(site);
   if (found == plan.sites.members.end()) return {};
-  std::vector<ProcessName> out = processes_of(plan);
-  std::erase_if(out, [&](const ProcessName& process) {
-    return std::ranges::count(found->second, process.text()) == 0;
-  });
+  std::vector<targets::Victim> out;
+  for (const ProcessName& process : processes_of(plan)) {
+    if (std::ranges::count(found->second, process.text()) > 0) out.emplace_back(process);
+  }
   return out;
 }
 
@@ -118,10 +110,11 @@ void move_nonce_points(Trigger& trigger, const std::string& scheme) {
 void watch_for_power_loss(const FaultRule& rule, ClusterPlan& plan) {
   if (!rule.fault->watches_writes) return;
   const Target& target = rule.target;
-  plan.lose_power.insert(target.processes.begin(), target.processes.end());
-  for (const std::uint16_t index : target.index) plan.lose_power.insert({target.role, index});
-  for (std::uint16_t i = 0; target.index.empty() && i < instances_of(plan, target.role); ++i)
-    plan.lose_power.insert({target.role, i});
+  const Role role = role_named(target.group);
+  for (const targets::Victim& one : target.processes) plan.lose_power.insert(process_of(one));
+  for (const std::uint16_t index : target.index) plan.lose_power.insert({role, index});
+  for (std::uint16_t i = 0; target.index.empty() && i < instances_of(plan, role); ++i)
+    plan.lose_power.insert({role, i});
 }
 
 void read_rule(const json& object, const Experiment& file, ClusterPlan& plan, FaultRule& rule) {
@@ -168,8 +161,7 @@ json cluster_schema() {
 experiment::SubjectKind cluster_kind() {
   return {.schema = cluster_schema,
           .read = read_cluster_file,
-          .starter_file = embedded::kClusterStarter,
-          .default_outline = [] { return experiment::outline_of(experiment_on({})); }};
+          .starter_file = embedded::kClusterStarter};
 }
 
 }  // namespace roulette::chaos::cluster

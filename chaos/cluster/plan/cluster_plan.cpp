@@ -63,6 +63,8 @@ struct ClusterSubjectPlan final : experiment::SubjectPlan {
                   {"etcd", "etcd members", plan.etcd, std::nullopt},
                   {"coordinator", "coordinators", plan.coordinators, 1},
                   {"bitcoind", "Bitcoin nodes", plan.nodes, 1}};
+    out.quorum = "signer";
+    out.lane_order = {"coordinator", "signer", "ledger", "etcd", "bitcoind"};  // a payment's way
     out.sites = plan.sites.members;
     out.approval_scope = "cluster";
     return out;

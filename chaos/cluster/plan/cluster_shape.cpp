@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string>
 
+#include "common/base/whole_number.h"
 #include "common/crypto/renewal.h"
 #include "common/crypto/schemes.h"
 #include "ledger/core/limits.h"
@@ -99,6 +100,21 @@ std::uint16_t instances_of(const ClusterPlan& plan, Role role) {
       return 0;
   }
   return 0;
+}
+
+Role role_named(const std::string& name) {
+  for (const Role role : kClusterRoles) {
+    if (name == role_name(role)) return role;
+  }
+  return Role::Tool;
+}
+
+ProcessName process_of(const targets::Victim& victim) {
+  const std::string number = victim.name.substr(victim.name.rfind('-') + 1);
+  const auto index = read_whole_number<std::uint16_t>(number);
+  const ProcessName process{role_named(victim.group), index ? *index : std::uint16_t{0}};
+  ROULETTE_ASSERT(process.text() == victim.name);  // a part of the user's system is no process
+  return process;
 }
 
 std::vector<ProcessName> processes_of(const ClusterPlan& plan) {

@@ -50,6 +50,11 @@ inline constexpr const char* kInteractiveInvariants[] = {"signature-nonce-unique
 // Of a plan that check_shape() passed.
 [[nodiscard]] const crypto::SchemeFacts& facts_of(const ClusterPlan& plan);
 
+// Role::Tool if the cluster has no such role, as for the group of a target that is a site.
+[[nodiscard]] Role role_named(const std::string& name);
+// Of a victim that was made from a ProcessName.
+[[nodiscard]] ProcessName process_of(const targets::Victim& victim);
+
 // Processes of `role` in the cluster; 0 for the tool itself.
 [[nodiscard]] std::uint16_t instances_of(const ClusterPlan& plan, Role role);
 [[nodiscard]] std::vector<ProcessName> processes_of(const ClusterPlan& plan);

@@ -75,7 +75,7 @@ std::optional<std::string> live_point(Role role, const std::string& effect,
   return std::nullopt;
 }
 
-std::optional<ProcessName> process_of(const std::string& name) {
+std::optional<ProcessName> recorded_process(const std::string& name) {
   const auto dash = name.rfind('-');
   for (const Role role : {Role::Signer, Role::Coordinator, Role::Ledger, Role::Etcd,
                           Role::Bitcoind}) {
@@ -121,7 +121,7 @@ std::variant<sim::Fault, std::string> sim_fault(const Fired& fired,
                                                 const experiment::FaultRule& rule,
                                                 std::int64_t began_us) {
   sim::Fault fault;
-  const auto victim = process_of(fired.victim);
+  const auto victim = recorded_process(fired.victim);
   if (!victim || victim->role == Role::Etcd) return "the simulator has no etcd members";
   fault.a = *victim;
   fault.down = milliseconds(rule.recover.after_ms);

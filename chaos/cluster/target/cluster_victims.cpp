@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <signal.h>
 
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "common/wire/messages.h"
 
 namespace roulette::chaos::cluster {
@@ -46,17 +47,17 @@ std::vector<targets::Victim> ClusterVictims::all() const {
 }
 
 std::optional<pid_t> ClusterVictims::pid(const targets::Victim& victim) const {
-  return supervisor_.pid(targets::process_of(victim));
+  return supervisor_.pid(process_of(victim));
 }
 
 bool ClusterVictims::serving(const targets::Victim& victim) const {
-  return supervisor_.serving(targets::process_of(victim));
+  return supervisor_.serving(process_of(victim));
 }
 
 // ---- striking ----
 
 ProcessName ClusterVictims::about_to_inject(const targets::Victim& victim) {
-  const ProcessName name = targets::process_of(victim);
+  const ProcessName name = process_of(victim);
   if (name.role == Role::Bitcoind && faulted_nodes_.insert(name).second)
     cluster_.note_node_height(name, "before");
   faulted_.insert(name);
@@ -74,7 +75,7 @@ int ClusterVictims::cut_power(const targets::Victim& victim) {
 // The process goes on; it counts as down until its token answers again and it says so.
 int ClusterVictims::fail_token(const targets::Victim& victim, const std::string& fault,
                                const std::string& control) {
-  const ProcessName name = targets::process_of(victim);
+  const ProcessName name = process_of(victim);
   const Status set = cluster_.set_token(name, control);
   if (set) {
     supervisor_.token_goes(name, fault);
@@ -88,13 +89,13 @@ int ClusterVictims::fail_token(const targets::Victim& victim, const std::string&
 
 std::int64_t ClusterVictims::token_calls(const targets::Victim& victim, const std::string& answer,
                                          Instant from, Instant to) const {
-  return cluster_.token_calls(targets::process_of(victim), answer, from, to);
+  return cluster_.token_calls(process_of(victim), answer, from, to);
 }
 
 // ---- bringing back ----
 
 Status ClusterVictims::bring_back(const targets::Victim& victim) {
-  const ProcessName name = targets::process_of(victim);
+  const ProcessName name = process_of(victim);
   if (name == emptied_ && !restored_) return restoration_.begin(cluster_.run_dir(), name);
   if (shareless_.contains(name))
     if (Status back = restore_share(name); !back) return back;
@@ -140,26 +141,26 @@ Status ClusterVictims::start(ProcessName name) {
 }
 
 Status ClusterVictims::resume(const targets::Victim& victim) {
-  const int sent = supervisor_.send_signal(targets::process_of(victim), SIGCONT);
+  const int sent = supervisor_.send_signal(process_of(victim), SIGCONT);
   if (sent == 0 || sent == -ESRCH) return {};  // it ended meanwhile, which is told
   return Error{ErrorKind::Io, "SIGCONT could not be sent: " + std::to_string(sent)};
 }
 
 Status ClusterVictims::restore_token(const targets::Victim& victim) {
-  const ProcessName name = targets::process_of(victim);
+  const ProcessName name = process_of(victim);
   Status given = cluster_.set_token(name, "");
   supervisor_.token_returns(name);
   return given;
 }
 
 Status ClusterVictims::keep_records(const targets::Victim& victim) {
-  const ProcessName name = targets::process_of(victim);
+  const ProcessName name = process_of(victim);
   return name.role == Role::Ledger ? cluster_.keep_records(name) : Status{};
 }
 
 Status ClusterVictims::take_records(const targets::Victim& victim, targets::RecoverHow how,
                                     std::uint32_t fault_id) {
-  const ProcessName name = targets::process_of(victim);
+  const ProcessName name = process_of(victim);
   const bool share = how == targets::RecoverHow::Restored;
   Status taken = share ? backup_of(name).lose_share() : cluster_.take_records(name, how, fault_id);
   if (share && taken) shareless_.insert(name);
@@ -171,7 +172,7 @@ Status ClusterVictims::take_records(const targets::Victim& victim, targets::Reco
 // ---- points ----
 
 void ClusterVictims::arm(const targets::Victim& by, const targets::Arm& arm) {
-  const ProcessName name = targets::process_of(by);
+  const ProcessName name = process_of(by);
   std::vector<targets::Arm>& arms = armed_[name];
   std::erase_if(arms, [&](const targets::Arm& known) { return known.id == arm.id; });
   arms.push_back(arm);
@@ -179,13 +180,13 @@ void ClusterVictims::arm(const targets::Victim& by, const targets::Arm& arm) {
 }
 
 void ClusterVictims::disarm(const targets::Victim& by, std::uint32_t arm_id) {
-  const ProcessName name = targets::process_of(by);
+  const ProcessName name = process_of(by);
   std::erase_if(armed_[name], [&](const targets::Arm& known) { return known.id == arm_id; });
   supervisor_.write_control(name, "disarm " + std::to_string(arm_id));
 }
 
 void ClusterVictims::release(const targets::Victim& by, const targets::Hit& hit) {
-  const ProcessName name = targets::process_of(by);
+  const ProcessName name = process_of(by);
   supervisor_.write_control(name, "release " + std::to_string(hit.sequence));
   supervisor_.mark_released(name);
 }

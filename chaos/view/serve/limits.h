@@ -22,7 +22,6 @@ inline constexpr std::int64_t kRestPerLook = 50;  // times as long as the look t
 inline constexpr Duration kLongestRest = seconds(1);
 // Between two looks while more is there: a run that goes on keeps the cores.
 inline constexpr Duration kCatchUpLive = milliseconds(60), kCatchUpEnded = milliseconds(5);
-inline constexpr std::size_t kMaxLedgersRead = 8, kMaxCoordinatorsRead = 8;
 
 // One run in memory.
 inline constexpr std::size_t kMaxBuckets = 1200;          // then two become one of twice the width

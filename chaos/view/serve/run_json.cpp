@@ -118,9 +118,11 @@ Json WatchedRun::plan_json() const {
            {"steps", outline_.steps},
            {"periodic_events", outline_.periodic_events},
            {"groups", Json::array()},
+           {"quorum", or_null(!outline_.quorum.empty(), outline_.quorum)},
+           {"lane_order", outline_.lane_order},
            {"signers", nullptr},
            {"threshold", nullptr}};
-  // A renewal changes the group that a cluster was started with.
+  // A renewal changes the group that the system was started with.
   const HealthChange now = picture_.health().empty() ? HealthChange() : picture_.health().back();
   for (const experiment::TargetGroup& group : outline_.groups) {
     out["groups"].push_back({{"name", group.name},
@@ -128,7 +130,7 @@ Json WatchedRun::plan_json() const {
                              {"members", or_null(group.members > 0, group.members)},
                              {"needed", or_null(group.needed)}});
     if (!group.targets.empty()) out["groups"].back()["targets"] = group.targets;
-    if (group.name != kQuorumGroup) continue;
+    if (group.name != outline_.quorum) continue;
     out["signers"] = now.threshold > 0 ? now.signers : group.members;
     out["threshold"] = now.threshold > 0 ? Json(now.threshold) : or_null(group.needed);
   }

@@ -26,12 +26,6 @@ std::string shortened(std::string_view text) {
   return std::string(text.substr(0, kMaxWordsKept));
 }
 
-// A coordinator that lives and says that it cannot serve lacks others, a quorum or a ledger, who
-// are shown as away themselves; it changes its mind many times a second.
-bool only_waits(const record::UpDownEvent& down) {
-  return down.name.starts_with("coordinator-") && !down.halted();
-}
-
 bool asks_for_payment(std::string_view intent) {
   return intent == "new" || intent == "retry" || intent == "duplicate";
 }
@@ -99,14 +93,9 @@ void RunPicture::take_event(std::string_view text) {
   const bool of_tool = prefix.process.starts_with("tool-");
   (of_tool ? heard_.tool : heard_.daemons) = at;
   if (begin_wall_us_ == 0) begin_wall_us_ = prefix.wall_us;
-  if (event == "signed_applied") return take_step(line, at, false);
-  if (event == "broadcast_result") {
-    const std::string outcome = line.text("outcome");
-    // An answer that was lost is made up for by the next one: the node knows it already.
-    if (outcome == "accepted" || outcome.starts_with("already")) take_step(line, at, true);
-    return;
-  }
-  if (event == "block_applied") return take_block(line, at);
+  const PaymentNews news = source_->read_event(event, line);
+  if (const auto* payment = std::get_if<SignedPayment>(&news)) return take_signed(*payment, at);
+  if (const auto* block = std::get_if<AppliedBlock>(&news)) return take_block(*block, at);
   if (of_tool) take_tool_event(event, line, at);
 }
 
@@ -133,7 +122,7 @@ void RunPicture::take_tool_event(std::string_view event, record::FieldReader& li
     mark_unusable(at);
   } else if (event == record::UpDownEvent::kDown) {
     const auto down = line.read<record::UpDownEvent>();
-    if (!only_waits(down)) leave(shortened(down.name), shortened(down.why), at);
+    if (!source_->only_waits(down)) leave(shortened(down.name), shortened(down.why), at);
   } else if (event == record::HealthEvent::kEvent) {
     take_health(line.read<record::HealthEvent>(), at);
   } else if (event == record::ExitedEvent::kEvent) {
@@ -337,15 +326,15 @@ void RunPicture::note_outcome(std::int64_t at, bool error) {
     outcomes_.pop_front();
 }
 
-// ---- payments: the coordinators' and the ledger's word ----
+// ---- payments: the word of the system's processes ----
 
-void RunPicture::take_step(record::FieldReader& line, std::int64_t at, bool sent) {
-  const std::uint64_t payment = hash_of_text(line.text("withdrawal_id"));
+void RunPicture::take_signed(const SignedPayment& news, std::int64_t at) {
+  const std::uint64_t payment = hash_of_text(news.id);
   const auto found = accepted_.find(payment);
-  if (found == accepted_.end()) return remember_early(payment, at, sent);
+  if (found == accepted_.end()) return remember_early(payment, at, news.sent);
   if (!found->second.is_signed) count(PaymentStep::Signed, at);
   found->second.is_signed = true;
-  if (!sent) return;
+  if (!news.sent) return;
   count(PaymentStep::Sent, at);
   last_sent_us_ = std::max(last_sent_us_, at);
   accepted_.erase(found);
@@ -369,14 +358,12 @@ void RunPicture::remember_early(std::uint64_t payment, std::int64_t at, bool sen
   }
 }
 
-// Every replica tells of it, and again after a reorganisation: what stood that high is replaced.
-void RunPicture::take_block(record::FieldReader& line, std::int64_t at) {
-  const std::int64_t index = line.integer("index");
-  const auto height = static_cast<std::uint32_t>(line.integer("height"));
+// After a reorganisation, a block replaces those at its height and above.
+void RunPicture::take_block(const AppliedBlock& block, std::int64_t at) {
+  const auto [index, height, payments] = block;
   const bool next_in_entry = index == last_block_index_ && height > this->height();
   if (index <= last_block_index_ && !next_in_entry) return;
   last_block_index_ = index;
-  const auto payments = static_cast<std::uint32_t>(line.integer("payments"));
   while (!blocks_.empty() && blocks_.back().height >= height) blocks_.pop_back();
   blocks_.push_back({height, payments});
   count(PaymentStep::Confirmed, at, payments);

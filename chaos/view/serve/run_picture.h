@@ -18,6 +18,7 @@
 
 #include "chaos/record/event_lines.h"
 #include "chaos/record/tolerant_reader.h"
+#include "chaos/view/serve/live_source.h"
 #include "chaos/view/serve/series.h"
 
 namespace roulette::chaos::view::serve {
@@ -35,9 +36,7 @@ struct Process {
   bool faulted = false;   // a fault was injected while it was up: its next outage is planned
 };
 
-inline constexpr char kQuorumGroup[] = "signer";  // whose size and threshold `health` reports
-
-// Whether the cluster can pay, as its coordinators see it from `at_us` on (a `health` event).
+// Whether the system can work from `at_us` on, and the size of its quorum (a `health` event).
 struct HealthChange {
   std::int64_t at_us = 0;
   std::string state, why;
@@ -145,8 +144,8 @@ class RunPicture {
   void take_exit(const record::ExitedEvent& exited, std::int64_t at_us);
   void take_fault(const record::FaultEvent& fault, std::int64_t at_us);
   void take_health(const record::HealthEvent& health, std::int64_t at_us);
-  void take_step(record::FieldReader& line, std::int64_t at_us, bool sent);
-  void take_block(record::FieldReader& line, std::int64_t at_us);
+  void take_signed(const SignedPayment& news, std::int64_t at_us);
+  void take_block(const AppliedBlock& block, std::int64_t at_us);
   void take_answer(record::FieldReader& line, std::int64_t at_us);
   void accepted(std::uint64_t key, std::string_view id, std::int64_t at_us);
   void remember_early(std::uint64_t id, std::int64_t at_us, bool sent);
@@ -160,6 +159,7 @@ class RunPicture {
   Process* process(const std::string& name, std::int64_t at_us);
 
   bool with_clients_;
+  const LiveSource* source_ = &live_source();
   record::LineParser parser_;
   std::int64_t begin_us_ = 0, begin_wall_us_ = 0, last_us_ = 0, taken_us_ = 0;
   Heard heard_;

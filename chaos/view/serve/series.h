@@ -27,7 +27,7 @@ class Latencies {
 enum class PaymentStep : std::uint8_t {
   Asked,       // a client made its key
   Accepted,    // a client was told so, for good
-  Signed,      // the ledger holds its signatures
+  Signed,      // its signatures are stored
   Sent,        // the Bitcoin node has it
   Confirmed,   // a block has it
   Refused,     // for good

@@ -6,11 +6,8 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
-#include <nlohmann/json.hpp>
 
 #include "chaos/base/files/record_file.h"
-#include "chaos/base/text/shallow_json.h"
-#include "chaos/experiment/subject_plan.h"
 #include "chaos/record/line_check.h"
 #include "chaos/record/run_files.h"
 #include "chaos/view/serve/limits.h"
@@ -20,7 +17,6 @@ namespace roulette::chaos::view::serve {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr std::size_t kMaxPlanBytes = 1 << 20;
 
@@ -34,22 +30,6 @@ bool there(const fs::path& path) {
 bool somebody_holds(const fs::path& lock) {
   const runtime::Descriptor fd(::open(lock.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
   return fd && ::flock(fd.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-}
-
-// `roulette up` has no experiment and no clients. Its signers are in group.json; its other groups
-// are as large as the processes that it starts.
-experiment::Outline outline_without_experiment(const json& group) {
-  const bool known = group.is_object() && group.value("t", json()).is_number_unsigned() &&
-                     group.value("n", json()).is_number_unsigned();
-  experiment::Outline outline = experiment::built_in_kind().default_outline();
-  std::erase(outline.steps, "asked");
-  std::erase(outline.steps, "accepted");
-  if (!known) outline.groups.clear();
-  for (experiment::TargetGroup& one : outline.groups) {
-    one.members = one.name == kQuorumGroup ? group.at("n").get<std::uint32_t>() : 0;
-    if (one.name == kQuorumGroup) one.needed = group.at("t").get<std::uint32_t>();
-  }
-  return outline;
 }
 
 }  // namespace
@@ -86,21 +66,14 @@ void WatchedRun::add_source(const fs::path& path, bool of_clients) {
   sources_.push_back({record::GrowingFile(path), of_clients, 0, false});
 }
 
-// The logs of those who tell where a payment is; signers' are ten times as long and say no more.
-// One that is new belongs to a process whose start changed the picture.
+// A log that is new belongs to a process whose start changed the picture.
 void WatchedRun::find_sources() {
   if (merged_ || searched_at_ == picture_.version()) return;
   searched_at_ = picture_.version();
   add_source(dir_ / "work" / "tool-0.events.ndjson", false);
-  const auto add = [&](const char* role, std::size_t most) {
-    for (std::size_t i = 0; i < most; ++i) {
-      const fs::path log =
-          dir_ / "work" / (std::string(role) + std::to_string(i)) / "events.ndjson";
-      if (there(log)) add_source(log, false);
-    }
-  };
-  add("coordinator-", kMaxCoordinatorsRead);
-  add("ledger-", kMaxLedgersRead);
+  for (const fs::path& log : live_source().logs) {
+    if (there(dir_ / log)) add_source(dir_ / log, false);
+  }
 }
 
 void WatchedRun::read_plan() {
@@ -110,10 +83,7 @@ void WatchedRun::read_plan() {
         experiment::parse_experiment(std::string(text->begin(), text->end()), "experiment.yaml");
     if (plan) plan_ = std::move(plan).value();
   }
-  const auto group = runtime::read_whole_file(dir_ / "work" / "group.json", kMaxPlanBytes);
-  const json facts =
-      group ? parse_shallow<json>(std::string(group->begin(), group->end())) : json();
-  outline_ = plan_ ? experiment::outline_of(*plan_) : outline_without_experiment(facts);
+  outline_ = plan_ ? experiment::outline_of(*plan_) : live_source().outline_of_folder(dir_);
 }
 
 // Whoever is furthest behind, so that what happened at one time is taken at about one time.

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/base/regtest/node.h"
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::cluster {
@@ -96,7 +97,7 @@ void CellRun::disarm_all() {
 
 // The first that passes is the one; who comes second goes on at once.
 void CellRun::hit(const targets::Victim& by, const targets::Hit& hit) {
-  const ProcessName name = targets::process_of(by);
+  const ProcessName name = process_of(by);
   if (hit.arm_id != arm_id_ || hit_ || !armed_.contains(name))
     return c_.session().victims->release(by, hit);
   hit_ = hit;
@@ -105,7 +106,7 @@ void CellRun::hit(const targets::Victim& by, const targets::Hit& hit) {
 }
 
 void CellRun::passed(const targets::Victim& by, std::uint32_t arm_id) {
-  if (arm_id == arm_id_) ++passes_[targets::process_of(by)];
+  if (arm_id == arm_id_) ++passes_[process_of(by)];
 }
 
 CellRun::Trouble CellRun::reach_point() {

@@ -1,14 +1,13 @@
-// A run on one time axis: throughput, latency, signers that are up, and a lane for every process.
+// A run on one time axis: throughput, latency, the quorum, and a lane for every process.
 //
 // Invariant: draws what it is given and decides nothing; colours come from the page's style, and no
 // mark differs from another by colour alone. The tables beside a chart say the same in words.
-import {absencesOf, ASKED, capital, clock, healthAt, loadStart, P99, progressStep, role,
-        SENT} from "./moment.js";
+import {absencesOf, ASKED, capital, clock, healthAt, isMember, loadStart, P99, progressStep,
+        quorumOf, role, SENT} from "./moment.js";
 
 const TOP_PX = 26, ROOM = {left: 104, right: 14}, NARROW = {left: 88, right: 8};
 const NARROW_PX = 560, FONT_PX = 12, LANE_PX = 20, GAP_PX = 38, TIMES_PX = 26;
-const HEIGHTS = {flow: 96, waits: 84, signers: 56};
-const ROLES = ["coordinator", "signer", "ledger", "etcd", "bitcoind"];
+const HEIGHTS = {flow: 96, waits: 84, quorum: 56};
 
 function colours(canvas) {
   const style = getComputedStyle(canvas);
@@ -61,16 +60,17 @@ function unbroken(points) {
   return parts.filter((part) => part.length > 0);
 }
 
-// Payments' way first, then down to the chain; a name that is no role of ours comes last.
+// In the plan's order of groups; other names come last.
 function laneNames(run) {
-  const rank = (name) => (ROLES.indexOf(role(name)) + ROLES.length + 1) % (ROLES.length + 1);
+  const order = run.plan.lane_order;
+  const rank = (name) => (order.indexOf(role(name)) + order.length + 1) % (order.length + 1);
   return run.processes.map((one) => one.name)
       .sort((a, b) => rank(a) - rank(b) || a.localeCompare(b, "en", {numeric: true}));
 }
 
 function heightOf(run) {
-  const {flow, waits, signers} = HEIGHTS;
-  const quorum = run.plan.threshold === null ? 0 : signers + GAP_PX;
+  const {flow, waits} = HEIGHTS;
+  const quorum = run.plan.threshold === null ? 0 : HEIGHTS.quorum + GAP_PX;
   return TOP_PX + flow + GAP_PX + waits + GAP_PX + quorum + LANE_PX * run.processes.length +
       TIMES_PX;
 }
@@ -159,14 +159,15 @@ function drawWaits(d, top, rows) {
       {colour: d.colour.good, align: "right"});
 }
 
-function drawSigners(d, top) {
+function drawQuorum(d, top) {
   const {threshold, signers} = d.run.plan;
   if (threshold === null) return top;
+  const group = quorumOf(d.run, d.run.plan.groups);
   const all =
-      Math.max(signers ?? 0, d.run.processes.filter((one) => role(one.name) === "signer").length);
-  const y = d.frame(top, HEIGHTS.signers, "Signers up", all, (value) => String(value));
+      Math.max(signers ?? 0, d.run.processes.filter((one) => isMember(group, one.name)).length);
+  const y = d.frame(top, HEIGHTS.quorum, `${capital(group.label)} up`, all, String);
   const changes =
-      d.run.absences.filter((one) => role(one[1]) === "signer" && one[2] !== "ended")
+      d.run.absences.filter((one) => isMember(group, one[1]) && one[2] !== "ended")
           .flatMap(([, , , from, to]) => [[from, -1], ...(to === null ? [] : [[to, 1]])])
           .sort((a, b) => a[0] - b[0]);
   let up = all;
@@ -187,7 +188,7 @@ function drawSigners(d, top) {
   for (let i = 0; i + 1 < points.length; ++i) {
     const from = Math.max(points[i][0], loadStart(d.run)), to = points[i + 1][0];
     if (points[i][1] < needed(from) && to > from)
-      d.pen.fillRect(d.x(from), top, d.x(to) - d.x(from), HEIGHTS.signers);
+      d.pen.fillRect(d.x(from), top, d.x(to) - d.x(from), HEIGHTS.quorum);
   }
   d.stroke(line, d.colour.ink, {width: 2});
   // A renewal can change the threshold.
@@ -200,7 +201,7 @@ function drawSigners(d, top) {
   d.text(
       `${needed(d.to)} needed`, d.width - d.room.right - 2, y(needed(d.to)) - 8,
       {colour: d.colour.bad, align: "right"});
-  return top + HEIGHTS.signers + GAP_PX;
+  return top + HEIGHTS.quorum + GAP_PX;
 }
 
 function drawLanes(d, top) {
@@ -251,7 +252,7 @@ function drawRun(canvas, run, {from, to, cursor}) {
   drawFlow(d, top, rows);
   top += HEIGHTS.flow + GAP_PX;
   drawWaits(d, top, rows);
-  top = drawSigners(d, top + HEIGHTS.waits + GAP_PX);
+  top = drawQuorum(d, top + HEIGHTS.waits + GAP_PX);
   drawLanes(d, top);
   if (cursor !== null && cursor >= from && cursor <= to)
     d.stroke([[d.x(cursor), 0], [d.x(cursor), lanes]], d.colour.ink, {width: 2});

@@ -25,7 +25,7 @@ const writes = (run, event) => run.plan.periodic_events.includes(event);
 
 const phaseAt = (run, ms) => run.phases.filter((phase) => phase[1] <= ms).at(-1)?.[0] ?? "";
 
-// What the coordinators saw: {state, why, threshold, signers}, or null without such a record.
+// What the health probes saw: {state, why, threshold, signers}, or null without such a record.
 const healthAt = (run, ms) => run.health.findLast((one) => one.since_ms <= ms) ?? null;
 
 // Where the time axis has its 0, as in the report: at the start of the load.
@@ -68,6 +68,12 @@ function totalsAt(run, ms) {
       STEPS.map((name, step) => [name, run.totals[name] === null ? null : counts[step]]));
 }
 
+// Whether the process belongs to this group of the plan.
+const isMember = (group, name) => group.targets?.includes(name) ?? role(name) === group.name;
+
+// Of `groups`, the one with a threshold; undefined if there is none.
+const quorumOf = (run, groups) => groups.find((group) => group.name === run.plan.quorum);
+
 // Groups that work only while enough of them are up, as docs/ARCHITECTURE.md has it.
 function groupsAt(run, processes, health) {
   return run.plan.groups.flatMap(({name, label, members, needed, targets}) => {
@@ -75,7 +81,7 @@ function groupsAt(run, processes, health) {
     const named = (target) => processes.find((one) => one.name === target) ?? {standing: "up"};
     const seen = targets?.map(named) ?? processes.filter((one) => role(one.name) === name);
     if (seen.length === 0) return [];
-    const renewed = name === "signer" ? health : null;
+    const renewed = name === run.plan.quorum ? health : null;
     const all = Math.max(seen.length, renewed?.signers ?? members ?? 0);
     const least = renewed?.threshold ?? needed ?? Math.floor(all / 2) + 1;
     const up = seen.filter((one) => one.standing === "up").length;
@@ -191,13 +197,13 @@ function moneyAnswer(run, at, live) {
 function downAnswer(run, at) {
   const watched = writes(run, "health");
   const short = at.groups.filter((group) => group.spare < 0);
-  const signers = at.groups.find((group) => group.name === "signer");
+  const members = quorumOf(run, at.groups);
   const state = at.health?.state;
   let quorum = "";
   if (state === "unknown")
-    quorum = `signers unknown: ${at.health.why}`;
-  else if (signers !== undefined)
-    quorum = `${signers.up} of ${signers.all} signers up, ${signers.needed} needed`;
+    quorum = `${quorumOf(run, run.plan.groups)?.label ?? "state"} unknown: ${at.health.why}`;
+  else if (members !== undefined)
+    quorum = `${members.up} of ${members.all} ${members.label} up, ${members.needed} needed`;
   if (at.processes.length === 0 && watched)
     return answer("unknown", "Unknown", "no process has been recorded yet");
   if (at.away.length === 0) {
@@ -211,7 +217,7 @@ function downAnswer(run, at) {
   }
   const names = at.away.map((one) => one.name);
   const word = names.length <= 3 ? names.join(", ") : `${names.length} processes`;
-  const others = short.filter((group) => group.name !== "signer")
+  const others = short.filter((group) => group !== members)
                      .map((group) => `${group.up} of ${group.all} ${group.label} up`);
   const more = names.length <= 3 ? [] : [names.join(", ")];
   const since = Math.min(...at.away.map((one) => one.from));
@@ -245,9 +251,9 @@ function goAnswer(run, at, money, down, live) {
   if (down.level !== "good") return answer("care", "Wait", "until every process has recovered");
   if (money.level === "care")
     return answer("care", "Wait", "throughput is less than half of the baseline");
-  const signers = at.groups.find((group) => group.name === "signer");
-  if (!signers?.spare) return answer("good", "Yes", "no process is known to be down");
-  return answer("good", "Yes", `the quorum can lose ${plural(signers.spare, "signer")}`);
+  const members = quorumOf(run, at.groups);
+  if (!members?.spare) return answer("good", "Yes", "no process is known to be down");
+  return answer("good", "Yes", `the quorum can lose ${plural(members.spare, members.name)}`);
 }
 
 const PHASE_WORDS = {
@@ -281,7 +287,7 @@ function progressAt(run, ms, live, silent_ms) {
   const at = momentAt(run, ms);
   if (!LOAD.includes(at.phase) && run.phases.length > 0) return betweenLoads(run, at);
   let down = downAnswer(run, at);
-  // A process that runs may be stopped or cut off: only the coordinators can tell.
+  // A process that runs may be stopped or cut off: only the health probes can tell.
   if (live && down.level === "good" && at.health === null && writes(run, "health"))
     down = answer("unknown", "Unknown", "no health check has been recorded yet");
   let money = moneyAnswer(run, at, live);
@@ -291,5 +297,6 @@ function progressAt(run, ms, live, silent_ms) {
   return {money, down, go: goAnswer(run, at, money, down, live)};
 }
 
-export {ASKED, P99, SENT, absencesOf, answersAt, capital, clock, healthAt, loadStart, momentAt,
-        number, percent, plural, progressStep, role, scheduleSentence, shortHashes, span};
+export {ASKED, P99, SENT, absencesOf, answersAt, capital, clock, healthAt, isMember, loadStart,
+        momentAt, number, percent, plural, progressStep, quorumOf, role, scheduleSentence,
+        shortHashes, span};
