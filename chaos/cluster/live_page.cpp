@@ -1,6 +1,7 @@
 // See live_page.h.
 #include "chaos/cluster/live_page.h"
 
+#include "chaos/cluster/judge/broadcast_outcome.h"
 #include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/record/tolerant_reader.h"
 #include "common/runtime/durable_file.h"
@@ -23,12 +24,8 @@ std::vector<std::filesystem::path> payment_logs() {
 
 view::serve::PaymentNews payment_news(std::string_view event, record::FieldReader& line) {
   if (event == "signed_applied") return view::serve::SignedPayment{line.text("withdrawal_id")};
-  if (event == "broadcast_result") {
-    const std::string outcome = line.text("outcome");
-    // An answer that was lost is made up for by the next one: the node knows it already.
-    if (outcome == "accepted" || outcome.starts_with("already"))
-      return view::serve::SignedPayment{line.text("withdrawal_id"), true};
-  }
+  if (event == "broadcast_result" && node_has_transaction(line.text("outcome")))
+    return view::serve::SignedPayment{line.text("withdrawal_id"), true};
   if (event != "block_applied") return {};
   return view::serve::AppliedBlock{line.integer("index"),
                                    static_cast<std::uint32_t>(line.integer("height")),

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/cluster/bench/cpu.h"
+#include "chaos/cluster/judge/broadcast_outcome.h"
 #include "chaos/cluster/judge/history.h"
 #include "chaos/cluster/judge/timelines.h"
 #include "chaos/judge/latency.h"
@@ -20,10 +21,6 @@ constexpr std::uint32_t kCeilingClients = 8;
 
 double ms(std::int64_t us) { return static_cast<double>(us) / 1000.0; }
 
-bool taken(const std::string& outcome) {
-  return outcome == "accepted" || outcome == "already-in-mempool" || outcome == "already-confirmed";
-}
-
 // Withdrawal -> when the node first had it, of those that the chain holds at settle depth.
 std::map<std::string, std::int64_t> paid_at(const History& history) {
   std::set<std::string> on_chain;
@@ -34,7 +31,7 @@ std::map<std::string, std::int64_t> paid_at(const History& history) {
   }
   std::map<std::string, std::int64_t> out;
   for (const BroadcastResult& e : history.events.broadcast_results) {
-    if (!taken(e.outcome) || !on_chain.contains(e.withdrawal_id)) continue;
+    if (!node_has_transaction(e.outcome.view()) || !on_chain.contains(e.withdrawal_id)) continue;
     const auto [at, first] = out.emplace(e.withdrawal_id, e.t_us);
     if (!first) at->second = std::min(at->second, e.t_us);
   }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "chaos/cluster/judge/broadcast_outcome.h"
 #include "chaos/cluster/judge/checkers.h"
 #include "chaos/cluster/judge/timelines.h"
 #include "chaos/judge/time_search.h"
@@ -30,11 +31,6 @@ std::vector<judge::Wait> signing_waits(const History& history) {
   return out;
 }
 
-// The node has it. An answer that was lost with its node is followed by one that says so.
-bool accepted(scratch::Text outcome) {
-  return outcome == "accepted" || outcome == "already-in-mempool" || outcome == "already-confirmed";
-}
-
 judge::RecordedReply coordinator_reply(const judge::RecordedOperation& op) {
   return {op.ok(), op.state == "rejected" || op.client_error(), op.unanswered || op.status >= 500,
           op.state};
@@ -55,7 +51,7 @@ scratch::Index<scratch::Text, std::int64_t> times_by_key(
 scratch::Index<scratch::Text, std::int64_t> first_held(const History& history) {
   scratch::Index<scratch::Text, std::int64_t> out;
   for (const BroadcastResult& e : history.events.broadcast_results) {
-    if (accepted(e.outcome)) out.emplace(e.withdrawal_id, e.t_us);
+    if (node_has_transaction(e.outcome.view())) out.emplace(e.withdrawal_id, e.t_us);
   }
   return out;
 }

@@ -11,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/base/files/record_file.h"
+#include "chaos/cluster/judge/broadcast_outcome.h"
 #include "chaos/record/event_lines.h"
 #include "chaos/record/tolerant_reader.h"
 #include "common/base/strings.h"
@@ -251,7 +252,7 @@ class Trace {
     const std::string outcome = result != nullptr ? result->outcome : "no-answer";
     span.attributes["outcome"] = outcome;
     span.attributes["txid"] = sent.txid;
-    span.ok = outcome == "accepted" || outcome.starts_with("already");
+    span.ok = node_has_transaction(outcome);
   }
 
   const Records& records_;
