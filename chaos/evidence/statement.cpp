@@ -13,7 +13,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::array kResults{"PASSED", "FAILED", "WARNED"};  // by check::VerdictKind
+constexpr std::array kResults{"PASSED", "FAILED", "WARNED"};  // by judge::VerdictKind
 
 }  // namespace
 

@@ -16,7 +16,7 @@
 namespace roulette::chaos::evidence {
 
 // A bundle says which views it has. Those of an older number are covered by the signature only.
-// Raise check::kWording in a release whose views give other bytes for the same records.
+// Raise judge::kWording in a release whose views give other bytes for the same records.
 inline constexpr std::int64_t kViews = judge::kWording;
 
 // `environment` and `journal` are texts of their files.

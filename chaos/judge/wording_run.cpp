@@ -17,7 +17,7 @@ constexpr std::string_view kAltered =
 
 std::span<const Wording> run_wording() {
   static constexpr Wording kTable[] = {
-      // told.cpp
+      // chaos/cluster/judge/told.cpp
       {"signal-not-logged", "the tool's log has no signal at that time"},
       {"restart-not-logged", "the tool's log has no restart at that time"},
       {"token-return-not-logged", "the tool's log has no recovery of its token at that time"},

@@ -81,7 +81,7 @@ class TapHolder {
   void release_after_kill(std::int64_t point);
   void lose(std::int64_t point);  // with its connection
 
-  // As chaos::NetworkControl.
+  // As fault::NetworkControl.
   using Healed = std::function<void(fault::NetworkEvidence)>;
   [[nodiscard]] Status begin_fault(const fault::NetworkFault& fault);
   void end_fault(std::uint32_t id, Healed healed);

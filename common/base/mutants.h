@@ -25,8 +25,8 @@ struct Mutant {
   std::string_view must_fail;   // invariants, one of which must; empty: see below
   std::string_view live_cell =
       {};  // the experiment in chaos/cluster/mutants; empty: simulator only
-  // The invariant of chaos/judge, or the reason that a process says it is not ready for: then the
-  // cluster never starts. Of a control: none.
+  // The invariant of chaos/cluster/judge, or the reason that a process says it is not ready for:
+  // then the cluster never starts. Of a control: none.
   std::string_view live_must_fail = {};
   std::string_view scheme = {};          // what it breaks, and is hunted under; empty: any scheme
 

@@ -462,7 +462,6 @@ std::span<const judge::Wording> cluster_wording() {
       {"signed-with-old-epoch",
        "restore: {signer} signed with a share of epoch {old_epoch} after {renewed} was back with "
        "epoch {epoch} ({share})"},
-      // lost_shares.cpp
       {"share-loss-not-logged",
        "the tool's log does not show that its share was gone after it exited"},
       {"share-restore-not-logged",
@@ -474,7 +473,7 @@ std::span<const judge::Wording> cluster_wording() {
        "later signature"},
       {"restored-journal-unreadable", "its journal cannot be read"},
       {"restored-share-unused", "no later signature uses its share", kNeedSigner},
-      // findings.cpp
+      // checkers.cpp
       {"threshold-keys-disagree", "the signers' journals do not agree on a threshold key"},
       {"no-replica-closed",
        "no ledger replica applied EndOfRun, so the final ledger state is unknown"},

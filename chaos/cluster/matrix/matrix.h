@@ -3,7 +3,7 @@
 //
 // Invariant: every row of kill_point_table.h has exactly one provocation (a unit test names what
 // is missing); the same seed selects the same cells in the same order. Pure:
-// chaos/cluster/matrix/live carries cells out, and chaos/judge judges the records.
+// chaos/cluster/matrix/live carries cells out, and chaos/cluster/judge judges the records.
 #pragma once
 
 #include <cstdint>

@@ -29,7 +29,7 @@ namespace roulette::chaos::cluster {
                                              const runtime::Passphrase* passphrase,
                                              EntropySource& entropy);
 
-// As system::run_into(); adds --passphrase-fd unless `passphrase` is null.
+// As run_into(); adds --passphrase-fd unless `passphrase` is null.
 [[nodiscard]] Status run_with_passphrase(std::vector<std::string> argv,
                                          const runtime::Passphrase* passphrase,
                                          const std::filesystem::path& out);

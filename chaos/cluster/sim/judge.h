@@ -2,7 +2,7 @@
 //
 // Invariant: judge() is a function of the records alone, so a test can tamper with one record and
 // see the check bite. Violation ids are those of docs/INVARIANTS.md where one applies. The live
-// verdict has its own checkers (chaos/judge); these here are for the simulator's small stories.
+// verdict has its own checkers (chaos/cluster/judge); these are for the simulator's small stories.
 #pragma once
 
 #include <map>

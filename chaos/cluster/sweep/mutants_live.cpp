@@ -34,7 +34,7 @@ constexpr double kAnswerWithinS = 400;  // a run that hangs ends here
 // machine; its load ends by the clock. So the load goes on until the last fault is over.
 // A bug gets less: a process that it ends keeps later faults from firing at all.
 constexpr std::uint32_t kControlOvertimeSeconds = 60, kBugOvertimeSeconds = 15;
-// What a bug has lost by then is lost. A control gets the time of any run: kHealBound, run_end.cpp.
+// What a bug has lost by then is lost. A control gets the time of any run.
 constexpr std::uint32_t kHealSeconds = 10;
 constexpr std::size_t kShownPerInvariant = 2;  // of each invariant
 

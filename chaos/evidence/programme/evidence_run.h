@@ -61,7 +61,7 @@ struct EvidenceRun {
   judge::PhaseSamples payment_ms;
   std::vector<judge::Sample> prompt;
   std::map<std::string, judge::Recoveries> recoveries;
-  std::map<std::string, judge::Recoveries> outages;  // as check::Details has them
+  std::map<std::string, judge::Recoveries> outages;  // as judge::Details has them
   std::vector<RunMark> marks;                        // one, or one for each run of an exploration
   std::optional<std::int64_t> stamped_s;             // the bundle's own time stamp
   std::string setup;  // the file's `cluster` or `system.parts`, as JSON

@@ -19,7 +19,7 @@ struct Symbol {
   const char *name, *style, *path;
   int y;
 };
-// The first three are in the order of check::VerdictKind.
+// The first three are in the order of judge::VerdictKind.
 constexpr std::array<Symbol, 4> kSymbols{{
     {"pass", "pass", "M-5 0a5 5 0 1 0 10 0a5 5 0 1 0-10 0", 8},
     {"fail", "fail", "M0-6L6 5H-6z", 32},

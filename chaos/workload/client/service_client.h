@@ -46,7 +46,7 @@ class ServiceClient {
   using Replied = std::function<void(const Result<Reply>&)>;
   virtual ~ServiceClient() = default;
 
-  // One attempt at the plan's operation. `endpoint` indexes chaos::endpoint_names().
+  // One attempt at the plan's operation. `endpoint` indexes experiment::endpoint_names().
   virtual void submit(std::size_t endpoint, const ServiceCall& call, Replied done) = 0;
   // Asks for its state; the plan must have a `status`. Accepted means that `result` may have it.
   virtual void ask_status(std::size_t endpoint, const ServiceCall& call, Replied done) = 0;
