@@ -36,6 +36,15 @@ TEST_CASE("a result owns its value exactly once through copies, moves and assign
   CHECK(value.use_count() == 1);
 }
 
+TEST_CASE("a result can be assigned what it holds itself") {
+  Result<std::unique_ptr<int>> result = std::make_unique<int>(7);
+  result = std::move(*result);
+  CHECK(**result == 7);
+  result = Error{ErrorKind::Io, "the disk is full, in more than a short string"};
+  result = result.error();
+  CHECK(result.error().message == "the disk is full, in more than a short string");
+}
+
 TEST_CASE("a remark keeps what is known of a request, and a context drops it") {
   const Error error = roulette::not_sent_error("refused", roulette::NetworkCause::Connect);
   const Error remarked = error.with_remark(" (member 1)");
