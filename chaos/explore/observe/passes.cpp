@@ -5,56 +5,53 @@
 #include <limits>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
-#include "chaos/base/files/record_file.h"
+#include "chaos/record/observed_lines.h"
 #include "chaos/record/system_files.h"
+#include "chaos/record/tolerant_reader.h"
 
 namespace roulette::chaos::explore {
 namespace {
 
-using nlohmann::json;
+using record::ObservedPeriod;
 
-Pass message_of(const json& line) {
-  Pass pass;
-  pass.kind = line.at("answer").get<bool>() ? StepKind::Answer : StepKind::Request;
-  line.at("tap").get_to(pass.via);
-  line.at("sender").get_to(pass.sender);
-  line.at("names").get_to(pass.names);
-  line.at("aliases").get_to(pass.aliases);
-  line.at("link").get_to(pass.link);
-  line.at("txid").get_to(pass.txid);
-  line.at("broadcasts").get_to(pass.broadcasts);
-  return pass;
+Pass observed_pass(record::ObservedMessage line, std::int64_t at_us) {
+  return {.at_us = at_us,
+          .kind = line.answer ? StepKind::Answer : StepKind::Request,
+          .via = std::move(line.tap),
+          .sender = std::move(line.sender),
+          .receiver = std::move(line.receiver),
+          .client = line.client,
+          .names = std::move(line.names),
+          .aliases = std::move(line.aliases),
+          .link = line.link,
+          .txid = std::move(line.txid),
+          .broadcasts = line.broadcasts};
 }
 
-Pass call_of(const json& line) {
-  Pass pass;
-  pass.kind = StepKind::BeforeCall;
-  pass.sender = line.at("part").get_to(pass.via);
-  line.at("call").get_to(pass.call);
-  line.at("thread").get_to(pass.thread);
-  if (pass.call != "send") {
-    line.at("paths").get_to(pass.paths);
-    return pass;
-  }
-  line.at("port").get_to(pass.port);
-  line.at("ports").get_to(pass.ports);
-  line.at("serves").get_to(pass.serves);
-  line.at("tapped").get_to(pass.tapped);
-  if (line.contains("received")) pass.received = line.at("received").get<std::uint64_t>();
-  return pass;
+Pass observed_pass(record::ObservedCall line, std::int64_t at_us) {
+  return {.at_us = at_us,
+          .kind = StepKind::BeforeCall,
+          .via = line.part,
+          .sender = line.part,
+          .receiver = std::move(line.receiver),
+          .client = line.client,
+          .call = std::move(line.call),
+          .paths = std::move(line.paths),
+          .thread = line.thread,
+          .port = line.port,
+          .ports = std::move(line.ports),
+          .serves = line.serves,
+          .tapped = line.tapped,
+          .received = line.received};
 }
 
-Period period_of(const json& line) {
-  Period period;
-  period.idle = line.at("record") == "idle";
-  line.at("from_us").get_to(period.from_us);
-  line.at("t_us").get_to(period.until_us);
-  period.answered_us = line.value("answered_us", period.from_us);
-  period.absent_us = line.value("absent_us", period.absent_us);
-  period.seen_us = line.value("seen_us", period.seen_us);
-  return period;
+Period period_of(const record::StateLineHead& head, const ObservedPeriod& line) {
+  return {.idle = head.kind == ObservedPeriod::kIdle,
+          .from_us = line.from_us,
+          .until_us = head.t_us,
+          .answered_us = line.answered_us.value_or(line.from_us),
+          .absent_us = line.absent_us.value_or(0),
+          .seen_us = line.seen_us.value_or(0)};
 }
 
 bool is_call_of_run(const Pass& pass, const OperationShape& shape) {
@@ -68,29 +65,31 @@ struct Lines {
   std::int64_t limit_us = std::numeric_limits<std::int64_t>::max();
   bool known_format = false, ended = false;
 
-  void take(const json& line) {
-    if (line.contains("format")) {
-      known_format = line.at("format") == record::kObservedRecord.format &&
-                     line.at("version") == record::kRecordVersion;
+  void take(record::FieldReader& line) {
+    if (line.has("format")) {
+      known_format = line.text("format") == record::kObservedRecord.format &&
+                     line.integer("version") == record::kObservedRecord.version;
+      return;
     }
-    const std::string record = line.value("record", "");
-    if (record == "message" || record == "call") {
-      Pass& pass =
-          recording.passes.emplace_back(record == "call" ? call_of(line) : message_of(line));
-      line.at("t_us").get_to(pass.at_us);
-      pass.receiver = line.value("receiver", "");
-      pass.client = line.value("client", false);
-    }
-    if (record == "operation" || record == "idle") recording.periods.push_back(period_of(line));
-    if (record == "status") questions.push_back(period_of(line));
-    if (record == "blind-spot") recording.blind_spots.push_back(line.at("text"));
-    if (record == "not-intercepted") {
-      const std::string& part = recording.not_intercepted.emplace_back(line.at("part"));
+    const auto head = line.read<record::StateLineHead>();
+    if (head.kind == record::ObservedMessage::kKind)
+      recording.passes.push_back(observed_pass(line.read<record::ObservedMessage>(), head.t_us));
+    if (head.kind == record::ObservedCall::kKind)
+      recording.passes.push_back(observed_pass(line.read<record::ObservedCall>(), head.t_us));
+    if (head.kind == ObservedPeriod::kOperation || head.kind == ObservedPeriod::kIdle)
+      recording.periods.push_back(period_of(head, line.read<ObservedPeriod>()));
+    if (head.kind == ObservedPeriod::kStatus)
+      questions.push_back(period_of(head, line.read<ObservedPeriod>()));
+    if (head.kind == record::BlindSpotLine::kKind)
+      recording.blind_spots.emplace_back(line.read<record::BlindSpotLine>().text);
+    if (head.kind == record::NotInterceptedLine::kKind) {
+      const auto unseen = line.read<record::NotInterceptedLine>();
+      const std::string& part = recording.not_intercepted.emplace_back(unseen.part);
       recording.blind_spots.push_back("the system calls of " + part +
-                                      " were not observed: " + line.at("why").get<std::string>());
+                                      " were not observed: " + std::string(unseen.why));
     }
-    if (record == "limit") line.at("t_us").get_to(limit_us);
-    ended = record == "end";
+    if (head.kind == record::ObservedLimitLine::kKind) limit_us = head.t_us;
+    ended = head.kind == record::StateEndLine::kKind;
   }
 };
 
@@ -116,24 +115,25 @@ void assign_periods(Lines& lines, const OperationShape& shape) {
 
 }  // namespace
 
-Status for_each_line(const std::string& path, const std::function<void(const json&)>& take) {
-  files::RecordStream file(path);
-  if (!file) return Error{ErrorKind::Preflight, path + " cannot be read"};
-  std::size_t number = 1;
-  try {
-    for (std::string line; std::getline(file, line); ++number) take(json::parse(line));
-  } catch (const json::exception& error) {
-    return Error{ErrorKind::Preflight, path + ":" + std::to_string(number) + ": " + error.what()};
-  }
-  if (file.bad()) return Error{ErrorKind::Preflight, path + " cannot be read to its end"};
-  return {};
+Status for_each_line(const std::string& path,
+                     const std::function<void(record::FieldReader&)>& take) {
+  const record::LinesRead read = record::read_each_line(path, take);
+  if (read == record::LinesRead::All) return {};
+  const bool opened = read != record::LinesRead::NotOpened;
+  return Error{ErrorKind::Preflight, path + " cannot be read" + (opened ? " to its end" : "")};
 }
 
 Result<Recording> read_recording(const std::string& run_dir, const OperationShape& shape) {
   const std::string path = run_dir + "/" + record::kObservedRecord.path;
   Lines lines;
-  if (const Status read = for_each_line(path, [&](const json& line) { lines.take(line); }); !read)
-    return read.error();
+  std::string defect;  // the first; no judge has checked the fields of this file
+  const Status read = for_each_line(path, [&](record::FieldReader& line) {
+    lines.take(line);
+    if (defect.empty() && !line.good())
+      defect = path + ":" + std::to_string(line.at().line) + ": " + line.defect();
+  });
+  if (!read) return read.error();
+  if (!defect.empty()) return Error{ErrorKind::Preflight, defect};
   if (!lines.known_format || !lines.ended)
     return Error{ErrorKind::Preflight, path + " is incomplete, or has another format or version"};
   const auto is_cut = [&](const Period& period) { return period.until_us > lines.limit_us; };

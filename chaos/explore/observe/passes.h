@@ -13,9 +13,8 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/explore/observe/observation.h"
+#include "chaos/record/field_reader.h"
 
 namespace roulette::chaos::explore {
 
@@ -23,32 +22,32 @@ namespace roulette::chaos::explore {
 struct Pass {
   std::int64_t at_us = 0;
   StepKind kind = StepKind::Request;  // never AfterCall
-  std::string via, sender, receiver;
+  std::string via = {}, sender = {}, receiver = {};
   bool client = false;
   std::size_t period = 0;  // index in Recording::periods
   bool in_status = false;  // the tool was asking for an operation's status
 
   // ---- a message
-  std::vector<std::string> names, aliases;
+  std::vector<std::string> names = {}, aliases = {};
   std::int64_t link = 0;
-  std::string txid;
+  std::string txid = {};
   bool broadcasts = false;
 
   // ---- a system call
-  std::string call;
-  std::vector<std::string> paths;
+  std::string call = {};
+  std::vector<std::string> paths = {};
   std::int64_t thread = 0;
-  std::uint16_t port = 0;            // of a send: the one that does not change, if any
-  std::vector<std::uint16_t> ports;  // both ends
+  std::int64_t port = 0;                 // of a send: the one that does not change, if any
+  std::vector<std::int64_t> ports = {};  // both ends
   bool serves = false, tapped = false;
-  std::optional<std::uint64_t> received;
+  std::optional<std::uint64_t> received = {};
 
   // ---- worked out later
-  std::string point;             // name_passes(): its own; empty if another pass shows it
-  std::set<std::string> counts;  // name_passes(): every point of the run that counts it
-  bool continues = false;        // name_passes(): a further send of the message before it
-  std::size_t last = 0;          // name_passes(): index of the last send of its message
-  bool irreversible = false;     // mark_irreversible()
+  std::string point = {};             // name_passes(): its own; empty if another pass shows it
+  std::set<std::string> counts = {};  // name_passes(): every point of the run that counts it
+  bool continues = false;             // name_passes(): a further send of the message before it
+  std::size_t last = 0;               // name_passes(): index of the last send of its message
+  bool irreversible = false;          // mark_irreversible()
 
   [[nodiscard]] bool is_call() const { return kind == StepKind::BeforeCall; }
 };
@@ -77,8 +76,8 @@ struct Recording {
 [[nodiscard]] Result<Recording> read_recording(const std::string& run_dir,
                                                const OperationShape& shape);
 
-// Calls `take` for each line of an NDJSON file. A line that `take` cannot read is an error.
+// record::read_each_line(), with an error if the file cannot be read to its end.
 [[nodiscard]] Status for_each_line(const std::string& path,
-                                   const std::function<void(const nlohmann::json&)>& take);
+                                   const std::function<void(record::FieldReader&)>& take);
 
 }  // namespace roulette::chaos::explore

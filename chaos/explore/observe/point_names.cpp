@@ -148,7 +148,7 @@ std::string filter_of(const Pass& pass, const Usages& usages) {
 
 bool matches_filter(const Pass& pass, const std::string& filter) {
   if (pass.call != "send") return power::NamedCall{pass.call, pass.paths}.matches(filter);
-  return filter.empty() || std::ranges::any_of(pass.ports, [&](std::uint16_t port) {
+  return filter.empty() || std::ranges::any_of(pass.ports, [&](std::int64_t port) {
            return std::to_string(port) == filter;
          });
 }

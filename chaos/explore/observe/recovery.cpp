@@ -1,20 +1,18 @@
 // The messages that a restarted part's recovery passed: see read_recovery() in observation.h.
+// The run has passed, so the judge has checked the lines of these files.
 #include <algorithm>
 #include <limits>
-#include <optional>
 #include <set>
-
-#include <nlohmann/json.hpp>
 
 #include "chaos/base/text/words.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/observe/point_names.h"
+#include "chaos/record/fault_line.h"
+#include "chaos/record/history_lines.h"
 #include "chaos/record/system_files.h"
 
 namespace roulette::chaos::explore {
 namespace {
-
-using nlohmann::json;
 
 struct RecoveryWindow {
   std::int64_t from_us = std::numeric_limits<std::int64_t>::max();
@@ -24,20 +22,18 @@ struct RecoveryWindow {
 
 Result<RecoveryWindow> recovery_window(const std::string& run_dir, std::size_t rule) {
   RecoveryWindow window;
-  const Status faults = for_each_line(run_dir + "/faults.ndjson", [&](const json& line) {
-    const json restarted = line.value("restarted_us", json());
-    const json ready = line.value("ready_us", json());
-    if (line.value("rule", json()) != rule || restarted.is_null() || ready.is_null()) return;
-    window.from_us = std::min(window.from_us, restarted.get<std::int64_t>());
-    window.ready_us = std::max(window.ready_us, ready.get<std::int64_t>());
-    if (const json passed = line.value("passed_us", json()); !passed.is_null())
-      window.passed_us = std::max(window.passed_us, passed.get<std::int64_t>());
+  const Status faults = for_each_line(run_dir + "/faults.ndjson", [&](record::FieldReader& line) {
+    const auto fault = line.read<record::FaultLine>();
+    if (fault.rule != rule || !fault.restarted_us || !fault.ready_us) return;
+    window.from_us = std::min(window.from_us, *fault.restarted_us);
+    window.ready_us = std::max(window.ready_us, *fault.ready_us);
+    window.passed_us = std::max(window.passed_us, fault.passed_us.value_or(0));
   });
   if (!faults) return faults.error();
-  const Status history = for_each_line(run_dir + "/history.ndjson", [&](const json& line) {
-    if (line.value("intent", "") != "new") return;
-    const auto at_us = line.at("t_us").get<std::int64_t>();
-    if (at_us >= window.ready_us) window.until_us = std::min(window.until_us, at_us);
+  const Status history = for_each_line(run_dir + "/history.ndjson", [&](record::FieldReader& line) {
+    const auto request = line.read<record::InvokeLine>();
+    if (request.intent == "new" && request.t_us >= window.ready_us)
+      window.until_us = std::min(window.until_us, request.t_us);
   });
   if (!history) return history.error();
   // A service that is ready at once recovers while it serves the next operation.
@@ -45,16 +41,19 @@ Result<RecoveryWindow> recovery_window(const std::string& run_dir, std::size_t r
   return window;
 }
 
-std::optional<Pass> pass_of(const json& line) {
-  if (line.value("record", "") != "message" || line.value("failed", false)) return std::nullopt;
-  Pass pass;
-  pass.kind = line.at("answer").get<bool>() ? StepKind::Answer : StepKind::Request;
-  line.at("t_us").get_to(pass.at_us);
-  line.at("tap").get_to(pass.via);
-  pass.sender = line.value("sender", "");
-  pass.names = split_at(line.at("method").get<std::string>(), ',');
-  pass.irreversible = line.contains("txid") || line.contains("transactions");
-  return pass.names.empty() ? std::nullopt : std::optional(pass);
+void take_message(record::FieldReader& line, const RecoveryWindow& window, std::vector<Pass>& out) {
+  const auto head = line.read<record::StateLineHead>();
+  if (head.kind != record::TapMessage::kKind || head.t_us < window.from_us ||
+      head.t_us >= window.until_us)
+    return;
+  const auto message = line.read<record::TapMessage>();
+  const Pass pass{.at_us = head.t_us,
+                  .kind = message.answer ? StepKind::Answer : StepKind::Request,
+                  .via = message.tap,
+                  .sender = message.sender,
+                  .names = split_at(message.method, ','),
+                  .irreversible = !message.txid.empty() || !message.transactions.empty()};
+  if (!message.failed && !pass.names.empty()) out.push_back(pass);
 }
 
 }  // namespace
@@ -68,11 +67,8 @@ Result<std::vector<Step>> read_recovery(const std::string& run_dir, std::size_t 
   if (!window) return window.error();
   std::vector<Pass> passes;
   const Status read =
-      for_each_line(run_dir + "/" + record::kTapsRecord.path, [&](const json& line) {
-        const std::optional<Pass> pass = pass_of(line);
-        if (pass && pass->at_us >= window->from_us && pass->at_us < window->until_us)
-          passes.push_back(*pass);
-      });
+      for_each_line(run_dir + "/" + record::kTapsRecord.path,
+                    [&](record::FieldReader& line) { take_message(line, *window, passes); });
   if (!read) return read.error();
   std::ranges::stable_sort(passes, {}, &Pass::at_us);
   name_passes(passes, experiment->system->taps);

@@ -6,9 +6,8 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
-
-#include <nlohmann/json.hpp>
 
 #include "chaos/experiment/system_plan.h"
 #include "chaos/targets/system/system_subject.h"
@@ -16,7 +15,7 @@
 namespace roulette::chaos::explore {
 namespace {
 
-using nlohmann::json;
+using record::ObservedPeriod;
 
 constexpr std::size_t kFollowedOperations = 4;  // of those that go on after their response
 constexpr std::size_t kMostOperations = 8;      // the others are quick, and their quorums vary
@@ -39,7 +38,7 @@ class Observer final : public ObservingRun {
   }
 
   [[nodiscard]] Status observe() {
-    if (Status warm = follow_operation(0, "warm-up"); !warm) return warm;
+    if (Status warm = follow_operation(0, ObservedPeriod::kWarmUp); !warm) return warm;
     // A slow first response may have made the workload send a heartbeat, which takes as long.
     if (!follower_) pause(std::min(loop_.now() - from_, kLongestIdle));
     idle(kShortestIdle);
@@ -51,7 +50,8 @@ class Observer final : public ObservingRun {
     for (std::size_t done = 0; done < wanted; ++done) {
       const Instant from = loop_.now();
       if (done >= std::max(kEnoughOperations, 2 * endpoints_) && from - began > kEnoughTime) break;
-      if (Status followed = follow_operation(done, "operation"); !followed) return followed;
+      if (Status followed = follow_operation(done, ObservedPeriod::kOperation); !followed)
+        return followed;
       longest = std::max(longest, loop_.now() - from);
     }
     // A timer that made operations wait shows in a period that is longer than any of them.
@@ -65,7 +65,7 @@ class Observer final : public ObservingRun {
   void idle(Duration length) {
     const Instant from = loop_.now();
     pause(length);
-    recorder_.write("idle", {{"from_us", from.us}});
+    recorder_.write_line(ObservedPeriod::kIdle, ObservedPeriod{from.us});
     for (const auto& [key, at] : recorder_.last_seen()) {
       if (at >= from) background_.insert(key);
     }
@@ -84,7 +84,7 @@ class Observer final : public ObservingRun {
   }
   [[nodiscard]] bool has_idled() const { return followed_ > 0; }
 
-  [[nodiscard]] Status follow_operation(std::size_t index, const char* record) {
+  [[nodiscard]] Status follow_operation(std::size_t index, std::string_view kind) {
     if (follower_) follower_->before_request();
     from_ = loop_.now();
     const std::uint64_t accepted = run_.load.counts().acknowledged;
@@ -99,11 +99,13 @@ class Observer final : public ObservingRun {
     }
     pause(kStagger * static_cast<std::int64_t>(1 + index % 3));
     await_quiet(kQuiet);
-    json fields{{"from_us", from_.us}, {"answered_us", answered.us}};
+    ObservedPeriod period{from_.us, answered.us};
     if (const std::optional<EffectSeen> effect =
-            follower_ ? follower_->effect_seen() : std::nullopt)
-      fields.update({{"absent_us", effect->absent.us}, {"seen_us", effect->seen.us}});
-    if (!run_.stopped()) recorder_.write(record, std::move(fields));
+            follower_ ? follower_->effect_seen() : std::nullopt) {
+      period.absent_us = effect->absent.us;
+      period.seen_us = effect->seen.us;
+    }
+    if (!run_.stopped()) recorder_.write_line(kind, period);
     ++followed_;
     return {};
   }
@@ -122,7 +124,7 @@ class Observer final : public ObservingRun {
     static_cast<void>(
         loop_.run_until([&] { return state->has_value() || run_.stopped(); }, kOperationLimit));
     pause(kAfterAnswer);
-    recorder_.write("status", {{"from_us", from.us}});
+    recorder_.write_line(ObservedPeriod::kStatus, ObservedPeriod{from.us});
     return state->value_or("");
   }
 

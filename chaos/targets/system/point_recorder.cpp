@@ -112,15 +112,6 @@ void PointRecorder::write_line(std::string_view kind, record::FieldList line) {
   if (!ended_) file_.write(kind, system_.loop.now().us, line);
 }
 
-void PointRecorder::write(const char* kind, const json& period) {
-  write_line(kind, [&](record::FieldVisitor& field) {
-    for (const auto& item : period.items()) {
-      auto at_us = item.value().get<std::int64_t>();
-      field(item.key().c_str(), &at_us);
-    }
-  });
-}
-
 void PointRecorder::write_pass(std::string_view kind, const std::string& key, Instant at,
                                record::FieldList line) {
   last_seen_[key] = at;

@@ -29,8 +29,6 @@ class PointRecorder {
 
   // A line at the present time. The script that drives the run writes each record::ObservedPeriod.
   void write_line(std::string_view kind, record::FieldList line);
-  // The same for a period whose fields are given by name.
-  void write(const char* kind, const nlohmann::json& period);
   // When each kind of message or call was last seen. The keys mean nothing outside this run.
   [[nodiscard]] const std::map<std::string, Instant>& last_seen() const { return last_seen_; }
   void end();
