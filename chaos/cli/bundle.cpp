@@ -36,8 +36,8 @@ Result<int> bundle_exploration(const std::string& folder, const std::string& out
   const auto made = evidence::make_exploration_bundle(folder, out, key, packing);
   if (!made) return made.error();
   std::cerr << "an exploration of " << counted(made->exploration->runs.size(), "run")
-            << ", verdict " << judge::verdict_name(explore::verdict_of(*made->exploration))
-            << ", signed by " << made->bundle.signer << "\n";
+            << ", verdict " << judge::verdict_name(made->verdict()) << ", signed by "
+            << made->bundle.signer << "\n";
   std::cout << out << "\n";
   return kExitPass;
 }

@@ -178,8 +178,10 @@ void print_exploration(const evidence::ExplorationVerification& found) {
     std::cout << "not checked: " << what << "\n";
   for (const explore::ExplorationFinding& finding : found.exploration->findings)
     std::cout << "finding: " << finding.code << "\n";
-  std::cout << "verdict, derived again from the records: "
-            << judge::verdict_name(explore::verdict_of(*found.exploration)) << "\n";
+  std::cout << "verdict, derived again from the records: " << judge::verdict_name(found.verdict())
+            << "\n";
+  for (const std::string& why : found.caveats.against_pass)
+    std::cout << "PASS NOT CONFIRMED: explore.json says pass, but " << why << "\n";
 }
 
 Result<int> verify_exploration(const VerifyOptions& options,
@@ -188,6 +190,8 @@ Result<int> verify_exploration(const VerifyOptions& options,
   const auto found = evidence::verify_exploration_bundle(unpacked, required);
   if (!found) return found.error().with_context(options.bundle);
   const evidence::Verification& bundle = found->bundle;
+  const bool is_unconfirmed = bundle.consistent() && !found->caveats.against_pass.empty();
+  const int code = is_unconfirmed ? kExitInconclusive : verify_code(bundle);
   if (options.json) {
     json out = as_json(bundle);
     out["exploration"] = nullptr;
@@ -196,15 +200,16 @@ Result<int> verify_exploration(const VerifyOptions& options,
       out["exploration"]["allowed_by"] = found->allowed_by;
       out["exploration"]["not_covered"] = found->caveats.not_covered;
       out["exploration"]["not_checked"] = found->caveats.not_checked;
-      out["verdict"] = judge::verdict_name(explore::verdict_of(*found->exploration));
+      out["exploration"]["against_pass"] = found->caveats.against_pass;
+      out["verdict"] = judge::verdict_name(found->verdict());
     }
     std::cout << out.dump(2) << "\n";
-    return verify_code(bundle);
+    return code;
   }
   print_findings(bundle);
   if (bundle.consistent()) print_exploration(*found);
   if (bundle.consistent() && !bundle.whole()) print_unchecked(bundle);
-  return verify_code(bundle);
+  return code;
 }
 
 Result<int> verify_of_kind(const VerifyOptions& options, const std::string& name,

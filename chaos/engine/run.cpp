@@ -7,6 +7,7 @@
 
 #include "chaos/engine/preflight.h"
 #include "chaos/engine/run_alarms.h"
+#include "chaos/record/interruption.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::engine {
@@ -74,7 +75,7 @@ Status Run::set_up(const MakeUnderTest& make) {
   folder_ = std::move(folder).value();
   signals_ = std::make_unique<runtime::TerminationSignals>(folder_->loop(), [this] {
     signalled_ = true;
-    interrupt("interrupted by a signal");
+    interrupt(record::kStoppedBySignal);
   });
   if (!e_.text.empty())
     if (const Status written = folder_->write("experiment.yaml", e_.text); !written)

@@ -112,7 +112,9 @@ enum class KindRole : std::uint8_t {
 struct ExploredKind {
   std::string name;  // as in ExploreScope::kinds
   std::vector<Site> sites;
-  // Nothing: it has no cell in this situation.
+  // Nothing: it has no cell in this situation. `verify` asks a plug-in's kind too, and requires
+  // that cell. It gives no `row`, `distance`, `waits_to_effect`, `cut_off` or true `length_ms`, so
+  // these may decide only the rank and the parameters.
   std::function<std::optional<CellDraft>(const PlanContext&, const Situation&)> cell;
   KindRole role = KindRole::Other;
   std::string sentence_end = {};  // added to the fault's action in a cell's sentence

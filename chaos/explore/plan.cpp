@@ -31,6 +31,15 @@ Cell cell_of(const std::string& row, const CellTarget& victim, CellDraft draft) 
   return cell;
 }
 
+// The row of the effect that has this cell's trigger, if there is one.
+std::optional<std::string> row_of_effect(const WorkloadCells& workload,
+                                         const Observation& observation, const Cell& cell) {
+  for (const FaultPlace& place : places_of(workload.operation, observation)) {
+    if (place.is_effect && cell.rules.front().trigger == trigger_of(*place.step)) return place.row;
+  }
+  return std::nullopt;
+}
+
 class Planner {
  public:
   Planner(const experiment::Experiment& explored, const experiment::ExploreScope& scope,
@@ -74,8 +83,11 @@ class Planner {
       crash.among.clear();
       crash.other_instance = true;
     }
+    // In the effect's row, so that a poll with the same trigger adds only the cells that are new.
+    const std::string row =
+        row_of_effect(workload_, observation_, first).value_or(first.result.point);
     for (const Step& step : recovery) {
-      Situation at = message_at({first.result.point, &step});
+      Situation at = message_at({row, &step});
       at.victim = first.victim;
       at.first = &first;
       offer(Site::Recovery, at);
@@ -291,9 +303,10 @@ CellPlan plan_cells(const experiment::Experiment& explored, const experiment::Ex
   return Planner(explored, scope, workload, observation).first_faults();
 }
 
-bool has_second_faults(const WorkloadCells& workload, const Cell& cell) {
+bool has_second_faults(const WorkloadCells& workload, const Observation& observation,
+                       const Cell& cell) {
   return is_plain_crash(workload, cell) && cell.victim.kind == TargetKind::Sender &&
-         cell.danger >= kAtEffect - kPerQuickStep;
+         row_of_effect(workload, observation, cell).has_value();
 }
 
 CellPlan plan_second_faults(const experiment::Experiment& explored,

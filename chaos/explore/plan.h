@@ -24,8 +24,10 @@ struct CellPlan {
                                   const experiment::ExploreScope& scope,
                                   const WorkloadCells& workload, const Observation& observation);
 
-// Whether a second fault is tried during the recovery from this cell.
-[[nodiscard]] bool has_second_faults(const WorkloadCells& workload, const Cell& cell);
+// Whether a second fault is tried during the recovery from this cell: a crash of the sender, with
+// the trigger of an effect. A poll can have that trigger too, and no record tells the two apart.
+[[nodiscard]] bool has_second_faults(const WorkloadCells& workload, const Observation& observation,
+                                     const Cell& cell);
 // `recovery`: what the system did when it recovered from `first`.
 [[nodiscard]] CellPlan plan_second_faults(const experiment::Experiment& explored,
                                           const experiment::ExploreScope& scope,

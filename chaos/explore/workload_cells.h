@@ -80,6 +80,7 @@ struct WorkloadCells {
   std::vector<std::string> harmless_doubts;  // codes of its findings: see doubts.h
 
   // ---- `verify`. Stored explorations must keep meeting it, so it may only shrink. May be unset.
+  // A kind that it does not name needs every cell that it has at its sites.
   std::function<std::vector<RequiredKind>(const experiment::ExploreScope&, const Topology&)>
       required;
 };

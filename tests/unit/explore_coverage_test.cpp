@@ -13,6 +13,7 @@
 #include "chaos/evidence/exploration/claims.h"
 #include "chaos/experiment/prng.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/explore/cell_drafts.h"
 #include "chaos/explore/checked_cells.h"
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/cell_labels.h"
@@ -96,6 +97,15 @@ Step step_of(const std::string& call, StepKind kind) {
   step.senders = {"api"};
   if (step.via == "db") step.receivers = {"store"};
   step.irreversible = call == "node.pay";
+  return step;
+}
+
+Step sync_of(const std::string& part) {
+  Step step;
+  step.point = part + ".fsync.before";
+  step.kind = StepKind::BeforeCall;
+  step.via = part;
+  step.senders = {part};
   return step;
 }
 
@@ -186,6 +196,36 @@ struct Planned {
   Exploration state;
 };
 
+// A plug-in's kind, made of faults that the file allows at its site.
+std::optional<CellDraft> plug_in_cell(const PlanContext& /*context*/, const Situation& at) {
+  CellRule rule = at.aim;
+  if (at.site == Site::Workload) {
+    rule =
+        with_parameter({.kind = "orphan", .target = {TargetKind::Workload, "chain"}}, "depth", 1);
+  } else if (at.site == Site::Client) {
+    rule.kind = "duplicate";
+  } else if (at.site == Site::Cut) {
+    rule.kind = "partition";
+    rule.parameters[kForMs] = 1000;
+  } else if (rule.target.kind == TargetKind::Tap) {
+    rule.kind = "delay";
+    rule.parameters[kDelayMs] = 7;
+  } else {
+    rule.kind = "SIGKILL";
+    rule = signal_rule(rule, chaos::targets::RecoverHow::Restart, 100);
+  }
+  return at.site == Site::Recovery ? after_first(at, rule) : CellDraft{{rule}};
+}
+
+// A poll has the trigger of the payment, so two cells kill the sender there.
+Service polling_service() {
+  Service service;
+  service.seen.background = {step_of("node.pay", StepKind::Answer)};
+  service.seen.background.front().irreversible = false;
+  return service;
+}
+constexpr char kKillAtPoll[] = "node.pay.answer.before (background)/SIGKILL/sender";
+
 // Any steps in any order, and so some that no system has.
 Observation random_observation(std::uint64_t seed, const chaos::experiment::SystemPlan& system) {
   chaos::experiment::Prng prng(seed);
@@ -259,7 +299,7 @@ TEST_CASE("a worker is paused at its claim, although its idle polls have the sam
 TEST_CASE("a lookup that only a recovery makes gets a second kill, and loses its answer") {
   const Service service;
   const Cell first = cell_of(service.plan(), kKillAtPayment);
-  REQUIRE(has_second_faults(service.workload, first));
+  REQUIRE(has_second_faults(service.workload, service.seen, first));
   const CellPlan plan = service.second_faults(first, {step_of("node.find", StepKind::Answer)});
   const bool lost = GENERATE(false, true);
   const json rules =
@@ -313,11 +353,7 @@ TEST_CASE("the second kill of a signer hits the member that is recovering") {
 TEST_CASE("a workload that provides nothing is explored at its taps, system calls and parts") {
   Service service;
   service.workload = {};
-  Step& sync = service.seen.steps.emplace_back();
-  sync.point = "api.fsync.before";
-  sync.kind = StepKind::BeforeCall;
-  sync.via = "api";
-  sync.senders = {"api"};
+  service.seen.steps.push_back(sync_of("api"));
   const CellPlan plan = service.plan();
   CHECK(std::ranges::none_of(plan.cells, prevents_a_pass));
   for (const char* id : {kKillAtPayment, "db.claim.request.before/lose",
@@ -416,17 +452,109 @@ TEST_CASE("verify requires the second faults at each point of a recovery") {
     CHECK_FALSE(lacking(planned.without(cell.result.id)).empty());
 }
 
-TEST_CASE("verify requires second faults although a poll has the trigger of the effect") {
+TEST_CASE("verify notices the removal of any cell of a plug-in's kind, at each site") {
+  using enum Site;
+  const Site site =
+      GENERATE(Sender, AfterEffect, Receiver, Request, Answer, Wait, SlowCall, Dependency, AnyTime,
+               Bystander, Sync, TimedSync, EarlyPromise, LastPromise, Data, Member, Workload,
+               Client, EffectAnswer, EffectRequest, Cut);
+  std::size_t removed = 0;
+  for (const std::string& file : explored_files()) {
+    CAPTURE(site, file);
+    Service service(file.c_str());
+    if (site == Dependency) service.workload.dependencies = {"store"};
+    if (site == Sync) service.seen.steps.push_back(sync_of("store"));
+    if (site == TimedSync) service.seen.background.push_back(sync_of("store"));
+    service.workload.kinds = {{"own", {site}, plug_in_cell}};
+    chaos::experiment::ExploreScope scope = chaos::experiment::explore_scope(service.file).value();
+    scope.kinds = {"own"};
+    Exploration state;
+    state.observation = service.seen;
+    state.cells = plan_cells(service.file, scope, service.workload, service.seen).cells;
+    if (std::ranges::any_of(state.cells, prevents_a_pass)) continue;  // a signer has no chain
+    const auto lacking = [&](const Exploration& of) {
+      return chaos::evidence::RequiredCells(of, service.file, scope, service.workload).lacking();
+    };
+    CHECK(lacking(state) == Sentences{});
+    for (std::ptrdiff_t i = 0; i < std::ssize(state.cells); ++i, ++removed) {
+      Exploration doctored = state;
+      doctored.cells.erase(doctored.cells.begin() + i);
+      CHECK(lacking(doctored).size() == 1);
+    }
+  }
+  CHECK(removed > 0);
+}
+
+TEST_CASE("verify requires the second fault of a plug-in's kind") {
   Service service;
-  service.seen.background = {step_of("node.pay", StepKind::Answer)};
-  service.seen.background.front().irreversible = false;
-  const Planned planned(service);
-  const chaos::evidence::RequiredCells required(planned.state, planned.service.file, planned.scope,
-                                                planned.service.workload);
-  const CellPlan plan = service.plan();
-  CHECK(required.needs_second_faults(cell_of(plan, kKillAtPayment)));
-  CHECK_FALSE(required.needs_second_faults(
-      cell_of(plan, "node.pay.answer.before (background)/SIGKILL/sender")));
+  service.workload.kinds = {{"own", {Site::Recovery}, plug_in_cell}};
+  chaos::experiment::ExploreScope scope = chaos::experiment::explore_scope(service.file).value();
+  scope.kinds = {"own"};
+  const Cell first = cell_of(service.plan(), kKillAtPayment);
+  const std::vector<Step> recovery{step_of("node.find", StepKind::Answer)};
+  Exploration state;
+  state.observation = service.seen;
+  const chaos::evidence::RequiredCells required(state, service.file, scope, service.workload);
+  CHECK(required.lacking_in(recovery, first) ==
+        Sentences{"no cell has delay at node.find.answer.before during the recovery from " +
+                  first.result.id});
+  state.cells =
+      plan_second_faults(service.file, scope, service.workload, service.seen, first, recovery)
+          .cells;
+  CHECK(required.lacking_in(recovery, first).empty());
+}
+
+TEST_CASE("a poll with the trigger of the effect does not stand for the effect's cells") {
+  CHECK(Planned(polling_service()).unnoticed_removals() == Sentences{});
+}
+
+TEST_CASE("no rank excuses the second faults of a kill that has the trigger of the effect") {
+  Planned planned(polling_service());
+  const CellPlan plan = planned.service.plan();
+  const bool poll_recovers_more = GENERATE(false, true), poll_ranks_higher = GENERATE(false, true);
+  for (Cell& cell : planned.state.cells)
+    cell.danger = (cell.result.id == kKillAtPoll) == poll_ranks_higher ? 1000 : 1;
+  const Cell less = cell_of(plan, poll_recovers_more ? kKillAtPayment : kKillAtPoll);
+  const Cell more = cell_of(plan, poll_recovers_more ? kKillAtPoll : kKillAtPayment);
+  const std::vector<Step> claim{step_of("db.claim", StepKind::Answer)};
+  const std::vector<Step> lookup{claim.front(), step_of("node.find", StepKind::Answer)};
+  // How many claims are false, and how many reasons there are against the pass.
+  using Counts = std::pair<std::size_t, std::size_t>;
+  const auto objections = [&] {
+    chaos::evidence::Claims claims = planned.claims(planned.state);
+    claims.take_recovery(less, claim);
+    claims.take_recovery(more, lookup);
+    const std::size_t false_claims = claims.check_recoveries().size();
+    return Counts{false_claims, claims.caveats().against_pass.size()};
+  };
+  const auto follow = [&](const Cell& first, const std::vector<Step>& recovery) {
+    REQUIRE(has_second_faults(planned.service.workload, planned.service.seen, first));
+    planned.add(planned.service.second_faults(first, recovery));
+  };
+  CHECK(objections() == Counts{4, 0});
+  follow(less, claim);
+  CHECK(objections() == Counts{0, 2});
+  follow(more, lookup);
+  CHECK(objections() == Counts{0, 0});
+  CHECK(planned.state.cells.size() == plan.cells.size() + 3);
+}
+
+TEST_CASE("to claim version 1 removes network cells only openly, and only all of them") {
+  Planned planned{Service()};
+  planned.state.version = 1;
+  const std::string reset = "node.pay.answer.before/connection-reset";
+  CHECK(lists(planned.claims(planned.state).check_cells(),
+              "it claims version 1, which is older than the fault of cell " + reset));
+  const auto old_scope =
+      chaos::experiment::scope_of_version(planned.scope, planned.service.file, 1);
+  std::erase_if(planned.state.cells,
+                [&](const Cell& cell) { return !old_scope.allows(kind_of(cell.rules)); });
+  chaos::evidence::Claims claims = planned.claims(planned.state);
+  CHECK(claims.check_cells() == Sentences{});
+  CHECK(claims.caveats().not_covered.back() ==
+        "faults of the kinds partition, inbound-partition, black-hole, connection-reset: version 1 "
+        "of explore.json has none");
+  CHECK_THAT(claims.caveats().not_checked.back(), Catch::Contains("began with version 1"));
 }
 
 TEST_CASE("to remove what the observation could not see gives no pass") {
@@ -458,17 +586,23 @@ TEST_CASE("to remove the cell that stands for a lasting doubt gives no pass") {
     CHECK(claims.check_doubts(1, verdict).empty());
     CHECK(claims.caveats().not_covered == Sentences{doubt});
   }
-  SECTION("version 1 had no such cell, so the doubt is listed") {
+  SECTION("version 1 had no such cell, so it is authentic, but its pass is not confirmed") {
     planned.state.version = 1;
     chaos::evidence::Claims claims = planned.claims(planned.state);
     CHECK(claims.check_doubts(1, verdict).empty());
-    CHECK(claims.caveats().not_covered == Sentences{doubt});
+    CHECK(claims.caveats().against_pass == Sentences{doubt});
   }
-  SECTION("who stopped a run is listed as not checked") {
-    verdict.findings.inconclusive.push_back({"interrupted", {{"why", "a stop rule"}}});
+  SECTION("later runs make up only for one that the operator stopped") {
+    const auto [why, by_operator] = GENERATE(
+        table<std::string, bool>({{"interrupted by a signal", true},
+                                  {"the lever was engaged: an incident", true},
+                                  {"the plan has expired", true},
+                                  {"the approved minutes of the exploration are used up", true},
+                                  {"stopped early: the node is gone", false}}));
+    verdict.findings.inconclusive.push_back({"interrupted", {{"why", why}}});
     chaos::evidence::Claims claims = planned.claims(planned.state);
     CHECK(claims.check_doubts(1, verdict).empty());
-    CHECK_THAT(claims.caveats().not_checked.back(), Catch::EndsWith("says: a stop rule"));
+    CHECK(claims.caveats().against_pass.empty() == by_operator);
   }
 }
 

@@ -10,18 +10,27 @@ import base64
 import json
 import lzma
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
-from typing import Any, Dict, List
+from typing import Any, Callable, Dict, List
 
 from verify_bundle_test import FORGER_SEED, Forger, auditor, verified
 
 ROULETTE = ""
 RELEASED = pathlib.Path(__file__).resolve().parents[1] / "released/9151b64a"
-NOT_AUTHENTIC, IN_PART = 1, 2
+NOT_AUTHENTIC, IN_PART, NOT_CONFIRMED, NOT_BUNDLED = 1, 2, 2, 2
 PKCS8_START = bytes.fromhex("302e020100300506032b657004220420")
+
+
+def write_folder(folder: pathlib.Path, files: Dict[str, bytes]) -> None:
+    if folder.exists():
+        shutil.rmtree(folder)
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_bytes(text)
 
 
 class Resealed(unittest.TestCase):
@@ -147,11 +156,8 @@ class Explorations(ResealedExploration):
         self.refused(forger, "junit.xml is missing")
 
 
-class DoctoredCells(ResealedExploration):
-    """The operator edits explore.json. The runs stay as they were."""
-    KILL_BEFORE = "signer.send(28121).before/SIGKILL/sender"
-    PAUSE_AFTER = "signer.send(28121).after/SIGSTOP/sender"
-    NO_PAUSE = "no cell has SIGSTOP for the sender at signer.send(28121).after, pass 2 (500 ms)"
+class DoctoredExploration(ResealedExploration):
+    """The stored exploration that passed, to be edited."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -169,9 +175,9 @@ class DoctoredCells(ResealedExploration):
         for cell in self.stated["cells"]:
             cell.update(status="not-tried", run="", rule=0)
 
-    def change_scope(self, **keys: object) -> None:
+    def change_file(self, section: str, **keys: object) -> None:
         file = json.loads(self.forger.files["experiment.yaml"])
-        file["extensions"][0]["explore"].update(keys)
+        file["extensions"][0][section].update(keys)
         self.forger.files["experiment.yaml"] = json.dumps(file).encode()
         self.stated["experiment_sha256"] = self.forger.sha256("experiment.yaml")
 
@@ -182,28 +188,41 @@ class DoctoredCells(ResealedExploration):
         for run in self.stated["runs"]:
             run["cells"] = [cell["id"] if name == old else name for name in run["cells"]]
 
-    def accepted(self, verdict: str) -> List[str]:
-        """Bundles the exploration with new views. Returns the lines of `roulette verify`."""
+    def call(self, code: int, *words: object) -> str:
+        done = subprocess.run([ROULETTE, *map(str, words)], capture_output=True, text=True,
+                              timeout=120, check=False)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def bundle(self, code: int) -> str:
+        """Seals it with new views. `roulette bundle` refuses what `roulette verify` would."""
         folder, key = self.path.with_name("exploration"), self.path.with_name("key.pem")
         files = {name: self.doctored().files[name] for name in ("explore.json", "experiment.yaml")}
         for number, run in enumerate(self.stated["runs"], 1):
             records = self.opened(self.forger.files["bundles/%05d.tar" % number]).files
             files.update({run["folder"] + "/" + name: text for name, text in records.items()})
-        for name, text in files.items():
-            (folder / name).parent.mkdir(parents=True, exist_ok=True)
-            (folder / name).write_bytes(text)
+        write_folder(folder, files)
         key.write_text("-----BEGIN {0}-----\n{1}\n-----END {0}-----\n".format(
             "PRIVATE KEY", base64.b64encode(PKCS8_START + FORGER_SEED).decode()))
         key.chmod(0o600)
-        for words in (("bundle", folder, "--key", key, "--out", self.path), ("verify", self.path)):
-            done = subprocess.run([ROULETTE, *map(str, words)], capture_output=True, text=True,
-                                  timeout=120, check=False)
-            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn("derived again from the records: " + verdict, done.stdout)
+        return self.call(code, "bundle", folder, "--key", key, "--out", self.path)
+
+    def accepted(self, verdict: str, exit_code: int = 0) -> List[str]:
+        """Returns the lines of `roulette verify`."""
+        self.bundle(0)
+        printed = self.call(exit_code, "verify", self.path)
+        self.assertIn("derived again from the records: " + verdict, printed)
         code, said = verified(self.path)
         self.assertEqual(code, 0, said)
         self.assertIn("not checked here: that each cell's id, point, fault and target", said)
-        return done.stdout.splitlines()
+        return printed.splitlines()
+
+
+class DoctoredCells(DoctoredExploration):
+    """The operator edits explore.json or the explored file. The runs stay as they were."""
+    KILL_BEFORE = "signer.send(28121).before/SIGKILL/sender"
+    PAUSE_AFTER = "signer.send(28121).after/SIGSTOP/sender"
+    NO_PAUSE = "no cell has SIGSTOP for the sender at signer.send(28121).after, pass 2 (500 ms)"
 
     def test_cells_in_another_order_and_rank_than_the_planner_gives(self) -> None:
         self.stated["cells"].reverse()
@@ -246,14 +265,14 @@ class DoctoredCells(ResealedExploration):
         self.refused(self.doctored(), self.NO_PAUSE)
 
     def test_a_scope_that_the_cells_contradict(self) -> None:
-        self.change_scope(pause_ms=60000)
+        self.change_file("explore", pause_ms=60000)
         self.refused(self.doctored(), "no cell has SIGSTOP for signer at any time (60000 ms)")
-        self.change_scope(skip=["duplicate", "late-retry", "SIGSTOP"])
+        self.change_file("explore", skip=["duplicate", "late-retry", "SIGSTOP"])
         self.refused(self.doctored(), "is not of the explored file: `explore.skip` lists SIGSTOP")
 
-    def test_a_version_of_which_less_is_required(self) -> None:
-        self.stated["version"] = 1
-        self.refused(self.doctored(), "it claims version 1, which is older than bundles/00001.tar")
+    def test_a_heavier_load_than_the_runs_had(self) -> None:
+        self.change_file("workload", rate_per_s=3000)
+        self.refused(self.doctored(), "the run has another `workload` than the explored file")
 
     def test_a_violated_cell_that_is_removed(self) -> None:
         self.forger = self.exploration("exploration-fail")
@@ -288,6 +307,79 @@ class DoctoredCells(ResealedExploration):
         self.refused(self.doctored(), "verdict must be inconclusive")
         self.stated["cells"] = []
         self.refused(self.doctored(), "verdict must be inconclusive")
+
+
+class DoctoredRuns(DoctoredExploration):
+    """Each run is judged again after a change, so its verdict is true of its records."""
+
+    def change_run(self, number: int, change: Callable[[Forger], object], like: int = 0) -> None:
+        run = self.opened(self.forger.files["bundles/%05d.tar" % (like or number)])
+        run.files.pop("audit.ndjson", None)  # it names the records as they were
+        run.json("journal.json", lambda journal: journal["records"].pop("audit.ndjson", None))
+        change(run)
+        folder = self.path.with_name("run")
+        write_folder(folder, run.remade().files)
+        run.files["verdict.json"] = subprocess.run(
+            [ROULETTE, "judge", folder, "--json"], capture_output=True, timeout=120,
+            check=False).stdout
+        self.forger.files["bundles/%05d.tar" % number] = run.remade().tar()
+
+    def add_inconclusive_run(self, **facts: object) -> None:
+        """The exploration still says pass: the cell that stands for the doubt is left out."""
+        def change(run: Forger) -> None:
+            run.files["experiment.yaml"] = run.files["experiment.yaml"].replace(b"explore-run:2",
+                                                                                b"explore-run:3")
+            run.json("journal.json", lambda journal: journal.update(facts))
+        self.change_run(3, change, like=2)
+        self.stated["runs"].append({**self.stated["runs"][1], "folder": "runs/third",
+                                    "verdict": "inconclusive"})
+
+    def claim_version_1(self, *without: str) -> None:
+        self.stated["version"] = 1
+        self.change_run(1, lambda run: run.json(
+            "environment.json", lambda found: [found.pop(key) for key in without]))
+        run = self.opened(self.forger.files["bundles/00001.tar"])
+        run.files["verdict.json"] = run.files["verdict.json"].replace(b'"wording": 5',
+                                                                      b'"wording": 4')
+        self.forger.files["bundles/00001.tar"] = run.remade(views=4).tar()
+
+    def test_version_1_with_a_later_wording_or_later_records(self) -> None:
+        too_old = "it claims version 1, which is older than bundles/00001.tar"
+        self.stated["version"] = 1
+        self.refused(self.doctored(), too_old)
+        self.claim_version_1()
+        self.refused(self.doctored(), too_old)
+
+    def test_version_1_with_the_records_of_its_release_is_authentic(self) -> None:
+        self.claim_version_1("software")
+        self.accepted("pass")
+
+    def test_a_pass_with_a_lasting_doubt_in_either_version(self) -> None:
+        doubt = "says pass, but run 3 left a doubt that no other run can remove: run-problem"
+        self.add_inconclusive_run(problems=["a part did not stop"])
+        self.assertIn(doubt, self.bundle(NOT_BUNDLED))
+        self.claim_version_1("software")
+        self.assertIn("PASS NOT CONFIRMED: explore.json " + doubt,
+                      self.accepted("inconclusive", NOT_CONFIRMED))
+        found = json.loads(self.call(NOT_CONFIRMED, "verify", self.path, "--json"))
+        self.assertEqual((found["verdict"], len(found["exploration"]["against_pass"])),
+                         ("inconclusive", 1))
+
+    def test_a_pass_although_a_stop_rule_was_broken(self) -> None:
+        self.add_inconclusive_run(interrupted=True, interruption="stop condition: error_rate")
+        self.assertIn("PASS NOT CONFIRMED: explore.json says pass, but run 3 was stopped for what "
+                      "the system did: stop condition: error_rate",
+                      self.accepted("inconclusive", NOT_CONFIRMED))
+
+    def test_later_runs_make_up_for_one_that_the_operator_stopped(self) -> None:
+        self.add_inconclusive_run(interrupted=True, interruption="interrupted by a signal")
+        self.assertIn("not covered: the end of run 3, which was stopped: interrupted by a signal",
+                      self.accepted("pass"))
+
+    def test_a_run_with_a_floor_of_its_own(self) -> None:
+        self.change_run(2, lambda run: run.json(
+            "experiment.yaml", lambda file: file["extensions"][0].update(floor={"settled": 0})))
+        self.assertIn("the run is not derived from the explored file", self.bundle(NOT_BUNDLED))
 
 
 if __name__ == "__main__":

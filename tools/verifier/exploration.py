@@ -159,7 +159,9 @@ class Exploration:
             report.find(name + " is missing")
         report.unchecked += [
             "that the runs are of experiment.yaml (they are compared with each other)",
+            "that the runs have the workload of experiment.yaml, and no floors of their own",
             "that the cells are all that the observing run calls for",
+            "that each recovery has its second faults, and that the version is the true one",
             "that each cell's id, point, fault and target are those of its faults",
             "that no inconclusive run left a doubt which prevents a pass",
             "that no run was removed from the end of the list",

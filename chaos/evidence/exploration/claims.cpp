@@ -4,12 +4,16 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "chaos/evidence/exploration/contents.h"
+#include "chaos/experiment/yaml_tree.h"
 #include "chaos/explore/doubts.h"
 #include "chaos/explore/record/cell_labels.h"
+#include "chaos/record/interruption.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos::evidence {
 namespace {
@@ -29,12 +33,27 @@ std::optional<std::size_t> observing_run(const Exploration& exploration) {
   return std::nullopt;
 }
 
-// derived_experiment() takes from `changes` only the keys that a run may change.
+// derived_experiment() takes from `changes` only the keys that a run may change. No exploration
+// sets a floor, and a lower one would pass a run that did nothing.
 bool is_derived(const experiment::Experiment& explored, const json& file) {
   json changes = file.at("extensions").at(0);
   changes.update(file);
+  changes.erase("floor");
   const Result<experiment::Experiment> derived = experiment::derived_experiment(explored, changes);
   return derived && json::parse(derived->text) == file;
+}
+
+// A run has its own length, and the observing run sends no duplicates.
+bool has_explored_load(const experiment::Experiment& explored, const json& file, bool observes) {
+  const auto load_of = [observes](const json& document) {
+    json load = document.at("extensions").at(0).value("workload", json::object());
+    for (const char* key : {"duration_s", "undisturbed_s"}) load.erase(key);
+    if (observes) load.erase("duplicate_share");
+    return load;
+  };
+  json document;
+  return experiment::parse_yaml(explored.text, explored.path, document) &&
+         load_of(document) == load_of(file);
 }
 
 // Why the run does not show that the cell held; empty if it does. The caller compares the
@@ -78,12 +97,26 @@ bool is_violation(const explore::ExplorationFinding& finding, const judge::Verdi
 
 Claims::Claims(const Exploration& exploration, const experiment::Experiment& explored,
                const experiment::ExploreScope& scope)
-    : exploration_(exploration), explored_(explored), scope_(scope) {
+    : exploration_(exploration),
+      explored_(explored),
+      scope_(experiment::scope_of_version(scope, explored, exploration.version)) {
   caveats_.not_checked = {
       "that no untried cell was removed, apart from those that every exploration must have",
       "that no run was removed from the end of the list",
       "that `explore` in experiment.yaml is what the exploration began with: no run records it",
+      "that faults other than pauses and late retries have the lengths that the planner gives",
       "the sentences, times and observed victims in explore.json, which its views repeat"};
+  for (const std::string& kind : scope.kinds) {
+    if (!scope_.allows(kind)) later_kinds_.push_back(kind);
+  }
+  if (!later_kinds_.empty())
+    caveats_.not_checked.emplace_back(
+        "that the exploration began with version 1 of explore.json, which needs no network faults");
+}
+
+void Claims::withhold_pass(const std::string& why) {
+  const bool says_pass = verdict_of(exploration_) == judge::VerdictKind::Pass;
+  (says_pass ? caveats_.against_pass : caveats_.not_covered).push_back(why);
 }
 
 Sentences Claims::check_references() const {
@@ -139,9 +172,14 @@ Sentences Claims::check_cells() {
     for (const explore::CellRule& rule : cell.rules) {
       if (const std::string why = scope_defect(scope_, rule); !why.empty())
         out.push_back(name + " is not of the explored file: " + why);
+      if (explore::lists(later_kinds_, rule.kind))
+        out.push_back("it claims version 1, which is older than the fault of " + name);
     }
   }
   caveats_.not_covered = required_.not_covered();
+  if (!later_kinds_.empty())
+    caveats_.not_covered.push_back("faults of the kinds " + joined(later_kinds_, ", ") +
+                                   ": version 1 of explore.json has none");
   take_lacking(required_.lacking(), out);
   return out;
 }
@@ -149,12 +187,12 @@ Sentences Claims::check_cells() {
 Sentences Claims::check_doubts(std::size_t index, const judge::Verdict& verdict) {
   if (verdict.verdict != judge::VerdictKind::Inconclusive) return {};
   const std::string run = "run " + std::to_string(index + 1);
-  // Later runs make up for one that the operator stopped, and only its sentence says who did.
+  // Later runs make up for one that the operator stopped.
   if (const std::optional<std::string> why = explore::interruption_of(verdict)) {
-    caveats_.not_checked.push_back("that " + run +
-                                   " was stopped by the operator, and not for what "
-                                   "the system did; its record says: " +
-                                   *why);
+    if (record::is_operators_stop(*why))
+      caveats_.not_covered.push_back("the end of " + run + ", which was stopped: " + *why);
+    else
+      withhold_pass(run + " was stopped for what the system did: " + *why);
     return {};
   }
   const judge::Finding* doubt = lasting_doubt(workload_, verdict);
@@ -163,8 +201,33 @@ Sentences Claims::check_doubts(std::size_t index, const judge::Verdict& verdict)
   // Version 1 let later runs make up for most doubts.
   if (exploration_.version > 1 && verdict_of(exploration_) == judge::VerdictKind::Pass)
     return {"it says pass, but " + what};
-  caveats_.not_covered.push_back(what);
+  withhold_pass(what);
   return {};
+}
+
+void Claims::take_recovery(const Cell& first, const std::vector<explore::Step>& recovery) {
+  if (Sentences lacking = required_.lacking_in(recovery, first); !lacking.empty())
+    lacking_after_[first.result.id] = std::move(lacking);
+}
+
+// Where a poll has the trigger of an effect, two cells have the same rules. Earlier planners
+// followed the recovery from only one of them, and no record says from which.
+Sentences Claims::check_recoveries() {
+  Sentences out;
+  for (const Cell& first : exploration_.cells) {
+    const auto lacking = lacking_after_.find(first.result.id);
+    if (lacking == lacking_after_.end()) continue;
+    const auto may_be_followed = [&](const Cell& other) {
+      return begin_alike(other, first) && required_.needs_second_faults(other) &&
+             !lacking_after_.contains(other.result.id);
+    };
+    if (std::ranges::none_of(exploration_.cells, may_be_followed)) {
+      take_lacking(lacking->second, out);
+      continue;
+    }
+    for (const std::string& what : lacking->second) withhold_pass(what);
+  }
+  return out;
 }
 
 void Claims::check_held(const Cell& cell, const explore::RunEntry& entry, const Verification& run,
@@ -174,7 +237,7 @@ void Claims::check_held(const Cell& cell, const explore::RunEntry& entry, const 
   if (!required_.needs_second_faults(cell)) return;
   const auto recovery = explore::read_recovery(records.string(), cell.rule);
   if (recovery)
-    take_lacking(required_.lacking_in(*recovery, cell), out);
+    take_recovery(cell, *recovery);
   else
     out.push_back("the recovery from cell " + cell.result.id + " cannot be read");
 }
@@ -187,6 +250,8 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
   if (!file.is_object() || !is_derived(explored_, file))
     return {"the run is not derived from the explored file"};
   Sentences out = check_doubts(index, *run.verdict);
+  if (!has_explored_load(explored_, file, entry.cells.empty()))
+    out.emplace_back("the run has another `workload` than the explored file");
   const Sentences tags{"explore:" + exploration_.id, "explore-run:" + std::to_string(index + 1)};
   if (experiment->tags != tags)
     out.push_back("the run does not have the tags " + tags[0] + " and " + tags[1]);

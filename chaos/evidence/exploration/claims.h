@@ -1,13 +1,14 @@
 // Compares what explore.json claims with runs that were judged again. It does not plan.
 //
 // Invariant: if no function here reports anything for any run, every held cell was injected as its
-// labels say, with proof, in a run of the explored file that passed. If the verdict is then `pass`,
-// no required cell (required_cells.h) was left out, and from version 2 on no run left a lasting
-// doubt.
+// labels say, with proof, in a run of the explored file that passed. If the verdict is then `pass`
+// and Caveats::against_pass is empty, no required cell (required_cells.h) was left out, and no run
+// left a lasting doubt.
 #pragma once
 
 #include <cstddef>
 #include <filesystem>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -19,7 +20,7 @@ namespace roulette::chaos::evidence {
 
 class Claims {
  public:
-  // The arguments must outlive it.
+  // `exploration` and `explored` must outlive it. `scope` is that of `explored`.
   Claims(const explore::Exploration& exploration, const experiment::Experiment& explored,
          const experiment::ExploreScope& scope);
   Claims(const Claims&) = delete;
@@ -37,11 +38,16 @@ class Claims {
   // Part of check_run(): other runs cannot make up for a lasting doubt.
   [[nodiscard]] std::vector<std::string> check_doubts(std::size_t index,
                                                       const judge::Verdict& verdict);
+  // Part of check_run(): what followed a held cell that needs second faults.
+  void take_recovery(const explore::Cell& first, const std::vector<explore::Step>& recovery);
+  // After all runs: each recovery must have its second faults.
+  [[nodiscard]] std::vector<std::string> check_recoveries();
 
   // Of the checks so far.
   [[nodiscard]] const Caveats& caveats() const { return caveats_; }
 
  private:
+  void withhold_pass(const std::string& why);
   void take_lacking(const std::vector<std::string>& lacking, std::vector<std::string>& out);
   void check_held(const explore::Cell& cell, const explore::RunEntry& entry,
                   const Verification& run, const std::filesystem::path& records,
@@ -49,9 +55,11 @@ class Claims {
 
   const explore::Exploration& exploration_;
   const experiment::Experiment& explored_;
-  const experiment::ExploreScope& scope_;
+  const experiment::ExploreScope scope_;  // without `later_kinds_`
+  std::vector<std::string> later_kinds_;  // that the file allows, and this version did not have
   const explore::WorkloadCells workload_ = explore::workload_cells(explored_);
   const RequiredCells required_{exploration_, explored_, scope_, workload_};
+  std::map<std::string, std::vector<std::string>> lacking_after_;  // by cell; none is empty
   Caveats caveats_;
 };
 

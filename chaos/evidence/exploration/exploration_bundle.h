@@ -21,6 +21,8 @@ namespace roulette::chaos::evidence {
 struct Caveats {
   std::vector<std::string> not_covered;  // what has no cell, or no result
   std::vector<std::string> not_checked;  // what only the signature vouches for
+  // Why a stated pass is not confirmed. An earlier release wrote such a pass, but so can a forger.
+  std::vector<std::string> against_pass;
 };
 
 struct ExplorationVerification {
@@ -28,6 +30,12 @@ struct ExplorationVerification {
   std::optional<explore::Exploration> exploration;  // set if the bundle is consistent
   std::set<std::string> allowed_by;                 // audit_words() of its runs
   Caveats caveats;
+
+  // That of `exploration`, or inconclusive in place of a pass that is not confirmed.
+  [[nodiscard]] judge::VerdictKind verdict() const {
+    return caveats.against_pass.empty() ? explore::verdict_of(exploration.value())
+                                        : judge::VerdictKind::Inconclusive;
+  }
 };
 
 [[nodiscard]] bool is_exploration_bundle(const UnpackedRecords& bundle);

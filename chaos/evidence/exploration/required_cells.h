@@ -1,12 +1,12 @@
-// The cells that every explore.json of version 1 or 2 must list, whichever planner wrote it.
+// The cells that every explore.json of version 1 or 2 must list at its sites (required_sites.h).
 //
-// They follow from the observation and the explored file. Each observed point needs them, unless
-// these two give a reason; no sentence of explore.json counts as one. A cell is recognised by its
-// rules, so its order, rank and labels do not matter, and a planner may add any others.
+// A cell is recognised by its rules alone: its position, `danger` and labels are never read here,
+// and a planner may add any other cells. The built-in kinds need the cells of a fixed table. Any
+// other kind, such as a plug-in's, is asked whether it has a cell at each of its sites.
 //
-// Invariant: this is part of the format, and shares no code with the planner. It has every cell
-// that the first planners of these versions made, so none can be removed unnoticed. To require more
-// would refuse stored explorations, so that needs a new version.
+// Invariant: the table is part of the format. It has every cell that the first planners of these
+// versions made, so none can be removed unnoticed. To require more would refuse stored
+// explorations, so that needs a new version.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/explore/workload_cells.h"
+#include "chaos/evidence/exploration/required_sites.h"
 
 namespace roulette::chaos::evidence {
 
@@ -23,6 +23,8 @@ class RequiredCells {
   // The arguments must outlive it.
   RequiredCells(const explore::Exploration& exploration, const experiment::Experiment& explored,
                 const experiment::ExploreScope& scope, const explore::WorkloadCells& workload);
+  RequiredCells(const RequiredCells&) = delete;
+  RequiredCells& operator=(const RequiredCells&) = delete;
 
   // Each returns sentences.
   // What a pass needs, and the exploration does not list.
@@ -33,15 +35,10 @@ class RequiredCells {
   // The points, parts and kinds that have no cell and need none, and why.
   [[nodiscard]] std::vector<std::string> not_covered() const;
 
+  // Also true for a crash at a poll that has the trigger of an effect: its rules are the same.
   [[nodiscard]] bool needs_second_faults(const explore::Cell& cell) const;
 
  private:
-  struct Point {
-    const explore::Step* step = nullptr;
-    bool of_operations = false;    // some pass it, and it is not a poll
-    bool is_idle = false;          // only an idle system passes it
-    const char* excuse = nullptr;  // why it needs no cell at all
-  };
   struct Required {
     std::string kind;
     explore::CellTarget victim = {};  // None: any
@@ -52,31 +49,25 @@ class RequiredCells {
   };
   using List = std::vector<Required>;
 
-  void find_points();
-  void find_effects();
-  [[nodiscard]] const explore::Step* first_promise() const;
-  [[nodiscard]] const explore::Step* first_sync(const std::string& part) const;
-  [[nodiscard]] const explore::Step* answer_to_remote_sender() const;
-  [[nodiscard]] bool can_be_hit(const std::vector<std::string>& parts) const;
-  [[nodiscard]] List at_point(const Point& point) const;
-  [[nodiscard]] List of_part(const explore::ExploredPart& part) const;
-  [[nodiscard]] List of_bystander(const explore::ExploredPart& part) const;
-  [[nodiscard]] List of_disk(const explore::ExploredPart& part) const;
-  [[nodiscard]] List of_tap(const std::string& tap) const;
-  [[nodiscard]] List of_network() const;
-  [[nodiscard]] List of_workload() const;
-  [[nodiscard]] List after_effects(const std::string& second_kind) const;
-  [[nodiscard]] std::vector<std::string> not_observed() const;
-  [[nodiscard]] bool is_part_of_recovery(const explore::Step& step) const;
+  [[nodiscard]] List at_sites(const RequiredSites::List& sites) const;
+  void add_built_in(const RequiredSite& site, List& out) const;
+  void add_of_workload(const RequiredSite& site, List& out) const;
+  void add_of_other_kinds(const RequiredSite& site, List& out) const;
+  [[nodiscard]] std::vector<explore::CellRules> other_cells(explore::Situation at) const;
   [[nodiscard]] static bool meets(const explore::Cell& cell, const Required& required);
+  [[nodiscard]] static std::size_t cells_needed(const Required& required, const List& all);
 
   const std::vector<explore::Cell>& cells_;
   const explore::Observation& observation_;
   const experiment::ExploreScope& scope_;
   const explore::WorkloadCells& workload_;
-  explore::Topology topology_;
-  std::vector<Point> points_;
-  std::vector<const explore::Step*> effects_;
+  const explore::Topology topology_;
+  const RequiredSites sites_{observation_, topology_, workload_};
+  std::vector<explore::RequiredKind> workload_kinds_;
+  std::vector<const explore::ExploredKind*> other_kinds_;  // that the scope allows
 };
+
+// Whether both begin with the same kind of fault at the same trigger.
+[[nodiscard]] bool begin_alike(const explore::Cell& one, const explore::Cell& other);
 
 }  // namespace roulette::chaos::evidence

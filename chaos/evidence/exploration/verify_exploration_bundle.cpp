@@ -21,8 +21,13 @@ namespace {
 // Of the first release that explores.
 constexpr judge::RulesVersion kFirstExplorationRules = 3;
 constexpr std::int64_t kFirstExplorationViews = 4;
-// No program with a later wording of verdicts planned an explore.json of version 1.
 constexpr std::int64_t kLastWordingOfVersion1 = 4;
+
+// Whether the run has something that no program with version 1 of explore.json wrote.
+bool is_newer_than_version_1(const RunFiles& run) {
+  return judge::stated_wording(run.text("verdict.json")) > kLastWordingOfVersion1 ||
+         parse_shallow<nlohmann::json>(run.text("environment.json")).contains("software");
+}
 
 std::uint64_t version_of(std::string_view exploration) {
   const auto read = parse_shallow<nlohmann::json>(exploration);
@@ -100,9 +105,7 @@ class ExplorationVerifier {
       return {};
     }
     check_views(exploration, *explored);
-    const experiment::ExploreScope planned =
-        experiment::scope_of_version(*scope, *explored, exploration.version);
-    Claims claims(exploration, *explored, planned);
+    Claims claims(exploration, *explored, *scope);
     for (const std::string& what : claims.check_references()) out_.find("explore.json: " + what);
     for (const std::string& what : claims.check_cells()) out_.find("explore.json: " + what);
     for (std::size_t i = 0; i < exploration.runs.size(); ++i) {
@@ -110,6 +113,7 @@ class ExplorationVerifier {
       if (const Status looked = check_run(exploration, claims, i); !looked)
         return looked.error().with_context(run_bundle_name(i));
     }
+    for (const std::string& what : claims.check_recoveries()) out_.find("explore.json: " + what);
     result_.caveats = claims.caveats();
     for (const std::string& name : runs_)
       out_.find(name + ": explore.json lists no such run with a verdict");
@@ -171,7 +175,7 @@ class ExplorationVerifier {
       out_.find("manifest.json: it claims views that are older than those of " + name);
     // Less is required of version 1, so a later exploration must not pass for one.
     if (exploration.version == 1 && exploration.runs[index].purpose == explore::Purpose::Observe &&
-        judge::stated_wording(records->files().text("verdict.json")) > kLastWordingOfVersion1)
+        is_newer_than_version_1(records->files()))
       out_.find("explore.json: it claims version 1, which is older than " + name);
     for (const std::string& file : run->unchecked) out_.unchecked.push_back(name + ":" + file);
     if (!run->older_text.empty()) out_.older_text.push_back(name);

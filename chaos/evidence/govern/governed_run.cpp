@@ -10,6 +10,7 @@
 #include "chaos/evidence/govern/lever.h"
 #include "chaos/evidence/govern/log_stamps.h"
 #include "chaos/evidence/govern/plan_facts.h"
+#include "chaos/record/interruption.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::evidence::govern {
@@ -93,10 +94,9 @@ Result<std::unique_ptr<GovernedRun>> GovernedRun::begin(const Actor& actor,
 }
 
 std::optional<std::string> GovernedRun::must_stop(bool injecting) const {
-  if (const auto says = lever_says(actor_.folder)) return "the lever was engaged: " + *says;
-  if (injecting && until_ && now_of(actor_) >= *until_) return "the plan has expired";
-  if (injecting && budget_ends_ && now_of(actor_) >= *budget_ends_)
-    return "the approved minutes of the exploration are used up";
+  if (const auto says = lever_says(actor_.folder)) return record::kStoppedByLever + *says;
+  if (injecting && until_ && now_of(actor_) >= *until_) return record::kPlanExpired;
+  if (injecting && budget_ends_ && now_of(actor_) >= *budget_ends_) return record::kMinutesUsedUp;
   return std::nullopt;
 }
 

@@ -208,8 +208,7 @@ Result<EvidenceRun> read_explored(const BundleFile& file, const OnAuditLog& on_l
   describe_seal(path, found->bundle, out);
   out.sha256 = file.sha256;
   out.title = exploration->title;
-  if (out.verdict.verdict != judge::VerdictKind::Fail)
-    out.verdict.verdict = explore::verdict_of(*exploration);
+  if (out.verdict.verdict != judge::VerdictKind::Fail) out.verdict.verdict = found->verdict();
   out.verdict.headline = "An exploration of " + counted(exploration->runs.size(), "run") +
                          ", with " + counted(exploration->findings.size(), "finding");
   // The logs count only now that the whole bundle is authentic.

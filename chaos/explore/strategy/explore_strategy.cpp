@@ -254,7 +254,7 @@ Status ExploreStrategy::plan_second_faults(const RunOutcome& outcome) {
   Status failed;
   for (const std::size_t i : trial_.cells) {
     const Cell first = state_.cells[i];
-    if (!has_second_faults(workload_, first) ||
+    if (!has_second_faults(workload_, state_.observation, first) ||
         first.result.status != record::CellStatus::Exercised ||
         first.result.run_folder != outcome.folder)
       continue;

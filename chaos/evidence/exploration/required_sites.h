@@ -1,0 +1,74 @@
+// Where every explore.json of version 1 or 2 must have cells, whichever planner wrote it.
+// required_cells.h says of which kinds they are.
+//
+// The sites follow from the observation and the explored file. Each observed point has some, unless
+// these two give a reason; no sentence of explore.json counts as one.
+//
+// Invariant: this is part of the format, and shares no code with the planner. To add a site would
+// refuse stored explorations, so that needs a new version.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "chaos/explore/workload_cells.h"
+
+namespace roulette::chaos::evidence {
+
+struct RequiredSite {
+  explore::Site site = explore::Site::Workload;
+  explore::CellTarget victim = {};
+  // A cell at one of these is enough. Null is any time.
+  std::vector<const explore::Step*> steps = {nullptr};
+  bool anywhere = false;  // so is a cell at any other step
+};
+
+class RequiredSites {
+ public:
+  struct Point {
+    const explore::Step* step = nullptr;
+    bool of_operations = false;    // some pass it, and it is not a poll
+    bool is_idle = false;          // only an idle system passes it
+    const char* excuse = nullptr;  // why it needs no cell at all
+  };
+  using List = std::vector<RequiredSite>;
+
+  // The arguments must outlive it.
+  RequiredSites(const explore::Observation& observation, const explore::Topology& topology,
+                const explore::WorkloadCells& workload);
+
+  [[nodiscard]] List all() const;
+  [[nodiscard]] List at_point(const Point& point) const;
+  [[nodiscard]] const std::vector<Point>& points() const { return points_; }
+  // Without its row, and without what only decides a rank. `step` may be null.
+  [[nodiscard]] explore::FaultPlace place_of(const explore::Step* step) const;
+  [[nodiscard]] bool can_be_hit(const std::vector<std::string>& parts) const;
+
+  // Whether the rule hits the sender of an effect, so that the recovery needs second faults.
+  [[nodiscard]] bool hits_sender_of_effect(const explore::CellRule& rule) const;
+  // Whether this step of such a recovery is a site.
+  [[nodiscard]] bool is_part_of_recovery(const explore::Step& step) const;
+  // Sentences: what a pass needs, and the observation does not show.
+  [[nodiscard]] std::vector<std::string> not_observed() const;
+
+ private:
+  void find_points();
+  void find_effects();
+  [[nodiscard]] const explore::Step* first_promise() const;
+  [[nodiscard]] const explore::Step* answer_to_remote_sender() const;
+  [[nodiscard]] List of_part(const explore::ExploredPart& part) const;
+  [[nodiscard]] List of_bystander(const explore::ExploredPart& part) const;
+  [[nodiscard]] List of_disk(const explore::ExploredPart& part) const;
+  [[nodiscard]] List of_syncs(const std::string& part) const;
+  [[nodiscard]] List of_tap(const std::string& tap) const;
+  [[nodiscard]] List of_network() const;
+  [[nodiscard]] List of_workload() const;
+
+  const explore::Observation& observation_;
+  const explore::Topology& topology_;
+  const explore::WorkloadCells& workload_;
+  std::vector<Point> points_;
+  std::vector<const explore::Step*> effects_;
+};
+
+}  // namespace roulette::chaos::evidence
