@@ -539,6 +539,20 @@ TEST_CASE("no rank excuses the second faults of a kill that has the trigger of t
   CHECK(planned.state.cells.size() == plan.cells.size() + 3);
 }
 
+TEST_CASE("the second faults of one recovery do not count towards the eight of another") {
+  Planned planned(polling_service());
+  const CellPlan plan = planned.service.plan();
+  const Cell payment = cell_of(plan, kKillAtPayment), poll = cell_of(plan, kKillAtPoll);
+  std::vector<Step> lookups(8);
+  for (std::size_t i = 0; i < lookups.size(); ++i)
+    lookups[i] = step_of("node.find" + std::to_string(i), StepKind::Answer);
+  planned.add(planned.service.second_faults(poll, lookups));
+  const chaos::evidence::RequiredCells required(planned.state, planned.service.file, planned.scope,
+                                                planned.service.workload);
+  CHECK(required.lacking_in(lookups, poll).empty());
+  CHECK(required.lacking_in({step_of("node.resend", StepKind::Answer)}, payment).size() == 2);
+}
+
 TEST_CASE("to claim version 1 removes network cells only openly, and only all of them") {
   Planned planned{Service()};
   planned.state.version = 1;

@@ -27,7 +27,7 @@ constexpr char kKill[] = "SIGKILL";
 constexpr char kTerminate[] = "SIGTERM";
 constexpr char kPowerLoss[] = "power-loss";
 constexpr char kLoseAnswer[] = "lose-answer";
-constexpr std::size_t kEnoughSecondFaults = 8;  // points of one recovery
+constexpr std::ptrdiff_t kEnoughSecondFaults = 8;  // points of one recovery
 
 struct BuiltInCell {
   std::string_view kind;
@@ -238,7 +238,9 @@ Sentences RequiredCells::lacking_in(const std::vector<Step>& recovery, const Cel
     if (begin_alike(cell, first) && cell.rules.back().during_recovery)
       listed[point_of(cell.rules.back())].insert(cell.rules.back().kind);
   }
-  const bool has_enough = listed.size() - listed.count("") >= kEnoughSecondFaults;
+  // The points of another recovery from the same trigger do not count.
+  const auto is_listed = [&listed](const Step& step) { return listed.contains(step.point); };
+  const bool has_enough = std::ranges::count_if(recovery, is_listed) >= kEnoughSecondFaults;
   Sentences out;
   const auto require = [&](const std::string& kind, const std::string& point) {
     if (listed.contains(point) && listed.at(point).contains(kind)) return;
@@ -246,7 +248,7 @@ Sentences RequiredCells::lacking_in(const std::vector<Step>& recovery, const Cel
                                " during the recovery from " + first.result.id);
   };
   for (const Step& step : recovery) {
-    if (!sites_.is_part_of_recovery(step) || (has_enough && !listed.contains(step.point))) continue;
+    if (!sites_.is_part_of_recovery(step) || (has_enough && !is_listed(step))) continue;
     if (scope_.allows(kKill)) require(first.rules.front().kind, step.point);
     if (scope_.allows(kLoseAnswer) && !has_point(observation_.steps, step.point))
       require(kLoseAnswer, step.point);
