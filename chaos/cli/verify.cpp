@@ -300,7 +300,7 @@ const Registration kVerifyCommand(Task::Evidence, "verify", [](Command& c) {
   c.example = "roulette verify runs/RUN.tar --trust operator.pub.pem";
   c.exit_codes =
       "0: the bundle is intact, whatever its verdict. 1: it is not authentic. 2 also means "
-      "that only a part could be checked.";
+      "that only a part could be checked, or that an exploration's pass is not confirmed.";
   auto& o = c.runs(verify_command);
   c.text("BUNDLE", o.bundle, "Bundle file, .tar or .tar.gz, or the folder of a canary").required();
   c.text("--head SHA256", o.head, "Require that a canary's chain has the link with this hash");
