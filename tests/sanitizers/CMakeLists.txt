@@ -55,7 +55,7 @@ function(sanitize_targets_below folder)
       add_dependencies(${target} sanitizer_reports)
     endif()
     if(TARGET precompiled AND type MATCHES "^(EXECUTABLE|STATIC_LIBRARY|OBJECT_LIBRARY)$" AND
-       NOT target MATCHES "_proto$")
+       NOT target MATCHES "_proto$|^precompiled$|^sanitizer_reports$")
       target_precompile_headers(${target} REUSE_FROM precompiled)
       add_dependencies(${target} precompiled_object)
     endif()
