@@ -87,6 +87,7 @@ endfunction()
 
 enable_testing()
 add_subdirectory(common/base)
+add_subdirectory(common/json)
 add_subdirectory(common/bitcoin)
 add_subdirectory(common/wire)
 add_subdirectory(common/runtime)

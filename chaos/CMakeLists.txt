@@ -12,14 +12,14 @@ add_library(chaos_settings INTERFACE)
 target_compile_definitions(chaos_settings INTERFACE ROULETTE_VERSION="${PROJECT_VERSION}")
 target_include_directories(chaos_settings INTERFACE ${CMAKE_BINARY_DIR}/generated)
 target_include_directories(chaos_settings SYSTEM INTERFACE ${VALIJSON_INCLUDE_DIR})
-target_link_libraries(chaos_settings INTERFACE roulette_flags secp256k1 simdjson::simdjson)
+target_link_libraries(chaos_settings INTERFACE roulette_flags secp256k1 simdjson::simdjson
+  nlohmann_json::nlohmann_json)
 
 add_library(roulette_chaos STATIC)
 target_link_libraries(roulette_chaos
   PUBLIC roulette_bitcoin roulette_coordinator_core roulette_crypto roulette_etcd
-    roulette_group_file roulette_kill_point_table roulette_ledger_core roulette_passphrase
-    roulette_runtime roulette_signer_core roulette_wire nlohmann_json::nlohmann_json
-    Threads::Threads
+    roulette_group_file roulette_json roulette_kill_point_table roulette_ledger_core
+    roulette_passphrase roulette_runtime roulette_signer_core roulette_wire Threads::Threads
   PRIVATE roulette_soft_ecdsa secp256k1 simdjson::simdjson utf8proc yaml-cpp CURL::libcurl
     OpenSSL::Crypto ZLIB::ZLIB ${NGHTTP2_LIBRARY} ${SODIUM_LIBRARY})
 

@@ -32,7 +32,7 @@ add_library(roulette_coordinator_api STATIC
   app/tokens.cpp)
 target_link_libraries(roulette_coordinator_api
   PUBLIC roulette_coordinator_core roulette_runtime
-  PRIVATE nlohmann_json::nlohmann_json)
+  PRIVATE roulette_json)
 
 # Served as it stands in the documents.
 file(READ ${CMAKE_SOURCE_DIR}/docs/openapi.json OPENAPI)
@@ -52,4 +52,4 @@ target_link_libraries(roulette-coordinator PRIVATE ${ROULETTE_ALLOCATOR})
 target_compile_definitions(roulette-coordinator PRIVATE ROULETTE_VERSION="${PROJECT_VERSION}")
 target_link_libraries(roulette-coordinator PRIVATE
   roulette_coordinator_api roulette_coordinator_core roulette_daemon
-  roulette_group_file roulette_clients_file nlohmann_json::nlohmann_json)
+  roulette_group_file roulette_clients_file)

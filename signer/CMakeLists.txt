@@ -40,7 +40,7 @@ target_compile_definitions(roulette-signer PRIVATE ROULETTE_VERSION="${PROJECT_V
 target_link_libraries(roulette-signer PRIVATE
   roulette_signer_core roulette_signer_token roulette_daemon
   roulette_runtime roulette_group_file roulette_clients_file roulette_passphrase
-  nlohmann_json::nlohmann_json)
+  roulette_json)
 
 # These look at a secret's bytes; the others only hand it on (tools/unity.cmake).
 set_source_files_properties(app/key_material.cpp token/module.cpp token/token.cpp

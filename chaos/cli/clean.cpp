@@ -11,18 +11,16 @@
 #include <regex>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/files/record_file.h"
 #include "chaos/cli/command.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 #include "common/runtime/folder_lock.h"
 
 namespace roulette::chaos::cli {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 struct CleanOptions {
   std::string runs_dir = "runs";

@@ -4,7 +4,6 @@
 
 #include <link.h>
 #include <unistd.h>
-#include <nlohmann/json.hpp>
 
 #include "chaos/base/files/sync_time.h"
 #include "chaos/base/process/outside_program.h"
@@ -17,6 +16,7 @@
 #include "chaos/experiment/registry.h"
 #include "chaos/tap/running_taps.h"
 #include "chaos/targets/system/left_parts.h"
+#include "common/json/json.h"
 #include "common/runtime/ports.h"
 
 #ifndef ROULETTE_SECP256K1_VERSION
@@ -26,7 +26,6 @@
 namespace roulette::chaos::cli {
 namespace {
 
-using nlohmann::json;
 namespace fs = std::filesystem;
 
 struct DoctorOptions {

@@ -7,8 +7,6 @@
 #include <iostream>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cli/command.h"
 #include "chaos/evidence/programme/findings_page.h"
 #include "chaos/evidence/programme/run_timeline.h"
@@ -19,11 +17,11 @@
 #include "chaos/view/exploration/views.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cli {
 namespace {
 
-using nlohmann::json;
 namespace fs = std::filesystem;
 using evidence::programme::Moment;
 

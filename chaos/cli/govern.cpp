@@ -28,7 +28,6 @@ namespace roulette::chaos::cli {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 struct GovernOptions {
   std::string folder, key;

@@ -37,7 +37,7 @@ Status check_origin(const std::string& origin) {
 
 // By the same functions as `govern plan`, `govern approve` and `run`.
 view::serve::Deeds deeds_under(const fs::path& rules) {
-  return {[rules](const view::serve::RunOrder& order) -> Result<nlohmann::json> {
+  return {[rules](const view::serve::RunOrder& order) -> Result<json> {
             engine::RunOptions options;
             options.seed = order.seed;
             options.duration_s = order.duration_s;
@@ -45,7 +45,7 @@ view::serve::Deeds deeds_under(const fs::path& rules) {
             if (!experiment) return experiment.error();
             return engine::planned(rules, *experiment, engine::PlanKind::Run);
           },
-          [rules](const nlohmann::json& plan) { return engine::checked_plan(rules, plan); }};
+          [rules](const json& plan) { return engine::checked_plan(rules, plan); }};
 }
 
 Result<int> serve_command(const ServeOptions& options) {

@@ -4,8 +4,6 @@
 #include <iostream>
 #include <map>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/attestation/operator_key.h"
 #include "chaos/cli/command.h"
 #include "chaos/evidence/bundle.h"
@@ -17,13 +15,13 @@
 #include "chaos/experiment/registry.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::cli {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 struct VerifyOptions {
   std::string bundle, authority, head;

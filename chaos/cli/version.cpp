@@ -1,21 +1,20 @@
 // `roulette version`: the versions of the tool and of its signing schemes.
 #include <iostream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cli/command.h"
 #include "chaos/cli/installation.h"
 #include "chaos/experiment/registry.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cli {
 namespace {
 
 int version_command(const bool& as_json) {
-  nlohmann::json out{{"roulette", ROULETTE_VERSION}};
+  json out{{"roulette", ROULETTE_VERSION}};
   std::string lines = "roulette " ROULETTE_VERSION "\n";
   for (const auto& [name, plug_in] : experiment::registry().all<Installation>()) {
     const PlugInVersions versions = plug_in->versions();
-    out.update(nlohmann::json::parse(versions.json));
+    out.update(json::parse(versions.json));
     lines += versions.lines;
   }
   std::cout << (as_json ? out.dump() + "\n" : lines) << std::flush;

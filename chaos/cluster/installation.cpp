@@ -6,8 +6,6 @@
 
 #include <sys/mman.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/outside_program.h"
 #include "chaos/base/regtest/bitcoind.h"
 #include "chaos/cluster/target/binary_flags.h"
@@ -16,6 +14,7 @@
 #include "common/base/mutants.h"
 #include "common/crypto/schemes.h"
 #include "common/etcd/version.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
@@ -112,7 +111,7 @@ cli::PlugInVersions versions() {
   const std::size_t bugs = 0;
 #endif
   const std::string frost(crypto::frost_scheme().facts().version);
-  nlohmann::json out{{"scheme", frost}, {"mutants", bugs}};
+  json out{{"scheme", frost}, {"mutants", bugs}};
   for (const crypto::SchemeKind& kind : crypto::all_schemes())
     out["schemes"][std::string(kind.facts().name)] = kind.facts().version;
   return {out.dump(), "schemes: " + crypto::scheme_names() + " (frost: " + frost +

@@ -9,16 +9,13 @@
 #include <mutex>
 #include <thread>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/http/filled_request.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/secret_text.h"
 #include "chaos/workload/client/response_error.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::engine {
-
-using nlohmann::json;
 
 namespace {
 

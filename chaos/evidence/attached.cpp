@@ -8,16 +8,15 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/shallow_json.h"
 #include "common/base/bytes.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 constexpr std::array<const char*, 5> kCellStatuses{"exercised", "unreachable", "unproven", "failed",
                                                    "not-run"};

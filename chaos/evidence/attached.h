@@ -7,9 +7,8 @@
 
 #include <string_view>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "common/base/result.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
 
@@ -26,6 +25,6 @@ struct AttachedTexts {
 [[nodiscard]] Status check_attached(const AttachedTexts& texts);
 // `{matrix, mutants, compare}`, null for none: SHA-256 of the file and what the report shows of it.
 // Only for texts that hold.
-[[nodiscard]] nlohmann::ordered_json attached_json(const AttachedTexts& texts);
+[[nodiscard]] ordered_json attached_json(const AttachedTexts& texts);
 
 }  // namespace roulette::chaos::evidence

@@ -7,7 +7,6 @@
 #include <filesystem>
 #include <future>
 
-#include <nlohmann/json.hpp>
 #include <sys/stat.h>
 
 #include "chaos/base/attestation/run_identity.h"
@@ -26,6 +25,7 @@
 #include "chaos/judge/stated_verdict.h"
 #include "common/base/json_text.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
 namespace {
@@ -282,7 +282,7 @@ Result<Derived> derive(const RunFiles& files, const std::string& run_dir) {
 govern::AuditedRun check_audit(const RunFiles& files, const Derived& derived) {
   if (!files.has(kAuditFile)) return {};
   // derive() has read it.
-  const nlohmann::json journal = nlohmann::json::parse(files.text("journal.json"));
+  const json journal = json::parse(files.text("journal.json"));
   return govern::check_audited_run(
       files.text(kAuditFile),
       {.experiment = sha256_hex(files.text("experiment.yaml")),

@@ -4,16 +4,15 @@
 #include <algorithm>
 #include <array>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/evidence/control_claims.h"
 #include "chaos/evidence/controls_text.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 const Json& catalogue() {
   static const Json parsed = Json::parse(kControlsText);

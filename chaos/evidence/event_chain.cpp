@@ -3,16 +3,14 @@
 
 #include <optional>
 
-#include <nlohmann/json.hpp>
 #include <simdjson.h>
 
 #include "chaos/evidence/limits.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
 namespace {
-
-using nlohmann::json;
 
 // In one call, which needs no new OpenSSL context.
 template <class... Parts>

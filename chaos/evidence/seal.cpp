@@ -7,15 +7,12 @@
 #include <string_view>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/views.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
 namespace {
-
-using nlohmann::json;
 
 // By name: every file but the manifest, the envelope and the time stamp.
 std::vector<ListedFile> files_to_list(const RunFiles& files) {

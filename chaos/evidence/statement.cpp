@@ -3,15 +3,12 @@
 
 #include <array>
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/json_text.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::array kResults{"PASSED", "FAILED", "WARNED"};  // by judge::VerdictKind
 

@@ -5,17 +5,14 @@
 #include <set>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/base/text/terminal_text.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
 namespace {
-
-using nlohmann::json;
 
 constexpr char kNotRecorded[] = "the run did not record it";
 constexpr std::size_t kShortDigest = std::string_view("sha256:").size() + 12;

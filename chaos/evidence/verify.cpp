@@ -2,8 +2,6 @@
 #include <filesystem>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/attestation/run_identity.h"
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/bundle.h"
@@ -18,12 +16,12 @@
 #include "chaos/judge/stated_verdict.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 // "the workload `store`": a plug-in that a run's terms name and this program lacks; else empty.
 std::string foreign_plug_in(std::string_view environment) {

@@ -4,19 +4,16 @@
 // is more than one number is JSON text inside it.
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/view_json.h"
 #include "chaos/evidence/view_times.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
 namespace {
-
-using nlohmann::json;
 
 // What happened between two moments of the records.
 json activity(const RunClock& clock, const json& what, bool succeeded, std::int64_t from_us,

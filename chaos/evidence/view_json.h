@@ -3,18 +3,16 @@
 // Invariant: the bytes are those that json_document() gives for the complete document.
 #pragma once
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/evidence/views.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
 
 // The elements are appended to the array at the JSON pointer `array`.
 template <class Element>
-void write_with_faults(nlohmann::json document, const char* array, const Facts& facts,
+void write_with_faults(json document, const char* array, const Facts& facts,
                        const Element& element_of, const files::Sink& out) {
-  using nlohmann::json;
   if (facts.records.faults.empty()) return out(json_document(document));
   // No text of a user can look like this mark, because a string ends with a quote.
   constexpr std::string_view kMark = "<discarded>\n";

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <array>
 
-#include <nlohmann/json.hpp>
 #include <openssl/evp.h>
 
 #include "chaos/evidence/statement.h"
@@ -16,12 +15,12 @@
 #include "chaos/judge/verdict_summary.h"
 #include "common/base/assert.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
 namespace {
 
 using judge::InvariantStatus;
-using nlohmann::json;
 
 constexpr char kOscalVersion[] = "1.1.2";
 constexpr char kNamespace[] = "urn:quorum-roulette:oscal";

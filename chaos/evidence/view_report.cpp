@@ -3,8 +3,6 @@
 #include <map>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/controls.h"
 #include "chaos/evidence/event_chain.h"
@@ -13,11 +11,12 @@
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 constexpr int kSlices = 480;               // of a lane
 constexpr std::size_t kCurvePoints = 160;  // of a distribution

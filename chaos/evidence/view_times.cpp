@@ -4,14 +4,11 @@
 #include <algorithm>
 #include <chrono>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/shallow_json.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
-
-using nlohmann::json;
 
 std::string rfc3339(std::int64_t unix_us) {
   namespace chrono = std::chrono;

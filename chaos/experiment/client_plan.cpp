@@ -12,8 +12,6 @@
 namespace roulette::chaos::experiment {
 namespace {
 
-using nlohmann::json;
-
 JsonTests read_tests(const json& object, const char* key) {
   JsonTests out;
   const json tests = object.value(key, json::object());

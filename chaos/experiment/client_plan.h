@@ -13,10 +13,9 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/base/request/request_template.h"
 #include "chaos/base/text/plan_defect.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
@@ -92,7 +91,7 @@ struct ClientPlan {
 };
 
 // `object`: the value of the workload's key, as the schema accepted it.
-[[nodiscard]] ClientPlan read_client_plan(const nlohmann::json& object, OperationKind operation);
+[[nodiscard]] ClientPlan read_client_plan(const json& object, OperationKind operation);
 
 // `at`: the JSON pointer of that object, such as "/signing".
 [[nodiscard]] std::optional<PlanDefect> client_defect(const ClientPlan& plan,

@@ -8,14 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::size_t kColumns = 100;
 
@@ -42,7 +39,7 @@ std::vector<std::string> ordered_keys(const json& object) {
 // A JSON string is a YAML string too. Only plain words go without quotes.
 std::string scalar(const json& value) {
   if (!value.is_string()) return value.dump();
-  const auto& text = value.get_ref<const std::string&>();
+  const auto& text = value.text();
   const std::string lower = lower_case(text);
   const bool plain = consists_of(lower, "abcdefghijklmnopqrstuvwxyz0123456789_-./") &&
                      consists_of(lower.substr(0, 1), "abcdefghijklmnopqrstuvwxyz/") &&
@@ -63,7 +60,7 @@ std::string one_line(const json& value) {
 // there.
 bool is_prose(const json& value) {
   if (!value.is_string()) return false;
-  const auto& text = value.get_ref<const std::string&>();
+  const auto& text = value.text();
   return std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~' && c != '$'; }) &&
          (" " + text + " ").find("  ") == std::string::npos;
 }

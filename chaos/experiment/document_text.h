@@ -6,12 +6,12 @@
 
 #include <string>
 
-#include <nlohmann/json_fwd.hpp>
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
-[[nodiscard]] std::string json_document(const nlohmann::json& document);
+[[nodiscard]] std::string json_document(const json& document);
 // For a person to read and edit.
-[[nodiscard]] std::string yaml_document(const nlohmann::json& document);
+[[nodiscard]] std::string yaml_document(const json& document);
 
 }  // namespace roulette::chaos::experiment

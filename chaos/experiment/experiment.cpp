@@ -5,8 +5,6 @@
 #include <fstream>
 #include <sstream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/network_rules.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/experiment/run_rules.h"
@@ -15,12 +13,11 @@
 #include "chaos/experiment/variables.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/fault/fault_kind.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
 namespace {
-
-using nlohmann::json;
 
 constexpr char kExtension[] = "/extensions/0";
 

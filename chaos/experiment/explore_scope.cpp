@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <optional>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/experiment/registry.h"
@@ -13,11 +11,11 @@
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 namespace {
 
-using nlohmann::json;
 using Names = std::vector<std::string>;
 
 constexpr char kExplore[] = "/extensions/0/explore";

@@ -8,11 +8,10 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/experiment.h"
 #include "chaos/experiment/scope_kind.h"
 #include "common/base/result.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
@@ -39,13 +38,13 @@ struct ExploreScope {
                                             std::uint64_t version);
 
 // Removes ExploreTerms::dropped_keys from `system` of the file.
-void drop_unexplored_keys(const Experiment& explored, nlohmann::json& system);
+void drop_unexplored_keys(const Experiment& explored, json& system);
 
 // One run of an exploration: the explored file with other values for `title`, `description` and
 // `tags`, and in its extension for `seed`, `workload`, `faults`, `sequence`, `observe` and `floor`.
 // `explore` is removed, and so are the objectives that many faults in a row would miss.
 // `changes` has these keys side by side. The text is JSON.
 [[nodiscard]] Result<Experiment> derived_experiment(const Experiment& explored,
-                                                    const nlohmann::json& changes);
+                                                    const json& changes);
 
 }  // namespace roulette::chaos::experiment

@@ -5,15 +5,12 @@
 #include <map>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/fault/fault_kind.h"
 #include "common/base/assert.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 namespace {
-
-using nlohmann::json;
 
 void set_fault_keys(json& schema, bool of_cluster) {
   std::vector<std::string> signals, actions;

@@ -9,19 +9,17 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/base/json_text.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 namespace {
 
-using nlohmann::json;
 using Durations = std::map<std::string, std::uint32_t>;  // in ms, by kind
 
 // The SHA-256 of the file without the keys that the runs of an exploration replace.

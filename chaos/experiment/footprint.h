@@ -7,17 +7,16 @@
 //   {"basis": SHA-256, "parts": [NAME], "kinds": {KIND: longest duration in ms}, "load": {...}}
 #pragma once
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/experiment.h"
 #include "chaos/experiment/explore_scope.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
 // Null if the experiment cannot be a run of an exploration.
-[[nodiscard]] nlohmann::json footprint_of(const Experiment& experiment);
+[[nodiscard]] json footprint_of(const Experiment& experiment);
 
 // The bounds of every run that explores this file. `scope` is explore_scope() of it.
-[[nodiscard]] nlohmann::json footprint_of(const Experiment& explored, const ExploreScope& scope);
+[[nodiscard]] json footprint_of(const Experiment& explored, const ExploreScope& scope);
 
 }  // namespace roulette::chaos::experiment

@@ -13,7 +13,6 @@
 namespace roulette::chaos::experiment {
 namespace {
 
-using nlohmann::json;
 using Found = std::optional<PlanDefect>;
 using Names = std::vector<std::string>;
 
@@ -130,7 +129,7 @@ SitePlan read_sites(const json& object) {
   read_key(object, "sites", out.members);
   const json distances = object.value("round_trip_ms", json::array());
   for (const json& one : distances.is_array() ? distances : json::array()) {
-    const Names pair = one.at("between");
+    const auto pair = one.at("between").get<Names>();
     out.round_trips_ms[std::minmax(pair.at(0), pair.at(1))] = one.at("ms");
   }
   for (const auto& one : out.members) {

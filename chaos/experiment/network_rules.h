@@ -6,18 +6,17 @@
 
 #include <optional>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/experiment.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
 // `object`: the `cluster` or `system` of a file, whose `sites` list their members.
-[[nodiscard]] SitePlan read_sites(const nlohmann::json& object);
+[[nodiscard]] SitePlan read_sites(const json& object);
 // Completes a rule whose kind and other targets are read. `experiment` has its cluster or system.
-void read_network_keys(const nlohmann::json& object, const Experiment& experiment, FaultRule& rule);
+void read_network_keys(const json& object, const Experiment& experiment, FaultRule& rule);
 // What is wrong with those keys. The pointer starts at the extension.
-[[nodiscard]] std::optional<PlanDefect> network_defect(const nlohmann::json& extension,
+[[nodiscard]] std::optional<PlanDefect> network_defect(const json& extension,
                                                        const Experiment& experiment);
 
 // Every process of the cluster, or every part of the system.

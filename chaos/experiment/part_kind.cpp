@@ -3,10 +3,9 @@
 
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/registry.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 namespace {
@@ -28,7 +27,7 @@ std::string part_kind_choices() {
 
 }  // namespace
 
-std::optional<PlanDefect> target_keys_defect(const nlohmann::json& part) {
+std::optional<PlanDefect> target_keys_defect(const json& part) {
   const auto kinds = registry().all<PartKind>();
   const auto is_written = [&part](const auto& named) { return part.contains(named.first); };
   if (std::ranges::count_if(kinds, is_written) != 1)
@@ -40,7 +39,7 @@ std::optional<PlanDefect> target_keys_defect(const nlohmann::json& part) {
   return std::nullopt;
 }
 
-std::optional<PartTarget> read_target(const nlohmann::json& part, const PlacePlans& places) {
+std::optional<PartTarget> read_target(const json& part, const PlacePlans& places) {
   for (const auto& [key, kind] : registry().all<PartKind>()) {
     if (!part.contains(key)) continue;
     PartTarget target = kind->read(part, places);

@@ -16,9 +16,8 @@
 #include <string_view>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/place_kind.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
@@ -73,10 +72,10 @@ struct PartTarget {
 struct PartKind {
   std::string_view schema;  // as WorkloadKind::schema
   // Of a part that has the kind's key, as the schema accepted it.
-  PartTarget (*read)(const nlohmann::json& part, const PlacePlans& places) = nullptr;
+  PartTarget (*read)(const json& part, const PlacePlans& places) = nullptr;
   // Optional. Called for the parts of every kind, because a key of this one would be ignored there.
   // The pointer starts at the part.
-  std::optional<PlanDefect> (*keys_defect)(const nlohmann::json& part) = nullptr;
+  std::optional<PlanDefect> (*keys_defect)(const json& part) = nullptr;
   // It may have `host`. Its control must then be a targets::ProcessControl.
   bool on_hosts = false;
   // A run's terms name the kind, so that a verifier without it can refuse the bundle. False only
@@ -85,9 +84,8 @@ struct PartKind {
 };
 
 // Whether the part has exactly one kind, and keys that fit it. The pointer starts at the part.
-[[nodiscard]] std::optional<PlanDefect> target_keys_defect(const nlohmann::json& part);
+[[nodiscard]] std::optional<PlanDefect> target_keys_defect(const json& part);
 // By the first kind whose key the part has. Nothing if this program has none.
-[[nodiscard]] std::optional<PartTarget> read_target(const nlohmann::json& part,
-                                                    const PlacePlans& places);
+[[nodiscard]] std::optional<PartTarget> read_target(const json& part, const PlacePlans& places);
 
 }  // namespace roulette::chaos::experiment

@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/request/request_template.h"
 #include "chaos/base/request/web_address.h"
 #include "chaos/base/text/words.h"
@@ -15,11 +13,10 @@
 #include "chaos/fault/fault_kind.h"
 #include "common/base/strings.h"
 #include "common/base/whole_number.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::size_t kMaxFilePatternBytes = 200;
 

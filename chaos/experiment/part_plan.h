@@ -12,11 +12,10 @@
 #include <string_view>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/base/request/tls_files.h"
 #include "chaos/base/text/plan_defect.h"
 #include "chaos/experiment/part_kind.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
@@ -103,7 +102,7 @@ struct HostPort {
 [[nodiscard]] bool same_address(std::string_view a, std::string_view b);
 
 // Of an object that the schema accepted.
-[[nodiscard]] PartPlan read_part(const std::string& name, const nlohmann::json& object,
+[[nodiscard]] PartPlan read_part(const std::string& name, const json& object,
                                  const PlacePlans& places);
 // `at`: the part's JSON pointer.
 [[nodiscard]] std::optional<PlanDefect> part_defect(const PartPlan& part, const std::string& at);

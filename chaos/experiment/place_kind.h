@@ -12,9 +12,8 @@
 #include <string_view>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/base/text/plan_defect.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
@@ -48,13 +47,13 @@ template <class Plan>
 struct PlaceKind {
   std::string_view schema;  // as WorkloadKind::schema
   // Of the key's value, as the schema accepted it. Null if that names no place.
-  std::shared_ptr<PlacePlan> (*read)(const nlohmann::json& value) = nullptr;
+  std::shared_ptr<PlacePlan> (*read)(const json& value) = nullptr;
   // Called for every file, because a part may need a place that is missing. The pointer starts at
   // `system`.
   std::optional<PlanDefect> (*defect)(const SystemPlan& system) = nullptr;
   // Optional, for a place that can have parts of other kinds. Called for every part, after its own
   // kind has read it.
-  void (*place_part)(const nlohmann::json& object, const PlacePlans&, PartPlan& part) = nullptr;
+  void (*place_part)(const json& object, const PlacePlans&, PartPlan& part) = nullptr;
 };
 
 }  // namespace roulette::chaos::experiment

@@ -3,17 +3,17 @@
 
 #include <optional>
 
-#include <nlohmann/json.hpp>
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
 template <class T>
-void read_key(const nlohmann::json& object, const char* key, T& out) {
+void read_key(const json& object, const char* key, T& out) {
   if (const auto found = object.find(key); found != object.end()) out = found->get<T>();
 }
 
 template <class T>
-void read_key(const nlohmann::json& object, const char* key, std::optional<T>& out) {
+void read_key(const json& object, const char* key, std::optional<T>& out) {
   if (const auto found = object.find(key); found != object.end()) out = found->get<T>();
 }
 

@@ -3,17 +3,15 @@
 
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 namespace {
 
-using nlohmann::json;
 using Found = std::optional<PlanDefect>;
 
 constexpr const char* kOurExtension = "/extensions/0";

@@ -1,15 +1,13 @@
 // What can be wrong with a client plan: see client_plan.h.
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/words.h"
 #include "chaos/experiment/client_plan.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 namespace {
 
-using nlohmann::json;
 using Found = std::optional<PlanDefect>;
 
 std::string list_name(const AnswerRule& rule) {

@@ -1,15 +1,12 @@
 // See run_rules.h.
 #include "chaos/experiment/run_rules.h"
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 namespace {
-
-using nlohmann::json;
 
 KpiRule read_kpi(const json& object) {
   const auto text = [&](const char* key) { return object.value(key, std::string()); };

@@ -10,10 +10,9 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/base/request/request_template.h"
 #include "chaos/experiment/experiment.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
@@ -48,6 +47,6 @@ struct RunRules {
 // Of an experiment that load_experiment() returned.
 [[nodiscard]] Result<RunRules> run_rules(const Experiment& experiment);
 // Of an extension that the schema accepted.
-[[nodiscard]] std::optional<PlanDefect> run_rules_defect(const nlohmann::json& extension);
+[[nodiscard]] std::optional<PlanDefect> run_rules_defect(const json& extension);
 
 }  // namespace roulette::chaos::experiment

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
 #include <valijson/adapters/nlohmann_json_adapter.hpp>
 #include <valijson/schema.hpp>
 #include <valijson/schema_parser.hpp>
@@ -17,11 +16,10 @@
 #include "chaos/experiment/yaml_tree.h"
 #include "common/base/assert.h"
 #include "common/base/strings.h"
+#include "common/json/library.h"
 
 namespace roulette::chaos::experiment {
 namespace {
-
-using nlohmann::json;
 
 // valijson's path elements are "<root>", "[name]" and "[3]".
 std::string to_pointer(const std::vector<std::string>& context) {
@@ -247,10 +245,12 @@ std::optional<SchemaViolation> check_experiment_schema(const json& document) {
   const json schema_document = subject_kind_of(document).schema();
   valijson::Schema schema;
   valijson::SchemaParser parser;
-  parser.populateSchema(valijson::adapters::NlohmannJsonAdapter(schema_document), schema);
+  parser.populateSchema(valijson::adapters::NlohmannJsonAdapter(library_value(schema_document)),
+                        schema);
   valijson::Validator validator(valijson::Validator::kStrongTypes);
   valijson::ValidationResults results;
-  if (validator.validate(schema, valijson::adapters::NlohmannJsonAdapter(document), &results)) {
+  if (validator.validate(schema, valijson::adapters::NlohmannJsonAdapter(library_value(document)),
+                         &results)) {
     return std::nullopt;
   }
   // An outer object's failure only repeats the inner one's: the deepest place says what is wrong.

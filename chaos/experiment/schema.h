@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include <nlohmann/json_fwd.hpp>
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
@@ -17,6 +17,6 @@ struct SchemaViolation {
 };
 
 [[nodiscard]] std::optional<SchemaViolation> check_experiment_schema(
-    const nlohmann::json& document);
+    const json& document);
 
 }  // namespace roulette::chaos::experiment

@@ -1,11 +1,10 @@
 // See subject_plan.h.
 #include "chaos/experiment/subject_plan.h"
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/system_kind.h"
 #include "chaos/experiment/system_plan.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
@@ -21,8 +20,8 @@ const SubjectKind& built_in_kind() {
   return *kinds.front().second;
 }
 
-const SubjectKind& subject_kind_of(const nlohmann::json& document) {
-  const bool own = document.contains(nlohmann::json::json_pointer("/extensions/0/system"));
+const SubjectKind& subject_kind_of(const json& document) {
+  const bool own = document.contains(json::json_pointer("/extensions/0/system"));
   return own ? own_system_kind() : built_in_kind();
 }
 

@@ -11,10 +11,9 @@
 #include <string_view>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/experiment.h"
 #include "chaos/targets/victim.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
@@ -48,8 +47,7 @@ struct SubjectPlan {
   // After the common checks of `sites`. The pointer starts at key().
   [[nodiscard]] virtual std::optional<PlanDefect> sites_defect() const = 0;
   // Before the common checks of a rule's network keys. The pointer starts at the rule.
-  [[nodiscard]] virtual std::optional<PlanDefect> rule_keys_defect(
-      const nlohmann::json& /*rule*/) const {
+  [[nodiscard]] virtual std::optional<PlanDefect> rule_keys_defect(const json& /*rule*/) const {
     return std::nullopt;
   }
 
@@ -59,9 +57,8 @@ struct SubjectPlan {
   [[nodiscard]] virtual Outline outline(const Experiment& experiment) const = 0;
   // For a step of `roulette escalate`: a rule, without its trigger and signal, that hits so many
   // victims of the group and recovers them as the file does.
-  [[nodiscard]] virtual nlohmann::json step_rule(const Experiment& experiment,
-                                                 const std::string& group,
-                                                 std::uint32_t victims) const = 0;
+  [[nodiscard]] virtual json step_rule(const Experiment& experiment, const std::string& group,
+                                       std::uint32_t victims) const = 0;
   // Writes out the defaults that depend on the schedule, also in `text`, which a run stores and an
   // approval hashes. Flags must have set the seed and the duration before.
   [[nodiscard]] virtual Result<Experiment> with_defaults(const Experiment& experiment) const {
@@ -76,12 +73,12 @@ struct SubjectPlan {
 
 // How the files of one kind of system are read.
 struct SubjectKind {
-  nlohmann::json (*schema)() = nullptr;  // of the whole file
+  json (*schema)() = nullptr;  // of the whole file
   // Optional: what read() needs beyond the schema. The pointer starts at the extension.
-  std::optional<PlanDefect> (*keys_defect)(const nlohmann::json& extension) = nullptr;
+  std::optional<PlanDefect> (*keys_defect)(const json& extension) = nullptr;
   // Sets the plan, the blast radius, `require`, the load's defaults, and the target of each fault.
   // The sequence and the faults' other keys have been read.
-  void (*read)(const nlohmann::json& extension, Experiment& out) = nullptr;
+  void (*read)(const json& extension, Experiment& out) = nullptr;
 
   std::string_view starter_file = {};  // only of the built-in system: what `roulette init` writes
 };
@@ -89,6 +86,6 @@ struct SubjectKind {
 // Of files without `system`. It is the only entry of its type in the registry.
 [[nodiscard]] const SubjectKind& built_in_kind();
 // Of any JSON document.
-[[nodiscard]] const SubjectKind& subject_kind_of(const nlohmann::json& document);
+[[nodiscard]] const SubjectKind& subject_kind_of(const json& document);
 
 }  // namespace roulette::chaos::experiment

@@ -9,20 +9,19 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/experiment.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
 struct FaultInstance;
 
 // Keys of a rule that are missing or exclude each other. The pointer starts at the rule.
-[[nodiscard]] std::optional<PlanDefect> fault_keys_defect(const nlohmann::json& object,
+[[nodiscard]] std::optional<PlanDefect> fault_keys_defect(const json& object,
                                                           const SystemPlan& system,
                                                           bool in_sequence);
 // Completes a rule that has no such defect with its target and, for a probe, its defaults.
-void read_system_target(const nlohmann::json& object, const SystemPlan& system, FaultRule& rule);
+void read_system_target(const json& object, const SystemPlan& system, FaultRule& rule);
 
 // The parts that a rule can hit.
 [[nodiscard]] std::vector<std::string> parts_hit_by(const FaultRule& rule,

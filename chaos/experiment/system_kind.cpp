@@ -15,8 +15,6 @@
 namespace roulette::chaos::experiment {
 namespace {
 
-using nlohmann::json;
-
 // What must hold before `system` and its faults can be read. The pointer starts at the extension.
 std::optional<PlanDefect> system_keys_defect(const json& extension) {
   if (auto defect = workload_keys_defect(extension)) return defect;

@@ -12,7 +12,6 @@
 namespace roulette::chaos::experiment {
 namespace {
 
-using nlohmann::json;
 using Found = std::optional<PlanDefect>;
 
 LeaderPlan read_leader(const json& object) {

@@ -14,14 +14,13 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/part_plan.h"
 #include "chaos/experiment/site_plan.h"
 #include "chaos/experiment/subject_plan.h"
 #include "chaos/experiment/tap_plan.h"
 #include "chaos/experiment/workload_kind.h"
 #include "common/base/assert.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
@@ -63,8 +62,8 @@ struct SystemPlan final : SubjectPlan {
   [[nodiscard]] std::optional<PlanDefect> defect(const Experiment& experiment) const override;
   [[nodiscard]] Cast cast(const Experiment& experiment) const override;
   [[nodiscard]] Outline outline(const Experiment& experiment) const override;
-  [[nodiscard]] nlohmann::json step_rule(const Experiment& experiment, const std::string& group,
-                                         std::uint32_t victims) const override;
+  [[nodiscard]] json step_rule(const Experiment& experiment, const std::string& group,
+                               std::uint32_t victims) const override;
 };
 
 // For a workload's own code: its plan, as the type that it has read.
@@ -84,7 +83,7 @@ template <class Plan>
 [[nodiscard]] bool is_quorum_member(const SystemPlan& system, const std::string& part);
 
 // Of an object that the schema and workload_keys_defect() accepted.
-[[nodiscard]] SystemPlan read_system(const nlohmann::json& object);
+[[nodiscard]] SystemPlan read_system(const json& object);
 
 // By systemd, a container engine or a supervisor: the run cannot keep it down by killing it.
 [[nodiscard]] inline bool is_restarted_by_others(const PartPlan& part) {

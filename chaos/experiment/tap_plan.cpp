@@ -4,11 +4,10 @@
 #include <algorithm>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/part_plan.h"
 #include "common/base/bytes.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 namespace {
@@ -58,7 +57,7 @@ std::string own_point_defect(const TapPlan& tap, const OwnPoint& point) {
   return name_defect(point.of);
 }
 
-OwnPoint read_own_point(const std::string& name, const nlohmann::json& object) {
+OwnPoint read_own_point(const std::string& name, const json& object) {
   OwnPoint out{name, object.value("of", "")};
   out.min_bytes = object.value("min_bytes", out.min_bytes);
   out.max_bytes = object.value("max_bytes", out.max_bytes);
@@ -89,10 +88,10 @@ std::optional<TapPoint> parse_tap_point(std::string_view text) {
   return out;
 }
 
-TapPlan read_tap(const std::string& name, const nlohmann::json& object) {
+TapPlan read_tap(const std::string& name, const json& object) {
   TapPlan out{name, object.value("listen", ""), object.at("to")};
   out.beside = object.value("beside", "");
-  const nlohmann::json points = object.value("points", nlohmann::json::object());
+  const json points = object.value("points", json::object());
   for (const auto& [own, tests] : points.items()) out.points.push_back(read_own_point(own, tests));
   return out;
 }

@@ -8,9 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/base/text/plan_defect.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
@@ -44,7 +43,7 @@ struct TapPoint {
 [[nodiscard]] bool names_burst(std::string_view name);
 
 // Of an object that the schema accepted.
-[[nodiscard]] TapPlan read_tap(const std::string& name, const nlohmann::json& object);
+[[nodiscard]] TapPlan read_tap(const std::string& name, const json& object);
 // The pointer starts at `system`.
 [[nodiscard]] std::optional<PlanDefect> tap_defect(const TapPlan& tap);
 [[nodiscard]] std::optional<PlanDefect> tap_place_defect(const TapPlan& tap,

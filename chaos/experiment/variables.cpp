@@ -5,17 +5,14 @@
 #include <optional>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/experiment/yaml_input.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::string_view kOpen = "\"${";
 constexpr std::string_view kNameLetters = "abcdefghijklmnopqrstuvwxyz0123456789_";

@@ -8,10 +8,9 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/experiment.h"
 #include "common/base/result.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
@@ -23,7 +22,7 @@ namespace roulette::chaos::experiment {
                                                       const Variables& variables);
 
 // Why this is no variable of a `configuration`, and what to write instead; empty when it is one.
-[[nodiscard]] std::string variable_defect(const std::string& key, const nlohmann::json& value);
+[[nodiscard]] std::string variable_defect(const std::string& key, const json& value);
 
 // "NAME=VALUE" each, as the command line gives them; no name twice.
 [[nodiscard]] Result<Variables> parse_variables(const std::vector<std::string>& given);

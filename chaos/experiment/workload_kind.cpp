@@ -1,18 +1,16 @@
 // See workload_kind.h.
 #include "chaos/experiment/workload_kind.h"
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/common_system.schema.json.h"
 #include "chaos/experiment/fault_keys.h"
 #include "chaos/experiment/part_kind.h"
 #include "chaos/experiment/registry.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 namespace {
 
-using nlohmann::json;
 using NamedKinds = std::vector<std::pair<std::string, const WorkloadKind*>>;
 
 // A fragment only adds, so it cannot change what a key of the common part means.

@@ -15,11 +15,10 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/client_plan.h"
 #include "chaos/experiment/experiment.h"
 #include "chaos/experiment/scope_kind.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
@@ -35,13 +34,13 @@ struct WorkloadKind {
   // JSON that is merged into common_system.schema.json: objects key by key, and lists by appending.
   std::string_view schema;
   // Of `system`, as the schema and keys_defect() accepted it.
-  std::shared_ptr<SystemWorkload> (*read)(const nlohmann::json& system) = nullptr;
+  std::shared_ptr<SystemWorkload> (*read)(const json& system) = nullptr;
 
   // The next two are optional. They get the file's extension, where their pointer starts.
   // A key that read() needs, and that the schema cannot require of every file.
-  std::optional<PlanDefect> (*keys_defect)(const nlohmann::json& extension) = nullptr;
+  std::optional<PlanDefect> (*keys_defect)(const json& extension) = nullptr;
   // A key of this workload in a file of another one, where it would be ignored.
-  std::optional<PlanDefect> (*foreign_keys_defect)(const nlohmann::json& extension,
+  std::optional<PlanDefect> (*foreign_keys_defect)(const json& extension,
                                                    const SystemWorkload& other) = nullptr;
 
   // A run's terms name its workload, so that a verifier without it can refuse the bundle. False
@@ -117,9 +116,9 @@ struct SystemWorkload {
 struct ProbeKind {
   std::string workload;          // its key
   bool below_threshold = false;  // it takes one more member down than the quorum can spare
-  std::optional<PlanDefect> (*keys_defect)(const nlohmann::json& rule, const SystemPlan&) = nullptr;
+  std::optional<PlanDefect> (*keys_defect)(const json& rule, const SystemPlan&) = nullptr;
   // Completes the rule with its victims, its signal and its recovery.
-  void (*read)(const nlohmann::json& object, const SystemPlan&, FaultRule& rule) = nullptr;
+  void (*read)(const json& object, const SystemPlan&, FaultRule& rule) = nullptr;
   std::optional<PlanDefect> (*defect)(const FaultRule&, const SystemPlan&) = nullptr;
   // The victims of each of its faults. Null: it is one fault.
   std::vector<std::vector<std::string>> (*victim_sets)(const FaultRule&,
@@ -128,13 +127,12 @@ struct ProbeKind {
 
 // The schema of files with `system`: the common part, with the fragments of all plug-ins and the
 // keys of all kinds of fault.
-[[nodiscard]] nlohmann::json system_schema();
+[[nodiscard]] json system_schema();
 
 // Whether `system` has one workload, with the keys that it needs and without those of another. The
 // pointer starts at the extension.
-[[nodiscard]] std::optional<PlanDefect> workload_keys_defect(const nlohmann::json& extension);
+[[nodiscard]] std::optional<PlanDefect> workload_keys_defect(const json& extension);
 // Of a `system` that has no such defect.
-[[nodiscard]] std::shared_ptr<const SystemWorkload> read_workload_plan(
-    const nlohmann::json& system);
+[[nodiscard]] std::shared_ptr<const SystemWorkload> read_workload_plan(const json& system);
 
 }  // namespace roulette::chaos::experiment

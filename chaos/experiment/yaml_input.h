@@ -9,14 +9,13 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/yaml_tree.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
 struct YamlDocument {
-  nlohmann::json tree;
+  json tree;
   LineMap lines;
   std::map<std::string, int> offsets;  // of keys in the file, by JSON pointer: the tree sorts them
 };

@@ -16,17 +16,15 @@
 #include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/exceptions.h>
 #include <yaml-cpp/parser.h>
-#include <nlohmann/json.hpp>
 
 #include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/yaml_input.h"
 #include "common/base/utf8.h"
 #include "common/base/whole_number.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 namespace {
-
-using nlohmann::json;
 
 inline constexpr std::size_t kMaxDepth = 64;
 inline constexpr std::size_t kMaxTextBytes = 1 << 20;

@@ -9,9 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "common/base/result.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 
@@ -28,6 +27,6 @@ using LineMap = std::map<std::string, int>;
 
 // Errors are as error_at() makes them.
 [[nodiscard]] Result<LineMap> parse_yaml(const std::string& text, const std::string& name,
-                                         nlohmann::json& out);
+                                         json& out);
 
 }  // namespace roulette::chaos::experiment

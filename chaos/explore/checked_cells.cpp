@@ -5,17 +5,14 @@
 #include <span>
 #include <string>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/explore/kind_table.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::explore {
 namespace {
-
-using nlohmann::json;
 
 // Without the name and line of a file that the user has not written.
 std::string reason_of(const experiment::Experiment& explored, const Error& error) {

@@ -6,17 +6,14 @@
 #include <map>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/files/record_file.h"
 #include "chaos/explore/doubts.h"
 #include "chaos/judge/wording.h"
 #include "chaos/record/system_files.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::explore {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::int64_t kNever = INT64_MAX / 2;
 constexpr std::int64_t kCloseUs = 300'000;  // an operation goes on for a moment after its effect

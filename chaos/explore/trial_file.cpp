@@ -5,17 +5,14 @@
 #include <array>
 #include <cmath>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/explore_scope.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::explore {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::uint32_t kBaselineS = 2;
 constexpr std::uint32_t kWithoutFaultsS = 10;  // the load of a run that has no cell

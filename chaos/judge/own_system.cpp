@@ -7,17 +7,14 @@
 #include <sstream>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/files/record_file.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/record_reader.h"
 #include "common/base/time.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::judge {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::size_t kMaxPointsObserved = 1000;
 constexpr std::size_t kMaxPointsNamed = 24;

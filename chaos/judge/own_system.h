@@ -13,14 +13,13 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/system_plan.h"
 #include "chaos/judge/absence.h"
 #include "chaos/judge/checker.h"
 #include "chaos/judge/client_record.h"
 #include "chaos/judge/sequence_rules.h"
 #include "chaos/record/system_files.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::judge {
 
@@ -79,8 +78,7 @@ inline constexpr const char* kOwnSystemFaultProof =
     "process was seen to be gone. A fault at a message also needs the tap's record that it held "
     "this message.";
 // Components, record folders, and `identity` with the names of parts and taps added.
-[[nodiscard]] Labels own_system_labels(const experiment::SystemPlan& plan,
-                                       nlohmann::ordered_json identity);
+[[nodiscard]] Labels own_system_labels(const experiment::SystemPlan& plan, ordered_json identity);
 struct ReportWords {
   std::string description;
   std::vector<std::string> not_claimed;
@@ -88,8 +86,8 @@ struct ReportWords {
 };
 // Complete labels from the nouns of the workload's kind.
 [[nodiscard]] Labels plain_labels(const experiment::SystemPlan& plan, const ReportWords& words);
-[[nodiscard]] nlohmann::ordered_json parts_and_taps_json(const experiment::SystemPlan& plan);
-[[nodiscard]] nlohmann::ordered_json part_and_tap_tables(const experiment::SystemPlan& plan);
+[[nodiscard]] ordered_json parts_and_taps_json(const experiment::SystemPlan& plan);
+[[nodiscard]] ordered_json part_and_tap_tables(const experiment::SystemPlan& plan);
 // For Details::members_up, where every part is needed.
 [[nodiscard]] std::vector<std::pair<std::int64_t, int>> parts_up(const RunRecords& records);
 // Successes in the clients' lane, absences in a lane for each part, messages in one for each tap.

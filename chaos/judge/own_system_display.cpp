@@ -2,16 +2,15 @@
 #include <algorithm>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/own_system.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::judge {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 enum Step : std::uint8_t { Message, Success, Held };
 

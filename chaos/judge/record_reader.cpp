@@ -5,16 +5,14 @@
 #include <fstream>
 #include <sstream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/files/record_file.h"
 #include "chaos/base/text/shallow_json.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::judge {
 namespace {
 
-using nlohmann::json;
 using Kind = scratch::JsonValue::Kind;
 
 // The header's word on what the file is; nothing when it is what was expected.

@@ -13,10 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/judge/run_records.h"
 #include "chaos/record/run_files.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::judge {
 
@@ -48,6 +47,6 @@ using MoreEvents = std::function<bool(Fields&, const EventHead&, const std::stri
 void read_events(const std::string& run_dir, RunRecords& records, Events& events,
                  const std::vector<std::string>& writers = {}, const MoreEvents& more = {});
 // A JSON file in the one spelling that the tool writes; null for any other, or another format.
-[[nodiscard]] nlohmann::json read_document(const std::string& path, const char* format);
+[[nodiscard]] json read_document(const std::string& path, const char* format);
 
 }  // namespace roulette::chaos::judge

@@ -7,8 +7,6 @@
 #include <map>
 #include <sstream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/files/record_file.h"
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/experiment/desktop_files.h"
@@ -18,12 +16,12 @@
 #include "common/base/bytes.h"
 #include "common/base/json_text.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::judge {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 // 1 had no digest of environment.json. 2 has the fields of 3, and may be judged by the first rules.
 constexpr int kVersion = 3;

@@ -4,15 +4,14 @@
 #include <algorithm>
 #include <limits>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/judge/wording.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::judge {
 namespace {
 
-using Stated = nlohmann::ordered_json;
+using Stated = ordered_json;
 
 constexpr const char* kKeysSinceRules2[] = {"rules",    "wording", "findings",  "violation_counts",
                                             "coverage", "outages", "unanswered"};

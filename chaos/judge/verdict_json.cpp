@@ -1,14 +1,14 @@
 // verdict.json: see verdict.h and docs/RECORDS.md.
-#include <nlohmann/json.hpp>
 
 #include "chaos/judge/verdict.h"
 #include "chaos/judge/wording.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::judge {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 Json json_of(const Quantiles& q, bool with_p95 = true) {
   Json out{{"n", q.n}, {"p50", q.p50}};

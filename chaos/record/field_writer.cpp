@@ -4,10 +4,9 @@
 #include <algorithm>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/assert.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 #include "common/runtime/event_log.h"
 
 namespace roulette::chaos::record {
@@ -87,7 +86,7 @@ class FieldWriter final : public FieldVisitor {
   [[nodiscard]] std::string json(std::string_view text) const {
     const auto is_plain = [](unsigned char c) { return c >= ' ' && c < 0x7f; };
     if (layout_ == Layout::Sorted && !std::ranges::all_of(text, is_plain))
-      return json_line(nlohmann::json(std::string(text)));
+      return json_line(roulette::json(std::string(text)));
     std::string out;
     runtime::append_json_string(out, text);
     return out;

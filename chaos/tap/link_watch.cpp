@@ -7,16 +7,13 @@
 
 #include <sys/socket.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/words.h"
 #include "chaos/tap/tap_address.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::tap {
 namespace {
-
-using nlohmann::json;
 
 // "tcp.3" depends on the age of its connection.
 bool is_stable_alias(const std::string& name) {

@@ -10,9 +10,8 @@
 #include <map>
 #include <optional>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/tap/tap_link.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::tap {
 
@@ -20,14 +19,14 @@ inline constexpr std::int64_t kMaxTraceWaitUs = 1'000'000;
 inline constexpr std::size_t kMaxObservedMessages = 50'000;  // of one tap
 
 // Its four addresses, in the order of TapRoute.
-[[nodiscard]] nlohmann::json addresses_of(const TapLink& link);
+[[nodiscard]] json addresses_of(const TapLink& link);
 
 class LinkWatch {
  public:
   // Whether bytes wait at this socket of a connection that has not been reported yet.
   [[nodiscard]] bool is_new(const TapLink& link, int socket) const;
   // Returns the line for the run. The connection waits from now on.
-  [[nodiscard]] nlohmann::json report(const TapLink& link, std::int64_t now_us);
+  [[nodiscard]] json report(const TapLink& link, std::int64_t now_us);
   void traced(std::int64_t id);
   // Nothing if the connection may be read.
   [[nodiscard]] std::optional<std::int64_t> waits_until_us(const TapLink& link,
@@ -35,8 +34,8 @@ class LinkWatch {
   void forget(const TapLink& link) { links_.erase(&link); }
 
   // The line for the run; null for a message that is not a point, and beyond the limit.
-  [[nodiscard]] nlohmann::json seen(const TapLink& link, const record::TapMessage& message,
-                                    const MessageNames& names);
+  [[nodiscard]] json seen(const TapLink& link, const record::TapMessage& message,
+                          const MessageNames& names);
 
  private:
   struct Known {

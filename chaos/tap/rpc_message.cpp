@@ -20,7 +20,6 @@
 namespace roulette::chaos::tap {
 namespace {
 
-using nlohmann::json;
 using namespace std::string_view_literals;
 
 constexpr std::size_t kMaxIdBytes = 64;  // a longer one is kept as its hash
@@ -37,7 +36,7 @@ struct RpcEntry {
   bool version_2 = false, marked = false;  // marked: it has `jsonrpc` or `params`
 };
 
-class RpcReader final : public json::json_sax_t {
+class RpcReader final : public nlohmann::json::json_sax_t {
  public:
   std::vector<RpcEntry> entries;
   bool batch = false, too_long = false;
@@ -74,7 +73,7 @@ class RpcReader final : public json::json_sax_t {
     if (value.size() <= kMaxIdBytes) return scalar(true, "\"" + std::string(value));
     return scalar(true, "#" + std::to_string(std::hash<std::string_view>{}(value)));
   }
-  bool binary(json::binary_t&) override { return false; }
+  bool binary(nlohmann::json::binary_t&) override { return false; }
   bool start_object(std::size_t) override {
     if (!scalar(true, "{")) return false;
     if (++depth_ == field_depth()) entries.back().object = true;
@@ -99,7 +98,7 @@ class RpcReader final : public json::json_sax_t {
   }
   bool end_object() override { return leave(); }
   bool end_array() override { return leave(); }
-  bool parse_error(std::size_t, const std::string&, const json::exception&) override {
+  bool parse_error(std::size_t, const std::string&, const nlohmann::json::exception&) override {
     return false;
   }
 
@@ -157,7 +156,7 @@ bool read_json(const std::string& body, RpcReader& reader) {
   simdjson::dom::element root;
   if (body.size() <= kMaxFastJsonBytes && parser.parse(body).get(root) == simdjson::SUCCESS)
     return replay(root, reader);
-  return json::sax_parse(body, &reader);
+  return nlohmann::json::sax_parse(body, &reader);
 }
 
 // Records list methods between commas, and people read them on terminals.

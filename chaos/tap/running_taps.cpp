@@ -10,17 +10,15 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/own_files.h"
 #include "chaos/base/process/start_apart.h"
 #include "chaos/tap/tap.h"
 #include "chaos/tap/tap_address.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::tap {
 namespace {
 
-using nlohmann::json;
 namespace fs = std::filesystem;
 
 constexpr const char* kFolder = "roulette-taps";

@@ -9,9 +9,8 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "common/base/result.h"
+#include "common/json/json.h"
 #include "common/runtime/descriptor.h"
 
 namespace roulette::chaos::tap {
@@ -28,8 +27,7 @@ inline constexpr const char* kOutdatedTap =
 [[nodiscard]] Result<runtime::Descriptor> connect_tap(const std::string& control);
 
 // One command on a connection of its own, and the one line that answers it. Blocks.
-[[nodiscard]] Result<nlohmann::json> ask_tap(const std::string& control,
-                                             const nlohmann::json& question);
+[[nodiscard]] Result<json> ask_tap(const std::string& control, const json& question);
 
 struct RunningTap {
   std::string listen, to;

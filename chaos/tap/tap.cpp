@@ -13,8 +13,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/held_process.h"
 #include "chaos/tap/link_watch.h"
 #include "chaos/tap/record_budget.h"
@@ -25,12 +23,12 @@
 #include "common/base/bytes.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 #include "common/runtime/clock.h"
 
 namespace roulette::chaos::tap {
 namespace {
 
-using nlohmann::json;
 using runtime::Descriptor;
 using runtime::monotonic_us;
 

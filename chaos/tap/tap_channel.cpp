@@ -8,9 +8,8 @@
 
 #include <sys/socket.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/tap/running_taps.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::tap {
 namespace {
@@ -30,20 +29,20 @@ class LocalTapChannel final : public TapChannel {
     listener_ = std::move(listener);
     watch_.emplace(loop_, socket_.get(), [this] { on_readable(); });
   }
-  bool send(const nlohmann::json& order) override { return write_line(order); }
+  bool send(const json& order) override { return write_line(order); }
   // One short send on a Unix socket is never interleaved with another.
   void renew_from_thread() const override { write_line({{"do", "lease"}}); }
 
   // On a connection of its own, so that the lines of the holder's connection stay in order.
-  Status begin_fault(const nlohmann::json& order) override {
-    const Result<nlohmann::json> reply = ask_tap(control_, order);
+  Status begin_fault(const json& order) override {
+    const Result<json> reply = ask_tap(control_, order);
     if (!reply) return reply.error();
     if (reply->value("told", "") == "begun") return {};
     return Error{ErrorKind::Refused, reply->value("why", "it refused the fault")};
   }
 
  private:
-  bool write_line(const nlohmann::json& order) const {
+  bool write_line(const json& order) const {
     const std::string line = order.dump() + "\n";
     return ::send(socket_.get(), line.data(), line.size(), MSG_NOSIGNAL | MSG_DONTWAIT) ==
            static_cast<ssize_t>(line.size());
@@ -65,7 +64,7 @@ class LocalTapChannel final : public TapChannel {
     }
     for (std::size_t from = 0, end; (end = lines.find('\n', from)) != std::string::npos;
          from = end + 1)
-      listener.on_line(nlohmann::json::parse(lines.substr(from, end - from), nullptr, false));
+      listener.on_line(json::parse(lines.substr(from, end - from), nullptr, false));
   }
 
   runtime::EventLoop& loop_;

@@ -9,17 +9,14 @@
 
 #include <unistd.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/tap/record_budget.h"
 #include "chaos/tap/running_taps.h"
 #include "common/base/bytes.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::tap {
 namespace {
-
-using nlohmann::json;
 
 constexpr Duration kRenewal = milliseconds(400);
 

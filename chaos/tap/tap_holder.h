@@ -11,8 +11,6 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/base/process/held_process.h"
 #include "chaos/experiment/tap_plan.h"
 #include "chaos/fault/network_control.h"
@@ -20,6 +18,7 @@
 #include "chaos/tap/tap.h"
 #include "chaos/tap/tap_channel.h"
 #include "chaos/tap/tap_route.h"
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::tap {
@@ -41,7 +40,7 @@ class TapHolder {
   struct Observer {
     // The connection waits until this returns.
     std::function<void(std::int64_t link, const TapRoute&)> on_link;
-    std::function<void(const nlohmann::json&)> on_message;
+    std::function<void(const json&)> on_message;
     std::function<void()> on_limit;  // no further message is reported
   };
   // Preflight where no tap answers there, or another run holds it.

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <nlohmann/json.hpp>
+#include "common/json/json.h"
 
 namespace roulette::chaos::tap {
 
@@ -15,7 +15,7 @@ bool TapNetwork::Fault::blocks(bool answer) const {
                     action == (answer ? NetworkAction::Inbound : NetworkAction::Outbound));
 }
 
-std::string TapNetwork::begin(const nlohmann::json& order, std::int64_t now_us) {
+std::string TapNetwork::begin(const json& order, std::int64_t now_us) {
   constexpr std::int64_t kLongestUs = 3'600'000'000;
   const auto action = order.at("action").get<int>();
   const auto id = order.at("fault").get<std::int64_t>();
@@ -45,8 +45,8 @@ void TapNetwork::expire(std::int64_t now_us) {
   for (auto& [id, fault] : faults_) fault.active = fault.active && now_us < fault.until_us;
 }
 
-std::vector<nlohmann::json> TapNetwork::take_reports(std::int64_t now_us) {
-  std::vector<nlohmann::json> reports;
+std::vector<json> TapNetwork::take_reports(std::int64_t now_us) {
+  std::vector<json> reports;
   std::erase_if(faults_, [&](const auto& one) {
     const Fault& fault = one.second;
     if (!fault.ended || now_us < fault.last_due_us) return false;

@@ -13,9 +13,8 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/fault/network_action.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::tap {
 
@@ -32,12 +31,12 @@ class TapNetwork {
   };
 
   // Returns what is wrong with the order, or nothing.
-  [[nodiscard]] std::string begin(const nlohmann::json& order, std::int64_t now_us);
+  [[nodiscard]] std::string begin(const json& order, std::int64_t now_us);
   void end(std::int64_t id);
   void clear() { faults_.clear(); }
   void expire(std::int64_t now_us);
   // The evidence of each fault for which end() was called and that delays nothing any more.
-  [[nodiscard]] std::vector<nlohmann::json> take_reports(std::int64_t now_us);
+  [[nodiscard]] std::vector<json> take_reports(std::int64_t now_us);
   [[nodiscard]] std::optional<std::int64_t> deadline_us() const;
   [[nodiscard]] bool is_idle() const { return faults_.empty(); }
 

@@ -1,4 +1,4 @@
-// Prints JSON and reads optional members without throwing, for nlohmann's json and ordered_json.
+// Prints JSON and reads optional members without throwing, for json and ordered_json.
 //
 // Bytes that are not valid UTF-8 are printed as U+FFFD. Evidence bundles hold this output, so its
 // layout must not change.

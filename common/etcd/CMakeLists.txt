@@ -7,4 +7,4 @@ add_library(roulette_etcd STATIC
   remedies.cpp
   version.cpp)
 target_link_libraries(roulette_etcd PUBLIC roulette_base roulette_runtime roulette_etcd_proto
-  PRIVATE nlohmann_json::nlohmann_json)
+  PRIVATE roulette_json)

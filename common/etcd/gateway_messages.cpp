@@ -2,16 +2,14 @@
 #include "common/etcd/gateway_messages.h"
 
 #include <cstdint>
-#include <nlohmann/json.hpp>
 #include <optional>
 
 #include "common/base/base64.h"
 #include "common/base/whole_number.h"
+#include "common/json/json.h"
 
 namespace roulette::etcd_api {
 namespace {
-
-using nlohmann::json;
 
 Error corrupt(const std::string& what) {
   return {ErrorKind::Corrupt, "etcd: " + what};
@@ -69,7 +67,7 @@ class Reader {
     if (value == nullptr) return 0;
     if (value->is_number_unsigned()) return value->get<T>();
     if (value->is_string()) {
-      const Result<T> read = read_whole_number<T>(value->get_ref<const std::string&>());
+      const Result<T> read = read_whole_number<T>(value->text());
       if (read) return *read;
     }
     wrong_ = name;
@@ -79,7 +77,7 @@ class Reader {
     const json* value = member(object_, name);
     if (value == nullptr) return {};
     if (value->is_string()) {
-      const auto read = decode_base64(value->get_ref<const std::string&>());
+      const auto read = decode_base64(value->text());
       if (read) return {read->begin(), read->end()};
     }
     wrong_ = name;

@@ -42,7 +42,7 @@ target_compile_definitions(roulette_runtime PRIVATE
   BOOST_ASIO_SEPARATE_COMPILATION)
 target_link_libraries(roulette_runtime
   PUBLIC roulette_base roulette_kill_point_table
-  PRIVATE Boost::headers OpenSSL::SSL OpenSSL::Crypto SQLite::SQLite3 nlohmann_json::nlohmann_json
+  PRIVATE Boost::headers OpenSSL::SSL OpenSSL::Crypto SQLite::SQLite3 roulette_json
           ${PROMETHEUS_CORE_LIBRARY} ${NGHTTP2_LIBRARY} Threads::Threads)
 
 # The host of the daemons' machines, and what their main()s share.

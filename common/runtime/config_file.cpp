@@ -1,22 +1,23 @@
-// ConfigFile on nlohmann::json, which stays in this file.
+// ConfigFile on json, which stays in this file.
 //
 // Invariant: every object that was handed out remembers which keys were read; finish() names the
 // first key nobody asked for, so a misspelt setting never passes silently.
 #include "common/runtime/config_file.h"
 
 #include <deque>
-#include <nlohmann/json.hpp>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
 
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/limits.h"
 
 namespace roulette::runtime {
 namespace {
 
-using Json = nlohmann::json;
+using Json = json;
 
 // An unsigned above 2^63 - 1 would wrap in get<int64_t>().
 bool is_integer(const Json& value) {
@@ -27,14 +28,9 @@ bool is_integer(const Json& value) {
 // Duplicate keys: nlohmann keeps the last one silently; a configuration must not say two things.
 class DuplicateKeyFinder {
  public:
-  bool operator()(int depth, Json::parse_event_t event, Json& parsed) {
-    if (event == Json::parse_event_t::object_start) keys_[depth].clear();
-    if (event == Json::parse_event_t::key) {
-      // Keys of an object at nesting d are reported at depth d + 1.
-      const std::string key = parsed.get<std::string>();
-      if (!keys_[depth - 1].insert(key).second && !duplicate_) duplicate_ = key;
-    }
-    return true;
+  void operator()(int depth, const std::string* key) {
+    if (key == nullptr) return keys_[depth].clear();
+    if (!keys_[depth].insert(*key).second && !duplicate_) duplicate_ = *key;
   }
   std::map<int, std::set<std::string>> keys_;
   std::optional<std::string> duplicate_;

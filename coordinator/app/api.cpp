@@ -5,11 +5,10 @@
 #include <optional>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/whole_number.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/transaction.h"
+#include "common/json/json.h"
 #include "common/wire/idempotency_key.h"
 #include "common/wire/limits.h"
 #include "coordinator/app/api_reads.h"
@@ -19,7 +18,6 @@
 namespace roulette::coordinator {
 namespace {
 
-using nlohmann::json;
 using runtime::HttpRequest;
 
 constexpr std::uint64_t kLongestWaitS = limits::kMaxClientWait.us / seconds(1).us;
@@ -84,21 +82,18 @@ Result<json> parse_body(const HttpRequest& request) {
   // Objects with two values for one name are read differently by different parsers.
   std::set<std::string> names;
   std::string repeated;
-  const auto note = [&](int depth, json::parse_event_t event, json& value) {
-    if (event != json::parse_event_t::key || depth != 1) return true;
-    const auto name = value.get<std::string>();
-    if (!names.insert(name).second && repeated.empty()) repeated = name;
-    return true;
+  const auto note = [&](int depth, const std::string* name) {
+    if (name == nullptr || depth != 1) return;
+    if (!names.insert(*name).second && repeated.empty()) repeated = *name;
   };
   try {
     json body = json::parse(request.body, note);
     if (!repeated.empty()) return refuse("field '" + repeated + "' occurs twice");
     if (!body.is_object()) return refuse("the body is not a JSON object");
     return body;
-  } catch (const json::parse_error& error) {
-    return refuse("the body is not valid JSON at byte " + std::to_string(error.byte) + "");
-  } catch (const json::exception&) {  // a number that no double holds
-    return refuse("the body is not JSON: a number is out of range");
+  } catch (const JsonError& error) {
+    if (error.byte() == 0) return refuse("the body is not JSON: a number is out of range");
+    return refuse("the body is not valid JSON at byte " + std::to_string(error.byte()));
   }
 }
 

@@ -2,17 +2,16 @@
 //
 // Invariant: no bytes that a client sent make rendering fail; what is not known is null, never a
 // guess.
-#include <nlohmann/json.hpp>
 
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/transaction.h"
+#include "common/json/json.h"
 #include "coordinator/app/api.h"
 #include "coordinator/app/api_reads.h"
 
 namespace roulette::coordinator {
 namespace {
 
-using nlohmann::json;
 using runtime::HttpResponse;
 
 // What clients sent may stand in a problem's detail: bytes that are no UTF-8 become U+FFFD instead

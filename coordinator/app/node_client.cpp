@@ -9,16 +9,13 @@
 
 #include <sys/stat.h>
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/base64.h"
+#include "common/json/json.h"
 #include "common/runtime/http_client.h"
 #include "common/wire/limits.h"
 
 namespace roulette::coordinator {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::size_t kConnections = 8;
 constexpr Duration kDeadline = seconds(2);  // a paused node must not hold a poll for ever

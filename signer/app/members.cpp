@@ -4,8 +4,7 @@
 #include <cstdio>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
+#include "common/json/json.h"
 #include "common/runtime/members_file.h"
 
 namespace roulette::signer {
@@ -72,10 +71,10 @@ Status print_members(const Settings& settings, const runtime::Passphrase* passph
   const auto plan = read_plan(settings);
   if (!plan) return plan.error();
   if (const auto own = read_member_key(settings, *plan, passphrase); !own) return own.error();
-  nlohmann::ordered_json out{{"members_hash", to_hex(hash_of(*plan))},
-                             {"threshold", plan->params.t},
-                             {"signers", plan->params.host_keys.size()},
-                             {"scheme", plan->scheme}};
+  ordered_json out{{"members_hash", to_hex(hash_of(*plan))},
+                   {"threshold", plan->params.t},
+                   {"signers", plan->params.host_keys.size()},
+                   {"scheme", plan->scheme}};
   if (plan->renews)
     out["renews"] = {{"threshold_key", to_hex(plan->renews->key)},
                      {"share_epoch", plan->renews->share_epoch}};

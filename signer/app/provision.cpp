@@ -7,9 +7,8 @@
 #include <map>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/whole_number.h"
+#include "common/json/json.h"
 #include "common/runtime/folder_lock.h"
 #include "common/runtime/group_file.h"
 #include "common/runtime/process.h"
@@ -22,7 +21,6 @@ namespace roulette::signer {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 // Reads fields of a line by name; the first that does not fit is remembered.
 class Line {

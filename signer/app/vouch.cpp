@@ -9,18 +9,15 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "common/crypto/hash.h"
 #include "common/crypto/records_tag.h"
 #include "common/crypto/schemes.h"
+#include "common/json/json.h"
 #include "common/runtime/group_file.h"
 #include "signer/app/key_material.h"
 
 namespace roulette::signer {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::size_t kMostOrderBytes = 64 * 1024;
 

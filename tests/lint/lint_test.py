@@ -60,6 +60,11 @@ PLANTS = [
      {"signer/app/planted.cpp": cpp('#include "chaos/experiment/schedule.h"')}),
     ("include-area", "chaos/experiment/planted.cpp",
      {"chaos/experiment/planted.cpp": cpp('#include "common/runtime/journal.h"')}),
+    *[("include-area", f"{area}/planted.cpp",
+       {f"{area}/planted.cpp": cpp('#include "common/json/json.h"')})
+      for area in ("signer/core", "coordinator/core", "ledger/core", "common/base", "common/wire")],
+    ("include-area", "common/json/planted.cpp",
+     {"common/json/planted.cpp": cpp('#include "common/runtime/journal.h"')}),
     ("include-foreign", "coordinator/core/planted.cpp",
      {"coordinator/core/planted.cpp": cpp("#include <boost/asio.hpp>")}),
     ("include-foreign", "ledger/core/planted.cpp",
@@ -93,6 +98,16 @@ PLANTS = [
      {"common/wire/planted.h": GUARDED + "#include <google/protobuf/message.h>\n"}),
     ("heavy-header", "common/runtime/planted.h",
      {"common/runtime/planted.h": GUARDED + "#include <boost/asio/ssl.hpp>\n"}),
+    ("heavy-header", "chaos/engine/planted.h",
+     {"chaos/engine/planted.h": GUARDED + '#include "common/json/library.h"\n'}),
+    ("heavy-count", "tests/unit/planted_z5.cpp",
+     {f"tests/unit/planted_z{i}.cpp": cpp('#include "common/json/library.h"')
+      for i in range(1, 6)}),
+    *[("json-library", f"{folder}/planted.cpp",
+       {f"{folder}/planted.cpp": cpp(f"#include <{name}>")})
+      for folder, name in (("chaos/tap", "nlohmann/json.hpp"),
+                           ("tests/unit", "nlohmann/json_fwd.hpp"),
+                           ("signer/app", "valijson/adapters/nlohmann_json_adapter.hpp"))],
     ("heavy-count", "tests/live/planted_z5.cpp",
      {f"tests/live/planted_z{i}.cpp": BEAST for i in range(1, 6)}),
     ("heavy-count", "tests/live/planted_z3.cpp",
@@ -208,9 +223,10 @@ INNOCENT = {
     "signer/core/innocent.cpp": cpp('#include "signer/core/innocent.h"',
                                     "/* <chrono> in words only: std::random_device */"),
     "chaos/experiment/innocent.cpp": cpp('#include "common/runtime/kill_point_table.h"',
+                                         '#include "common/json/json.h"',
                                          "// cluster::Node in words only") +
                                      namespace("judge", "struct Verdict;",
-                                               "NLOHMANN_DEFINE_TYPE(At, file,", "    line)",
+                                               "ROULETTE_JSON_MEMBERS(At, file,", "    line)",
                                                "void to_json(J& j, const V& v) {", "  j = {v};",
                                                "}") +
                                      namespace("experiment::inner", "int my_cluster::size;"),

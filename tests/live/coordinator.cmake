@@ -7,9 +7,9 @@ target_compile_definitions(test_coordinator_alone PRIVATE
   ROULETTE_OPENAPI="${CMAKE_SOURCE_DIR}/docs/openapi.json")
 
 roulette_test(NAME test_coordinator_cluster TIER live SOURCES coordinator_cluster_test.cpp
-  LINK roulette_chaos roulette_bitcoin nlohmann_json::nlohmann_json TIMEOUT 180)
+  LINK roulette_chaos roulette_bitcoin roulette_json TIMEOUT 180)
 roulette_test(NAME test_reprovision TIER live SOURCES reprovision_test.cpp
-  LINK roulette_chaos roulette_bitcoin nlohmann_json::nlohmann_json TIMEOUT 180)
+  LINK roulette_chaos roulette_bitcoin roulette_json TIMEOUT 180)
 add_dependencies(test_reprovision roulette-coordinator roulette-signer roulette-ledger)
 target_compile_definitions(test_reprovision PRIVATE
   ROULETTE_BINARIES="$<TARGET_FILE_DIR:roulette-coordinator>"

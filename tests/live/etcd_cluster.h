@@ -4,13 +4,12 @@
 // these processes are ever signalled. Loopback and probed ports only.
 #pragma once
 
-#include <nlohmann/json.hpp>
-
 #include <fstream>
 #include <memory>
 #include <vector>
 
 #include "common/etcd/client.h"
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_client.h"
 #include "common/runtime/ports.h"
@@ -125,7 +124,7 @@ class EtcdCluster {
   [[nodiscard]] std::size_t size() const { return members_.size(); }
   [[nodiscard]] std::uint16_t port(std::size_t i) const { return members_[i].client_port; }
   // One request to one member; the answer's body as JSON, or null.
-  nlohmann::json call(runtime::EventLoop& loop, std::size_t i, const std::string& target,
+  json call(runtime::EventLoop& loop, std::size_t i, const std::string& target,
                       const std::string& body) const {
     runtime::HttpClient::Options options;
     options.port = port(i);
@@ -135,11 +134,11 @@ class EtcdCluster {
     call.target = target;
     call.body = body;
     call.deadline = seconds(2);
-    std::optional<nlohmann::json> answer;
+    std::optional<json> answer;
     client.call(std::move(call), [&answer](Result<runtime::HttpResponse> response) {
       answer = response && response->status == 200
-                   ? nlohmann::json::parse(response->body, nullptr, false)
-                   : nlohmann::json();
+                   ? json::parse(response->body, nullptr, false)
+                   : json();
     });
     REQUIRE(loop.run_until([&] { return answer.has_value(); }, kPatience));
     return *answer;

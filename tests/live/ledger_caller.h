@@ -12,8 +12,7 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
+#include "common/json/json.h"
 #include "tests/live/ledger_processes.h"
 #include "tests/unit/ledger_story.h"
 
@@ -80,19 +79,19 @@ class Caller {
   std::uint64_t counter_ = 0;
 };
 
-inline std::vector<nlohmann::json> lines_of(const std::string& text) {
-  std::vector<nlohmann::json> lines;
+inline std::vector<json> lines_of(const std::string& text) {
+  std::vector<json> lines;
   std::istringstream in(text);
   for (std::string line; std::getline(in, line);) {
     INFO(line);
-    lines.push_back(nlohmann::json::parse(line, nullptr, false));
+    lines.push_back(json::parse(line, nullptr, false));
     REQUIRE(lines.back().is_object());
   }
   return lines;
 }
 
-inline nlohmann::json line_of(const std::vector<nlohmann::json>& lines, const std::string& type) {
-  for (const nlohmann::json& line : lines) {
+inline json line_of(const std::vector<json>& lines, const std::string& type) {
+  for (const json& line : lines) {
     if (line.value("type", "") == type) return line;
   }
   FAIL("no line of type " << type);

@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 
 #include <chrono>
+#include <cstdio>
 #include <cstdlib>
 #include <fstream>
 #include <thread>
@@ -24,8 +25,6 @@
 
 namespace roulette::ledger::test {
 namespace {
-
-using nlohmann::json;
 
 constexpr const char* kCluster = "day";
 constexpr std::size_t kDay = 86'400;

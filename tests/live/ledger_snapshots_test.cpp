@@ -15,8 +15,6 @@
 namespace roulette::ledger::test {
 namespace {
 
-using nlohmann::json;
-
 constexpr std::uint64_t kEvery = 64;  // the least: checkpoints stand there
 constexpr const char* kCluster = "snap";
 

@@ -12,8 +12,6 @@
 namespace roulette::ledger::test {
 namespace {
 
-using nlohmann::json;
-
 TEST_CASE(
     "three replica processes agree, survive a kill, end the run, drain and export equal books") {
   const EtcdCluster etcd(1);

@@ -8,11 +8,10 @@
 #include <chrono>
 #include <fstream>
 
-#include <nlohmann/json.hpp>
-
 #include "common/bitcoin/script.h"
 #include "common/bitcoin/spend.h"
 #include "common/crypto/hsm_scheme.h"
+#include "common/json/json.h"
 #include "common/runtime/group_file.h"
 #include "tests/live/signer_cluster.h"
 #include "tests/unit/faulty_token.h"
@@ -40,7 +39,7 @@ std::filesystem::path config_of(const ClusterFiles& files, const std::string& to
 crypto::PubKey33 key_told(const Finished& made) {
   INFO(made.err);
   REQUIRE(made.exit_code == 0);
-  const auto told = nlohmann::json::parse(made.out);
+  const auto told = json::parse(made.out);
   return array_from_hex<33>(told.at("public_key").get<std::string>()).value();
 }
 

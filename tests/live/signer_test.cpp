@@ -3,10 +3,11 @@
 
 #include <catch2/catch.hpp>
 #include <fstream>
-#include <nlohmann/json.hpp>
 #include <set>
+#include <sstream>
 
 #include "common/bitcoin/sighash.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/group_file.h"
 #include "common/runtime/http_client.h"
@@ -21,27 +22,27 @@ using wire::RefusalReason;
 
 namespace {
 
-std::vector<nlohmann::json> read_events(const ClusterFiles& files, const std::string& name) {
+std::vector<json> read_events(const ClusterFiles& files, const std::string& name) {
   std::ifstream in(files / (name + "/events.ndjson"));
-  std::vector<nlohmann::json> events;
-  for (std::string line; std::getline(in, line);) events.push_back(nlohmann::json::parse(line));
+  std::vector<json> events;
+  for (std::string line; std::getline(in, line);) events.push_back(json::parse(line));
   return events;
 }
 
-std::size_t count_events(const std::vector<nlohmann::json>& events, const std::string& name) {
+std::size_t count_events(const std::vector<json>& events, const std::string& name) {
   std::size_t count = 0;
   for (const auto& event : events) count += event.value("event", "") == name ? 1 : 0;
   return count;
 }
 
-std::vector<nlohmann::json> exported(const ClusterFiles& files,
+std::vector<json> exported(const ClusterFiles& files,
                                      const std::filesystem::path& config) {
   const Finished finished = run_to_end(files, {"export", "--config", config.string()});
   INFO(finished.err);
   REQUIRE(finished.exit_code == 0);
-  std::vector<nlohmann::json> lines;
+  std::vector<json> lines;
   std::istringstream in(finished.out);
-  for (std::string line; std::getline(in, line);) lines.push_back(nlohmann::json::parse(line));
+  for (std::string line; std::getline(in, line);) lines.push_back(json::parse(line));
   return lines;
 }
 
@@ -347,7 +348,7 @@ TEST_CASE("health, readiness and figures are served") {
   CHECK(get(loop, signer.http_port(), "/healthz").status == 200);
   const auto ready = get(loop, signer.http_port(), "/readyz");
   CHECK(ready.status == 200);
-  CHECK(nlohmann::json::parse(ready.body)["ready"] == true);
+  CHECK(json::parse(ready.body)["ready"] == true);
   CHECK(get(loop, signer.http_port(), "/elsewhere").status == 404);
   const std::string metrics = get(loop, signer.http_port(), "/metrics").body;
   CHECK_THAT(metrics, Contains("roulette_signer_shares_total 1"));

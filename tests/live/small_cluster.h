@@ -12,19 +12,16 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/regtest/node.h"
 #include "chaos/cluster/target/cluster.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/script.h"
+#include "common/json/json.h"
 #include "common/runtime/process.h"
 #include "ledger/core/limits.h"
 #include "tests/live/kept_folder.h"
 
 namespace roulette::chaos::test {
-
-using nlohmann::json;
 
 inline constexpr Duration kPatience = seconds(30);
 

@@ -8,7 +8,7 @@ launched_test(NAME "unit: the judge of transactions reports every planted lie"
 # Mixed sessions with an unrelated implementation of frost-tr.
 add_executable(frost_tr_peer frost_tr_peer.cpp)
 target_link_libraries(frost_tr_peer PRIVATE roulette_flags roulette_crypto
-  nlohmann_json::nlohmann_json)
+  roulette_json)
 set_target_properties(frost_tr_peer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 launched_test(NAME "unit: noble's schnorr_FROST and our frost-tr sign in one session, both ways"
   TIMEOUT 24 SLOW COMMAND ${ROULETTE_NODE} --test ${CMAKE_CURRENT_SOURCE_DIR}/frost_interop_test.mjs

@@ -8,18 +8,17 @@
 #include <map>
 #include <string>
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/assert.h"
 #include "common/crypto/dealer.h"
 #include "common/crypto/frost_tr.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 
 namespace {
 
 using namespace roulette;
 using namespace roulette::crypto;
-using nlohmann::json;
+using roulette::json;
 
 class CountingEntropy final : public EntropySource {
  public:

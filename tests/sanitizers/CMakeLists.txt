@@ -22,8 +22,8 @@ target_compile_definitions(sanitizer_reports PRIVATE
   ROULETTE_REPORTS="${CMAKE_BINARY_DIR}/sanitizer-reports")
 set(in_every_program $<TARGET_OBJECTS:sanitizer_reports>)
 
-# Unoptimised code is mostly templates of the standard library and of nlohmann/json. Clang compiles
-# the common ones once, into an object of the precompiled header.
+# Unoptimised code is mostly templates of the standard library. Clang compiles the common ones once,
+# into an object of the precompiled header.
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   add_library(precompiled OBJECT precompiled.cpp)
   target_link_libraries(precompiled PRIVATE roulette_flags)

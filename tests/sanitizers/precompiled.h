@@ -25,25 +25,12 @@
 #include <variant>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 // Never called. The templates that they use are instantiated here, and not again in each source.
 namespace precompiled {
 
-template <class Json>
-std::string use_json(const std::string& text, std::istream& in) {
-  Json json = Json::parse(text, nullptr, false);
-  json["a"] = {text, 1, true, 1.0, std::int64_t{1}, std::uint64_t{1}, std::vector{text}};
-  json[text].push_back(Json::parse(in, nullptr, false));
-  json.update(Json::parse(std::string_view(text)));
-  for (const auto& [key, value] : std::as_const(json).items()) json[key] = value == json.at(key);
-  json.erase(json.value("a", text));
-  return json.dump() + json.template get<std::string>();
-}
-
-inline void use_containers(const std::string& text, std::istream& in) {
-  std::map<std::string, std::string> map{{text, use_json<nlohmann::json>(text, in)}};
-  map[text] = text + "a" + use_json<nlohmann::ordered_json>(text, in);
+inline void use_containers(const std::string& text) {
+  std::map<std::string, std::string> map{{text, text}};
+  map[text] = text + "a" + text;
   std::set<std::string> set{text};
   set.insert(text);
   std::vector<std::string> list(set.begin(), set.end());

@@ -101,7 +101,7 @@ set(planted_folder ${CMAKE_BINARY_DIR}/tests/planted-bugs)
 add_executable(planted-hunt planted_hunt.cpp
   ${CMAKE_SOURCE_DIR}/chaos/cluster/sweep/mutants_live.cpp
   ${CMAKE_SOURCE_DIR}/common/base/mutants.cpp)
-target_link_libraries(planted-hunt PRIVATE roulette_chaos nlohmann_json::nlohmann_json)
+target_link_libraries(planted-hunt PRIVATE roulette_chaos roulette_json)
 target_compile_definitions(planted-hunt PRIVATE ROULETTE_MUTANTS)
 target_compile_options(planted-hunt PRIVATE $<$<CONFIG:Release>:-O1>)
 set_target_properties(planted-hunt PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${planted_folder})

@@ -3,13 +3,13 @@
 #include <vector>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 using namespace roulette;
-using nlohmann::json;
+using roulette::json;
 
 TEST_CASE("joined items have a separator between them and none in front", "[base]") {
   using Words = std::vector<std::string>;

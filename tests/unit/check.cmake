@@ -6,7 +6,7 @@ roulette_test(NAME test_check TIER unit
           check_findings_test.cpp check_list_test.cpp check_cuts_test.cpp
   LINK roulette_chaos roulette_soft_ecdsa roulette_signer_core roulette_bitcoin roulette_crypto
     roulette_wire)
-target_link_libraries(test_check PRIVATE nlohmann_json::nlohmann_json)
+target_link_libraries(test_check PRIVATE roulette_json)
 target_compile_definitions(test_check PRIVATE
   ROULETTE_EXPERIMENTS="${CMAKE_SOURCE_DIR}/chaos/experiments")
 roulette_test(NAME test_scratch TIER unit SOURCES scratch_test.cpp

@@ -1,10 +1,9 @@
 // The columns of a comparison, its intervals and its sentences, against values worked out by hand.
 #include <catch2/catch.hpp>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/comparison/cluster_metrics.h"
 #include "chaos/engine/comparison/comparison.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::engine {
 namespace {
@@ -242,7 +241,7 @@ TEST_CASE("repeats become one number as the column says, and a missing value sta
   first.messages = 10, first.bytes = 1000, second.no_traffic = "signer-1 tells nothing";
   first.txids = {"aa"}, second.txids = {"bb"};
   const Comparison both = comparison({first, second}, {});
-  const auto json = nlohmann::json::parse(comparison_json(both));
+  const auto json = roulette::json::parse(comparison_json(both));
   CHECK(json["format"] == "roulette-compare");
   const auto& frost = json["schemes"][0];
   CHECK(frost["failed"] == 3);

@@ -164,7 +164,7 @@ TEST_CASE("a signing session that never completed counts in the latency figures"
 }
 
 TEST_CASE("a stated verdict may differ in its sentences, and in no other value") {
-  using Ordered = nlohmann::ordered_json;
+  using Ordered = ordered_json;
   const Verdict verdict = paying_twice().judged();
   const Ordered whole = Ordered::parse(verdict_json(verdict));
   CHECK(compare_stated(verdict_json(verdict), verdict).match == Match::Identical);

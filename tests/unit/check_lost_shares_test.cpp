@@ -101,10 +101,10 @@ judge::test::Run run_with_lost_share() {
   run.experiment.faults[0].recover.how = targets::RecoverHow::Restored;
   run.facts.schedule_hash = to_hex(experiment::draw_schedule(run.experiment).hash);
   run.line("faults.ndjson", {{"fault_id", 1}})["recover"] = "restored";
-  const judge::test::json who{{"fault_id", 1}, {"name", "signer-1"}};
+  const json who{{"fault_id", 1}, {"name", "signer-1"}};
   for (const auto& [moment, at_ms] :
        {std::pair{"share_gone", 12'600}, std::pair{"share_restored", 12'800}}) {
-    judge::test::json fields = who;
+    json fields = who;
     fields["moment"] = moment;
     run.add_event(at_ms, "tool-0", "fault", fields);
   }

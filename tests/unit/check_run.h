@@ -14,16 +14,13 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/judge/verdict.h"
 #include "chaos/judge/wording.h"
 #include "common/bitcoin/transaction.h"
 #include "common/crypto/scheme.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::judge::test {
-
-using nlohmann::json;
 
 // A withdrawal of the story, as everybody who tells the truth records it.
 struct Paid {

@@ -9,9 +9,9 @@ roulette_test(NAME test_coordinator TIER unit
   LINK coordinator_world)
 roulette_test(NAME test_coordinator_api TIER unit
   SOURCES coordinator_api_test.cpp coordinator_openapi_test.cpp coordinator_tokens_test.cpp
-  LINK roulette_coordinator_api nlohmann_json::nlohmann_json)
+  LINK roulette_coordinator_api roulette_json)
 target_include_directories(test_coordinator_api SYSTEM PRIVATE ${VALIJSON_INCLUDE_DIR})
 target_compile_definitions(test_coordinator_api PRIVATE
   ROULETTE_OPENAPI="${CMAKE_SOURCE_DIR}/docs/openapi.json")
 roulette_test(NAME test_node_client TIER unit SOURCES coordinator_node_client_test.cpp
-  LINK roulette_coordinator_api nlohmann_json::nlohmann_json)
+  LINK roulette_coordinator_api roulette_json)

@@ -7,8 +7,7 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_server.h"
 #include "coordinator/app/node_client.h"
@@ -17,7 +16,7 @@
 using namespace roulette;
 using namespace roulette::coordinator;
 using bitcoin::SendOutcome;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

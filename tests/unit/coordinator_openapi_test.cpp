@@ -8,7 +8,6 @@
 #include <fstream>
 #include <set>
 
-#include <nlohmann/json.hpp>
 #include <valijson/adapters/nlohmann_json_adapter.hpp>
 #include <valijson/schema.hpp>
 #include <valijson/schema_parser.hpp>
@@ -16,6 +15,7 @@
 #include <valijson/validator.hpp>
 
 #include "common/bitcoin/script.h"
+#include "common/json/library.h"
 #include "coordinator/app/api.h"
 #include "coordinator/app/api_reads.h"
 #include "coordinator/app/routes.h"
@@ -23,7 +23,6 @@
 
 using namespace roulette;
 using namespace roulette::coordinator;
-using nlohmann::json;
 
 namespace {
 
@@ -36,10 +35,12 @@ const json& file() {
 std::string violation(const json& schema, const json& value) {
   const json whole{{"allOf", json::array({schema})}, {"components", file().at("components")}};
   valijson::Schema parsed;
-  valijson::SchemaParser().populateSchema(valijson::adapters::NlohmannJsonAdapter(whole), parsed);
+  valijson::SchemaParser().populateSchema(
+      valijson::adapters::NlohmannJsonAdapter(library_value(whole)), parsed);
   valijson::ValidationResults results;
   valijson::Validator validator(valijson::Validator::kStrongTypes);
-  if (validator.validate(parsed, valijson::adapters::NlohmannJsonAdapter(value), &results))
+  if (validator.validate(parsed, valijson::adapters::NlohmannJsonAdapter(library_value(value)),
+                         &results))
     return "";
   valijson::ValidationResults::Error error;
   std::string all = "refused";

@@ -13,8 +13,6 @@
 #include <iostream>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/attestation/run_identity.h"
 #include "chaos/base/text/words.h"
 #include "chaos/evidence/bundle.h"
@@ -25,6 +23,7 @@
 #include "chaos/judge/run_journal.h"
 #include "common/base/whole_number.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 #include "tests/unit/finished_run.h"
 #include "tests/unit/system_run.h"
 
@@ -36,7 +35,6 @@ using judge::test::Finished;
 using judge::test::put;
 using judge::test::Run;
 using judge::test::text_of;
-using nlohmann::json;
 
 // Of each story; a judgement takes some 20 ms. By hand: ROULETTE_DAMAGES=5000 ROULETTE_SEED=2.
 constexpr std::uint64_t kDamages = 200, kSeed = 1;

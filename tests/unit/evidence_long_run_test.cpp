@@ -4,13 +4,12 @@
 #include <algorithm>
 #include <filesystem>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/event_chain.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/run_journal.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 #include "tests/unit/finished_run.h"
 
 namespace roulette::chaos::evidence {
@@ -74,11 +73,10 @@ TEST_CASE("the report of a long run keeps the worst moments, and other views kee
     details.lanes.at(0).away.push_back({{from_us + i, from_us + i + 1}, "killed", {}});
   }
   const Facts facts{"run", longer, judged.verdict, details, "{}", "{}"};
-  const auto report =
-      nlohmann::json::parse(report_json(facts, files::producer_of("header\n"), {}).value());
+  const auto report = json::parse(report_json(facts, files::producer_of("header\n"), {}).value());
   const auto has = [&](const char* list, const auto& key, int value) {
     return std::any_of(report[list].begin(), report[list].end(),
-                       [&](const nlohmann::json& row) { return row.at(key) == value; });
+                       [&](const json& row) { return row.at(key) == value; });
   };
   CHECK(report["all_faults"] == 1'200);
   CHECK(report["faults"].size() < 500);
@@ -89,7 +87,7 @@ TEST_CASE("the report of a long run keeps the worst moments, and other views kee
   for (const auto view : {oscal_results, chaos_toolkit_journal}) {
     std::string text;
     view(facts, [&](std::string_view piece) { text += piece; });
-    CHECK((json_document(nlohmann::json::parse(text)) == text));
+    CHECK((json_document(json::parse(text)) == text));
     CHECK(text.find("fault 1198") != std::string::npos);
   }
 }

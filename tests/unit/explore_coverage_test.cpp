@@ -8,7 +8,6 @@
 #include <vector>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/evidence/exploration/claims.h"
 #include "chaos/experiment/prng.h"
@@ -19,12 +18,13 @@
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/search.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 #include "common/runtime/environment.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
 using namespace roulette::chaos::explore;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

@@ -6,16 +6,16 @@
 #include <vector>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/explore/search.h"
+#include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
 using namespace roulette::chaos::explore;
 using chaos::judge::VerdictKind;
 using chaos::record::CellStatus;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

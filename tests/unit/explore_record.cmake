@@ -1,3 +1,3 @@
 # The record of an exploration: its verdict, explore.json, and its views.
 roulette_test(NAME test_explore_record TIER unit SOURCES explore_record_test.cpp
-  LINK roulette_chaos nlohmann_json::nlohmann_json)
+  LINK roulette_chaos roulette_json)

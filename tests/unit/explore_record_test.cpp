@@ -7,14 +7,14 @@
 #include <vector>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/base/text/words.h"
 #include "chaos/explore/record/grid.h"
 #include "chaos/view/exploration/views.h"
+#include "common/json/json.h"
 
 using Catch::Contains;
-using nlohmann::json;
+using roulette::json;
 using roulette::chaos::explore::Exploration;
 using roulette::chaos::explore::Purpose;
 using roulette::chaos::judge::VerdictKind;

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/footprint.h"
@@ -19,13 +18,14 @@
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/explore/search.h"
 #include "chaos/explore/trial_file.h"
+#include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
 using namespace roulette::chaos::explore;
 using chaos::judge::VerdictKind;
 using chaos::record::CellStatus;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <fstream>
-#include <nlohmann/json.hpp>
 #include <set>
 #include <string>
 #include <vector>
@@ -11,9 +10,10 @@
 #include "chaos/experiment/fault_keys.h"
 #include "chaos/experiment/workload_kind.h"
 #include "chaos/fault/fault_kind.h"
+#include "common/json/json.h"
 
 using namespace roulette::chaos::fault;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

@@ -31,7 +31,6 @@ namespace {
 
 namespace fs = std::filesystem;
 using experiment::Experiment;
-using nlohmann::json;
 using test::GovernedFolder;
 
 Experiment experiment(const std::string& more = "") {

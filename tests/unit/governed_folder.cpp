@@ -14,7 +14,6 @@ namespace roulette::chaos::evidence::govern::test {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr std::pair<const char*, Role> kPeople[] = {
     {"ada", Role::Operator},   {"alan", Role::Operator}, {"bob", Role::Approver},

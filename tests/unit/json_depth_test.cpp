@@ -1,11 +1,10 @@
 // The limit on the depth of stored JSON, at its boundary and in its readers.
 #include <fstream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/view/serve/run_list.h"
+#include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 
 namespace roulette::chaos {
@@ -18,8 +17,8 @@ std::string object_of_depth(std::size_t levels) {
 }
 
 TEST_CASE("JSON of 64 levels is read, and JSON of 65 levels is not") {
-  CHECK(parse_shallow<nlohmann::json>(object_of_depth(64)).is_object());
-  CHECK(parse_shallow<nlohmann::json>(object_of_depth(65)).is_discarded());
+  CHECK(parse_shallow<json>(object_of_depth(64)).is_object());
+  CHECK(parse_shallow<json>(object_of_depth(65)).is_discarded());
 }
 
 TEST_CASE("the error for a journal that is too deep names the limit") {

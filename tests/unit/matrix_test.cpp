@@ -5,9 +5,8 @@
 #include <map>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/matrix/matrix_report.h"
+#include "common/json/json.h"
 
 using namespace roulette;
 using namespace roulette::chaos::cluster;
@@ -192,7 +191,7 @@ TEST_CASE("matrix.json counts every cell once and gives the reasons") {
                                            {CellStatus::Failed, 3},
                                            {CellStatus::Unproven, 1},
                                            {CellStatus::NotRun, 4}});
-  const auto json = nlohmann::json::parse(matrix_json(report));
+  const auto json = roulette::json::parse(matrix_json(report));
   CHECK(json["cells"] == 17);
   CHECK(json["exercised"] == 7);
   CHECK(json["failed"] == 3);

@@ -9,19 +9,18 @@
 #include <vector>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/base/text/words.h"
 #include "chaos/explore/observe/diagram.h"
 #include "chaos/explore/observe/point_names.h"
 #include "chaos/explore/workload_cells.h"
+#include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 
 namespace roulette::chaos::explore {
 namespace {
 
 using Catch::Matchers::Contains;
-using nlohmann::json;
 using Lines = std::vector<std::string>;
 
 constexpr const char* kFile = R"(

@@ -4,9 +4,8 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/part_kind.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::test {
 

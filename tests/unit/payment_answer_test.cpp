@@ -3,17 +3,17 @@
 #include "chaos/workload/client/response_error.h"
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/workload/client/response_meaning.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "common/base/utf8.h"
+#include "common/json/json.h"
 
 using namespace roulette;
 using namespace roulette::chaos::workload::payments;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

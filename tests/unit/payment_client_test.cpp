@@ -3,7 +3,6 @@
 #include <fstream>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/base/http/filled_request.h"
 #include "chaos/base/request/web_address.h"
@@ -12,6 +11,7 @@
 #include "chaos/workload/payments/payment_plan.h"
 #include "chaos/workload/payments/service_payer.h"
 #include "chaos/workload/payments/which_node.h"
+#include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 #include "tests/unit/scripted_server.h"
 
@@ -223,7 +223,7 @@ TEST_CASE("the node's cookie is read as editors and bitcoind write it") {
   runtime::EventLoop loop;
   const auto ask = [&](const std::string& content) {
     std::ofstream(folder / "cookie") << content;
-    return NodeRpc(loop, chain).ask("getblockcount", nlohmann::json::array());
+    return NodeRpc(loop, chain).ask("getblockcount", json::array());
   };
   for (const char* content : {"u:p", "u:p\n", "u:p\r\n", "\xef\xbb\xbfu:p\r\n\r\n", "u:p\nmore"}) {
     CHECK(ask(content).value() == 7);
@@ -245,7 +245,7 @@ TEST_CASE("no error of the node or of a proxy before it is taken for a result") 
     ChainPlan chain;
     chain.rpc = server.url();
     chain.cookie = (folder / "cookie").string();
-    const auto result = NodeRpc(loop, chain).ask("m", nlohmann::json::array());
+    const auto result = NodeRpc(loop, chain).ask("m", json::array());
     return result ? "a result" : result.error().message;
   };
   CHECK(error(200, R"({"jsonrpc":"2.0","error":{"code":-8,"message":"No"},"id":1})") ==

@@ -2,8 +2,6 @@
 // schedules by seed.
 #include <catch2/catch.hpp>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/faults/token_failure.h"
 #include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/experiment/experiment.h"
@@ -12,6 +10,7 @@
 #include "chaos/experiment/variables.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/fault/fault_kind.h"
+#include "common/json/json.h"
 
 using namespace roulette;
 using namespace roulette::chaos::experiment;
@@ -79,7 +78,7 @@ TEST_CASE("the example of the design parses into values", "[plan]") {
 }
 
 TEST_CASE("plain scalars resolve by YAML 1.2's core schema", "[plan]") {
-  nlohmann::json tree;
+  json tree;
   REQUIRE(parse_yaml(
               "a: no\nb: 'true'\nc: true\nd: 0x1f\ne: 1e3\nf: ~\ng: -7\nh: 1.5\ni: 012\nj: '5'\n",
               "y", tree)
@@ -98,7 +97,7 @@ TEST_CASE("plain scalars resolve by YAML 1.2's core schema", "[plan]") {
 
 TEST_CASE("a number is the decimal one that a person reads in it, in a file and in a variable",
           "[plan]") {
-  nlohmann::json tree;
+  json tree;
   REQUIRE(parse_yaml("a: 010\nb: 0050000\nc: -007\nd: +09\ne: 0o17\nf: 1_000\ng: 0\nh: 00\n"
                      "i: 99999999999999999999\n",
                      "y", tree)

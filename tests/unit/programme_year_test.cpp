@@ -1,10 +1,9 @@
 // A year of tests, put together from runs made by hand: each rule has the programme that breaks it.
 #include <catch2/catch.hpp>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/evidence/programme/audit_logs.h"
 #include "chaos/evidence/programme/programme.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::programme {
 namespace {

@@ -6,11 +6,11 @@
 #include <string>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/engine/workload_runner.h"
 #include "chaos/experiment/workload_kind.h"
 #include "chaos/judge/run_judge.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
 namespace {
@@ -52,7 +52,7 @@ TEST_CASE("the published schema is what the built-in plug-ins compose") {
   if (std::getenv("ROULETTE_REWRITE_SCHEMA") != nullptr)
     std::ofstream(path) << system_schema().dump(2) << "\n";
   INFO("to rewrite it: ROULETTE_REWRITE_SCHEMA=1 build/release/tests/test_registry");
-  CHECK(nlohmann::json::diff(nlohmann::json::parse(std::ifstream(path)), system_schema()).dump() ==
+  CHECK(json::diff(json::parse(std::ifstream(path)), system_schema()).dump() ==
         "[]");
 }
 

@@ -7,18 +7,17 @@
 #include <map>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/engine/faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/targets/senders.h"
 #include "chaos/workload/signing/signing_plan.h"
+#include "common/json/json.h"
 
 using namespace roulette;
 using namespace roulette::chaos::experiment;
 using namespace roulette::chaos::targets;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

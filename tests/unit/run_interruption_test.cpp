@@ -12,14 +12,13 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/engine/run.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/injection.h"
 #include "chaos/fault/network_control.h"
 #include "chaos/workload/payments/chain_control.h"
+#include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
@@ -27,9 +26,9 @@ using namespace roulette::chaos::engine;
 using namespace roulette::chaos::fault;
 using namespace roulette::chaos::targets;
 using namespace roulette::chaos::workload;
-using nlohmann::json;
 using payments::ChainControl;
 using payments::ChainFault;
+using roulette::json;
 
 namespace {
 

@@ -5,17 +5,16 @@
 #include <fstream>
 #include <optional>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/engine/load/load.h"
 #include "chaos/engine/stop_rules.h"
 #include "chaos/judge/client_proof.h"
 #include "chaos/workload/payer.h"
+#include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
 using namespace roulette::chaos::workload;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

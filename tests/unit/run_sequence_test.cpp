@@ -12,18 +12,17 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/engine/fault_sequence.h"
 #include "chaos/experiment/sequence_text.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/judge/sequence_rules.h"
 #include "chaos/workload/payments/order_outcomes.h"
+#include "common/json/json.h"
 
 using namespace roulette;
 using namespace roulette::chaos::experiment;
 using namespace roulette::chaos::targets;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

@@ -5,17 +5,16 @@
 #include <fstream>
 #include <map>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/engine/run.h"
+#include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
 using namespace roulette::chaos::engine;
 using namespace roulette::chaos::targets;
 using namespace roulette::chaos::workload;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

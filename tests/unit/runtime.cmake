@@ -1,6 +1,6 @@
 # The live host's building blocks. Each program is small so that one change rebuilds little.
 roulette_test(NAME test_runtime_process TIER unit SOURCES runtime_process_test.cpp
-  LINK roulette_runtime nlohmann_json::nlohmann_json)
+  LINK roulette_runtime roulette_json)
 roulette_test(NAME test_runtime_command TIER unit SOURCES runtime_command_test.cpp
   LINK roulette_runtime)
 roulette_test(NAME test_runtime_group_file TIER unit SOURCES runtime_group_file_test.cpp
@@ -9,7 +9,7 @@ roulette_test(NAME test_runtime_clients_file TIER unit SOURCES runtime_clients_f
   LINK roulette_clients_file)
 roulette_test(NAME test_runtime_storage TIER unit SOURCES runtime_storage_test.cpp
           runtime_traffic_test.cpp
-  LINK roulette_runtime nlohmann_json::nlohmann_json OpenSSL::Crypto)
+  LINK roulette_runtime roulette_json OpenSSL::Crypto)
 roulette_test(NAME test_runtime_forced_sync TIER unit
   SOURCES runtime_forced_sync_test.cpp forgetful_disk.cpp
   LINK roulette_runtime)

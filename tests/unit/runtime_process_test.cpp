@@ -5,10 +5,10 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 
-#include <nlohmann/json.hpp>
 #include <set>
 #include <vector>
 
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/kill_points.h"
 #include "common/runtime/metrics.h"
@@ -172,7 +172,7 @@ TEST_CASE("a read watch that outlives its loop is silent") {
 }
 
 TEST_CASE("the kill point table names at least forty different points and prints them as JSON") {
-  const auto parsed = nlohmann::json::parse(kill_points_json());
+  const auto parsed = json::parse(kill_points_json());
   REQUIRE(parsed.is_array());
   CHECK(parsed.size() >= 40);
   std::set<std::string> names;

@@ -7,8 +7,9 @@
 #include <sys/stat.h>
 
 #include <fstream>
-#include <nlohmann/json.hpp>
+#include <map>
 
+#include "common/json/json.h"
 #include "common/runtime/certificates.h"
 #include "common/runtime/config_file.h"
 #include "common/runtime/durable_file.h"
@@ -69,10 +70,10 @@ std::unique_ptr<EventLog> open_events(const std::filesystem::path& path, std::ui
   return std::move(*log);
 }
 
-std::vector<nlohmann::json> lines_of(const std::filesystem::path& path) {
-  std::vector<nlohmann::json> lines;
+std::vector<json> lines_of(const std::filesystem::path& path) {
+  std::vector<json> lines;
   std::ifstream file(path);
-  for (std::string line; std::getline(file, line);) lines.push_back(nlohmann::json::parse(line));
+  for (std::string line; std::getline(file, line);) lines.push_back(json::parse(line));
   return lines;
 }
 
@@ -331,7 +332,7 @@ TEST_CASE("events are JSON lines with growing numbers and escaped text") {
                             .add_json("more", "[1,2]"));
   const auto lines = lines_of(path);
   REQUIRE(lines.size() == 3);
-  CHECK(lines[0] == nlohmann::json{{"format", "roulette-events"}, {"version", 1}});
+  CHECK(lines[0] == json{{"format", "roulette-events"}, {"version", 1}});
   CHECK(lines[1].at("event") == "started");
   CHECK(lines[1].at("process") == "signer-1");
   CHECK(lines[1].at("boot") == "07070707070707070707070707070707");
@@ -345,7 +346,7 @@ TEST_CASE("events are JSON lines with growing numbers and escaped text") {
   CHECK(lines[2].at("most") == UINT64_MAX);
   CHECK(lines[2].at("share") == 0.5);
   CHECK(lines[2].at("txid") == "ab01");
-  CHECK(lines[2].at("more") == nlohmann::json::array({1, 2}));
+  CHECK(lines[2].at("more") == json::array({1, 2}));
 }
 
 TEST_CASE("a killed process leaves whole event lines, and the next boot goes on after them") {

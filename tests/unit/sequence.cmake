@@ -1,3 +1,3 @@
 # Many faults in one run.
 roulette_test(NAME test_sequence TIER unit SOURCES run_sequence_test.cpp
-  LINK roulette_chaos nlohmann_json::nlohmann_json)
+  LINK roulette_chaos roulette_json)

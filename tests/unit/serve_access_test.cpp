@@ -3,11 +3,11 @@
 #include <set>
 
 #include <sys/stat.h>
-#include <nlohmann/json.hpp>
 
 #include "chaos/view/serve/access_control.h"
 #include "chaos/view/serve/limits.h"
 #include "chaos/view/serve/routes.h"
+#include "common/json/json.h"
 #include "common/runtime/process.h"
 #include "tests/unit/runtime_fixture.h"
 
@@ -106,7 +106,7 @@ TEST_CASE("a token's file is made for its owner alone, and one that others can r
 }
 
 TEST_CASE("openapi.json of the live page and its server name the same operations") {
-  const auto described = nlohmann::json::parse(openapi_document());
+  const auto described = json::parse(openapi_document());
   std::set<std::string> there, served;
   for (const auto& [path, operations] : described.at("paths").items())
     for (const auto& [method, operation] : operations.items()) {

@@ -222,7 +222,7 @@ TEST_CASE("a listed run says why it ended, and what it did not measure is null, 
   for (const char* metric : {"settled", "availability"}) CHECK(stopped[metric].is_null());
   const auto& failed = rows[3];
   CHECK(failed["stopped"].is_null());
-  CHECK(failed["violated"] == nlohmann::ordered_json::array({"no-duplicate-payment"}));
+  CHECK(failed["violated"] == ordered_json::array({"no-duplicate-payment"}));
   CHECK(failed["reason"] == "no-duplicate-payment: a:1: twice");
   CHECK(failed["settled"] == 0);
   CHECK(failed["p99_ms_undisturbed"] == 9);

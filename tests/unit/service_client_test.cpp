@@ -1,6 +1,7 @@
 // Requests of several steps, and drivers: what is sent again, and what a faulty driver can cause.
 #include "chaos/workload/client/service_client.h"
 
+#include <algorithm>
 #include <csignal>
 #include <cstdlib>
 #include <fstream>
@@ -17,7 +18,7 @@
 using namespace roulette;
 using Catch::Contains;
 using Catch::StartsWith;
-using nlohmann::json;
+using roulette::json;
 using runtime::test::ScriptedServer;
 
 namespace {

@@ -20,7 +20,7 @@ using namespace roulette::chaos::engine;
 using namespace roulette::chaos::workload;
 using Catch::Contains;
 using chaos::workload::Reply;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

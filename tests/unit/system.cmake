@@ -7,20 +7,20 @@ roulette_test(NAME test_who_was_paid TIER unit
   LINK roulette_test_chain)
 roulette_test(NAME test_payment_client TIER unit
   SOURCES curl_client_test.cpp payment_answer_test.cpp payment_client_test.cpp
-  LINK roulette_chaos nlohmann_json::nlohmann_json Threads::Threads)
+  LINK roulette_chaos roulette_json Threads::Threads)
 # And a whole run, made by hand, for those who judge and show one.
 add_library(roulette_test_system_run STATIC system_run.cpp)
 target_link_libraries(roulette_test_system_run PUBLIC roulette_test_chain roulette_chaos PRIVATE
-  roulette_flags nlohmann_json::nlohmann_json)
+  roulette_flags roulette_json)
 roulette_test(NAME test_system TIER unit
   SOURCES system_container_test.cpp system_kinds_test.cpp system_part_test.cpp
           system_request_test.cpp system_safety_test.cpp system_tap_test.cpp
           system_verdict_test.cpp system_coverage_test.cpp system_remote_part_test.cpp
           system_waiting_test.cpp
   LINK roulette_test_system_run roulette_test_chain roulette_chaos roulette_runtime)
-target_link_libraries(test_system PRIVATE nlohmann_json::nlohmann_json)
+target_link_libraries(test_system PRIVATE roulette_json)
 find_package(ZLIB REQUIRED)
 roulette_test(NAME test_taps TIER unit
   SOURCES system_program_test.cpp system_rpc_test.cpp system_sender_test.cpp
-  LINK roulette_chaos ZLIB::ZLIB nlohmann_json::nlohmann_json)
+  LINK roulette_chaos ZLIB::ZLIB roulette_json)
 target_compile_definitions(test_taps PRIVATE ROULETTE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

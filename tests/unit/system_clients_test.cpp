@@ -3,9 +3,9 @@
 #include <string>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/experiment/schedule.h"
+#include "common/json/json.h"
 #include "tests/unit/expected_finding.h"
 #include "tests/unit/system_run.h"
 
@@ -13,7 +13,7 @@ using namespace roulette;
 using chaos::judge::VerdictKind;
 using chaos::judge::test::has_reason;
 using chaos::judge::test::invalid_record;
-using nlohmann::json;
+using roulette::json;
 
 TEST_CASE("a kill of another instance than the sender counts only if its rule asks for that") {
   const bool asked = GENERATE(false, true);

@@ -3,6 +3,7 @@
 #include <array>
 #include <atomic>
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
 #include <fstream>
 #include <mutex>
@@ -16,17 +17,17 @@
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/experiment/system_plan.h"
 #include "chaos/targets/system/part.h"
 #include "chaos/targets/system/process/kill_hazard.h"
+#include "common/json/json.h"
 #include "tests/unit/part_targets.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
 using namespace roulette::chaos::targets;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

@@ -2,13 +2,13 @@
 #include <algorithm>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
+#include "common/json/json.h"
 #include "tests/unit/expected_finding.h"
 #include "tests/unit/system_run.h"
 
 using namespace roulette;
-using nlohmann::json;
+using roulette::json;
 using test::SystemRun;
 
 namespace {

@@ -4,10 +4,10 @@
 #include <vector>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/experiment/schedule.h"
 #include "chaos/judge/run_journal.h"
+#include "common/json/json.h"
 #include "tests/unit/expected_finding.h"
 #include "tests/unit/system_run.h"
 
@@ -15,7 +15,7 @@ using namespace roulette;
 using chaos::judge::VerdictKind;
 using chaos::judge::test::has_reason;
 using chaos::judge::test::invalid_record;
-using nlohmann::json;
+using roulette::json;
 using test::SystemRun;
 
 namespace {

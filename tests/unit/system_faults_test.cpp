@@ -2,7 +2,6 @@
 #include "chaos/experiment/system_faults.h"
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/engine/comparison/comparison.h"
 #include "chaos/engine/comparison/system_variants.h"
@@ -14,12 +13,13 @@
 #include "chaos/targets/system/leader.h"
 #include "chaos/workload/signing/probes.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 using namespace roulette;
 using namespace roulette::chaos::experiment;
 using chaos::workload::signing::kRejoinProbe;
 using chaos::workload::signing::kThresholdProbe;
-using nlohmann::json;
+using roulette::json;
 using Names = std::vector<std::string>;
 
 namespace {

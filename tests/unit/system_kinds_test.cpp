@@ -3,20 +3,20 @@
 #include <string>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/targets/host/part_messages.h"
 #include "chaos/targets/system/part_control.h"
 #include "chaos/targets/system/places.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets {
 namespace {
 
 // `part`: the keys of its only part, "p".
 experiment::SystemPlan system_with_part(const std::string& part) {
-  return experiment::read_system(nlohmann::json::parse(R"({
+  return experiment::read_system(json::parse(R"({
     "hosts": {"a": {"ssh": "deploy@one"}}, "kubernetes": {"context": "staging"},
     "chain": {"rpc": "http://127.0.0.1:18443", "cookie": "c"},
     "payment": {"request": {"url": "http://127.0.0.1:1/{id}/{address}"}, "accepted": [200]},
@@ -61,7 +61,7 @@ TEST_CASE("signed plans keep the text of each location, and terms name no built-
   }));
   const experiment::SystemPlan system = system_with_part(part);
   CHECK(system.parts.at(0).target.location == location);
-  CHECK_FALSE(nlohmann::json::parse(experiment::terms_json(system)).contains("part_kinds"));
+  CHECK_FALSE(json::parse(experiment::terms_json(system)).contains("part_kinds"));
 }
 
 TEST_CASE("an agent reads a part of each kind back from a message of protocol 1") {
@@ -69,8 +69,7 @@ TEST_CASE("an agent reads a part of each kind back from a message of protocol 1"
                                     R"("pid_file": "a.pid", "executable": "pay", "start": ["go"])",
                                     R"("container": "pay", "engine": "/run/e")");
   const experiment::PartPlan local = system_with_part(keys).parts.at(0);
-  nlohmann::json message =
-      host::part_plan_message(system_with_part(keys + R"(, "host": "a")").parts.at(0));
+  json message = host::part_plan_message(system_with_part(keys + R"(, "host": "a")").parts.at(0));
   std::string fields;
   for (const auto& field : message.items()) fields += field.key() + " ";
   CHECK(fields ==

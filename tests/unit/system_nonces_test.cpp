@@ -5,8 +5,8 @@
 #include <vector>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
+#include "common/json/json.h"
 #include "tests/unit/expected_finding.h"
 #include "tests/unit/system_run.h"
 
@@ -40,7 +40,7 @@ std::string der(const std::string& content) {
 chaos::judge::InvariantResult nonces_of(const test::SystemRun& run, const Witness& first,
                                         const Witness& second) {
   test::TestChain chain;
-  nlohmann::json transactions;
+  json transactions;
   for (const Witness& witness : {first, second}) {
     bitcoin::Transaction tx = chain.pay({run.orders[0]});
     tx.inputs.at(0).witness.clear();

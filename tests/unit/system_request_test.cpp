@@ -5,17 +5,17 @@
 #include <functional>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/base/http/filled_request.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/workload/payments/payment_plan.h"
+#include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
 using namespace roulette::chaos::base;
 using chaos::base::HeaderValue;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

@@ -17,7 +17,6 @@ namespace {
 
 using chaos::workload::payments::Order;
 using chaos::workload::payments::PaymentStatus;
-using nlohmann::json;
 
 constexpr const char* kExperiment = R"(title: A payout service dies
 description: Nobody is paid twice when it is killed between its broadcast and its books.

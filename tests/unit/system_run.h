@@ -11,12 +11,11 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/system_plan.h"
 #include "chaos/judge/verdict.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
 #include "chaos/workload/payments/payment_plan.h"
+#include "common/json/json.h"
 #include "tests/unit/system_chain.h"
 
 namespace roulette::test {
@@ -37,8 +36,7 @@ class SystemRun {
   [[nodiscard]] std::string read(const std::string& file) const;
   void write(const std::string& file, const std::string& text) const;
   // The first line of a file with all these fields, changed; one that is not there is asserted.
-  void edit(const std::string& file, const nlohmann::json& wanted,
-            const nlohmann::json& changed) const;
+  void edit(const std::string& file, const json& wanted, const json& changed) const;
   // Without the journal, whose digests tell of each change.
   [[nodiscard]] chaos::judge::Verdict judged() const;
 
@@ -64,7 +62,7 @@ class SystemRun {
   void record(Service service);
   void record_requests() const;
   void record_events() const;
-  void lines(const std::string& file, const std::vector<nlohmann::json>& all) const;
+  void lines(const std::string& file, const std::vector<json>& all) const;
 
   std::string path_;
 };

@@ -15,11 +15,11 @@
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/engine/subjects.h"
 #include "chaos/targets/system/left_parts.h"
 #include "chaos/workload/payments/which_node.h"
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_server.h"
 #include "tests/unit/part_targets.h"
@@ -27,7 +27,7 @@
 
 using namespace roulette;
 using namespace roulette::chaos::targets;
-using nlohmann::json;
+using roulette::json;
 namespace fs = std::filesystem;
 
 namespace {

@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/base/process/held_process.h"
 #include "chaos/base/process/start_apart.h"
@@ -17,6 +16,7 @@
 #include "chaos/experiment/schedule.h"
 #include "chaos/tap/tap_address.h"
 #include "chaos/targets/system/sender.h"
+#include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
@@ -222,7 +222,7 @@ TEST_CASE("a sender that cannot be found is a doubt only where the victim has a 
 TEST_CASE("an approval of a fault that hits the sender lists every part") {
   const chaos::experiment::Experiment experiment =
       with_fault("target: sender, trigger: {point: t.m.answer.before}, signal: SIGKILL").value();
-  const nlohmann::json facts =
+  const json facts =
       chaos::evidence::govern::plan_facts(experiment, chaos::experiment::draw_schedule(experiment));
   CHECK(facts["targets"].dump() ==
         R"*(["a (started by the run: a)","b (started by the run: b)"])*");

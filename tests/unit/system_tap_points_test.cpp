@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/experiment/prng.h"
 #include "chaos/tap/record_budget.h"
@@ -20,6 +19,7 @@
 #include "chaos/tap/sql_statement.h"
 #include "chaos/tap/tap_link.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 #include "tests/fuzz/tap_conversations.h"
 
 namespace roulette::chaos::tap {
@@ -322,9 +322,9 @@ TEST_CASE("the transactions of a broadcast are recorded, up to a limit") {
     return out.message.value_or(record::TapMessage{});
   };
   const std::string a(200, 'a'), b(200, 'B'), huge(kMaxTransactionHex + 2, 'c');
-  const nlohmann::json batch = {{{"params", {a, 0}}, {"method", "sendrawtransaction"}},
-                                {{"method", "importprivkey"}, {"params", {a}}},
-                                {{"method", "sendrawtransaction"}, {"params", {{"hexstring", b}}}}};
+  const json batch = {{{"params", {a, 0}}, {"method", "sendrawtransaction"}},
+                      {{"method", "importprivkey"}, {"params", {a}}},
+                      {{"method", "sendrawtransaction"}, {"params", {{"hexstring", b}}}}};
   CHECK(message_of(batch.dump()).transactions == std::vector{a, lower_case(b)});
   CHECK_FALSE(message_of(batch.dump()).transactions_omitted);
   CHECK(message_of(R"({"method":"sendrawtransaction","params":[")" + huge + "\"]}")
@@ -361,8 +361,7 @@ TEST_CASE("a point that can never match is refused, except in a file of an earli
   for (const char* points :
        {R"({"tcp":{"min_bytes":1}})", R"({"p":{"min_bytes":2,"max_bytes":1}})",
         R"({"p":{"of":"q"},"q":{"of":"ws"}})", R"({"p":{"of":"tls.data","contains_hex":"Ab"}})"}) {
-    const nlohmann::json tap{
-        {"listen", "a"}, {"to", "b"}, {"points", nlohmann::json::parse(points)}};
+    const json tap{{"listen", "a"}, {"to", "b"}, {"points", json::parse(points)}};
     CHECK(experiment::tap_defect(experiment::read_tap("t", tap)).has_value());
   }
 }

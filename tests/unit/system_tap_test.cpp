@@ -13,13 +13,13 @@
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/experiment/prng.h"
 #include "chaos/tap/rpc_message.h"
 #include "chaos/tap/tap.h"
 #include "chaos/tap/tap_holder.h"
 #include "chaos/tap/tap_link.h"
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_client.h"
 #include "common/runtime/http_server.h"
@@ -29,7 +29,7 @@
 using namespace roulette;
 using namespace roulette::chaos::record;
 using namespace roulette::chaos::tap;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

@@ -5,10 +5,10 @@
 #include <functional>
 
 #include <catch2/catch.hpp>
-#include <nlohmann/json.hpp>
 
 #include "chaos/experiment/schedule.h"
 #include "chaos/workload/payments/judge/system_records.h"
+#include "common/json/json.h"
 #include "tests/unit/expected_finding.h"
 #include "tests/unit/part_targets.h"
 #include "tests/unit/system_run.h"
@@ -16,7 +16,7 @@
 using namespace roulette;
 using chaos::judge::VerdictKind;
 using chaos::judge::test::has_reason;
-using nlohmann::json;
+using roulette::json;
 using test::SystemRun;
 namespace fs = std::filesystem;
 

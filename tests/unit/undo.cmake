@@ -2,5 +2,5 @@
 roulette_test(NAME test_undo TIER unit
   SOURCES undo_audit_log_test.cpp undo_controls_test.cpp undo_node_test.cpp undo_run_end_test.cpp
           undo_targets_test.cpp
-  LINK roulette_test_chain roulette_test_governed roulette_chaos nlohmann_json::nlohmann_json
+  LINK roulette_test_chain roulette_test_governed roulette_chaos roulette_json
     Threads::Threads)

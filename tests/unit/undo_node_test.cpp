@@ -12,17 +12,16 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/workload/payments/node_fault.h"
 #include "chaos/workload/payments/regtest_chain.h"
+#include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 #include "tests/unit/scripted_server.h"
 #include "tests/unit/system_chain.h"
 
 using namespace roulette;
 using namespace roulette::chaos::workload::payments;
-using nlohmann::json;
+using roulette::json;
 using runtime::test::ScriptedServer;
 
 namespace {

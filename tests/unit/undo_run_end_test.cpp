@@ -9,12 +9,11 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/engine/run.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/network_control.h"
+#include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
@@ -170,7 +169,7 @@ class EndedRun final : RunScript, RunWatcher {
     }
     std::ifstream faults(ended->run_dir + "/faults.ndjson");
     for (std::string line; std::getline(faults, line);)
-      proven = nlohmann::json::parse(line).value("proven", false);
+      proven = json::parse(line).value("proven", false);
   }
   Steps steps;
   std::vector<std::string> problems;

@@ -10,10 +10,9 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/target/relay.h"
 #include "chaos/targets/system/tap_points.h"
+#include "common/json/json.h"
 #include "tests/unit/part_targets.h"
 #include "tests/unit/runtime_fixture.h"
 
@@ -21,7 +20,7 @@ using namespace roulette;
 using namespace roulette::chaos::targets;
 using chaos::fault::NetworkEvidence;
 using chaos::targets::Victim;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

@@ -7,15 +7,13 @@
 #include <fstream>
 #include <iostream>
 #include <map>
-#include <nlohmann/json.hpp>
 
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/sighash.h"
+#include "common/json/json.h"
 
 namespace roulette::bitcoin {
 namespace {
-
-using nlohmann::json;
 
 std::optional<json> wallet_vectors() {
   std::ifstream in(std::string(ROULETTE_SOURCE_DIR) +

@@ -7,7 +7,6 @@
 namespace roulette::crypto::test {
 namespace {
 
-using nlohmann::json;
 using musig2::InvalidContribution;
 using musig2::KeyAgg;
 

@@ -14,7 +14,7 @@
 using namespace roulette;
 using namespace roulette::crypto;
 using namespace roulette::crypto::test;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 
@@ -126,9 +126,9 @@ void run_sign_valid(const json& group, const json& tc) {
         expected);
 
   // The whole group, checked at load, leads to the same share.
-  const json all = json::array({0, 1, 2, 3, 4});
   const std::uint16_t n = group["n"];
-  const json first_n(all.begin(), all.begin() + n);
+  json first_n = json::array();
+  for (std::uint16_t i = 0; i < n; ++i) first_n.push_back(i);
   const auto whole = frost::Group::create(n, group["t"], hex_array<33>(group["thresh_pk"]),
                                           pick<33>(group["pubshares"], first_n));
   const auto of_group = frost::Quorum::create(*whole, key_of(group, tc).value(), ids_of(tc));

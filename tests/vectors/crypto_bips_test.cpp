@@ -11,7 +11,7 @@
 using namespace roulette;
 using namespace roulette::crypto;
 using namespace roulette::crypto::test;
-using nlohmann::json;
+using roulette::json;
 
 namespace {
 

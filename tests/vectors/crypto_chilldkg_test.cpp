@@ -11,7 +11,6 @@ namespace {
 
 namespace dkg = chilldkg;
 using dkg::Failure;
-using nlohmann::json;
 using Kind = Failure::Kind;
 
 Kind kind_of(const std::string& type) {

@@ -12,9 +12,8 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/bytes.h"
+#include "common/json/json.h"
 
 namespace roulette::crypto::test {
 
@@ -27,18 +26,18 @@ inline std::optional<std::ifstream> open_vectors(const std::string& path) {
   return in;
 }
 
-inline std::optional<nlohmann::json> json_vectors(const std::string& path) {
+inline std::optional<json> json_vectors(const std::string& path) {
   auto in = open_vectors(path);
   if (!in) return std::nullopt;
-  return nlohmann::json::parse(*in);
+  return json::parse(*in);
 }
 
-inline Bytes hex_bytes(const nlohmann::json& value) {
+inline Bytes hex_bytes(const json& value) {
   return from_hex(value.get<std::string>()).value();
 }
 
 template <std::size_t N>
-ByteArray<N> hex_array(const nlohmann::json& value) {
+ByteArray<N> hex_array(const json& value) {
   return array_from_hex<N>(value.get<std::string>()).value();
 }
 

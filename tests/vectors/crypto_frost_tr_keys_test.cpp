@@ -11,8 +11,6 @@
 namespace roulette::crypto::test {
 namespace {
 
-using nlohmann::json;
-
 constexpr std::uint16_t kMembers = 3, kThreshold = 2;
 
 struct Member {

@@ -7,8 +7,6 @@
 namespace roulette::crypto::test {
 namespace {
 
-using nlohmann::json;
-
 SignerId id_of(const json& one) {
   return SignerId(static_cast<std::uint16_t>(one.at("identifier").get<int>() - 1));
 }

@@ -1,16 +1,13 @@
 // See dsse.h.
 #include "chaos/base/attestation/dsse.h"
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/shallow_json.h"
 #include "common/base/base64.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::inline base {
 namespace {
-
-using nlohmann::json;
 
 }  // namespace
 

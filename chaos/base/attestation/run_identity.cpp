@@ -1,16 +1,13 @@
 // See run_identity.h.
 #include "chaos/base/attestation/run_identity.h"
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/attestation/dsse.h"
 #include "common/crypto/hash.h"
 #include "common/crypto/scheme.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::inline base {
 namespace {
-
-using nlohmann::json;
 
 json subject(const char* name, std::string_view text) {
   return {{"name", name}, {"digest", {{"sha256", to_hex(crypto::sha256(as_bytes(text)))}}}};

@@ -8,18 +8,17 @@
 #include <optional>
 
 #include <unistd.h>
-#include <nlohmann/json.hpp>
 
 #include "chaos/base/text/secret_text.h"
 #include "common/base/base64.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/environment.h"
 
 namespace roulette::chaos::inline base {
 namespace {
 
-using nlohmann::json;
 using Encoder = std::string (*)(std::string_view);
 
 constexpr std::size_t kMaxSecretBytes = 16 * 1024;

@@ -8,16 +8,14 @@
 
 #include <unistd.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/own_files.h"
 #include "chaos/base/process/program_answer.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::inline base {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr Duration kVersionLimit = seconds(60);
 

@@ -14,13 +14,12 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/held_process.h"
 #include "chaos/base/process/proc_files.h"
 #include "chaos/base/process/program_identity.h"
 #include "chaos/base/text/secret_text.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 #include "common/runtime/clock.h"
 
 namespace roulette::chaos::inline base {
@@ -141,7 +140,7 @@ Software software_of_process(const ProcessFacts& process, bool is_root, FileDige
 
 }  // namespace
 
-void to_json(nlohmann::json& out, const SoftwareItem& item) {
+void to_json(json& out, const SoftwareItem& item) {
   out = {{"kind", item.kind}, {"name", item.name}};
   if (item.value.empty())
     out["problem"] = item.problem;
@@ -149,7 +148,7 @@ void to_json(nlohmann::json& out, const SoftwareItem& item) {
     out["value"] = item.value;
 }
 
-void from_json(const nlohmann::json& in, SoftwareItem& item) {
+void from_json(const json& in, SoftwareItem& item) {
   item = {in.at("kind"), in.at("name"), in.value("value", ""), in.value("problem", "")};
 }
 

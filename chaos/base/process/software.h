@@ -9,7 +9,7 @@
 
 #include <sys/types.h>
 
-#include <nlohmann/json_fwd.hpp>
+#include "common/json/json.h"
 
 namespace roulette::chaos::inline base {
 
@@ -22,9 +22,9 @@ struct SoftwareItem {
 };
 using Software = std::vector<SoftwareItem>;
 
-// As in environment.json. from_json() throws nlohmann::json::exception.
-void to_json(nlohmann::json& out, const SoftwareItem& item);
-void from_json(const nlohmann::json& in, SoftwareItem& item);
+// As in environment.json. from_json() throws json::exception.
+void to_json(json& out, const SoftwareItem& item);
+void from_json(const json& in, SoftwareItem& item);
 
 [[nodiscard]] SoftwareItem executable_of(pid_t pid);
 // Of these processes and their descendants, sorted and without repetitions.

@@ -4,14 +4,11 @@
 #include <fstream>
 #include <optional>
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/base64.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::inline base::regtest {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::size_t kConnections = 2;
 

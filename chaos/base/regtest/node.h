@@ -8,8 +8,7 @@
 #include <functional>
 #include <string>
 
-#include <nlohmann/json_fwd.hpp>
-
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_client.h"
 
@@ -20,11 +19,11 @@ class Node {
   Node(runtime::EventLoop& loop, const std::string& host, std::uint16_t port,
        std::string cookie_path);
 
-  using Callback = std::function<void(Result<nlohmann::json>)>;
-  void call(const std::string& method, const nlohmann::json& params, Callback done,
+  using Callback = std::function<void(Result<json>)>;
+  void call(const std::string& method, const json& params, Callback done,
             Duration deadline = runtime::HttpCall().deadline);
   // Runs the loop until the answer is there. Not from inside a callback.
-  [[nodiscard]] Result<nlohmann::json> wait(const std::string& method, const nlohmann::json& params,
+  [[nodiscard]] Result<json> wait(const std::string& method, const json& params,
                                             Duration limit);
 
   // Flushes the chain state to disk.

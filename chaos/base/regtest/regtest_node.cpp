@@ -8,8 +8,6 @@
 #include <filesystem>
 #include <fstream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/own_files.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/spawner.h"
@@ -19,13 +17,13 @@
 #include "chaos/base/text/shell_word.h"
 #include "chaos/base/text/terminal_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 #include "common/runtime/ports.h"
 
 namespace roulette::chaos::inline base::regtest {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr const char* kWallet = "payouts";
 constexpr int kBlocks = 200;       // a coin can be spent 100 blocks later: half of them at once

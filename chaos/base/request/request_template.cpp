@@ -3,18 +3,16 @@
 
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/request/web_address.h"
 #include "chaos/base/text/plan_defect.h"
 #include "chaos/base/text/secret_text.h"
 #include "chaos/base/text/words.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::inline base {
 namespace {
 
-using nlohmann::json;
 using Found = std::optional<PlanDefect>;
 
 bool has_control(std::string_view text) {

@@ -11,9 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/base/request/tls_files.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::inline base {
 
@@ -57,8 +56,8 @@ struct RequestTemplate {
 [[nodiscard]] bool is_form_type(std::string_view content_type);
 
 // Of objects that the schema accepted. read_tls() takes the object that has the key `tls`.
-[[nodiscard]] RequestTemplate read_request(const nlohmann::json& object);
-[[nodiscard]] TlsFiles read_tls(const nlohmann::json& object);
+[[nodiscard]] RequestTemplate read_request(const json& object);
+[[nodiscard]] TlsFiles read_tls(const json& object);
 
 // What is wrong with a URL and its `tls`; empty: nothing.
 [[nodiscard]] std::string address_defect(

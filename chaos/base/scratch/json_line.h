@@ -1,6 +1,6 @@
 // Reads lines of JSON quickly, with simdjson, and keeps only the current line.
 //
-// Invariant: of two members with one name the last counts, as in nlohmann::json and in Python.
+// Invariant: of two members with one name the last counts, as in json and in Python.
 #pragma once
 
 #include <cstddef>

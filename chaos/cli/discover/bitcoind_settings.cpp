@@ -9,11 +9,10 @@
 #include <optional>
 #include <sstream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cli/discover/running_here.h"
 #include "chaos/experiment/yaml_input.h"
 #include "common/base/whole_number.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cli {
 namespace {
@@ -179,7 +178,7 @@ class NodeOptionsReader {
     const auto name = text("settings", "settings.json");
     if (!name) return;
     const Result<std::string> content = experiment::read_input_file(here(data / *name));
-    const auto all = nlohmann::json::parse(content ? *content : "{}", nullptr, false);
+    const auto all = json::parse(content ? *content : "{}", nullptr, false);
     if (!all.is_object()) return;
     for (const auto& [key, value] : all.items()) {
       if (value == false) add_option(settings_, "no" + key, "");

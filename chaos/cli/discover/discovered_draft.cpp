@@ -7,21 +7,19 @@
 #include <map>
 #include <sstream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/http/curl_client.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/program_identity.h"
 #include "chaos/cli/discover/running_here.h"
 #include "chaos/cli/discover/system_draft.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 #include "common/runtime/environment.h"
 
 namespace roulette::chaos::cli {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr std::size_t kMostUnits = 200;
 constexpr std::size_t kMostMembers = 64;  // the URLs of one request

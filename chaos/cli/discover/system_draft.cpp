@@ -4,11 +4,10 @@
 #include <algorithm>
 #include <cctype>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/terminal_text.h"
 #include "chaos/base/text/words.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cli {
 namespace {
@@ -266,7 +265,7 @@ std::string namespace_defect(const std::string& name) {
 }
 
 std::string yaml_text(const std::string& text) {
-  std::string out = visible_line(json_line(nlohmann::json(text)));
+  std::string out = visible_line(json_line(json(text)));
   for (std::size_t at = 0; (at = out.find("${", at)) != std::string::npos;)
     out.replace(at, 1, "\\u0024");  // not a variable
   return out;

@@ -10,8 +10,6 @@
 namespace roulette::chaos::cli {
 namespace {
 
-using nlohmann::json;
-
 std::string first_line(const std::string& text) {
   std::istringstream in(text);
   for (std::string line; std::getline(in, line);) {

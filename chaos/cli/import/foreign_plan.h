@@ -13,11 +13,10 @@
 #include <string_view>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cli/import/imported_draft.h"
 #include "chaos/experiment/yaml_input.h"
 #include "common/base/result.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cli {
 
@@ -73,12 +72,12 @@ class ForeignFields {
   ForeignFields(const experiment::YamlDocument& document, ForeignPlan& out)
       : document_(document), out_(out) {}
   // With all below it; null when it is absent or empty.
-  const nlohmann::json* take(const std::string& pointer);
+  const json* take(const std::string& pointer);
   // Text, numbers and booleans alike: "1" and 1 mean the same to all of these tools.
   std::string text(const std::string& pointer, const std::string& otherwise = "");
   std::vector<std::string> texts(const std::string& pointer);  // a list of them
   // The pointers of a list's or a map's members, in the order of the file. Takes none of them.
-  std::vector<std::string> members(const std::string& pointer, nlohmann::json::value_t kind);
+  std::vector<std::string> members(const std::string& pointer, json::value_t kind);
   void refuse(const std::string& pointer, const std::string& why);  // also when it is absent
   void refuse_if_given(const std::string& pointer, const std::string& why);
   void aside(const std::string& pointer, const std::string& why);  // when it is given
@@ -88,7 +87,7 @@ class ForeignFields {
   bool read_step(const std::string& pointer, const std::function<void()>& read);
   void refuse_rest(const std::string& pointer);
   [[nodiscard]] int line(std::string pointer) const;  // or of the nearest field above it
-  [[nodiscard]] const nlohmann::json* find(const std::string& pointer) const;
+  [[nodiscard]] const json* find(const std::string& pointer) const;
   ForeignPlan& plan() { return out_; }
 
  private:
@@ -97,7 +96,7 @@ class ForeignFields {
   std::set<std::string> taken_;
 };
 
-[[nodiscard]] std::string text_of(const nlohmann::json& value);
+[[nodiscard]] std::string text_of(const json& value);
 [[nodiscard]] std::string last_key(const std::string& pointer);
 // As the schema has the names of containers and of units.
 [[nodiscard]] bool can_be_name(const std::string& name, bool unit);

@@ -17,7 +17,6 @@
 namespace roulette::chaos::cli {
 namespace {
 
-using nlohmann::json;
 using Names = std::vector<std::string>;
 using Labels = PodLabels;
 

@@ -7,8 +7,6 @@
 namespace roulette::chaos::cli {
 namespace {
 
-using nlohmann::json;
-
 // `arguments` is a text for a shell, a list, or a map of flags and values.
 std::optional<std::vector<std::string>> arguments_of(ForeignFields& fields, const std::string& at) {
   std::vector<std::string> out;

@@ -5,16 +5,14 @@
 
 #include <chrono>
 #include <memory>
-#include <nlohmann/json.hpp>
 
 #include "common/base/bytes.h"
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_server.h"
 
 namespace roulette::chaos::cluster::bench {
 namespace {
-
-using nlohmann::json;
 
 // The secret key is 1, so the public key is the generator of the curve.
 constexpr char kGenerator[] = "0279be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798";

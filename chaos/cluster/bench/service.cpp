@@ -4,18 +4,15 @@
 #include <algorithm>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/bench/cpu.h"
 #include "chaos/cluster/judge/broadcast_outcome.h"
 #include "chaos/cluster/judge/history.h"
 #include "chaos/cluster/judge/timelines.h"
 #include "chaos/judge/latency.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster::bench {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::uint32_t kCeilingClients = 8;
 

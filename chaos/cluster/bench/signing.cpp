@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <tuple>
 
 #include "chaos/base/stats/quantile.h"
 #include "chaos/cluster/bench/cpu.h"

@@ -1,12 +1,11 @@
 // See ceremony_bundle.h.
 #include "chaos/cluster/ceremony/ceremony_bundle.h"
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/ceremony/key_history.h"
 #include "chaos/evidence/bundle_writer.h"
 #include "chaos/evidence/seal.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
@@ -60,9 +59,9 @@ Result<evidence::CheckedBundle> verify_ceremony_bundle(const evidence::UnpackedR
   if (!bundle.consistent()) return out;
   out.lines = joined(proven->lines, "\n") + "\nshare epochs without a ceremony: " +
               std::to_string(proven->results.warned.size()) + "\n";
-  out.json = nlohmann::json{{"proven", proven->results.passed},
-                            {"missing", proven->results.warned},
-                            {"lines", proven->lines}}
+  out.json = json{{"proven", proven->results.passed},
+                  {"missing", proven->results.warned},
+                  {"lines", proven->lines}}
                  .dump();
   return out;
 }

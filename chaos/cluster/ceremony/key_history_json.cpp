@@ -3,15 +3,12 @@
 // The reader turns an invalid value into a valid one, which then fails the comparison of the text.
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/ceremony/key_history.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::uint64_t kKeyHistoryVersion = 1;
 

@@ -10,8 +10,6 @@
 namespace roulette::chaos::cluster {
 namespace {
 
-using nlohmann::json;
-
 struct BenchCommandOptions : bench::BenchOptions {
   std::vector<std::string> parts;
   std::string out_file;

@@ -4,8 +4,6 @@
 #include <fstream>
 #include <iostream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/own_files.h"
 #include "chaos/base/text/shell_word.h"
 #include "chaos/cli/command.h"
@@ -15,6 +13,7 @@
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 #include "common/base/whole_number.h"
+#include "common/json/json.h"
 #include "common/runtime/environment.h"
 #include "common/runtime/ports.h"
 
@@ -22,7 +21,6 @@ namespace roulette::chaos::cluster {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 struct ConformOptions {
   std::string address, folder, command, scheme = "frost";

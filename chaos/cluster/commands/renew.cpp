@@ -3,19 +3,16 @@
 
 #include <sys/socket.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/own_files.h"
 #include "chaos/cli/command.h"
 #include "chaos/cluster/provision/renewal.h"
 #include "chaos/cluster/target/cluster_folder.h"
 #include "chaos/evidence/govern/acts.h"
 #include "chaos/evidence/govern/governed.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
-
-using nlohmann::json;
 
 struct RenewOptions : RenewalPlan {
   std::optional<int> control_fd;  // of the run whose processes it renews (restoration.h)

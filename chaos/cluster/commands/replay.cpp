@@ -7,8 +7,6 @@
 #include <cstdio>
 #include <iostream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cli/command.h"
 #include "chaos/cluster/commands/replay.h"
 #include "chaos/cluster/sim/narrate.h"
@@ -17,11 +15,10 @@
 #include "chaos/cluster/sweep/sweep.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
-
-using nlohmann::json;
 
 Result<sim::ScheduleFile> wanted(const ReplayOptions& options) {
   if (options.seed.has_value() == !options.file.empty()) {

@@ -2,20 +2,17 @@
 #include <filesystem>
 #include <iostream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/own_files.h"
 #include "chaos/cli/command.h"
 #include "chaos/cluster/provision/reprovision.h"
 #include "chaos/cluster/target/cluster_folder.h"
 #include "chaos/evidence/govern/acts.h"
 #include "chaos/evidence/govern/governed.h"
+#include "common/json/json.h"
 #include "common/runtime/process.h"
 
 namespace roulette::chaos::cluster {
 namespace {
-
-using nlohmann::json;
 
 struct ReprovisionOptions : ReprovisionPlan {
   bool retire = false, json = false;

@@ -5,21 +5,19 @@
 #include <map>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/cluster/plan/requirements.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "common/base/strings.h"
 #include "common/crypto/schemes.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
 
 using engine::ComparePlan;
 using engine::Variant;
-using nlohmann::json;
 
 constexpr char kExtension[] = "/extensions/0";
 

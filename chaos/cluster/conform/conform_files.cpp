@@ -1,13 +1,12 @@
 // See conform_files.h.
 #include "chaos/cluster/conform/conform_files.h"
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/target/cluster_folder.h"
 #include "chaos/cluster/target/guest_signer.h"
 #include "common/base/whole_number.h"
 #include "common/bitcoin/address.h"
 #include "common/crypto/sealed_share.h"
+#include "common/json/json.h"
 #include "common/runtime/certificates.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/group_file.h"
@@ -17,7 +16,6 @@ namespace roulette::chaos::cluster::conform {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr char kCluster[] = "conform";
 constexpr std::uint16_t kSigners = 3;

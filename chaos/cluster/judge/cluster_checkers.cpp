@@ -5,8 +5,6 @@
 #include <map>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/scratch/parallel.h"
 #include "chaos/cluster/judge/checkers.h"
 #include "chaos/cluster/judge/ledger_model.h"
@@ -18,11 +16,10 @@
 #include "chaos/judge/record_reader.h"
 #include "chaos/judge/wording.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::array kEnvironment{"cores",       "fdatasync_p50_us", "format", "kernel", "machine",
                                   "planted_bug", "programs",         "scheme", "version"};

@@ -5,19 +5,18 @@
 #include <set>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/judge/checkers.h"
 #include "chaos/cluster/judge/timelines.h"
 #include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 constexpr std::size_t kMaxTimelines = 20;
 constexpr char kGeneralRemedy[] =

@@ -13,9 +13,9 @@ namespace {
 
 // By the ledger's version, because 0.1.0 did not always record the tool's.
 bool is_of_0_2_or_earlier(const std::string& run_dir) {
-  const nlohmann::json read =
+  const json read =
       judge::read_document(run_dir + "/environment.json", "roulette-environment");
-  const nlohmann::json::json_pointer at("/programs/roulette-ledger/version");
+  const json::json_pointer at("/programs/roulette-ledger/version");
   return read.contains(at) &&
          (read.at(at) == "roulette-ledger 0.1.0" || read.at(at) == "roulette-ledger 0.2.0");
 }

@@ -5,14 +5,13 @@
 #include <map>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 constexpr std::size_t kUnreachablePerMille = 50;  // at most: under 5 %
 

@@ -7,8 +7,6 @@
 #include <iostream>
 #include <memory>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/exit_code.h"
 #include "chaos/base/text/shell_word.h"
 #include "chaos/cluster/operate/running_cluster.h"
@@ -17,6 +15,7 @@
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/payment_uri.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_client.h"
@@ -25,8 +24,6 @@
 
 namespace roulette::chaos::cluster {
 namespace {
-
-using nlohmann::json;
 
 constexpr Duration kSilence = seconds(1);
 constexpr Duration kCallDeadline = seconds(6);

@@ -4,10 +4,9 @@
 #include <algorithm>
 #include <filesystem>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/attestation/operator_key.h"
 #include "chaos/base/text/shell_word.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/folder_lock.h"
 
@@ -15,7 +14,6 @@ namespace roulette::chaos::cluster {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr std::size_t kMostUpFileBytes = 1 << 20;
 
@@ -51,7 +49,7 @@ Result<RunningCluster> read_up_file(const fs::path& run_dir) {
   const fs::path file = file_of(run_dir);
   const Result<Bytes> text = runtime::read_whole_file(file, kMostUpFileBytes);
   if (!text) return text.error();
-  const json up = json::parse(text->begin(), text->end(), nullptr, false);
+  const json up = json::parse(*text, nullptr, false);
   try {
     auto out = parse(run_dir.string(), up);
     return out ? std::move(out) : out.error().with_context(file.string());

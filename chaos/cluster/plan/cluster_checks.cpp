@@ -5,13 +5,12 @@
 #include <map>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/words.h"
 #include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/experiment/fault_rules.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/fault/fault_kind.h"
+#include "common/json/json.h"
 #include "common/runtime/kill_point_table.h"
 
 namespace roulette::chaos::cluster {
@@ -25,7 +24,6 @@ using experiment::PointTrigger;
 using experiment::RouletteTrigger;
 using experiment::Target;
 using experiment::TargetMode;
-using nlohmann::json;
 using Found = std::optional<PlanDefect>;  // in a rule, its pointer starts at that rule
 
 Role role_hit_by(const FaultRule& rule) {

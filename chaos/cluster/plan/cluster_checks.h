@@ -3,16 +3,15 @@
 
 #include <optional>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/cluster/plan/cluster_plan.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 
 // With `sites`, a process that is at none. The pointer starts at `cluster`.
 [[nodiscard]] std::optional<PlanDefect> unplaced_defect(const ClusterPlan& plan);
 // A missing key of a rule. The pointer starts at the rule.
-[[nodiscard]] std::optional<PlanDefect> cluster_rule_keys_defect(const nlohmann::json& rule);
+[[nodiscard]] std::optional<PlanDefect> cluster_rule_keys_defect(const json& rule);
 // The pointer starts at the extension.
 [[nodiscard]] std::optional<PlanDefect> cluster_defect(const experiment::Experiment& file);
 

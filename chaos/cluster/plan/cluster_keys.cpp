@@ -25,7 +25,6 @@ using experiment::RouletteTrigger;
 using experiment::Target;
 using experiment::TargetMode;
 using experiment::Trigger;
-using nlohmann::json;
 
 Target read_target(const json& object) {
   Target target;

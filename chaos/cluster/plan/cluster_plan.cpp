@@ -5,21 +5,19 @@
 #include <memory>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/plan/cluster_checks.h"
 #include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/cluster/plan/requirements.h"
 #include "chaos/experiment/outline.h"
 #include "chaos/experiment/subject_plan.h"
 #include "common/base/assert.h"
+#include "common/json/json.h"
 #include "common/runtime/kill_point_table.h"
 
 namespace roulette::chaos::cluster {
 namespace {
 
 using experiment::Experiment;
-using nlohmann::json;
 
 struct ClusterSubjectPlan final : experiment::SubjectPlan {
   explicit ClusterSubjectPlan(ClusterPlan values) : plan(std::move(values)) {}

@@ -4,18 +4,15 @@
 #include <algorithm>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
-
-using nlohmann::json;
 
 constexpr char kExtensionPointer[] = "/extensions/0";
 // A shorter loss of the quorum shows no refusal (refusal.cpp): 1 s to notice it, 0.5 s to refuse.

@@ -20,7 +20,6 @@ namespace roulette::chaos::cluster {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr const char* kFormat = "roulette-key-wanted";
 constexpr int kVersion = 1;

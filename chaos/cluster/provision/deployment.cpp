@@ -5,13 +5,13 @@
 #include <set>
 #include <vector>
 
-#include <nlohmann/json.hpp>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
 #include "chaos/cluster/provision/deployed_key.h"
 #include "chaos/cluster/provision/share_seal.h"
 #include "chaos/cluster/target/cluster_folder.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/group_file.h"
 #include "common/runtime/http_url.h"
@@ -20,7 +20,6 @@ namespace roulette::chaos::cluster {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr std::size_t kMaxFileBytes = 4 << 20;
 constexpr char kRpcUser[] = "roulette";

@@ -8,20 +8,18 @@
 #include <filesystem>
 #include <map>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/own_files.h"
 #include "chaos/cluster/provision/deployment.h"
 #include "chaos/cluster/target/cluster_folder.h"
 #include "chaos/experiment/document_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::cluster {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr std::size_t kMostSecretFileBytes = 512 << 10;  // a whole Secret may have 1 MiB
 constexpr char kAgentNamespaceSuffix[] = "-agent";

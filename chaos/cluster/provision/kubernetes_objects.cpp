@@ -8,15 +8,12 @@
 #include <algorithm>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/provision/deployment.h"
 #include "common/base/base64.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
-
-using nlohmann::json;
 
 constexpr char kAppLabel[] = "app.kubernetes.io/name";
 constexpr char kAppName[] = "quorum-roulette";

@@ -9,9 +9,8 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/cluster/target/cluster_files.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 
@@ -48,10 +47,10 @@ struct RoleQuorum {
 [[nodiscard]] std::vector<RoleQuorum> role_quorums(const ClusterPlan& plan);
 
 // Lists of objects without secrets, by file name. The names sort in the order of creation.
-[[nodiscard]] std::map<std::string, nlohmann::json> manifests_of(const KubernetesCluster& cluster);
+[[nodiscard]] std::map<std::string, json> manifests_of(const KubernetesCluster& cluster);
 
 // `files`: the content of the process's folder, by file name.
-[[nodiscard]] nlohmann::json secret_of(const KubernetesCluster& cluster, const ProcessName& name,
-                                       const std::map<std::string, Bytes>& files);
+[[nodiscard]] json secret_of(const KubernetesCluster& cluster, const ProcessName& name,
+                             const std::map<std::string, Bytes>& files);
 
 }  // namespace roulette::chaos::cluster

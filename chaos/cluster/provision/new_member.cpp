@@ -10,7 +10,6 @@ namespace roulette::chaos::cluster {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 std::string local(std::uint16_t port) {
   return "127.0.0.1:" + std::to_string(port);

@@ -8,10 +8,9 @@
 #include <cstdint>
 #include <filesystem>
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/ids.h"
 #include "common/base/result.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 
@@ -23,7 +22,6 @@ struct NewMember {
 };
 // `like`: of another signer of the cluster, or of the one whose number it takes. Preflight: this
 // cluster has no authority's key left.
-[[nodiscard]] Result<nlohmann::json> make_member(const NewMember& member,
-                                                 const nlohmann::json& like);
+[[nodiscard]] Result<json> make_member(const NewMember& member, const json& like);
 
 }  // namespace roulette::chaos::cluster

@@ -33,7 +33,6 @@ namespace roulette::chaos::cluster {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 std::string signer_name(std::uint16_t i) {
   return ProcessName{Role::Signer, i}.text();

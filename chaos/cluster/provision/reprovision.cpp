@@ -12,8 +12,6 @@
 #include <map>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/program_answer.h"
 #include "chaos/cluster/provision/share_seal.h"
 #include "chaos/cluster/target/cluster_folder.h"
@@ -21,6 +19,7 @@
 #include "common/crypto/hash.h"
 #include "common/crypto/schemes.h"
 #include "common/crypto/sealed_share.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/folder_lock.h"
 #include "common/runtime/group_file.h"
@@ -29,7 +28,6 @@ namespace roulette::chaos::cluster {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 Result<std::string> digest_of(const fs::path& file) {
   const auto bytes = runtime::read_whole_file(file, kMostConfigBytes);

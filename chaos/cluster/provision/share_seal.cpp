@@ -7,7 +7,7 @@
 namespace roulette::chaos::cluster {
 namespace {
 
-Result<Secret<32>> read_share_key(const nlohmann::json& config) {
+Result<Secret<32>> read_share_key(const json& config) {
   const std::string file = config.value("share_key", "");
   if (file.empty())
     return Error{ErrorKind::Usage, "the share is sealed with a key file: share_key is missing"};
@@ -20,7 +20,7 @@ Result<Secret<32>> read_share_key(const nlohmann::json& config) {
 
 }  // namespace
 
-crypto::ShareProtection seal_of(const nlohmann::json& config) {
+crypto::ShareProtection seal_of(const json& config) {
   for (const char* key : {"share", "host_key"}) {
     const std::string file = config.value(key, "");
     // A host key of another size is not sealed, and must not be read here.
@@ -35,7 +35,7 @@ crypto::ShareProtection seal_of(const nlohmann::json& config) {
                                       : crypto::ShareProtection::Passphrase;
 }
 
-Result<Secret<32>> open_dealt_share(const nlohmann::json& config, const crypto::ShareLabel& label,
+Result<Secret<32>> open_dealt_share(const json& config, const crypto::ShareLabel& label,
                                     const runtime::Passphrase* passphrase) {
   const auto sealed =
       runtime::read_whole_file(config.value("share", ""), crypto::kSealedShareSize + 1);
@@ -51,7 +51,7 @@ Result<Secret<32>> open_dealt_share(const nlohmann::json& config, const crypto::
   return crypto::unseal_with_key_file(*sealed, label, *key);
 }
 
-Result<Bytes> seal_dealt_share(const nlohmann::json& config, const Secret<32>& share,
+Result<Bytes> seal_dealt_share(const json& config, const Secret<32>& share,
                                const crypto::ShareLabel& label,
                                const runtime::Passphrase* passphrase, EntropySource& entropy) {
   if (passphrase != nullptr)

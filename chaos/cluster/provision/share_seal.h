@@ -8,23 +8,22 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/entropy.h"
 #include "common/base/result.h"
 #include "common/crypto/sealed_share.h"
+#include "common/json/json.h"
 #include "common/runtime/passphrase.h"
 
 namespace roulette::chaos::cluster {
 
 // What seals the share. If that is lost: what seals the host key, else what `config` names.
-[[nodiscard]] crypto::ShareProtection seal_of(const nlohmann::json& config);
+[[nodiscard]] crypto::ShareProtection seal_of(const json& config);
 
 // With `passphrase`; if that is null, with the key file of `config`.
-[[nodiscard]] Result<Secret<32>> open_dealt_share(const nlohmann::json& config,
+[[nodiscard]] Result<Secret<32>> open_dealt_share(const json& config,
                                                   const crypto::ShareLabel& label,
                                                   const runtime::Passphrase* passphrase);
-[[nodiscard]] Result<Bytes> seal_dealt_share(const nlohmann::json& config, const Secret<32>& share,
+[[nodiscard]] Result<Bytes> seal_dealt_share(const json& config, const Secret<32>& share,
                                              const crypto::ShareLabel& label,
                                              const runtime::Passphrase* passphrase,
                                              EntropySource& entropy);

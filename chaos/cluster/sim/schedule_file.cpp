@@ -5,12 +5,12 @@
 
 #include <set>
 
-#include <nlohmann/json.hpp>
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster::sim {
 namespace {
 
-using json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 constexpr const char* kFault = "fault ";
 
@@ -23,12 +23,12 @@ bool one_line(const std::string& text) {
   return !text.empty() && text.find_first_of("\n#") == std::string::npos;
 }
 
-Result<ScheduleFile> from_json(const json& from, const std::string& name) {
+Result<ScheduleFile> from_json(const Json& from, const std::string& name) {
   ScheduleFile file;
   if (!from.is_object() || from.value("format", "") != kScheduleFormat) {
     return refused(name, std::string("not a ") + kScheduleFormat + " file");
   }
-  const json version = from.value("version", json());
+  const Json version = from.value("version", Json());
   if (version != kScheduleVersion) {
     return refused(name, "version " + version.dump() + " of " + kScheduleFormat +
                              "; this tool reads version " + std::to_string(kScheduleVersion));
@@ -52,7 +52,7 @@ Result<ScheduleFile> from_json(const json& from, const std::string& name) {
     if (!taken) return taken.error();
   }
   std::size_t number = 0;
-  for (const json& fault : from.at("faults")) {
+  for (const Json& fault : from.at("faults")) {
     const std::string line = kFault + fault.get<std::string>();
     const std::string place = "faults[" + std::to_string(number++) + "]";
     if (const auto taken = take(place, line); !taken) return taken.error();
@@ -72,8 +72,8 @@ Result<ScheduleFile> from_json(const json& from, const std::string& name) {
 }  // namespace
 
 std::string encode_schedule_file(const ScheduleFile& file) {
-  json options = json::object();
-  json faults = json::array();
+  Json options = Json::object();
+  Json faults = Json::array();
   const std::string text = to_text(file.schedule);
   for (std::size_t at = 0; at < text.size();) {
     const std::string line = text.substr(at, text.find('\n', at) - at);
@@ -84,7 +84,7 @@ std::string encode_schedule_file(const ScheduleFile& file) {
       options[line.substr(0, space)] = line.substr(space + 1);
     }
   }
-  return json{{"format", kScheduleFormat},
+  return Json{{"format", kScheduleFormat},
               {"version", kScheduleVersion},
               {"scheme", file.scheme},
               {"options", std::move(options)},
@@ -97,8 +97,8 @@ std::string encode_schedule_file(const ScheduleFile& file) {
 
 Result<ScheduleFile> decode_schedule_file(const std::string& text, const std::string& name) {
   try {
-    return from_json(json::parse(text), name);
-  } catch (const json::exception& error) {
+    return from_json(Json::parse(text), name);
+  } catch (const Json::exception& error) {
     return refused(name, error.what());
   }
 }

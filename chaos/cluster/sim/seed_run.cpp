@@ -3,10 +3,9 @@
 // Invariant: decode_record(encode_record(r)) is r.
 #include "chaos/cluster/sim/seed_run.h"
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/sim/required_probes.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster::sim {
 
@@ -41,11 +40,11 @@ SeedRecord record_of(const Schedule& schedule, const Outcome& outcome) {
 }
 
 std::string encode_record(const SeedRecord& record) {
-  nlohmann::json violations = nlohmann::json::array();
+  json violations = json::array();
   for (const Violation& violation : record.violations) {
     violations.push_back({violation.id, violation.text});
   }
-  return json_line(nlohmann::json{{"seed", record.seed},
+  return json_line(json{{"seed", record.seed},
                                   {"withdrawals", record.withdrawals},
                                   {"faults", record.faults_fired},
                                   {"events", record.events},
@@ -57,7 +56,7 @@ std::string encode_record(const SeedRecord& record) {
 
 Result<SeedRecord> decode_record(const std::string& text) {
   try {
-    const nlohmann::json from = nlohmann::json::parse(text);
+    const json from = json::parse(text);
     SeedRecord record;
     record.seed = from.at("seed").get<std::uint64_t>();
     record.withdrawals = from.at("withdrawals").get<std::uint64_t>();
@@ -66,12 +65,12 @@ Result<SeedRecord> decode_record(const std::string& text) {
     record.trace_hash = from.at("hash").get<std::uint64_t>();
     record.unseed = from.at("unseed").get<std::uint64_t>();
     record.probes = from.at("probes").get<std::map<std::string, std::uint64_t>>();
-    for (const nlohmann::json& violation : from.at("violations")) {
+    for (const json& violation : from.at("violations")) {
       record.violations.push_back(
           {violation.at(0).get<std::string>(), violation.at(1).get<std::string>()});
     }
     return record;
-  } catch (const nlohmann::json::exception& error) {
+  } catch (const json::exception& error) {
     return Error{ErrorKind::Corrupt, std::string("a seed's record: ") + error.what()};
   }
 }

@@ -11,20 +11,18 @@
 #include <iostream>
 #include <sstream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/stats/quantile.h"
 #include "chaos/cluster/sim/mutant_hunt.h"
 #include "chaos/cluster/sweep/shrunk.h"
 #include "common/base/strings.h"
 #include "common/base/whole_number.h"
+#include "common/json/json.h"
 #include "common/runtime/clock.h"
 
 namespace roulette::chaos::cluster {
 namespace {
 
 using mutants::Mutant;
-using nlohmann::json;
 using runtime::monotonic_s;
 namespace fs = std::filesystem;
 

@@ -13,11 +13,10 @@
 #include <filesystem>
 #include <iostream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/judge/history.h"
 #include "chaos/engine/strategy/one_run.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/planted_bug.h"
 
@@ -25,7 +24,6 @@ namespace roulette::chaos::cluster {
 namespace {
 
 using mutants::Mutant;
-using nlohmann::json;
 using runtime::monotonic_s;
 namespace fs = std::filesystem;
 

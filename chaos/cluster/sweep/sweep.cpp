@@ -13,19 +13,18 @@
 #include <set>
 
 #include <unistd.h>
-#include <nlohmann/json.hpp>
 
 #include "chaos/cluster/sim/ceremony_world.h"
 #include "chaos/cluster/sim/seed_run.h"
 #include "chaos/cluster/sweep/shrunk.h"
 #include "chaos/engine/strategy/progress.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 #include "common/runtime/clock.h"
 
 namespace roulette::chaos::cluster {
 namespace {
 
-using nlohmann::json;
 using runtime::monotonic_s;
 
 constexpr std::size_t kShownViolations = 10;

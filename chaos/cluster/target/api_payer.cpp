@@ -3,17 +3,14 @@
 
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/record/payment_lines.h"
 #include "common/base/assert.h"
 #include "common/base/json_text.h"
 #include "common/bitcoin/address.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::size_t kConnectionsPerCoordinator = 96;
 

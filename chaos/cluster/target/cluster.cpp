@@ -8,8 +8,6 @@
 #include <fstream>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/software.h"
 #include "chaos/base/regtest/node.h"
 #include "chaos/cluster/plan/cluster_shape.h"
@@ -26,6 +24,7 @@
 #include "chaos/record/event_lines.h"
 #include "common/base/strings.h"
 #include "common/etcd/client.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/process.h"
 #include "common/runtime/sqlite.h"
@@ -36,7 +35,6 @@ namespace roulette::chaos::cluster {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr Duration kProbeInterval = milliseconds(20);
 constexpr Duration kProbeDeadline = milliseconds(500);
@@ -697,7 +695,7 @@ std::int64_t Cluster::token_calls(ProcessName signer, const std::string& answer,
   std::ifstream record(token_control(files_, signer).string() + ".faults");
   std::int64_t calls = 0;
   for (std::string line; std::getline(record, line);) {
-    const auto call = nlohmann::json::parse(line, nullptr, false);
+    const auto call = json::parse(line, nullptr, false);
     const std::int64_t at = call.is_object() ? call.value("t_us", std::int64_t{-1}) : -1;
     if (at < from.us || at > to.us) continue;
     calls += call.value("answer", "") == answer ? 1 : 0;

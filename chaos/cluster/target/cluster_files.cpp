@@ -1,8 +1,6 @@
 // Writing a cluster's files: see cluster_files.h.
 #include "chaos/cluster/target/cluster_files.h"
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/target/ceremony.h"
 #include "chaos/cluster/target/cluster_folder.h"
 #include "chaos/cluster/target/export.h"
@@ -12,6 +10,7 @@
 #include "common/bitcoin/transaction.h"
 #include "common/crypto/schemes.h"
 #include "common/crypto/sealed_share.h"
+#include "common/json/json.h"
 #include "common/runtime/certificates.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/group_file.h"
@@ -23,7 +22,6 @@ namespace roulette::chaos::cluster {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr std::uint32_t kShareEpoch = 1;
 constexpr std::int64_t kFeeRateSatPerVb = 10;
@@ -513,7 +511,7 @@ class Maker {
     if (!made) return Error{ErrorKind::Preflight, made.error().message};
     const auto bytes = runtime::read_whole_file(told, 4096);
     if (!bytes) return bytes.error();
-    const json read = json::parse(bytes->begin(), bytes->end(), nullptr, false);
+    const json read = json::parse(*bytes, nullptr, false);
     const auto key =
         read.is_object() ? array_from_hex<33>(read.value(member, "")) : std::nullopt;
     if (!key) return Error{ErrorKind::Internal, told.string() + ": contains no public key"};

@@ -6,7 +6,6 @@
 namespace roulette::chaos::cluster {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 fs::path work_of(const std::string& run_dir) {
   std::error_code failed;
@@ -31,7 +30,7 @@ bool has_joined(const fs::path& folder) {
 Result<json> read_json(const fs::path& file) {
   const auto bytes = runtime::read_whole_file(file, kMostConfigBytes);
   if (!bytes) return Error{ErrorKind::Preflight, file.string() + ": " + bytes.error().message};
-  json value = json::parse(bytes->begin(), bytes->end(), nullptr, false);
+  json value = json::parse(*bytes, nullptr, false);
   if (!value.is_object()) return Error{ErrorKind::Corrupt, file.string() + ": not a JSON object"};
   return value;
 }

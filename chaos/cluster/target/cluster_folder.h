@@ -10,9 +10,8 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/result.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 
@@ -30,10 +29,10 @@ inline constexpr std::size_t kMostConfigBytes = 1 << 20;
 [[nodiscard]] bool has_joined(const std::filesystem::path& folder);
 
 // Preflight: it is not there; Corrupt: no JSON object.
-[[nodiscard]] Result<nlohmann::json> read_json(const std::filesystem::path& file);
-[[nodiscard]] Status write_json(const std::filesystem::path& file, const nlohmann::json& value);
+[[nodiscard]] Result<json> read_json(const std::filesystem::path& file);
+[[nodiscard]] Status write_json(const std::filesystem::path& file, const json& value);
 
 // Each line one value: what several commands said, as one array.
-[[nodiscard]] nlohmann::json parsed_lines(const std::vector<std::string>& lines);
+[[nodiscard]] json parsed_lines(const std::vector<std::string>& lines);
 
 }  // namespace roulette::chaos::cluster

@@ -5,18 +5,16 @@
 #include <thread>
 
 #include <sys/utsname.h>
-#include <nlohmann/json.hpp>
 
 #include "chaos/base/files/sync_time.h"
 #include "chaos/base/process/outside_program.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/planted_bug.h"
 
 namespace roulette::chaos::cluster {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::size_t kMaxProgramBytes = 256u << 20;
 

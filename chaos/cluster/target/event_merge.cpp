@@ -4,8 +4,9 @@
 #include <algorithm>
 #include <fstream>
 #include <list>
+#include <tuple>
 
-#include <nlohmann/json.hpp>
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
@@ -20,7 +21,7 @@ struct LogCursor {
   Status advance() {
     while (std::getline(file, event)) {
       ++line;
-      const auto parsed = nlohmann::json::parse(event, nullptr, false);
+      const auto parsed = json::parse(event, nullptr, false);
       if (!parsed.is_object()) return damaged(":" + std::to_string(line) + ": not a JSON object");
       if (parsed.contains("format")) continue;
       if (parsed.value("process", "") != source.process)

@@ -5,17 +5,15 @@
 #include <fstream>
 #include <future>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/program_answer.h"
 #include "chaos/cluster/target/event_merge.h"
 #include "common/bitcoin/address.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr Duration kExportCallLimit = seconds(10);
 

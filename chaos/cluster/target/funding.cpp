@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/secret.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/chain_facts.h"
@@ -12,11 +10,10 @@
 #include "common/bitcoin/transaction.h"
 #include "common/crypto/schnorr.h"
 #include "common/crypto/taproot.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
-
-using nlohmann::json;
 
 constexpr Duration kCallLimit = seconds(30);
 constexpr std::size_t kOutputsPerTransaction =

@@ -36,7 +36,7 @@ Status write_guest_share(const fs::path& secrets, const ProcessName& name,
                                      as_bytes(to_hex(share.span()) + "\n"), 0600);
 }
 
-void make_guest_config(nlohmann::json& settings, const fs::path& secrets, const ProcessName& name) {
+void make_guest_config(json& settings, const fs::path& secrets, const ProcessName& name) {
   settings["format"] = "roulette-own-signer";
   settings["version"] = 1;
   settings["share"] = guest_share_file(secrets, name).string();

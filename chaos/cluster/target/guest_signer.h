@@ -9,13 +9,12 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/plan/cluster_plan.h"
 #include "chaos/cluster/target/cluster.h"
 #include "common/base/ids.h"
 #include "common/base/result.h"
 #include "common/base/secret.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 
@@ -32,7 +31,7 @@ namespace roulette::chaos::cluster {
                                        const ProcessName& name, const Secret<32>& share);
 
 // Adds to a signer's settings what a configuration for somebody else's has besides.
-void make_guest_config(nlohmann::json& settings, const std::filesystem::path& secrets,
+void make_guest_config(json& settings, const std::filesystem::path& secrets,
                        const ProcessName& name);
 
 // `COMMAND [word] --config FILE`.

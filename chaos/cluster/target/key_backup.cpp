@@ -3,17 +3,15 @@
 
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/program_answer.h"
 #include "chaos/cluster/target/cluster_folder.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::cluster {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr std::size_t kMostBytes = 64 * 1024;
 constexpr char kHostKey[] = "host-key";

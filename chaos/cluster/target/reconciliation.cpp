@@ -3,12 +3,10 @@
 
 #include <cmath>
 
-#include <nlohmann/json.hpp>
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
-
-using nlohmann::json;
 
 constexpr Duration kEvery = seconds(3);
 constexpr Duration kBooksDeadline = seconds(2);

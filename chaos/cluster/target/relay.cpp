@@ -15,10 +15,10 @@
 
 #include <sys/eventfd.h>
 #include <sys/socket.h>
-#include <nlohmann/json.hpp>
 
 #include "chaos/cluster/target/connection_source.h"
 #include "chaos/cluster/target/relay_link.h"
+#include "common/json/json.h"
 #include "common/runtime/clock.h"
 
 namespace roulette::chaos::cluster {
@@ -248,15 +248,15 @@ bool Relay::is_cut_off(const std::string& name) const {
   });
 }
 
-nlohmann::json Relay::environment() const {
+json Relay::environment() const {
   if (state_->sites.members.empty()) return nullptr;
   const std::lock_guard lock(state_->mutex);
-  nlohmann::json round_trips = nlohmann::json::array();
+  json round_trips = json::array();
   for (const auto& [pair, ms] : state_->sites.round_trips_ms) {
     const RelayTally& out = state_->between_sites[pair];
     const RelayTally& back = state_->between_sites[{pair.second, pair.first}];
     round_trips.push_back(
-        {{"between", nlohmann::json::array({pair.first, pair.second})},
+        {{"between", json::array({pair.first, pair.second})},
          {"ms", ms},
          {"least_us", out.least && back.least ? (*out.least + *back.least).us : 0},
          {"chunks", out.count + back.count}});

@@ -11,11 +11,11 @@
 #include <string>
 
 #include <sys/types.h>
-#include <nlohmann/json_fwd.hpp>
 
 #include "chaos/experiment/site_plan.h"
 #include "chaos/fault/network_control.h"
 #include "common/base/result.h"
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::cluster {
@@ -43,7 +43,7 @@ class Relay final : public fault::NetworkControl {
   std::function<void()> on_healed;
 
   // `sites` of environment.json, as measured so far; null without sites.
-  [[nodiscard]] nlohmann::json environment() const;
+  [[nodiscard]] json environment() const;
 
  private:
   struct State;

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <tuple>
 
 #include "common/etcd/client.h"
 #include "common/etcd/remedies.h"

@@ -3,11 +3,10 @@
 
 #include <filesystem>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/cluster/target/guest_signer.h"
 #include "chaos/cluster/target/remote_etcd.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::cluster {
@@ -92,7 +91,7 @@ Status ClusterSession::serve_metrics() {
       }});
   const auto port = metrics_server_->listen("127.0.0.1", 0);
   if (!port) return port.error();
-  nlohmann::json targets = nlohmann::json::array();
+  json targets = json::array();
   const auto add = [&](ProcessName name, const Endpoint& at) {
     targets.push_back({{"targets", {at.host + ":" + std::to_string(at.port)}},
                        {"labels", {{"instance", name.text()}, {"role", role_name(name.role)}}}});

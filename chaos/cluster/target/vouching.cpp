@@ -7,21 +7,19 @@
 #include <memory>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cluster/target/cluster_folder.h"
 #include "chaos/cluster/target/own_command.h"
 #include "chaos/cluster/target/run_identity.h"
 #include "common/crypto/hash.h"
 #include "common/crypto/records_tag.h"
 #include "common/crypto/scheme.h"
+#include "common/json/json.h"
 #include "common/runtime/group_file.h"
 
 namespace roulette::chaos::cluster {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr int kAnswerMs = 20'000;
 constexpr std::size_t kMostAnswerBytes = 4096;

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include <arpa/inet.h>
-#include <nlohmann/json.hpp>
 
 #include "chaos/base/files/record_file.h"
 #include "chaos/cluster/judge/broadcast_outcome.h"
@@ -16,13 +15,13 @@
 #include "chaos/record/tolerant_reader.h"
 #include "common/base/strings.h"
 #include "common/base/whole_number.h"
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_client.h"
 
 namespace roulette::chaos::cluster::otlp {
 namespace {
 
-using nlohmann::json;
 namespace fs = std::filesystem;
 
 constexpr std::size_t kTracesPerPost = 50;

@@ -4,17 +4,16 @@
 #include <cmath>
 #include <functional>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/stats/quantile.h"
 #include "chaos/engine/comparison/comparison.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::engine {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 using Value = std::optional<double>;
 
 // One number of one run. How repeats become one number of the variant stands beside it.

@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <filesystem>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/schedule.h"
@@ -13,10 +11,9 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::engine {
-
-using nlohmann::json;
 
 namespace {
 

@@ -4,19 +4,17 @@
 #include <algorithm>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/subject_plan.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::engine::escalation {
 namespace {
 
 using experiment::Experiment;
-using nlohmann::json;
 
 constexpr char kExtension[] = "/extensions/0";
 

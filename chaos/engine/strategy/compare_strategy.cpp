@@ -5,8 +5,6 @@
 #include <filesystem>
 #include <iostream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/engine/comparison/compare.h"
 #include "chaos/engine/comparison/comparison.h"
 #include "chaos/engine/comparison/system_variants.h"
@@ -18,6 +16,7 @@
 #include "chaos/experiment/outline.h"
 #include "chaos/judge/record_reader.h"
 #include "common/base/bytes.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::engine {
 namespace {
@@ -136,9 +135,9 @@ class Compare final : public Strategy {
 
   void note_machine(const std::string& run_dir) {
     if (!out_.machine_json.empty()) return;
-    const nlohmann::json all =
+    const json all =
         judge::read_document(run_dir + "/environment.json", "roulette-environment");
-    nlohmann::json machine = nlohmann::json::object();
+    json machine = json::object();
     for (const char* key : {"kernel", "machine", "cores", "fdatasync_p50_us"})
       if (all.is_object() && all.contains(key)) machine[key] = all[key];
     out_.machine_json = machine.dump();

@@ -13,8 +13,6 @@
 
 #include <unistd.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/engine/kpi_watch.h"
@@ -31,6 +29,7 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/targets/system/readiness.h"
 #include "common/base/utf8.h"
+#include "common/json/json.h"
 #include "common/runtime/environment.h"
 
 namespace roulette::chaos::engine {
@@ -153,8 +152,7 @@ Status check_governance(const experiment::Experiment& experiment, const RunOptio
   const evidence::govern::Reading log = evidence::govern::read_log(*text);
   const std::optional<std::string> lever = evidence::govern::lever_says(*folder);
   const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), log.state.last_at());
-  const nlohmann::json facts =
-      evidence::govern::run_facts(experiment, experiment::draw_schedule(experiment));
+  const json facts = evidence::govern::run_facts(experiment, experiment::draw_schedule(experiment));
   std::string why = evidence::govern::run_defect(log.state, facts, now);
   if (!log.findings.empty()) why = log.findings.front();
   if (lever) why = "the lever is engaged: " + *lever;

@@ -10,8 +10,6 @@
 #include <map>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/attestation/operator_key.h"
 #include "chaos/engine/escalation/objectives.h"
 #include "chaos/engine/strategy/dry_run.h"
@@ -22,6 +20,7 @@
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/experiment/request_checks.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::engine {
@@ -182,16 +181,15 @@ class Escalation final : public Strategy {
   int end(int code, const std::string& words) {
     std::cerr << "\n" << stairs_.group << ": " << words << std::endl;
     if (!options_.json) return code;
-    nlohmann::ordered_json steps = nlohmann::ordered_json::array();
+    ordered_json steps = ordered_json::array();
     for (const Disturbance& step : stairs_.steps) steps.push_back(describe(step));
     const auto point = search_.breaking_point();
-    const nlohmann::ordered_json out = {
+    const ordered_json out = {
         {"format", "roulette-escalation"},
         {"version", 1},
         {"struck", stairs_.group},
         {"result", words},
-        {"breaking_point",
-         point ? nlohmann::ordered_json(describe(stairs_.steps[*point])) : nullptr},
+        {"breaking_point", point ? ordered_json(describe(stairs_.steps[*point])) : nullptr},
         {"confirmed", search_.confirmed()},
         {"held_to_the_end_of_the_budget", search_.reached_top()},
         {"steps", std::move(steps)},
@@ -206,7 +204,7 @@ class Escalation final : public Strategy {
   StepSearch search_;
   std::set<Level> open_;
   std::map<Level, std::string> held_;  // the last run of a level that held
-  nlohmann::ordered_json trials_ = nlohmann::ordered_json::array();
+  ordered_json trials_ = ordered_json::array();
   std::uint64_t runs_ = 0;
   StepSearch::Trial trial_;             // the current one
   std::uint32_t tries_ = 0;             // runs of it so far

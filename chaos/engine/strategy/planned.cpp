@@ -19,8 +19,6 @@
 
 namespace roulette::chaos::engine {
 
-using nlohmann::json;
-
 namespace {
 
 namespace fs = std::filesystem;

@@ -10,10 +10,9 @@
 #include <optional>
 #include <string>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/engine/escalation/disturbance.h"
 #include "chaos/experiment/experiment.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::engine {
 
@@ -28,12 +27,11 @@ enum class PlanKind : std::uint8_t { Run, Search, Exploration };
                                                          const escalation::Disturbance& step);
 
 // The facts of a plan but for its time window; the text is kept in `folder`.
-[[nodiscard]] Result<nlohmann::json> planned(const std::filesystem::path& folder,
-                                             const experiment::Experiment& experiment,
-                                             PlanKind kind);
+[[nodiscard]] Result<json> planned(const std::filesystem::path& folder,
+                                   const experiment::Experiment& experiment, PlanKind kind);
 // What such a plan injects, in words.
 [[nodiscard]] Result<std::string> checked_plan(const std::filesystem::path& folder,
-                                               const nlohmann::json& plan);
+                                               const json& plan);
 
 // The longest `workload.duration_s` that the next run of this file's exploration may have; 0 if the
 // approved minutes are used up. Nothing if no governance applies. Preflight, with the reason, if no

@@ -5,22 +5,19 @@
 #include <cinttypes>
 #include <fstream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/attestation/operator_key.h"
 #include "common/base/strings.h"
 #include "common/base/whole_number.h"
 #include "common/crypto/hash.h"
+#include "common/json/members.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::evidence::canary {
 
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(SegmentLink, chain, segment, previous, started, ended, seed, run,
-                                   result, reason, alarms, bundle, pruned_through)
+ROULETTE_JSON_MEMBERS(SegmentLink, chain, segment, previous, started, ended, seed, run, result,
+                      reason, alarms, bundle, pruned_through)
 
 namespace {
-
-using nlohmann::json;
 
 constexpr char kLinkType[] = "urn:quorum-roulette:segment:1";
 

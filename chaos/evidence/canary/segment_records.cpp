@@ -3,10 +3,9 @@
 
 #include <sys/stat.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/record/event_lines.h"
 #include "chaos/record/tolerant_reader.h"
+#include "common/json/json.h"
 #include "common/runtime/folder_lock.h"
 
 namespace roulette::chaos::evidence::canary {
@@ -14,7 +13,7 @@ namespace {
 
 constexpr std::size_t kMaxVerdictBytes = 64 << 20;
 
-SegmentVerdict summary_of(const nlohmann::json& verdict, const nlohmann::json& journal) {
+SegmentVerdict summary_of(const json& verdict, const json& journal) {
   SegmentVerdict out;
   out.verdict = verdict.at("verdict");
   if (!verdict.at("reasons").empty()) out.reason = verdict.at("reasons").at(0);
@@ -74,8 +73,8 @@ Result<SegmentVerdict> SegmentRecords::verdict() const {
   const auto journal = read_text(run() / "journal.json", kMaxVerdictBytes);
   if (!journal) return journal.error();
   try {
-    return summary_of(nlohmann::json::parse(*verdict), nlohmann::json::parse(*journal));
-  } catch (const nlohmann::json::exception& wrong) {
+    return summary_of(json::parse(*verdict), json::parse(*journal));
+  } catch (const json::exception& wrong) {
     return Error{ErrorKind::Corrupt, std::string("the verdict is damaged: ") + wrong.what()};
   }
 }

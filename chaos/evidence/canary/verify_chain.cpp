@@ -4,11 +4,10 @@
 #include <algorithm>
 #include <iostream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/exit_code.h"
 #include "chaos/base/text/terminal_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::canary {
 namespace {
@@ -43,21 +42,21 @@ class ChainCheck {
   }
 
   void print_json() const {
-    const nlohmann::json out{{"consistent", exit_code() == kExitPass},
-                             {"chain", last_.chain},
-                             {"head", last_.digest},
-                             {"head_pinned", has_head_},
-                             {"signer", signer_},
-                             {"pinned", !signer_.empty() && signer_ == request_.trusted},
-                             {"segments", last_.segment},
-                             {"results", results_},
-                             {"not_passed", not_passed_},
-                             {"changes", changes_},
-                             {"pruned", pruned_},
-                             {"longest_pause_s", longest_pause_s_},
-                             {"unchecked", unchecked_},
-                             {"findings", findings_}};
-    std::cout << out.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) << "\n";
+    const json out{{"consistent", exit_code() == kExitPass},
+                   {"chain", last_.chain},
+                   {"head", last_.digest},
+                   {"head_pinned", has_head_},
+                   {"signer", signer_},
+                   {"pinned", !signer_.empty() && signer_ == request_.trusted},
+                   {"segments", last_.segment},
+                   {"results", results_},
+                   {"not_passed", not_passed_},
+                   {"changes", changes_},
+                   {"pruned", pruned_},
+                   {"longest_pause_s", longest_pause_s_},
+                   {"unchecked", unchecked_},
+                   {"findings", findings_}};
+    std::cout << out.dump(2, ' ', false, json::error_handler_t::replace) << "\n";
   }
 
   void print_text() const {

@@ -6,21 +6,19 @@
 #include <optional>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/evidence/exploration/contents.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/explore/doubts.h"
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/record/interruption.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
 namespace {
 
 using explore::Cell;
 using explore::Exploration;
-using nlohmann::json;
 using record::CellStatus;
 using Sentences = std::vector<std::string>;
 

@@ -3,8 +3,6 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/evidence/exploration/claims.h"
 #include "chaos/evidence/exploration/contents.h"
@@ -14,6 +12,7 @@
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/stated_verdict.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence {
 namespace {
@@ -26,11 +25,11 @@ constexpr std::int64_t kLastWordingOfVersion1 = 4;
 // Whether the run has something that no program with version 1 of explore.json wrote.
 bool is_newer_than_version_1(const RunFiles& run) {
   return judge::stated_wording(run.text("verdict.json")) > kLastWordingOfVersion1 ||
-         parse_shallow<nlohmann::json>(run.text("environment.json")).contains("software");
+         parse_shallow<json>(run.text("environment.json")).contains("software");
 }
 
 std::uint64_t version_of(std::string_view exploration) {
-  const auto read = parse_shallow<nlohmann::json>(exploration);
+  const auto read = parse_shallow<json>(exploration);
   const bool stated = read.contains("version") && read["version"].is_number_unsigned();
   return stated ? read["version"].get<std::uint64_t>() : 0;
 }

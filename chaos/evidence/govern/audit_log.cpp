@@ -26,7 +26,6 @@ namespace roulette::chaos::evidence::govern {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr auto kLockTimeout = std::chrono::seconds(5);  // others hold it for a write and a sync
 // The live page's server has one thread, which must stay free for its lever.

@@ -20,12 +20,11 @@
 #include <string_view>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/evidence/govern/actor.h"
 #include "chaos/evidence/govern/governance_state.h"
 #include "common/base/result.h"
 #include "common/crypto/ed25519.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::govern {
 
@@ -56,8 +55,8 @@ struct Written {
   GovernanceState state;
 };
 // The facts of an act, given what the log says now. An error of it is the act's refusal.
-using MakeFacts = std::function<Result<nlohmann::json>(const GovernanceState& state)>;
-[[nodiscard]] MakeFacts fixed_facts(nlohmann::json facts);  // that do not depend on the log
+using MakeFacts = std::function<Result<json>(const GovernanceState& state)>;
+[[nodiscard]] MakeFacts fixed_facts(json facts);  // that do not depend on the log
 // Preflight, with why, when the rules do not allow it, the log is damaged or cannot be written.
 // `then`: the act itself, where nobody else may write before it is done.
 [[nodiscard]] Result<Written> write_entry(const Actor& actor, std::string_view act,
@@ -82,7 +81,6 @@ using MakeFacts = std::function<Result<nlohmann::json>(const GovernanceState& st
 [[nodiscard]] Status create_log(const Actor& actor, const People& people);
 
 // As the log would write it. For those who make one by hand.
-[[nodiscard]] Result<std::string> entry_line(const nlohmann::json& entry,
-                                             const crypto::Ed25519Key& key);
+[[nodiscard]] Result<std::string> entry_line(const json& entry, const crypto::Ed25519Key& key);
 
 }  // namespace roulette::chaos::evidence::govern

@@ -9,8 +9,6 @@
 namespace roulette::chaos::evidence::govern {
 namespace {
 
-using nlohmann::json;
-
 std::string in_log(const std::string& what) {
   return std::string(kLogFile) + ": " + what;
 }

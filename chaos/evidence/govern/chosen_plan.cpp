@@ -5,8 +5,6 @@
 
 namespace roulette::chaos::evidence::govern {
 
-using nlohmann::json;
-
 std::uint64_t choose_plan(const GovernanceState& state, const json& deed, std::int64_t at) {
   std::uint64_t named = 0;
   for (auto plan = state.plans().rbegin(); plan != state.plans().rend(); ++plan) {

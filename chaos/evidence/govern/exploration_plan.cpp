@@ -7,15 +7,12 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/evidence/govern/search_plan.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::govern {
 namespace {
-
-using nlohmann::json;
 
 // A footprint's name of each upper bound of the load, and its key in an experiment file.
 constexpr std::array<std::pair<const char*, const char*>, 4> kLoadBounds{

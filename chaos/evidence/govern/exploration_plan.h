@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <string>
 
-#include <nlohmann/json_fwd.hpp>
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::govern {
 
@@ -17,17 +17,17 @@ inline constexpr char kFootprint[] = "footprint";  // of the facts of a run that
 inline constexpr std::uint32_t kMostExploredMinutes = 10'080;  // a week
 
 // Whether the facts of a plan with `explore` have the form that the functions below need.
-[[nodiscard]] bool is_valid_exploration(const nlohmann::json& plan);
+[[nodiscard]] bool is_valid_exploration(const json& plan);
 
 // Whether the plan is an exploration of the file from which this run was derived.
-[[nodiscard]] bool explores_file_of(const nlohmann::json& plan, const nlohmann::json& run);
+[[nodiscard]] bool explores_file_of(const json& plan, const json& run);
 
 // Why the valid plan does not allow this run, as the rest of a sentence that begins "plan 4";
 // empty if it does.
-[[nodiscard]] std::string exploration_defect(const nlohmann::json& plan, const nlohmann::json& run,
+[[nodiscard]] std::string exploration_defect(const json& plan, const json& run,
                                              std::uint64_t remaining_s);
 
 // The kinds of fault, their durations and the load of a valid plan, as sentences.
-[[nodiscard]] std::string exploration_bounds(const nlohmann::json& plan);
+[[nodiscard]] std::string exploration_bounds(const json& plan);
 
 }  // namespace roulette::chaos::evidence::govern

@@ -14,8 +14,6 @@
 namespace roulette::chaos::evidence::govern {
 namespace {
 
-using nlohmann::json;
-
 Error refused(const std::string& why) {
   return Error{ErrorKind::Refused, why};
 }

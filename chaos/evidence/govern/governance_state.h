@@ -12,10 +12,9 @@
 #include <set>
 #include <string>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/evidence/govern/people.h"
 #include "common/base/bytes.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::govern {
 
@@ -30,13 +29,13 @@ struct AuditEntry {
   std::uint64_t number = 0;  // from 1
   std::int64_t at = 0;       // Unix seconds
   std::string who, act;      // acts.h
-  nlohmann::json facts;
+  json facts;
   Hash32 hash{};  // of its line
 };
 
 // What a run would do, as plan_facts.h has it; a plan has its time window besides.
 struct Plan {
-  nlohmann::json facts;
+  json facts;
   std::string by;
   Hash32 hash{};
   std::set<std::string> approvers;
@@ -48,7 +47,7 @@ struct Plan {
 // One run, asked for where its operator's key is not: in a browser. A key that only this run has
 // signs its entries in his name.
 struct DelegatedRun {
-  nlohmann::json deed;
+  json deed;
   std::string by;
   crypto::Ed25519PublicKey key{};
   bool used = false;  // by its run, or taken back
@@ -100,10 +99,10 @@ class GovernanceState {
   [[nodiscard]] std::optional<Signer> signer(const crypto::Ed25519PublicKey& key) const;
   // The key that has to have signed this entry; null where there is none.
   [[nodiscard]] const crypto::Ed25519PublicKey* key_for(const std::string& who,
-                                                        const nlohmann::json& facts) const;
-  [[nodiscard]] bool needs_approval(const nlohmann::json& deed) const;
+                                                        const json& facts) const;
+  [[nodiscard]] bool needs_approval(const json& deed) const;
   // Why this run may not use this plan at that time; empty when it may.
-  [[nodiscard]] std::string plan_defect(std::uint64_t plan, const nlohmann::json& deed,
+  [[nodiscard]] std::string plan_defect(std::uint64_t plan, const json& deed,
                                         std::int64_t at) const;
   // What is left of the time of an exploration's plan. A run counts from its start to its end, and
   // with its planned duration until it has ended, so a crash does not give time back.

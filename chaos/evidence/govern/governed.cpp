@@ -16,7 +16,6 @@ namespace roulette::chaos::evidence::govern {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 Result<std::optional<Actor>> governed_actor(const std::string& flag, const std::string& key,
                                             const experiment::Experiment* experiment) {

@@ -17,7 +17,6 @@ namespace roulette::chaos::evidence::govern {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 // Who was refused tries again; an auditor sees both.
 Error refuse(const Actor& actor, const json& deed, const std::string& why) {

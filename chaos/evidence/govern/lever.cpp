@@ -22,7 +22,6 @@ namespace roulette::chaos::evidence::govern {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr std::size_t kMostLeverBytes = 4096;
 constexpr char kNoReason[] = "no reason given";

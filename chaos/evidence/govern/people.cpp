@@ -5,15 +5,12 @@
 #include <array>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/evidence/govern/acts.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::govern {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::array kRoles{Role::Viewer, Role::Operator, Role::Approver, Role::Auditor};
 constexpr char kFormat[] = "roulette-people";

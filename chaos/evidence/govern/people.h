@@ -11,10 +11,9 @@
 #include <string_view>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "common/base/result.h"
 #include "common/crypto/ed25519.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::govern {
 
@@ -40,13 +39,13 @@ struct People {
   [[nodiscard]] const Person* by_key(const crypto::Ed25519PublicKey& key) const;
   [[nodiscard]] std::vector<std::string> approvals_for() const;  // approval scopes (outline.h)
   // Whether runs of this scope need no approval. An unknown scope is never exempt.
-  [[nodiscard]] bool exempts(const nlohmann::json& scope) const;
+  [[nodiscard]] bool exempts(const json& scope) const;
 };
 
 // `{format: "roulette-people", version: 1, approvals_needed, approvals_for: ["system", "cluster"],
 // people: [{name, role, public_key}]}`. Usage, with what to write instead.
-[[nodiscard]] Result<People> read_people(const nlohmann::json& object);
-[[nodiscard]] nlohmann::json people_json(const People& people);
+[[nodiscard]] Result<People> read_people(const json& object);
+[[nodiscard]] json people_json(const People& people);
 
 // Acts are words of the audit log (audit_log.h). False for a word that is none.
 [[nodiscard]] bool may(Role role, std::string_view act);

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include <unistd.h>
-#include <nlohmann/json.hpp>
 
 #include "chaos/evidence/govern/audit_log.h"
 #include "chaos/evidence/govern/exploration_plan.h"
@@ -19,12 +18,12 @@
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::govern {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 std::string machine() {
   char name[256] = {};

@@ -8,26 +8,25 @@
 
 #include <string>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/schedule.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::govern {
 
 // `{name, kind, experiment, seed, duration_s, schedule, strikes, targets[], blast_radius{},
 // place}`. `kind` is the approval scope, and `place` is "machine:/folder" where the file's relative
 // paths start, or empty (outline.h). `experiment.text` is what the run folder will hold.
-[[nodiscard]] nlohmann::json plan_facts(const experiment::Experiment& experiment,
-                                        const experiment::Schedule& schedule);
+[[nodiscard]] json plan_facts(const experiment::Experiment& experiment,
+                              const experiment::Schedule& schedule);
 // The same with the run's `footprint`, where it has one: what a plan must allow.
-[[nodiscard]] nlohmann::json run_facts(const experiment::Experiment& experiment,
-                                       const experiment::Schedule& schedule);
+[[nodiscard]] json run_facts(const experiment::Experiment& experiment,
+                             const experiment::Schedule& schedule);
 // The facts of a plan to explore this file for its `workload.duration_s` (exploration_plan.h). Its
 // `schedule` is empty, so it matches no single run. Usage if the file cannot be explored.
-[[nodiscard]] Result<nlohmann::json> exploration_facts(const experiment::Experiment& explored);
+[[nodiscard]] Result<json> exploration_facts(const experiment::Experiment& explored);
 
 // What an approver signs, in plain English, from the facts of a `planned` entry. It contains
 // names that users chose: escape it for the terminal or the page.
-[[nodiscard]] std::string plan_sentence(const nlohmann::json& plan);
+[[nodiscard]] std::string plan_sentence(const json& plan);
 
 }  // namespace roulette::chaos::evidence::govern

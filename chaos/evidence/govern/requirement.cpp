@@ -3,10 +3,9 @@
 
 #include <cstdlib>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/evidence/govern/audit_log.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/environment.h"
 
@@ -14,7 +13,6 @@ namespace roulette::chaos::evidence::govern {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr std::size_t kMostConfigurationBytes = 64 << 10;
 

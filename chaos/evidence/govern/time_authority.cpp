@@ -1,17 +1,15 @@
 // See time_authority.h.
 #include "chaos/evidence/govern/time_authority.h"
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/http/curl_client.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::evidence::govern {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 constexpr char kAuthorityFile[] = "time-authority.json";
 constexpr char kAuthorityFormat[] = "roulette-time-authority";
@@ -35,7 +33,7 @@ Result<std::optional<TimeAuthority>> read_time_authority(const fs::path& folder)
     return std::optional<TimeAuthority>();
   const auto bytes = runtime::read_whole_file(path, kMostAuthorityBytes);
   if (!bytes) return Error{ErrorKind::Preflight, bytes.error().message};
-  const json read = json::parse(bytes->begin(), bytes->end(), nullptr, false);
+  const json read = json::parse(*bytes, nullptr, false);
   const TimeAuthority out{string_member(read, "url"), string_member(read, "certificates")};
   if (string_member(read, "format") == kAuthorityFormat && unsigned_member(read, "version") == 1 &&
       check_authority_url(out.url) && !out.certificates.empty())

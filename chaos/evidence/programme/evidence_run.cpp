@@ -7,7 +7,6 @@
 #include <filesystem>
 
 #include <unistd.h>
-#include <nlohmann/json.hpp>
 
 #include "chaos/base/files/record_file.h"
 #include "chaos/base/text/shallow_json.h"
@@ -22,11 +21,11 @@
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::programme {
 namespace {
 
-using nlohmann::json;
 namespace fs = std::filesystem;
 
 json workload_json(const experiment::WorkloadPlan& w) {

@@ -1,9 +1,8 @@
 // See markdown.h.
 #include "chaos/evidence/programme/markdown.h"
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::programme {
 
@@ -37,7 +36,7 @@ std::string markdown_text(std::string_view raw) {
 }
 
 std::string yaml_text(std::string_view raw) {
-  const std::string quoted = json_line(nlohmann::json(std::string(raw)));
+  const std::string quoted = json_line(json(std::string(raw)));
   std::string out;
   for (const char c : quoted) out += c == '`' ? std::string("\\u0060") : std::string(1, c);
   return out;

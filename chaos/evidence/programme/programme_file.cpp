@@ -6,17 +6,14 @@
 #include <initializer_list>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/evidence/programme/person_name.h"
 #include "chaos/experiment/yaml_input.h"
 #include "common/base/strings.h"
 #include "common/base/whole_number.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::programme {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::size_t kMostEntries = 1000;  // of tests, findings, services
 constexpr double kLongestObjectiveS = 30.0 * 86'400;

@@ -1,14 +1,14 @@
 // The programme as JSON: see programme.h.
-#include <nlohmann/json.hpp>
 
 #include "chaos/evidence/programme/programme.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::programme {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 Json tests_json(const Programme& p) {
   Json out = Json::array();

@@ -8,11 +8,10 @@
 #include <map>
 #include <set>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/prng.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::programme {
 namespace {
@@ -317,11 +316,10 @@ std::string regression_table(const Regression& regression) {
 }
 
 std::string regression_json(const Regression& regression) {
-  using OrderedJson = nlohmann::ordered_json;
   const auto number = [](const std::optional<double>& value) {
-    return value ? OrderedJson(*value) : OrderedJson(nullptr);
+    return value ? ordered_json(*value) : ordered_json(nullptr);
   };
-  OrderedJson lines = OrderedJson::array();
+  ordered_json lines = ordered_json::array();
   for (const RegressionLine& line : regression.lines)
     lines.push_back({{"what", line.what},
                      {"result", holding_name(line.holding)},
@@ -330,13 +328,13 @@ std::string regression_json(const Regression& regression) {
                      {"bound", number(line.bound)},
                      {"unit", line.unit},
                      {"why", line.why}});
-  const OrderedJson out = {{"format", "roulette-regression"},
-                           {"version", 1},
-                           {"result", holding_name(regression.holding())},
-                           {"baseline", regression.baseline},
-                           {"runs", regression.runs},
-                           {"changes", regression.changes},
-                           {"lines", std::move(lines)}};
+  const ordered_json out = {{"format", "roulette-regression"},
+                            {"version", 1},
+                            {"result", holding_name(regression.holding())},
+                            {"baseline", regression.baseline},
+                            {"runs", regression.runs},
+                            {"changes", regression.changes},
+                            {"lines", std::move(lines)}};
   return json_document(out);
 }
 

@@ -11,10 +11,9 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/experiment.h"
 #include "common/base/result.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::explore {
 
@@ -90,9 +89,9 @@ struct OperationShape {
   std::vector<std::string> taps_without_requests;
 };
 
-[[nodiscard]] nlohmann::json observation_json(const Observation& observation);
+[[nodiscard]] json observation_json(const Observation& observation);
 // ErrorKind::Usage, with the key, for anything that observation_json() cannot have returned.
-[[nodiscard]] Result<Observation> parse_observation(const nlohmann::json& object);
+[[nodiscard]] Result<Observation> parse_observation(const json& object);
 
 // Of a run of an experiment with `observe: true` that ObservingScript drove.
 [[nodiscard]] Result<Observation> read_observation(const std::string& run_dir,

@@ -5,14 +5,11 @@
 #include <stdexcept>
 #include <string_view>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/explore/observe/observation.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::explore {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::array<std::string_view, 4> kKindNames{"request", "answer", "before-call",
                                                      "after-call"};
@@ -44,7 +41,8 @@ std::uint32_t count_at(const json& object, const std::string& key) {
 
 std::vector<Step> steps_of(const json& list) {
   std::vector<Step> steps;
-  for (const json& object : list.get_ref<const json::array_t&>()) {
+  list.expect(json::value_t::array);
+  for (const json& object : list) {
     Step& step = steps.emplace_back();
     const auto* kind = std::ranges::find(kKindNames, object.at("kind").get<std::string>());
     if (kind == kKindNames.end()) throw std::invalid_argument("'kind' is not a kind of step");

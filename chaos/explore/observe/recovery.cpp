@@ -10,6 +10,7 @@
 #include "chaos/record/fault_line.h"
 #include "chaos/record/history_lines.h"
 #include "chaos/record/system_files.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::explore {
 namespace {

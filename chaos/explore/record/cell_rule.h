@@ -10,10 +10,9 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/explore/observe/observation.h"
 #include "chaos/targets/recovery.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::explore {
 
@@ -80,6 +79,6 @@ inline constexpr char kDelayMs[] = "delay_ms";
 // How long the fault lasts, or its victim stays down.
 [[nodiscard]] std::uint64_t duration_ms(const CellRule& rule);
 
-[[nodiscard]] nlohmann::json rules_json(const CellRules& rules);
+[[nodiscard]] json rules_json(const CellRules& rules);
 
 }  // namespace roulette::chaos::explore

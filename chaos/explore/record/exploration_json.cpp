@@ -8,14 +8,13 @@
 #include <type_traits>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/secret_text.h"
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/base/text/words.h"
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/record/exploration.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -35,7 +34,7 @@ constexpr std::array kTargetKeys{std::pair{TargetKind::Part, "part"},
 constexpr std::array kTargetWords{std::pair{TargetKind::Sender, "sender"},
                                   std::pair{TargetKind::Receiver, "receiver"}};
 
-nlohmann::json target_json(const CellTarget& target) {
+json target_json(const CellTarget& target) {
   for (const auto& [kind, key] : kTargetKeys) {
     if (target.kind == kind) return {{key, target.name}};
   }
@@ -45,8 +44,8 @@ nlohmann::json target_json(const CellTarget& target) {
   return target.name;
 }
 
-nlohmann::json rule_json(const CellRule& rule) {
-  nlohmann::json out = rule.parameters;
+json rule_json(const CellRule& rule) {
+  json out = rule.parameters;
   out[kFormKeys.at(static_cast<std::size_t>(rule.form))] = rule.kind;
   if (rule.target.kind != TargetKind::None) out["target"] = target_json(rule.target);
   if (!rule.among.empty()) out["among"] = rule.among;
@@ -64,9 +63,9 @@ nlohmann::json rule_json(const CellRule& rule) {
   return out;
 }
 
-CellTarget target_in(const nlohmann::json& rule) {
+CellTarget target_in(const json& rule) {
   if (!rule.contains("target")) return {};
-  const nlohmann::json& target = rule.at("target");
+  const json& target = rule.at("target");
   for (const auto& [kind, key] : kTargetKeys) {
     if (target.contains(key)) return {kind, string_member(target, key)};
   }
@@ -76,12 +75,12 @@ CellTarget target_in(const nlohmann::json& rule) {
   return {TargetKind::Workload, string_member(rule, "target")};
 }
 
-std::uint32_t count_in(const nlohmann::json& object, const char* key) {
+std::uint32_t count_in(const json& object, const char* key) {
   return static_cast<std::uint32_t>(unsigned_member(object, key));
 }
 
 // Takes what it knows from any value. The caller checks that rule_json() gives that value back.
-CellRule rule_in(const nlohmann::json& from) {
+CellRule rule_in(const json& from) {
   CellRule out;
   for (std::size_t form = 0; form < kFormKeys.size(); ++form) {
     if (!from.contains(kFormKeys.at(form))) continue;
@@ -90,7 +89,7 @@ CellRule rule_in(const nlohmann::json& from) {
   }
   if (!from.is_object()) return out;
   out.target = target_in(from);
-  for (const nlohmann::json& part : from.value("among", nlohmann::json::array())) {
+  for (const json& part : from.value("among", json::array())) {
     if (part.is_string()) out.among.push_back(part.get<std::string>());
   }
   out.other_instance = from.contains("other_instance");
@@ -192,8 +191,8 @@ std::vector<std::string> stored_names(record::CellStatus /*tag*/) {
 // ---- writing ----
 
 template <class T>
-nlohmann::ordered_json stored(const T& value) {
-  using Json = nlohmann::ordered_json;
+ordered_json stored(const T& value) {
+  using Json = ordered_json;
   if constexpr (std::is_enum_v<T>) {
     return stored_names(value).at(static_cast<std::size_t>(value));
   } else if constexpr (std::is_arithmetic_v<T> || std::is_same_v<T, std::string>) {
@@ -229,7 +228,7 @@ std::string item_at(const std::string& list, std::size_t index) {
 }
 
 template <class T>
-void load_number(const nlohmann::json& from, const std::string& where, T& value) {
+void load_number(const json& from, const std::string& where, T& value) {
   if constexpr (std::is_same_v<T, bool>) {
     require(from.is_boolean(), where, "must be true or false");
   } else if constexpr (std::is_integral_v<T>) {
@@ -244,10 +243,10 @@ void load_number(const nlohmann::json& from, const std::string& where, T& value)
 }
 
 template <class T>
-void load(const nlohmann::json& from, const std::string& where, T& value);
+void load(const json& from, const std::string& where, T& value);
 
 template <class T>
-void load_object(const nlohmann::json& from, const std::string& where, T& value) {
+void load_object(const json& from, const std::string& where, T& value) {
   require(from.is_object(), where, "must be an object");
   const std::string prefix = where.empty() ? "" : where + ".";
   std::set<std::string> known;
@@ -263,7 +262,7 @@ void load_object(const nlohmann::json& from, const std::string& where, T& value)
 }
 
 template <class T>
-void load(const nlohmann::json& from, const std::string& where, T& value) {
+void load(const json& from, const std::string& where, T& value) {
   if constexpr (std::is_enum_v<T>) {
     const std::vector<std::string> names = stored_names(value);
     const auto found = std::ranges::find(names, from.is_string() ? from.get<std::string>() : "");
@@ -276,7 +275,7 @@ void load(const nlohmann::json& from, const std::string& where, T& value) {
     value = from.get<std::string>();
   } else if constexpr (std::is_same_v<T, CellRules>) {
     if (from.is_array() && from.size() <= kMostListItems) {
-      for (const nlohmann::json& rule : from) value.push_back(rule_in(rule));
+      for (const json& rule : from) value.push_back(rule_in(rule));
     }
     require(rules_json(value) == from, where, "must be a list of faults");
   } else if constexpr (std::is_same_v<T, Observation>) {
@@ -355,7 +354,7 @@ void check_references(const Exploration& exploration) {
 Exploration load_exploration(const std::string& text) {
   require(text.size() <= kMostExplorationBytes, "the file",
           "is larger than " + counted(kMostExplorationBytes, "byte"));
-  auto read = parse_shallow<nlohmann::json>(text);
+  auto read = parse_shallow<json>(text);
   require(read.is_object(), "the file", "is not a JSON object");
   require(string_member(read, "format") == kExplorationFormat, "format",
           std::string("must be ") + kExplorationFormat);
@@ -376,16 +375,16 @@ Exploration load_exploration(const std::string& text) {
 
 }  // namespace
 
-nlohmann::json rules_json(const CellRules& rules) {
-  nlohmann::json out = nlohmann::json::array();
+json rules_json(const CellRules& rules) {
+  json out = json::array();
   for (const CellRule& rule : rules) out.push_back(rule_json(rule));
   return out;
 }
 
 std::string exploration_json(const Exploration& exploration) {
-  nlohmann::ordered_json out{{"format", kExplorationFormat},
-                             {"version", exploration.version},
-                             {"verdict", judge::verdict_name(verdict_of(exploration))}};
+  ordered_json out{{"format", kExplorationFormat},
+                   {"version", exploration.version},
+                   {"verdict", judge::verdict_name(verdict_of(exploration))}};
   out.update(stored(exploration));
   return json_document(out);
 }

@@ -13,12 +13,11 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/judge/client_record.h"
 #include "chaos/judge/judged_run.h"
 #include "common/base/bytes.h"
 #include "common/crypto/ed25519.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::judge {
 
@@ -76,7 +75,7 @@ struct PaymentProgress {
 [[nodiscard]] std::vector<Wait> payment_waits(const PaymentHistory& history,
                                               const PaymentProgress& progress);
 // The part of `Labels::report_json` that is the same for every system that pays.
-[[nodiscard]] nlohmann::ordered_json payment_words();
+[[nodiscard]] ordered_json payment_words();
 // Adds "2 of 57 payments were <what>" to `Verdict::harm`, unless the count is 0.
 void note_harm(std::uint64_t count, std::uint64_t payments, const std::string& what,
                Verdict& verdict);

@@ -2,10 +2,9 @@
 #include <algorithm>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/judge/payments/payment_history.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::judge {
 namespace {
@@ -108,7 +107,7 @@ std::vector<Wait> payment_waits(const PaymentHistory& history, const PaymentProg
   return out;
 }
 
-nlohmann::ordered_json payment_words() {
+ordered_json payment_words() {
   return {{"operations", "payments"},
           {"not_claimed",
            {"The chain is a regtest chain; no real money moved.",

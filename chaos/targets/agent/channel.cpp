@@ -10,11 +10,10 @@
 #include <poll.h>
 #include <sys/eventfd.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/targets/agent/limits.h"
 #include "chaos/targets/agent/link.h"
+#include "common/json/json.h"
 #include "common/runtime/clock.h"
 
 namespace roulette::chaos::targets::agent {
@@ -42,9 +41,8 @@ void Channel::wake() const {
   ::eventfd_write(wake_.get(), 1);
 }
 
-void Channel::send(const nlohmann::json& message) {
-  const std::string line =
-      message.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+void Channel::send(const json& message) {
+  const std::string line = message.dump(-1, ' ', false, json::error_handler_t::replace) + "\n";
   const std::lock_guard lock(mutex_);
   if (!failure_.empty()) return;
   if (line.size() > kMaxLineBytes)
@@ -80,12 +78,11 @@ bool Channel::receive() {
   std::size_t begin = 0, end = received_.size();
   received_.append(buffer.data(), static_cast<std::size_t>(got));
   for (; (end = received_.find('\n', end)) != std::string::npos; begin = ++end) {
-    auto message =
-        parse_shallow<nlohmann::json>(std::string_view(received_).substr(begin, end - begin));
+    auto message = parse_shallow<json>(std::string_view(received_).substr(begin, end - begin));
     bool understood = message.is_object();
     try {
       if (understood) handlers_.message(std::move(message));
-    } catch (const nlohmann::json::exception&) {
+    } catch (const json::exception&) {
       understood = false;
     }
     if (understood) continue;

@@ -10,8 +10,7 @@
 #include <string>
 #include <thread>
 
-#include <nlohmann/json_fwd.hpp>
-
+#include "common/json/json.h"
 #include "common/runtime/descriptor.h"
 
 namespace roulette::chaos::targets::agent {
@@ -20,7 +19,7 @@ class Channel {
  public:
   // All are called on the channel's thread.
   struct Handlers {
-    std::function<void(nlohmann::json)> message;
+    std::function<void(json)> message;
     std::function<void()> tick;                         // about ten times a second
     std::function<void(const std::string& why)> ended;  // once; nothing is called after it
   };
@@ -34,7 +33,7 @@ class Channel {
   // Waits for the thread. Does not call `ended`.
   void stop();
   // Any thread.
-  void send(const nlohmann::json& message);
+  void send(const json& message);
   void fail(const std::string& why);
 
  private:

@@ -12,18 +12,15 @@
 #include <optional>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/terminal_text.h"
 #include "chaos/targets/agent/channel.h"
 #include "chaos/targets/agent/launch.h"
 #include "chaos/targets/agent/limits.h"
+#include "common/json/json.h"
 #include "common/runtime/clock.h"
 
 namespace roulette::chaos::targets::agent {
 namespace {
-
-using nlohmann::json;
 
 Result<json> outcome_of_reply(json& reply) {
   if (!reply.contains("error")) return std::move(reply.at("result"));

@@ -12,9 +12,8 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "common/base/result.h"
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::targets::agent {
@@ -41,7 +40,7 @@ struct Greeting {
 
 class Link {
  public:
-  using Answer = std::function<void(Result<nlohmann::json>)>;
+  using Answer = std::function<void(Result<json>)>;
   // Copies the agent if it is missing, starts it and measures its clock. Blocks for seconds, and
   // does not use `loop` before it returns, so any thread may call it.
   [[nodiscard]] static Result<std::unique_ptr<Link>> open(runtime::EventLoop& loop,
@@ -51,16 +50,13 @@ class Link {
   [[nodiscard]] virtual const std::string& name() const = 0;
   [[nodiscard]] virtual const Greeting& greeting() const = 0;
   // `answer` is called once, with an error if the agent is lost first. It may be null.
-  virtual void call(const std::string& service, const std::string& operation,
-                    const nlohmann::json& arguments, Answer answer) = 0;
+  virtual void call(const std::string& service, const std::string& operation, const json& arguments,
+                    Answer answer) = 0;
   // Blocks without running the loop.
-  [[nodiscard]] virtual Result<nlohmann::json> ask(const std::string& service,
-                                                   const std::string& operation,
-                                                   const nlohmann::json& arguments,
-                                                   Duration limit) = 0;
+  [[nodiscard]] virtual Result<json> ask(const std::string& service, const std::string& operation,
+                                         const json& arguments, Duration limit) = 0;
   // The events of one topic (Session::emit). Null ends that.
-  virtual void listen(const std::string& topic,
-                      std::function<void(const nlohmann::json&)> event) = 0;
+  virtual void listen(const std::string& topic, std::function<void(const json&)> event) = 0;
   // Called once if the agent exits or is silent for a whole lease.
   virtual void on_lost(std::function<void(const std::string& why)> lost) = 0;
 

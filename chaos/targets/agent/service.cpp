@@ -15,13 +15,12 @@
 #include <fcntl.h>
 #include <ifaddrs.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/proc_files.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/targets/agent/channel.h"
 #include "chaos/targets/agent/launch.h"
 #include "chaos/targets/agent/limits.h"
+#include "common/json/json.h"
 #include "common/runtime/clock.h"
 #include "common/runtime/environment.h"
 
@@ -65,7 +64,7 @@ std::vector<std::string> interface_addresses() {
   return out;
 }
 
-nlohmann::json own_greeting() {
+json own_greeting() {
   std::array<char, 256> host_name{};
   ::gethostname(host_name.data(), host_name.size() - 1);
   const std::vector<std::string> machine_id = proc_lines("/etc/machine-id");
@@ -85,7 +84,7 @@ class AgentSession final : public Session {
 
   void run() {
     std::future<void> undone = undone_.get_future();
-    channel_.start({[this](nlohmann::json message) { receive(std::move(message)); },
+    channel_.start({[this](json message) { receive(std::move(message)); },
                     [this] {
                       if (asked_to_exit) channel_.fail("signalled");
                     },
@@ -102,7 +101,7 @@ class AgentSession final : public Session {
 
   runtime::EventLoop& loop() override { return loop_; }
   const std::string& folder() const override { return folder_; }
-  void emit(const std::string& topic, const nlohmann::json& event) override {
+  void emit(const std::string& topic, const json& event) override {
     channel_.send({{"topic", topic}, {"event", event}});
   }
 
@@ -117,7 +116,7 @@ class AgentSession final : public Session {
 
  private:
   // ---- on the channel's thread ----
-  void receive(nlohmann::json message) {
+  void receive(json message) {
     if (message.contains("renew"))
       return channel_.send({{"renewed", message.at("renew")}, {"clock", runtime::monotonic_us()}});
     if (!greeted_) return greet(message);
@@ -125,7 +124,7 @@ class AgentSession final : public Session {
     loop_.post([this, id, request = std::move(message)] { dispatch(id, request); });
   }
 
-  void greet(const nlohmann::json& hello) {
+  void greet(const json& hello) {
     const std::filesystem::path given = hello.at("folder").get<std::string>();
     if (!given.filename().string().starts_with(kFolderPrefix))
       return channel_.fail("not an agent's folder");
@@ -161,9 +160,9 @@ class AgentSession final : public Session {
     return made_.emplace_back(name, std::move(service)).second.get();
   }
 
-  void dispatch(std::uint64_t id, const nlohmann::json& request) {
+  void dispatch(std::uint64_t id, const json& request) {
     if (ended_) return;  // no fault begins after the lease
-    const Service::Reply reply = [this, id](const Result<nlohmann::json>& outcome) {
+    const Service::Reply reply = [this, id](const Result<json>& outcome) {
       if (outcome) return channel_.send({{"id", id}, {"result", *outcome}});
       channel_.send({{"id", id},
                      {"error", outcome.error().message},
@@ -173,7 +172,7 @@ class AgentSession final : public Session {
       Service* service = service_named(request.at("service"));
       if (service == nullptr) return reply(Error{ErrorKind::Usage, "there is no such service"});
       service->handle(request.at("operation"), request.at("arguments"), reply);
-    } catch (const nlohmann::json::exception& error) {
+    } catch (const json::exception& error) {
       reply(Error{ErrorKind::Corrupt, std::string("malformed request: ") + error.what()});
     }
   }

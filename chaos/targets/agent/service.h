@@ -8,9 +8,8 @@
 #include <memory>
 #include <string>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "common/base/result.h"
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::targets::agent {
@@ -19,7 +18,7 @@ class Session {
  public:
   [[nodiscard]] virtual runtime::EventLoop& loop() = 0;
   // To Link::listen(). Any thread.
-  virtual void emit(const std::string& topic, const nlohmann::json& event) = 0;
+  virtual void emit(const std::string& topic, const json& event) = 0;
   // A private folder that is removed when the agent exits.
   [[nodiscard]] virtual const std::string& folder() const = 0;
   // The words that start the `nft` program here; an error with the remedy if there is none.
@@ -31,11 +30,10 @@ class Session {
 
 class Service {
  public:
-  using Reply = std::function<void(Result<nlohmann::json>)>;
+  using Reply = std::function<void(Result<json>)>;
   virtual ~Service() = default;
   // On the loop. `reply` is called once, now or later. A JSON exception becomes an error reply.
-  virtual void handle(const std::string& operation, const nlohmann::json& arguments,
-                      const Reply& reply) = 0;
+  virtual void handle(const std::string& operation, const json& arguments, const Reply& reply) = 0;
 };
 
 // The registry's entry for a service that a kind of target brings, under the service's name.

@@ -1,12 +1,11 @@
 // A part that is the first process of a `container`, which its engine or the run restarts.
 #include "chaos/targets/container/plug_in.h"
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/shell_word.h"
 #include "chaos/targets/container/schema.json.h"
 #include "chaos/targets/system/process/restarter.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::container {
 namespace {
@@ -15,15 +14,14 @@ struct ContainerKeys {
   std::string name, engine;
 };
 
-std::optional<PlanDefect> engine_defect(const nlohmann::json& part) {
+std::optional<PlanDefect> engine_defect(const json& part) {
   if (engine_socket(part).starts_with('/')) return std::nullopt;
   return PlanDefect{"/engine",
                     "only an engine on this machine can be used: write the absolute path of its "
                     "socket, /run/docker.sock or unix:///run/docker.sock"};
 }
 
-experiment::PartTarget read_container(const nlohmann::json& part,
-                                      const experiment::PlacePlans& /*places*/) {
+experiment::PartTarget read_container(const json& part, const experiment::PlacePlans& /*places*/) {
   ContainerKeys keys{part.value("container", ""), engine_socket(part)};
   if (keys.name.starts_with('/')) keys.name.erase(0, 1);  // as `docker inspect` prints it
   experiment::PartTarget out;
@@ -32,7 +30,7 @@ experiment::PartTarget read_container(const nlohmann::json& part,
   out.location = "container " + keys.name + " of " + keys.engine;
   out.restart_command = "docker restart " + shell_word(keys.name);
   out.finding_keys = {{"container", keys.name}, {"engine", keys.engine}};
-  out.agent_keys = json_line(nlohmann::json(out.finding_keys));
+  out.agent_keys = json_line(json(out.finding_keys));
   return out;
 }
 

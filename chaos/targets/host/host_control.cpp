@@ -9,11 +9,10 @@
 
 #include <fcntl.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/targets/host/part_messages.h"
 #include "chaos/targets/host/ssh_host.h"
 #include "chaos/targets/system/part_software.h"
+#include "common/json/json.h"
 #include "common/runtime/descriptor.h"
 
 namespace roulette::chaos::targets::host {
@@ -31,11 +30,11 @@ struct HostPartView {
   }
 };
 
-Software software_in(const Result<nlohmann::json>& reply) {
+Software software_in(const Result<json>& reply) {
   if (!reply) return {{"executable", "", "", reply.error().message}};
   try {
     return reply->get<Software>();
-  } catch (const nlohmann::json::exception&) {
+  } catch (const json::exception&) {
     return {{"executable", "", "", "the agent sent a malformed reply"}};
   }
 }
@@ -43,9 +42,8 @@ Software software_in(const Result<nlohmann::json>& reply) {
 // The answer arrives on the link's loop.
 std::future<Software> remote_software(agent::Link& link, const std::string& part) {
   const auto promise = std::make_shared<std::promise<Software>>();
-  link.call(
-      kPartService, "software", {{"part", part}},
-      [promise](const Result<nlohmann::json>& reply) { promise->set_value(software_in(reply)); });
+  link.call(kPartService, "software", {{"part", part}},
+            [promise](const Result<json>& reply) { promise->set_value(software_in(reply)); });
   return promise->get_future();
 }
 
@@ -148,10 +146,9 @@ class HostControl final : public PartControl,
   Status end(runtime::EventLoop& loop, Duration limit) override {
     if (link_ == nullptr) return {};
     const auto outcome = std::make_shared<std::optional<Status>>();
-    link_->call(kPartService, "end", {{"part", plan_.name}, {"limit_us", limit.us}},
-                [outcome](const Result<nlohmann::json>& reply) {
-                  *outcome = reply ? Status{} : reply.error();
-                });
+    link_->call(
+        kPartService, "end", {{"part", plan_.name}, {"limit_us", limit.us}},
+        [outcome](const Result<json>& reply) { *outcome = reply ? Status{} : reply.error(); });
     if (loop.run_until([&] { return outcome->has_value(); }, limit + agent::kLease))
       return **outcome;
     return Error{ErrorKind::Network, "the agent on " + place() + " did not stop " + plan_.name};
@@ -175,33 +172,30 @@ class HostControl final : public PartControl,
     if (link_ != nullptr) return opened_;
     link_ = host_link();
     if (link_ == nullptr) return Error{ErrorKind::Preflight, place() + " is not connected"};
-    link_->listen("state/" + plan_.name, [view = view_](const nlohmann::json& event) {
-      view->update(read_part_state(event));
-    });
-    link_->listen("log/" + plan_.name, [log = log_](const nlohmann::json& event) {
+    link_->listen("state/" + plan_.name,
+                  [view = view_](const json& event) { view->update(read_part_state(event)); });
+    link_->listen("log/" + plan_.name, [log = log_](const json& event) {
       const std::string text = event;
       const runtime::Descriptor file(
           ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
       [[maybe_unused]] const ssize_t written = ::write(file.get(), text.data(), text.size());
     });
-    link_->call(kPartService, "await_loss", {},
-                [view = view_](const Result<nlohmann::json>& reply) {
-                  if (!reply) view->lost = reply.error();
-                });
+    link_->call(kPartService, "await_loss", {}, [view = view_](const Result<json>& reply) {
+      if (!reply) view->lost = reply.error();
+    });
     opened_ = ask("open", {{"plan", part_plan_message(plan_)}}, kHostCheckLimit);
     return opened_;
   }
 
-  Status ask(const std::string& operation, nlohmann::json arguments,
-             Duration limit = agent::kLease) const {
+  Status ask(const std::string& operation, json arguments, Duration limit = agent::kLease) const {
     if (Status opened = open(); !opened) return opened;
     arguments["part"] = plan_.name;
-    const Result<nlohmann::json> reply = link_->ask(kPartService, operation, arguments, limit);
+    const Result<json> reply = link_->ask(kPartService, operation, arguments, limit);
     if (!reply) return on_host(reply.error());
     try {
       view_->update(read_part_state(reply->at("state")));
       start_by_hand_ = reply->at("start_by_hand");
-    } catch (const nlohmann::json::exception&) {
+    } catch (const json::exception&) {
       return Error{ErrorKind::Corrupt, "the agent on " + place() + " sent a malformed reply"};
     }
     return {};
@@ -214,7 +208,7 @@ class HostControl final : public PartControl,
     return error.kind == ErrorKind::Network ? error : error.with_context("on " + place());
   }
 
-  void notify(const std::string& operation, nlohmann::json arguments) {
+  void notify(const std::string& operation, json arguments) {
     arguments["part"] = plan_.name;
     if (open()) link_->call(kPartService, operation, arguments, nullptr);
   }

@@ -17,7 +17,7 @@ namespace {
 
 using experiment::read_key;
 
-std::shared_ptr<experiment::PlacePlan> read_hosts(const nlohmann::json& hosts) {
+std::shared_ptr<experiment::PlacePlan> read_hosts(const json& hosts) {
   if (hosts.empty()) return nullptr;
   auto out = std::make_shared<HostsPlan>();
   for (const auto& [name, object] : hosts.items()) {
@@ -38,7 +38,7 @@ std::vector<HostPlan> hosts_among(const experiment::PlacePlans& places) {
   return plan == nullptr ? std::vector<HostPlan>{} : plan->hosts;
 }
 
-void place_on_host(const nlohmann::json& object, const experiment::PlacePlans& places,
+void place_on_host(const json& object, const experiment::PlacePlans& places,
                    experiment::PartPlan& part) {
   if (!object.contains("host")) return;
   read_key(object, "host", part.host);

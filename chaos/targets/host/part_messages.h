@@ -1,18 +1,17 @@
 // What a host's control (host_control.cpp) and its agent (part_service.cpp) send each other.
 //
 // Invariant: a state describes one moment completely, so the one with the highest `sequence` is all
-// that the run needs. The readers throw nlohmann::json::exception.
+// that the run needs. The readers throw json::exception.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/part_plan.h"
 #include "common/base/result.h"
 #include "common/base/time.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::host {
 
@@ -45,10 +44,10 @@ struct RemotePartState {
   bool operator==(const RemotePartState&) const = default;
 };
 
-[[nodiscard]] nlohmann::json part_state_message(const RemotePartState& state);
-[[nodiscard]] RemotePartState read_part_state(const nlohmann::json& message);
+[[nodiscard]] json part_state_message(const RemotePartState& state);
+[[nodiscard]] RemotePartState read_part_state(const json& message);
 // Without `data` and `needs`, which apply only on the machine of the run.
-[[nodiscard]] nlohmann::json part_plan_message(const experiment::PartPlan& part);
-[[nodiscard]] Result<experiment::PartPlan> read_part_plan(const nlohmann::json& message);
+[[nodiscard]] json part_plan_message(const experiment::PartPlan& part);
+[[nodiscard]] Result<experiment::PartPlan> read_part_plan(const json& message);
 
 }  // namespace roulette::chaos::targets::host

@@ -10,14 +10,13 @@
 
 #include <sys/syscall.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/targets/host/part_messages.h"
 #include "chaos/targets/host/ssh_host.h"
 #include "chaos/targets/system/network/part_sockets.h"
 #include "chaos/targets/system/part.h"
 #include "chaos/targets/system/part_software.h"
 #include "chaos/targets/system/process/process_control.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::host {
 namespace {
@@ -41,13 +40,12 @@ class ServedPart {
         readiness_(plan),
         timer_(session.loop(), [this] { look(); }) {}
 
-  Result<nlohmann::json> handle(const std::string& operation, const nlohmann::json& arguments) {
+  Result<json> handle(const std::string& operation, const json& arguments) {
     if (operation == "software") return software();
     const Status done = act(operation, arguments);
     look();
     if (!done) return done.error();
-    return nlohmann::json{{"state", part_state_message(state_)},
-                          {"start_by_hand", control_.start_by_hand()}};
+    return json{{"state", part_state_message(state_)}, {"start_by_hand", control_.start_by_hand()}};
   }
 
   pid_t pid() const { return static_cast<pid_t>(state_.running.pid); }  // 0: it is down
@@ -71,7 +69,7 @@ class ServedPart {
   }
 
  private:
-  Status act(const std::string& operation, const nlohmann::json& arguments) {
+  Status act(const std::string& operation, const json& arguments) {
     if (operation == "open") return {};
     if (operation == "check_start") return part_.check_start(arguments.at("may_execute"));
     if (operation == "check_signals") return control_.check_signals();
@@ -98,8 +96,8 @@ class ServedPart {
     return {};
   }
 
-  nlohmann::json software() const {
-    nlohmann::json out = nlohmann::json::array();
+  json software() const {
+    json out = json::array();
     for (std::future<Software>& answer : software_of(part_)) {
       for (const SoftwareItem& item : answer.get()) out.push_back(item);
     }
@@ -245,8 +243,7 @@ class PartService final : public agent::Service {
     for (auto& [name, part] : parts_) part.stop();
   }
 
-  void handle(const std::string& operation, const nlohmann::json& arguments,
-              const Reply& reply) override {
+  void handle(const std::string& operation, const json& arguments, const Reply& reply) override {
     if (operation == "await_loss") return;  // the link answers it
     if (operation == "sockets") return reply(sockets());
     const std::string name = arguments.at("part");
@@ -261,7 +258,7 @@ class PartService final : public agent::Service {
   }
 
  private:
-  nlohmann::json sockets() const {
+  json sockets() const {
     std::vector<pid_t> roots;
     for (const auto& [name, part] : parts_) {
       if (part.pid() != 0) roots.push_back(part.pid());

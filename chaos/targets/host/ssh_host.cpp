@@ -7,10 +7,9 @@
 #include <algorithm>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/shell_word.h"
 #include "chaos/targets/host/host_plan.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::host {
 namespace {
@@ -87,7 +86,7 @@ class SshHosts final : public PlaceConnection {
     for (const auto& [name, link] : places_.hosts()) link->on_lost([](const std::string&) {});
   }
 
-  void describe(nlohmann::json& places) const override {
+  void describe(json& places) const override {
     for (const auto& [name, link] : places_.hosts()) {
       const agent::Greeting& host = link->greeting();
       places["hosts"][name] = {{"host_name", host.host_name},

@@ -29,7 +29,7 @@ class ClusterConnection final : public PlaceConnection {
     if (agents_) agents_->close();
   }
 
-  void describe(nlohmann::json& places) const override {
+  void describe(json& places) const override {
     if (!api_) return;
     places["kubernetes"] = {
         {"context", plan_.context}, {"server", api_->server()}, {"version", api_->version()}};

@@ -7,16 +7,13 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/cli/discover/system_draft.h"
 #include "chaos/targets/kubernetes/kubernetes_api.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::kubernetes {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::int64_t kMostDraftedPods = 100;  // of one part, as the schema has it
 constexpr std::size_t kMostDraftedWorkloads = 32;

@@ -26,8 +26,6 @@
 namespace roulette::chaos::targets::kubernetes {
 namespace {
 
-using nlohmann::json;
-
 constexpr Duration kKubectlLimit = seconds(30);  // a credential plugin may be slow
 constexpr Duration kApiRequestLimit = seconds(20);
 constexpr int kLookForProxyMs = 20;

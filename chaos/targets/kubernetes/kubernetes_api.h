@@ -8,17 +8,16 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/http/curl_client.h"
 #include "chaos/targets/kubernetes/pod_plan.h"
 #include "common/base/result.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::kubernetes {
 
 struct ApiAnswer {
   int status = 0;
-  nlohmann::json body;
+  json body;
 
   [[nodiscard]] bool succeeded() const { return status / 100 == 2; }
   // Of a refusal: the server's message and its causes, in one line.
@@ -33,7 +32,7 @@ struct PodQuery {
   std::uint64_t replicas = 0;  // how many pods a `workload` should have
 };
 // For a LabelSelector object.
-[[nodiscard]] std::string pods_path(const std::string& name_space, const nlohmann::json& selector);
+[[nodiscard]] std::string pods_path(const std::string& name_space, const json& selector);
 
 class KubernetesApi {
  public:
@@ -42,20 +41,19 @@ class KubernetesApi {
 
   // Blocks; any thread. An error only where no response came. `body` is null for none.
   [[nodiscard]] virtual Result<ApiAnswer> request(const std::string& method,
-                                                  const std::string& path,
-                                                  const nlohmann::json& body) = 0;
+                                                  const std::string& path, const json& body) = 0;
   // The same request, for a CurlClient.
   [[nodiscard]] virtual CurlRequest prepared(const std::string& method, const std::string& path,
-                                             const nlohmann::json& body) const = 0;
+                                             const json& body) const = 0;
   // GET; any status but 2xx is an error too. Blocks.
-  [[nodiscard]] Result<nlohmann::json> get(const std::string& path);
+  [[nodiscard]] Result<json> get(const std::string& path);
   // Blocks, to read a `workload`.
   [[nodiscard]] Result<PodQuery> query(const PodsPlan& plan);
   // Refused, with the missing permission, unless the user may. `resource`: "pods", "pods/exec".
   [[nodiscard]] virtual Status may(const std::string& verb, const std::string& resource,
                                    const std::string& name_space) = 0;
   // The pods that a part's plan selects now, except those that are ending. Blocks.
-  [[nodiscard]] virtual Result<std::vector<nlohmann::json>> pods(const PodsPlan& plan) = 0;
+  [[nodiscard]] virtual Result<std::vector<json>> pods(const PodsPlan& plan) = 0;
   // `kubectl` with the file's context and kubeconfig, for further words.
   [[nodiscard]] virtual std::vector<std::string> kubectl() const = 0;
   [[nodiscard]] virtual std::string server() const = 0;  // its URL

@@ -16,8 +16,8 @@ bool is_disposable(const experiment::SystemPlan& plan, const std::string& node) 
   return std::ranges::count(kubernetes_of(plan).disposable_nodes, node) > 0;
 }
 
-Result<nlohmann::json> disposable_node(KubernetesApi& api, const experiment::SystemPlan& plan,
-                                       const std::string& node) {
+Result<json> disposable_node(KubernetesApi& api, const experiment::SystemPlan& plan,
+                             const std::string& node) {
   if (!is_disposable(plan, node))
     return node_refusal(node,
                         "which is not listed in `kubernetes.disposable_nodes`: list it "
@@ -28,7 +28,7 @@ Result<nlohmann::json> disposable_node(KubernetesApi& api, const experiment::Sys
     return node_refusal(node, "which cannot be read (HTTP " + std::to_string(found->status) +
                                   "): allow `get` on `nodes`, as "
                                   "docs/deploy/kubernetes-agent-role.yaml does");
-  const nlohmann::json& labels = api_field(found->body, "/metadata/labels");
+  const json& labels = api_field(found->body, "/metadata/labels");
   if (labels.contains("node-role.kubernetes.io/control-plane") ||
       labels.contains("node-role.kubernetes.io/master"))
     return node_refusal(node, "which is a control-plane node: move the pod to a worker");
@@ -68,7 +68,7 @@ Status check_node_loss(KubernetesApi& api, const experiment::SystemPlan& plan,
     if (pods_of(part) == nullptr) continue;
     const auto pods = api.pods(*pods_of(part));
     if (!pods) return pods.error().with_context("the pods of part " + part.name);
-    for (const nlohmann::json& pod : *pods) {
+    for (const json& pod : *pods) {
       if (nodes.contains(pod_facts(pod, "").node)) lost.insert(part.name);
     }
   }

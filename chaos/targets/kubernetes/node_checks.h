@@ -14,9 +14,8 @@ namespace roulette::chaos::targets::kubernetes {
 [[nodiscard]] Error node_refusal(const std::string& node, const std::string& why);
 [[nodiscard]] bool is_disposable(const experiment::SystemPlan& plan, const std::string& node);
 // The node's object, unless it is not disposable or belongs to the control plane. Blocks.
-[[nodiscard]] Result<nlohmann::json> disposable_node(KubernetesApi& api,
-                                                     const experiment::SystemPlan& plan,
-                                                     const std::string& node);
+[[nodiscard]] Result<json> disposable_node(KubernetesApi& api, const experiment::SystemPlan& plan,
+                                           const std::string& node);
 // `lost`: the part of each pod on these nodes. `down`: the parts that other faults have taken.
 [[nodiscard]] Status check_node_blast_radius(const experiment::SystemPlan& plan,
                                              const std::set<std::string>& nodes,

@@ -37,12 +37,12 @@ Result<FaultLayout> divide_for_node_loss(const NetworkMap& map, const fault::Net
   return divided;
 }
 
-void describe_node(nlohmann::json node, NetworkSide& side) {
-  nlohmann::json& status = node["status"];
-  for (const nlohmann::json& one : status["addresses"])
+void describe_node(json node, NetworkSide& side) {
+  json& status = node["status"];
+  for (const json& one : status["addresses"])
     side.uplinks.insert(canonical_ip(one.value("address", "")));
   side.uplinks.erase("");  // its host name
-  const nlohmann::json& port = status["daemonEndpoints"]["kubeletEndpoint"]["Port"];
+  const json& port = status["daemonEndpoints"]["kubeletEndpoint"]["Port"];
   side.kubelet_port = port.is_number() ? port.get<std::uint16_t>() : kUsualKubeletPort;
 }
 

@@ -11,8 +11,6 @@
 namespace roulette::chaos::targets::kubernetes {
 namespace {
 
-using nlohmann::json;
-
 Error pods_refused(std::string why) {
   return Error{ErrorKind::Preflight, std::move(why)};
 }

@@ -26,8 +26,6 @@
 namespace roulette::chaos::targets::kubernetes {
 namespace {
 
-using nlohmann::json;
-
 constexpr Duration kPodCallLimit = milliseconds(1500);  // blocks the loop: below a tap's lease
 constexpr Duration kEvictionRetry = milliseconds(500);
 constexpr Duration kPodEndReportLimit = seconds(30);  // beyond the pod's grace period

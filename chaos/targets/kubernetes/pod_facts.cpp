@@ -8,8 +8,6 @@
 namespace roulette::chaos::targets::kubernetes {
 namespace {
 
-using nlohmann::json;
-
 // A Deployment names its ReplicaSets after itself and the hash in the labels of their pods.
 std::string controller_of_pod(const json& pod) {
   const std::string hash =

@@ -9,12 +9,12 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::kubernetes {
 
 // Null where `object` has nothing at this JSON pointer.
-[[nodiscard]] const nlohmann::json& api_field(const nlohmann::json& object, const char* pointer);
+[[nodiscard]] const json& api_field(const json& object, const char* pointer);
 
 struct ContainerEnd {
   std::string pod, pod_uid, exit_code;
@@ -32,7 +32,7 @@ struct PodFacts {
   std::vector<std::string> others_running, others_ended;
 
   // Of the container:
-  nlohmann::json spec;       // null if the pod has none of that name
+  json spec;                 // null if the pod has none of that name
   std::string container_id;  // empty unless it runs
   std::string image_id;      // "registry/name@sha256:HEX"
   std::string waiting;       // "CrashLoopBackOff"
@@ -42,6 +42,6 @@ struct PodFacts {
 };
 
 // `container`: its name; empty for the first one. It may be a sidecar among the init containers.
-[[nodiscard]] PodFacts pod_facts(const nlohmann::json& pod, const std::string& container);
+[[nodiscard]] PodFacts pod_facts(const json& pod, const std::string& container);
 
 }  // namespace roulette::chaos::targets::kubernetes

@@ -6,8 +6,6 @@
 #include <sstream>
 #include <string_view>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/secret_text.h"
 #include "chaos/base/text/words.h"
 #include "chaos/experiment/read_key.h"
@@ -15,6 +13,7 @@
 #include "chaos/targets/kubernetes/pods.schema.json.h"
 #include "chaos/targets/system/destination.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::kubernetes {
 namespace {
@@ -85,18 +84,18 @@ std::optional<PlanDefect> pod_part_defect(const experiment::SystemPlan& system,
   return std::nullopt;
 }
 
-std::shared_ptr<experiment::PlacePlan> read_kubernetes(const nlohmann::json& object) {
+std::shared_ptr<experiment::PlacePlan> read_kubernetes(const json& object) {
   KubernetesPlan out;
   read_key(object, "context", out.context);
   read_key(object, "kubeconfig", out.kubeconfig);
   read_key(object, "disposable_nodes", out.disposable_nodes);
-  const nlohmann::json agent = object.value("agent", nlohmann::json::object());
+  const json agent = object.value("agent", json::object());
   read_key(agent, "image", out.agent_image);
   read_key(agent, "namespace", out.agent_namespace);
   return std::make_shared<KubernetesPlan>(out);
 }
 
-PodsPlan read_pods(const nlohmann::json& object) {
+PodsPlan read_pods(const json& object) {
   PodsPlan out;
   read_key(object, "namespace", out.name_space);
   read_key(object, "selector", out.selector);
@@ -116,13 +115,12 @@ std::optional<PlanDefect> pods_defect(const experiment::SystemPlan& system) {
   return std::nullopt;
 }
 
-std::optional<PlanDefect> pod_keys_defect(const nlohmann::json& part) {
+std::optional<PlanDefect> pod_keys_defect(const json& part) {
   if (!part.contains("pods") || !part.contains("host")) return std::nullopt;
   return PlanDefect{"/host", "pods are reached through Kubernetes: remove `host`"};
 }
 
-experiment::PartTarget read_pod_part(const nlohmann::json& part,
-                                     const experiment::PlacePlans& places) {
+experiment::PartTarget read_pod_part(const json& part, const experiment::PlacePlans& places) {
   const PodsPlan pods = read_pods(part.at("pods"));
   experiment::PartTarget out;
   out.own = pods;

@@ -9,8 +9,6 @@
 namespace roulette::chaos::targets::kubernetes {
 namespace {
 
-using nlohmann::json;
-
 // The server ends each watch, which shows that it still responds.
 constexpr int kPodWatchSeconds = 5, kPodWatchSecondsAfterFailure = 1;
 constexpr Duration kPodWatchLimit = seconds(2 * kPodWatchSeconds);

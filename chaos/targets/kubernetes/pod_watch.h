@@ -42,10 +42,10 @@ class PodWatch {
  private:
   void request_next();
   void on_response(const Result<ApiAnswer>& answer, bool is_list);
-  void take_list(const nlohmann::json& list);
+  void take_list(const json& list);
   void take_bytes(std::string_view bytes);
-  void take_event(const nlohmann::json& event);
-  void take_pod(const nlohmann::json& pod, bool deleted);
+  void take_event(const json& event);
+  void take_pod(const json& pod, bool deleted);
 
   runtime::EventLoop& loop_;
   KubernetesApi& api_;

@@ -5,8 +5,6 @@
 #include <memory>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/shell_word.h"
 #include "chaos/targets/local/command.schema.json.h"
@@ -16,12 +14,12 @@
 #include "chaos/targets/system/process/process_control.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::local {
 namespace {
 
-experiment::PartTarget read_command(const nlohmann::json& part,
-                                    const experiment::PlacePlans& /*places*/) {
+experiment::PartTarget read_command(const json& part, const experiment::PlacePlans& /*places*/) {
   experiment::PartTarget out;
   out.started_by_run = out.pausable = true;
   out.supervised = false;
@@ -29,7 +27,7 @@ experiment::PartTarget read_command(const nlohmann::json& part,
   out.program = part.at("command").at(0);
   out.location = "started by the run: " + out.program;
   out.restart_command = joined(out.start_words, " ", shell_word);
-  out.agent_keys = json_line(nlohmann::json{{"command", out.start_words}});
+  out.agent_keys = json_line(json{{"command", out.start_words}});
   return out;
 }
 

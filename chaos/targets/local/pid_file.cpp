@@ -4,8 +4,6 @@
 
 #include <unistd.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/shell_word.h"
 #include "chaos/targets/local/pid_file.schema.json.h"
@@ -14,6 +12,7 @@
 #include "chaos/targets/system/process/restarter.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::local {
 namespace {
@@ -23,7 +22,7 @@ struct PidFileKeys {
   std::string engine;  // to ask, if the process runs in a container
 };
 
-std::optional<PlanDefect> pid_file_keys_defect(const nlohmann::json& part) {
+std::optional<PlanDefect> pid_file_keys_defect(const json& part) {
   if (!part.contains("pid_file") && (part.contains("executable") || part.contains("start")))
     return PlanDefect{"", "`executable` and `start` apply only to a part with a `pid_file`"};
   if (part.contains("pid_file") && !part.contains("executable"))
@@ -33,8 +32,7 @@ std::optional<PlanDefect> pid_file_keys_defect(const nlohmann::json& part) {
   return std::nullopt;
 }
 
-experiment::PartTarget read_pid_file(const nlohmann::json& part,
-                                     const experiment::PlacePlans& /*places*/) {
+experiment::PartTarget read_pid_file(const json& part, const experiment::PlacePlans& /*places*/) {
   const PidFileKeys keys{part.value("pid_file", ""), part.value("executable", ""),
                          engine_socket(part)};
   experiment::PartTarget out;
@@ -53,10 +51,10 @@ experiment::PartTarget read_pid_file(const nlohmann::json& part,
   out.finding_keys = {{"pid_file", std::filesystem::absolute(keys.path, no_folder).string()},
                       {"executable", keys.executable},
                       {"engine", keys.engine}};
-  out.agent_keys = json_line(nlohmann::json{{"pid_file", keys.path},
-                                            {"executable", keys.executable},
-                                            {"start", out.start_words},
-                                            {"engine", keys.engine}});
+  out.agent_keys = json_line(json{{"pid_file", keys.path},
+                                  {"executable", keys.executable},
+                                  {"start", out.start_words},
+                                  {"engine", keys.engine}});
   return out;
 }
 

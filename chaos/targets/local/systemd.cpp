@@ -3,13 +3,12 @@
 #include <array>
 #include <string_view>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/shell_word.h"
 #include "chaos/targets/local/plug_in.h"
 #include "chaos/targets/local/systemd.schema.json.h"
 #include "chaos/targets/system/process/restarter.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::local {
 namespace {
@@ -25,14 +24,14 @@ bool is_other_unit_type(const std::string& unit) {
 }
 
 // As systemctl completes a name. Empty for a part of another kind.
-std::string unit_name(const nlohmann::json& part) {
+std::string unit_name(const json& part) {
   const std::string written = part.value("systemd", "");
   const bool complete =
       written.empty() || written.ends_with(".service") || is_other_unit_type(written);
   return complete ? written : written + ".service";
 }
 
-std::optional<PlanDefect> unit_keys_defect(const nlohmann::json& part) {
+std::optional<PlanDefect> unit_keys_defect(const json& part) {
   const std::string unit = unit_name(part);
   if (is_other_unit_type(unit))
     return PlanDefect{"/systemd", unit + " has no main process to kill: name the .service unit"};
@@ -42,8 +41,7 @@ std::optional<PlanDefect> unit_keys_defect(const nlohmann::json& part) {
   return std::nullopt;
 }
 
-experiment::PartTarget read_unit(const nlohmann::json& part,
-                                 const experiment::PlacePlans& /*places*/) {
+experiment::PartTarget read_unit(const json& part, const experiment::PlacePlans& /*places*/) {
   const std::string unit = unit_name(part);
   experiment::PartTarget out;
   out.own = unit;
@@ -51,7 +49,7 @@ experiment::PartTarget read_unit(const nlohmann::json& part,
   out.location = "unit " + unit;
   out.restart_command = "systemctl restart " + shell_word(unit);
   out.finding_keys = {{"systemd", unit}};
-  out.agent_keys = json_line(nlohmann::json(out.finding_keys));
+  out.agent_keys = json_line(json(out.finding_keys));
   return out;
 }
 

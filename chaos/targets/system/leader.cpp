@@ -3,16 +3,13 @@
 
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/http/filled_request.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/quoted_output.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets {
 namespace {
-
-using nlohmann::json;
 
 Error no_leader(const std::string& why) {
   return Error{ErrorKind::Preflight, "the leader could not be found: " + why};

@@ -11,19 +11,17 @@
 
 #include <unistd.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/own_files.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/targets/system/part_control.h"
 #include "chaos/targets/system/process/kill_hazard.h"
 #include "chaos/targets/system/process/restarter.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets {
 namespace {
 
-using nlohmann::json;
 namespace fs = std::filesystem;
 
 constexpr const char* kFolder = "roulette-parts";

@@ -3,15 +3,12 @@
 
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/secret_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets {
 namespace {
-
-using nlohmann::json;
 
 Error bad_version(const std::string& why) {
   return {ErrorKind::Preflight, why};

@@ -1,9 +1,8 @@
 // See places.h.
 #include "chaos/targets/system/places.h"
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/registry.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets {
 
@@ -20,8 +19,8 @@ void Places::close() {
   for (std::size_t i = places_.size(); i-- > 0;) places_[i]->close();
 }
 
-nlohmann::json Places::environment() const {
-  nlohmann::json out;
+json Places::environment() const {
+  json out;
   for (const std::unique_ptr<PlaceConnection>& place : places_) place->describe(out);
   return out;
 }

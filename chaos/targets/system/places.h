@@ -37,7 +37,7 @@ class PlaceConnection {
   // Also after open() has failed. From now on, the end of an agent is expected.
   virtual void close() = 0;
   // Adds its own key to `places` of environment.json.
-  virtual void describe(nlohmann::json& places) const = 0;
+  virtual void describe(json& places) const = 0;
 };
 
 class Places {
@@ -52,7 +52,7 @@ class Places {
   [[nodiscard]] Status open(const Line& say, bool dry_run);
   void close();
   // For environment.json. Null if there is no place.
-  [[nodiscard]] nlohmann::json environment() const;
+  [[nodiscard]] json environment() const;
 
   [[nodiscard]] runtime::EventLoop& loop() const { return loop_; }
   [[nodiscard]] const experiment::SystemPlan& plan() const { return plan_; }

@@ -6,16 +6,14 @@
 #include <fstream>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/proc_files.h"
 #include "chaos/targets/system/call_watch.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets {
 namespace {
 
-using nlohmann::json;
 using Ports = std::set<std::uint16_t>;
 
 constexpr Duration kTakeCallsEvery = milliseconds(20);

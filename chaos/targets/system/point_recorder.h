@@ -13,10 +13,9 @@
 #include <string_view>
 #include <utility>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/record/observed_lines.h"
 #include "chaos/targets/system/system_points.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets {
 
@@ -40,7 +39,7 @@ class PointRecorder {
   };
   void watch_calls(const std::string& part, CallWatch& watch);
   void on_link(const std::string& tap, std::int64_t id, const tap::TapRoute& route);
-  void on_message(const std::string& tap, const nlohmann::json& message);
+  void on_message(const std::string& tap, const json& message);
   void take_calls();
   void on_call(const std::string& part, const power::NotedCall& noted);
   void describe_send(const power::NamedCall& call, record::ObservedCall& line);

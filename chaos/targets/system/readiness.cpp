@@ -11,12 +11,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/http/curl_client.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/quoted_output.h"
 #include "common/base/freed_by.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets {
 namespace {
@@ -48,7 +47,6 @@ int connect_to(const addrinfo& at, Duration timeout) {
 
 // Empty where the response is the expected one.
 std::string mismatch_of(const experiment::ProbePlan& probe, const runtime::HttpResponse& response) {
-  using nlohmann::json;
   const bool expected = probe.statuses.empty() ? response.status / 100 == 2
                                                : probe.statuses.contains(response.status);
   if (!expected) return "HTTP status " + std::to_string(response.status);

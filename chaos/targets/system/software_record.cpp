@@ -5,10 +5,9 @@
 #include <chrono>
 #include <fstream>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/targets/system/part_software.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::targets {
@@ -56,7 +55,7 @@ Status SoftwareRecord::survey_start() {
 }
 
 Status SoftwareRecord::survey_end(const Say& say) {
-  std::vector<std::pair<std::string, nlohmann::json>> added;
+  std::vector<std::pair<std::string, json>> added;
   for (const auto& [name, items] : survey()) {
     for (const SoftwareItem& item : items) {
       const auto is_same = [&item](const SoftwareItem& old) {
@@ -71,7 +70,7 @@ Status SoftwareRecord::survey_end(const Say& say) {
   }
   if (added.empty()) return {};
   const std::string path = system_.run_dir + "/environment.json";
-  nlohmann::json environment = nlohmann::json::parse(std::ifstream(path), nullptr, false);
+  json environment = json::parse(std::ifstream(path), nullptr, false);
   if (!environment.is_object()) return Error{ErrorKind::Corrupt, path + " cannot be read"};
   environment["software"] = at_start_;
   for (const auto& [name, item] : added) environment["software"][name].push_back(item);

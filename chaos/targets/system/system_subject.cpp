@@ -9,10 +9,9 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/targets/system/left_parts.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets {
 
@@ -78,7 +77,6 @@ bool SystemSubject::is_disturbed() const {
 }
 
 std::string SystemSubject::environment_json() const {
-  using nlohmann::json;
   const experiment::SystemPlan& plan = system_.plan;
   json out{{"format", "roulette-environment"},
            {"version", 1},

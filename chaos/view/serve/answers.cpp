@@ -1,9 +1,8 @@
 // See answers.h.
 #include "chaos/view/serve/answers.h"
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::view::serve {
 namespace {
@@ -24,7 +23,7 @@ runtime::HttpResponse guarded(runtime::HttpResponse response) {
   return response;
 }
 
-runtime::HttpResponse json_answer(const nlohmann::ordered_json& value, int status) {
+runtime::HttpResponse json_answer(const ordered_json& value, int status) {
   return json_text_answer(json_line(value), status);
 }
 

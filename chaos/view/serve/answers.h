@@ -7,16 +7,14 @@
 #include <string>
 #include <string_view>
 
-#include <nlohmann/json_fwd.hpp>
-
+#include "common/json/json.h"
 #include "common/runtime/http_message.h"
 
 namespace roulette::chaos::view::serve {
 
 // Adds what all answers carry.
 [[nodiscard]] runtime::HttpResponse guarded(runtime::HttpResponse response);
-[[nodiscard]] runtime::HttpResponse json_answer(const nlohmann::ordered_json& value,
-                                                int status = 200);
+[[nodiscard]] runtime::HttpResponse json_answer(const ordered_json& value, int status = 200);
 // The same of what is JSON already.
 [[nodiscard]] runtime::HttpResponse json_text_answer(std::string text, int status = 200);
 [[nodiscard]] runtime::HttpResponse problem(int status, std::string_view type,

@@ -32,9 +32,9 @@ namespace roulette::chaos::view::serve {
 // What a run would do, as people approve it. Of an error the message is for people.
 struct Deeds {
   // plan_facts(), and the text that they are of is kept for who approves.
-  std::function<Result<nlohmann::json>(const RunOrder& order)> of;
+  std::function<Result<json>(const RunOrder& order)> of;
   // What such a plan strikes, drawn again from the kept text; an error where that says otherwise.
-  std::function<Result<std::string>(const nlohmann::json& plan)> check;
+  std::function<Result<std::string>(const json& plan)> check;
 };
 
 struct ConsoleOptions {
@@ -85,20 +85,19 @@ class Console {
                 const Responder& respond);
   void preview(const std::string& id, const Request& request, const Responder& respond);
   void queue(const Request& request, const Responder& respond);
-  [[nodiscard]] Result<RunOrder> ordered_run(const nlohmann::ordered_json& wanted);
+  [[nodiscard]] Result<RunOrder> ordered_run(const ordered_json& wanted);
 
   // Under rules.
   [[nodiscard]] static std::string refusal(ApiOperation operation,
                                            const evidence::govern::Person* who);
   void sign_in(const Found& found, const Request& request, const Responder& respond);
   void operate_on_rules(const Found& found, const Request& request, const Responder& respond);
-  void pull_lever(const nlohmann::ordered_json& given, const Responder& respond);
-  [[nodiscard]] Result<Rules::Act> act_of(const nlohmann::ordered_json& given,
-                                          const std::string& who, std::string& shown);
+  void pull_lever(const ordered_json& given, const Responder& respond);
+  [[nodiscard]] Result<Rules::Act> act_of(const ordered_json& given, const std::string& who,
+                                          std::string& shown);
   [[nodiscard]] Result<Rules::Act> approval(std::uint64_t which, std::string& shown);
-  [[nodiscard]] Result<Rules::Act> run_act(const nlohmann::ordered_json& given);
-  [[nodiscard]] Result<Rules::Act> stop_act(const nlohmann::ordered_json& given,
-                                            const std::string& who);
+  [[nodiscard]] Result<Rules::Act> run_act(const ordered_json& given);
+  [[nodiscard]] Result<Rules::Act> stop_act(const ordered_json& given, const std::string& who);
 
   runtime::EventLoop& loop_;
   ConsoleOptions options_;

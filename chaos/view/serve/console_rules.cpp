@@ -13,8 +13,7 @@
 namespace roulette::chaos::view::serve {
 namespace {
 
-using Json = nlohmann::ordered_json;
-using nlohmann::json;
+using Json = ordered_json;
 using runtime::HttpRequest;
 using runtime::HttpResponder;
 using runtime::HttpResponse;

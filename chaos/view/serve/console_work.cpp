@@ -14,7 +14,7 @@ namespace roulette::chaos::view::serve {
 namespace {
 
 namespace fs = std::filesystem;
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 using runtime::HttpRequest;
 using runtime::HttpResponder;
 using runtime::HttpResponse;

@@ -73,9 +73,9 @@ void ExperimentList::look_into(const fs::path& folder, const std::string& prefix
   }
 }
 
-nlohmann::ordered_json ExperimentList::as_json() {
+ordered_json ExperimentList::as_json() {
   refresh();
-  nlohmann::ordered_json rows = nlohmann::ordered_json::array();
+  ordered_json rows = ordered_json::array();
   for (const auto& [id, file] : files_) {
     if (file.title.empty() && file.defect.empty()) continue;
     rows.push_back({{"id", id},

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
+#include "common/json/json.h"
 
 namespace roulette::chaos::view::serve {
 
@@ -32,7 +32,7 @@ class ExperimentList {
       : shipped_(std::move(shipped)), own_(std::move(own)) {}
 
   // Both look at the folders again.
-  [[nodiscard]] nlohmann::ordered_json as_json();
+  [[nodiscard]] ordered_json as_json();
   [[nodiscard]] const ExperimentFile* find(const std::string& id);
 
  private:

@@ -7,19 +7,18 @@
 
 #include <sys/stat.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/shell_word.h"
 #include "chaos/explore/record/grid.h"
 #include "chaos/view/serve/limits.h"
 #include "chaos/view/serve/run_list.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::view::serve {
 namespace {
 
 namespace fs = std::filesystem;
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 using explore::Exploration;
 
 constexpr std::int64_t kNanosecondsPerSecond = 1'000'000'000;

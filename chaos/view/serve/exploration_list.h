@@ -12,10 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/explore/record/exploration.h"
 #include "common/base/result.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::view::serve {
 
@@ -27,8 +26,8 @@ struct ListedExploration {
 };
 
 // Its row in the list, and with that its findings, grid, cells and runs.
-[[nodiscard]] nlohmann::ordered_json exploration_row(const ListedExploration& listed);
-[[nodiscard]] nlohmann::ordered_json exploration_page(const ListedExploration& listed);
+[[nodiscard]] ordered_json exploration_row(const ListedExploration& listed);
+[[nodiscard]] ordered_json exploration_page(const ListedExploration& listed);
 
 class ExplorationList {
  public:
@@ -36,7 +35,7 @@ class ExplorationList {
 
   // Reads each explore.json that has changed, until kMaxBytesPerLook are read.
   [[nodiscard]] Status refresh();
-  [[nodiscard]] nlohmann::ordered_json as_json() const;
+  [[nodiscard]] ordered_json as_json() const;
   [[nodiscard]] const ListedExploration* find(const std::string& id) const;
   // The folder of a run of any listed exploration.
   [[nodiscard]] std::optional<std::filesystem::path> find_run(const std::string& id) const;

@@ -2,17 +2,16 @@
 #include <map>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/view/serve/limits.h"
 #include "chaos/view/serve/routes.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::view::serve {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 // Status, name in `components`, meaning.
 const std::map<int, std::pair<const char*, const char*>> kErrors{

@@ -13,7 +13,7 @@
 namespace roulette::chaos::view::serve {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 std::string stamp(const std::filesystem::path& file) {
   struct stat facts {};

@@ -13,11 +13,10 @@
 #include <string>
 #include <string_view>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/evidence/govern/audit_log.h"
 #include "common/base/result.h"
 #include "common/base/time.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::view::serve {
 
@@ -28,7 +27,7 @@ inline constexpr std::size_t kMaxEntriesShown = 500;
 class Rules {
  public:
   using Key = crypto::Ed25519PublicKey;
-  using Json = nlohmann::ordered_json;
+  using Json = ordered_json;
 
   explicit Rules(std::filesystem::path folder) : actor_{std::move(folder), nullptr, {}} {}
 

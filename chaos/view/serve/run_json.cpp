@@ -8,16 +8,15 @@
 #include <cstdlib>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/sequence_text.h"
 #include "chaos/view/serve/limits.h"
 #include "chaos/view/serve/watched_run.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::view::serve {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 // Of the series, what may still change: records of one moment come within seconds.
 constexpr std::size_t kBucketsThatChange = 4, kSecondsThatChange = 12;

@@ -18,7 +18,7 @@ namespace roulette::chaos::view::serve {
 namespace {
 
 namespace fs = std::filesystem;
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 constexpr std::size_t kMaxWords = 300;                  // bytes of a title or a reason
 constexpr std::size_t kMaxBeginningBytes = 1 << 20;     // of a log, where its load begins
@@ -44,7 +44,7 @@ Json number_at(const Json& from, std::initializer_list<const char*> names) {
 // A reason may quote a whole record; null where it is no text.
 Json words_of(const Json& value) {
   if (!value.is_string()) return nullptr;
-  return value.get_ref<const std::string&>().substr(0, kMaxWords);
+  return value.text().substr(0, kMaxWords);
 }
 
 Json text_at(const Json& from, const char* name) {

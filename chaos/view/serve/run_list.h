@@ -10,10 +10,9 @@
 #include <optional>
 #include <string>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/view/serve/watched_run.h"
 #include "common/base/result.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::view::serve {
 
@@ -26,7 +25,7 @@ class RunList {
 
   // Looks at the folder again.
   [[nodiscard]] Status refresh();
-  [[nodiscard]] nlohmann::ordered_json as_json() const;
+  [[nodiscard]] ordered_json as_json() const;
   // The same, made again only after a change: open pages ask every other second.
   [[nodiscard]] const std::string& as_text();
   [[nodiscard]] std::optional<std::filesystem::path> find(const std::string& id) const;
@@ -34,7 +33,7 @@ class RunList {
  private:
   struct Listed {
     RunState state = RunState::Live;
-    nlohmann::ordered_json facts;
+    ordered_json facts;
   };
   std::filesystem::path dir_;
   std::map<std::string, Listed, std::greater<>> runs_;

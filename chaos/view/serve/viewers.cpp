@@ -11,7 +11,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::string event_of(const nlohmann::ordered_json& value) {
+std::string event_of(const ordered_json& value) {
   return "data: " + json_line(value) + "\n\n";
 }
 
@@ -49,7 +49,7 @@ Viewers::Watched* Viewers::watched(const fs::path& run_dir) {
   return found->second.get();
 }
 
-std::optional<nlohmann::ordered_json> Viewers::picture(const fs::path& run_dir) {
+std::optional<ordered_json> Viewers::picture(const fs::path& run_dir) {
   const Watched* one = watched(run_dir);
   if (one == nullptr) return std::nullopt;
   return one->run.as_json(loop_.now());

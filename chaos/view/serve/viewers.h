@@ -12,9 +12,8 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/view/serve/watched_run.h"
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_server.h"
 
@@ -25,7 +24,7 @@ class Viewers {
   explicit Viewers(runtime::EventLoop& loop);
 
   // The picture as far as it is read; nothing while all places are taken by others' runs.
-  [[nodiscard]] std::optional<nlohmann::ordered_json> picture(const std::filesystem::path& run_dir);
+  [[nodiscard]] std::optional<ordered_json> picture(const std::filesystem::path& run_dir);
   // False while there is no place for one more viewer.
   [[nodiscard]] bool has_room(const std::filesystem::path& run_dir);
   void watch(const std::filesystem::path& run_dir, std::unique_ptr<runtime::LongAnswer> viewer);

@@ -11,12 +11,11 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/outline.h"
 #include "chaos/record/growing_file.h"
 #include "chaos/view/serve/run_picture.h"
 #include "common/base/time.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::view::serve {
 
@@ -44,7 +43,7 @@ class WatchedRun {
 
   [[nodiscard]] ViewerState everything_seen() const;
   // What changed since `seen`, by default all of it; `now` is CLOCK_MONOTONIC.
-  [[nodiscard]] nlohmann::ordered_json as_json(Instant now, const ViewerState& seen = {}) const;
+  [[nodiscard]] ordered_json as_json(Instant now, const ViewerState& seen = {}) const;
 
  private:
   struct Source {
@@ -58,11 +57,11 @@ class WatchedRun {
   void read_plan();
   Source* next_source();
   bool read_some(Source& source);
-  [[nodiscard]] nlohmann::ordered_json facts_json(Instant now) const;
-  [[nodiscard]] nlohmann::ordered_json plan_json() const;
-  [[nodiscard]] nlohmann::ordered_json schedule_json(std::int64_t now_us) const;
-  [[nodiscard]] nlohmann::ordered_json read_json() const;
-  [[nodiscard]] nlohmann::ordered_json stop_json() const;
+  [[nodiscard]] ordered_json facts_json(Instant now) const;
+  [[nodiscard]] ordered_json plan_json() const;
+  [[nodiscard]] ordered_json schedule_json(std::int64_t now_us) const;
+  [[nodiscard]] ordered_json read_json() const;
+  [[nodiscard]] ordered_json stop_json() const;
 
   std::filesystem::path dir_;
   RunState state_ = RunState::Live;

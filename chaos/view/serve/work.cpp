@@ -11,7 +11,7 @@ namespace roulette::chaos::view::serve {
 namespace {
 
 namespace fs = std::filesystem;
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 constexpr std::size_t kMaxShortPrograms = 4;
 constexpr Duration kFolderLook = milliseconds(250);

@@ -15,12 +15,11 @@
 #include <optional>
 #include <string>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/spawner.h"
 #include "chaos/view/serve/limits.h"
 #include "chaos/view/serve/program.h"
 #include "common/base/result.h"
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::view::serve {
@@ -53,7 +52,7 @@ class Work {
   [[nodiscard]] std::uint64_t order_of(std::uint64_t job);
   // A run that waits leaves the queue, one under way ends in order. False: no such one.
   [[nodiscard]] bool stop(std::uint64_t number);
-  [[nodiscard]] nlohmann::ordered_json as_json() const;
+  [[nodiscard]] ordered_json as_json() const;
 
   // What --dry-run says, and its exit code.
   using Said = std::function<void(int code, std::string words)>;

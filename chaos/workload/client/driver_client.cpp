@@ -19,8 +19,6 @@
 namespace roulette::chaos::workload {
 namespace {
 
-using nlohmann::json;
-
 constexpr const char* kDriverProtocol = "roulette-driver";
 constexpr int kDriverProtocolVersion = 1;
 constexpr std::size_t kQuotedErrorLines = 5;
@@ -51,8 +49,7 @@ std::string answer_defect(const json& answer, bool is_status) {
   const std::optional<ReplyOutcome> meaning = reply_outcome_of(member(answer, "outcome"));
   if (!meaning) return R"(an `outcome` other than "ok", "refused" or "unknown")";
   const json &handle = member(answer, "handle"), &error = member(answer, "error");
-  if (!handle.is_null() &&
-      (!handle.is_string() || handle.get_ref<const std::string&>().size() > kMaxHandleBytes))
+  if (!handle.is_null() && (!handle.is_string() || handle.text().size() > kMaxHandleBytes))
     return "a `handle` that is not a string of at most " + std::to_string(kMaxHandleBytes) +
            " bytes";
   if (!error.is_null() && !error.is_string()) return "an `error` that is not a string";

@@ -20,7 +20,6 @@
 namespace roulette::chaos::workload {
 namespace {
 
-using nlohmann::json;
 using runtime::HttpResponse;
 
 constexpr int kHighestStatus = 599;  // RFC 9110, 15; the records hold no other
@@ -63,7 +62,7 @@ Result<std::string> saved_value(const json& body, const std::string& pointer) {
   if (value == nullptr || value->is_null()) return unusable("is missing");
   if (value->is_number_integer()) return value->dump();
   if (!value->is_string()) return unusable("is not a string or a 64-bit integer");
-  const auto& text = value->get_ref<const std::string&>();
+  const auto& text = value->text();
   if (text.size() > kMaxSavedBytes)
     return unusable("exceeds " + std::to_string(kMaxSavedBytes) + " bytes");
   if (text.empty() || text == "." || text == ".." ||

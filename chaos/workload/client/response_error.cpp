@@ -4,14 +4,11 @@
 #include <algorithm>
 #include <cctype>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/secret_text.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload {
 namespace {
-
-using nlohmann::json;
 
 constexpr int kMaxMessageDepth = 4;
 constexpr std::size_t kMaxPlainTextBytes = 256 * 1024;  // searched for an error text

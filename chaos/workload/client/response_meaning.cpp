@@ -3,18 +3,16 @@
 
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/workload/client/response_error.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload {
 namespace {
 
-using nlohmann::json;
 using List = experiment::AnswerRule::List;
 
 bool says(const json& value, Words words) {
-  return value.is_string() && is_one_of(value.get_ref<const std::string&>(), words);
+  return value.is_string() && is_one_of(value.text(), words);
 }
 
 bool is_no(const json& value) {

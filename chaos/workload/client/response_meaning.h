@@ -8,10 +8,9 @@
 #include <cstddef>
 #include <string>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/client_plan.h"
 #include "chaos/workload/operation.h"
+#include "common/json/json.h"
 #include "common/runtime/http_message.h"
 
 namespace roulette::chaos::workload {
@@ -20,16 +19,15 @@ namespace roulette::chaos::workload {
 // or, if its `until` does not hold yet, that it should be polled again. `polled`: this is
 // not the step's first response.
 [[nodiscard]] ReplyOutcome response_meaning(const experiment::ClientPlan& plan, std::size_t step,
-                                            const runtime::HttpResponse& response,
-                                            const nlohmann::json& body, bool polled = false);
+                                            const runtime::HttpResponse& response, const json& body,
+                                            bool polled = false);
 
 // Null where the body has nothing at this JSON pointer.
-[[nodiscard]] const nlohmann::json* value_at(const nlohmann::json& body,
-                                             const std::string& pointer);
-[[nodiscard]] bool is_present(const nlohmann::json& body, const std::string& pointer);  // not null
+[[nodiscard]] const json* value_at(const json& body, const std::string& pointer);
+[[nodiscard]] bool is_present(const json& body, const std::string& pointer);  // not null
 // False where there are no tests.
-[[nodiscard]] bool all_hold(const experiment::JsonTests& tests, const nlohmann::json& body);
+[[nodiscard]] bool all_hold(const experiment::JsonTests& tests, const json& body);
 // In one of the usual forms: {"error": "..."}, {"ok": false}, a JSON-RPC error.
-[[nodiscard]] bool reports_error(const nlohmann::json& body);
+[[nodiscard]] bool reports_error(const json& body);
 
 }  // namespace roulette::chaos::workload

@@ -13,11 +13,10 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/client_plan.h"
 #include "chaos/workload/operation.h"
 #include "common/base/result.h"
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::workload {
@@ -35,7 +34,7 @@ struct Reply {
   // The last response's body, or the driver's `result`, whatever `outcome` is. It is untrusted and
   // may contain secrets: see quote(). A body that is not JSON, or is nested too deeply, is a
   // string here, with `is_json` false, and may be invalid UTF-8.
-  nlohmann::json result;
+  json result;
   bool is_json = true;
   std::string problem;  // the service's error text, unless accepted
 };

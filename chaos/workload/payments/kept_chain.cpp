@@ -4,12 +4,10 @@
 #include <algorithm>
 #include <utility>
 
-#include <nlohmann/json.hpp>
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::size_t kMaxBlocks = 100'000;
 constexpr int kMaxGiven = 20;  // times that one payment is given back: then another took its coins

@@ -11,15 +11,12 @@
 #include <iterator>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "common/bitcoin/script.h"
 #include "common/crypto/hash.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::int64_t kExpiryJumpS = std::int64_t{366} * 24 * 3600;  // the default is 14 days
 constexpr std::int64_t kMostClockDifferenceS = std::int64_t{24} * 3600;
@@ -132,7 +129,7 @@ Status NodeControls::expire_by(const json& first, const json& trigger, Mempools&
   // Further each time: a transaction that arrives during one jump has that time in the mempool.
   const std::int64_t later = wall_clock_us() / 1'000'000 + kExpiryJumpS * (1 + expiries_++ % 50);
   json calls = json::array({node_call("getrawmempool")});
-  calls.insert(calls.end(), first.begin(), first.end());
+  for (const json& call : first) calls.push_back(call);
   const std::size_t listed = calls.size();
   for (const json& call :
        {node_call("getrawmempool"), node_call("setmocktime", json::array({later})), trigger,

@@ -9,9 +9,8 @@
 #include <map>
 #include <string>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/workload/payments/kept_chain.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload::payments {
 
@@ -38,9 +37,8 @@ class NodeControls {
   [[nodiscard]] bool has_marks() const { return !marks_.empty(); }
 
  private:
-  [[nodiscard]] Status expire(const nlohmann::json& first, Mempools& seen);
-  [[nodiscard]] Status expire_by(const nlohmann::json& first, const nlohmann::json& trigger,
-                                 Mempools& seen);
+  [[nodiscard]] Status expire(const json& first, Mempools& seen);
+  [[nodiscard]] Status expire_by(const json& first, const json& trigger, Mempools& seen);
   [[nodiscard]] Status reconsider(const std::string& hash);
 
   NodeRpc& node_;

@@ -6,12 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::size_t kMostPaymentsInProof = 100;
 constexpr std::size_t kMostOrdersInProof = 1000;

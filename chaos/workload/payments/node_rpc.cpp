@@ -4,15 +4,12 @@
 #include <algorithm>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/http/filled_request.h"
 #include "chaos/workload/client/response_error.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
-
-using nlohmann::json;
 
 constexpr Duration kCallLimit = seconds(30);
 constexpr std::size_t kMaxNodeResponseBytes = 64 * 1024 * 1024;  // a block is 8 MB in hex

@@ -8,11 +8,10 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/base/http/curl_client.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "common/base/result.h"
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::workload::payments {
@@ -21,13 +20,13 @@ class NodeRpc {
  public:
   NodeRpc(runtime::EventLoop& loop, const ChainPlan& chain);
   // Runs the loop until the answer is there. Refused: the node's own error, with its code.
-  [[nodiscard]] Result<nlohmann::json> ask(const std::string& method, const nlohmann::json& params);
+  [[nodiscard]] Result<json> ask(const std::string& method, const json& params);
   // One request with an array of {"method", "params"}. The node makes these calls in order, also
   // after one has failed, and also if this process ends meanwhile.
-  [[nodiscard]] Result<std::vector<Result<nlohmann::json>>> ask_all(nlohmann::json calls);
+  [[nodiscard]] Result<std::vector<Result<json>>> ask_all(json calls);
 
  private:
-  [[nodiscard]] Result<runtime::HttpResponse> post(const nlohmann::json& body,
+  [[nodiscard]] Result<runtime::HttpResponse> post(const json& body,
                                                    std::vector<std::string>& secrets);
 
   CurlClient http_;
@@ -35,6 +34,6 @@ class NodeRpc {
 };
 
 // The strings of an array, such as the result of getrawmempool.
-[[nodiscard]] std::set<std::string> texts_in(const nlohmann::json& array);
+[[nodiscard]] std::set<std::string> texts_in(const json& array);
 
 }  // namespace roulette::chaos::workload::payments

@@ -10,7 +10,7 @@ namespace roulette::chaos::workload::payments {
 std::optional<PaymentStatus> read_status(const experiment::StatusTemplate& status,
                                          const Reply& reply) {
   if (reply.outcome != workload::ReplyOutcome::Accepted || !reply.is_json) return std::nullopt;
-  const nlohmann::json& body = reply.result;
+  const json& body = reply.result;
   if (all_hold(status.paid, body)) return PaymentStatus::Paid;
   if (all_hold(status.failed, body)) return PaymentStatus::Failed;
   // {"state": "retrying", "error": "timeout"} is an open order, and it may still be paid.

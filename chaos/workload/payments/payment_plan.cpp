@@ -12,7 +12,6 @@
 namespace roulette::chaos::workload::payments {
 namespace {
 
-using nlohmann::json;
 using Found = std::optional<PlanDefect>;
 
 ChainPlan read_chain_plan(const json& object) {

@@ -9,9 +9,8 @@
 #include <optional>
 #include <string>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/experiment/system_plan.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload::payments {
 
@@ -56,7 +55,7 @@ struct PayoutPlan final : experiment::SystemWorkload {
 [[nodiscard]] experiment::WorkloadKind payment_kind();
 
 // Of an object that the schema accepted.
-[[nodiscard]] PaymentPlan read_payment(const nlohmann::json& object);
+[[nodiscard]] PaymentPlan read_payment(const json& object);
 // The pointer starts at `system`.
 [[nodiscard]] std::optional<PlanDefect> payment_defect(const PaymentPlan& plan);
 

@@ -8,20 +8,18 @@
 #include <thread>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/text/secret_text.h"
 #include "chaos/workload/payments/kept_chain.h"
 #include "chaos/workload/payments/node_controls.h"
 #include "chaos/workload/payments/node_fault.h"
 #include "chaos/workload/payments/node_rpc.h"
 #include "common/bitcoin/address.h"
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
 
-using nlohmann::json;
 using FaultStage = NodeFault::Stage;
 
 constexpr Duration kLook = milliseconds(100);

@@ -3,17 +3,15 @@
 
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/system_faults.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/workload/signing/signing_plan.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
 
-using nlohmann::json;
 using Found = std::optional<PlanDefect>;
 using Names = std::vector<std::string>;
 

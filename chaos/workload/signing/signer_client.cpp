@@ -14,8 +14,6 @@
 namespace roulette::chaos::workload::signing {
 namespace {
 
-using nlohmann::json;
-
 constexpr std::size_t kMostSignatureBytes = 80;
 constexpr std::size_t kMostCommitments = 200;  // two for each of the most members
 constexpr std::size_t kMostCommitmentBytes = 130;

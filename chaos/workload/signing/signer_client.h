@@ -35,11 +35,11 @@ class SignerClient final : public Client {
  private:
   [[nodiscard]] Answer answer_of(const Reply& reply, const Hash32& digest);
   [[nodiscard]] SigningResult result_of(const Reply& reply, const Hash32& digest);
-  [[nodiscard]] std::optional<std::string> commitments_in(const nlohmann::json& result);
+  [[nodiscard]] std::optional<std::string> commitments_in(const json& result);
 
   std::unique_ptr<ServiceClient> service_;
   std::vector<std::string> endpoints_;
-  std::vector<nlohmann::json::json_pointer> pointers_;  // the signature, or r and s
+  std::vector<json::json_pointer> pointers_;  // the signature, or r and s
   std::string pointers_text_;
   signature::VerifyingKey key_;
   bool has_driver_;

@@ -14,8 +14,6 @@
 
 namespace roulette::chaos::workload::signing {
 
-using nlohmann::json;
-
 namespace {
 
 constexpr std::uint32_t kOutageMarginMs = 5000;  // a member stays down beyond the allowed outage

@@ -7,11 +7,10 @@
 #include <fstream>
 #include <string>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/registry.h"
 #include "chaos/targets/system/process/process_control.h"
 #include "chaos/targets/system/process/restarter.h"
+#include "common/json/json.h"
 #include "tests/plugins/toy_target/schema.json.h"
 
 namespace roulette::chaos::targets::status_file {
@@ -19,7 +18,7 @@ namespace {
 
 // ---- the experiment file: `status_file` of a part ----
 
-experiment::PartTarget read_status_file(const nlohmann::json& part,
+experiment::PartTarget read_status_file(const json& part,
                                         const experiment::PlacePlans& /*places*/) {
   const std::string path = part.at("status_file");
   experiment::PartTarget out;

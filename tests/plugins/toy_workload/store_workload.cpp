@@ -32,7 +32,7 @@ struct StorePlan final : experiment::SystemWorkload {
   const experiment::ClientPlan& client_plan() const override { return client; }
 };
 
-std::shared_ptr<experiment::SystemWorkload> read_store(const nlohmann::json& system) {
+std::shared_ptr<experiment::SystemWorkload> read_store(const json& system) {
   auto plan = std::make_shared<StorePlan>();
   const Placeholders placeholders{{"id", "action", "name", "value"}};
   plan->client = experiment::read_client_plan(
@@ -64,7 +64,7 @@ class StoreWorkload final : public RequestWorkload {
       unread_.push_back(std::get<std::string>(operation.payload.at("name")));
       return {};
     }
-    const nlohmann::json* found = value_at(reply.result, value_at_);
+    const json* found = value_at(reply.result, value_at_);
     if (found == nullptr || !found->is_string()) return {};
     return {{"found", quote(found->get<std::string>())}};
   }

@@ -12,8 +12,6 @@
 namespace roulette::chaos::cluster::bench {
 namespace {
 
-using nlohmann::json;
-
 constexpr double kStallRate = 200;  // requests a second; a stall then fits the limit in flight
 constexpr Duration kStall = seconds(1);
 

@@ -18,7 +18,6 @@ namespace roulette::chaos::cluster::bench {
 namespace {
 
 namespace fs = std::filesystem;
-using nlohmann::json;
 
 // Medians of fewer than these differ from run to run by more than what is compared.
 constexpr std::size_t kFewSignatures = 200;

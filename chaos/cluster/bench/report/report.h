@@ -9,10 +9,9 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/engine/subject_flags.h"
 #include "common/base/result.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster::bench {
 
@@ -25,10 +24,10 @@ struct BenchOptions {
   std::string runs_dir = "runs";
   engine::FlagValues subject_flags;
 };
-[[nodiscard]] Result<nlohmann::json> bench_steps(const BenchOptions& options, std::FILE* to);
-[[nodiscard]] Result<nlohmann::json> bench_signing(const BenchOptions& options, std::FILE* to);
-[[nodiscard]] Result<nlohmann::json> bench_service(const BenchOptions& options, std::FILE* to);
-[[nodiscard]] Result<nlohmann::json> bench_load(const BenchOptions& options, std::FILE* to);
+[[nodiscard]] Result<json> bench_steps(const BenchOptions& options, std::FILE* to);
+[[nodiscard]] Result<json> bench_signing(const BenchOptions& options, std::FILE* to);
+[[nodiscard]] Result<json> bench_service(const BenchOptions& options, std::FILE* to);
+[[nodiscard]] Result<json> bench_load(const BenchOptions& options, std::FILE* to);
 
 // Signatures a second of the default cluster, with the largest of `clients`.
 [[nodiscard]] Result<double> peak_signing_rate(const BenchOptions& options);

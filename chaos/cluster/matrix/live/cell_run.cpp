@@ -4,11 +4,10 @@
 #include <algorithm>
 #include <map>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/regtest/node.h"
 #include "chaos/cluster/plan/cluster_shape.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
 namespace {
@@ -185,9 +184,9 @@ CellRun::Trouble CellRun::provoke() {
     case Provocation::Reorganisation: {
       arm_running();
       regtest::Node& node = c_.session().cluster->node();
-      const auto tip = node.wait("getbestblockhash", nlohmann::json::array(), seconds(5));
+      const auto tip = node.wait("getbestblockhash", json::array(), seconds(5));
       if (!tip) return "the node's tip: " + tip.error().message;
-      const auto gone = node.wait("invalidateblock", nlohmann::json::array({*tip}), seconds(5));
+      const auto gone = node.wait("invalidateblock", json::array({*tip}), seconds(5));
       if (!gone) return "invalidateblock: " + gone.error().message;
       return {};
     }

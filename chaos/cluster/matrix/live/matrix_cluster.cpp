@@ -3,13 +3,12 @@
 
 #include <algorithm>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/regtest/node.h"
 #include "chaos/cluster/matrix/live/cell_payments.h"
 #include "chaos/cluster/matrix/matrix.h"
 #include "chaos/cluster/target/cluster_payments.h"
 #include "chaos/cluster/target/cluster_subject.h"
+#include "common/json/json.h"
 #include "ledger/core/limits.h"
 
 namespace roulette::chaos::cluster {
@@ -140,7 +139,7 @@ bool MatrixCluster::mine(std::uint32_t blocks) {
   if (!s_->supervisor->serving({Role::Bitcoind, 0})) return false;
   return s_->cluster->node()
       .wait("generatetoaddress",
-            nlohmann::json::array({blocks, s_->cluster->miner_address()}), seconds(10))
+            json::array({blocks, s_->cluster->miner_address()}), seconds(10))
       .ok();
 }
 

@@ -6,26 +6,23 @@
 #include <iostream>
 #include <map>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/process/fan_out.h"
 #include "chaos/cluster/matrix/strategy/matrix_strategy.h"
 #include "chaos/cluster/sim/matrix_runs.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/json/members.h"
 
 namespace roulette::chaos::record {
 
 // How a child process returns a cell.
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(CellResult, id, point, fault, victims, occurrence,
+ROULETTE_JSON_MEMBERS(CellResult, id, point, fault, victims, occurrence,
                                    expected, status, reason, victim_names, took_ms, scheme)
 
 }  // namespace roulette::chaos::record
 
 namespace roulette::chaos::cluster {
 namespace {
-
-using nlohmann::json;
 
 constexpr double kAnswerWithin_s = 300;  // one point with all its seconds
 

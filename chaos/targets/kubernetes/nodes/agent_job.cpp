@@ -8,10 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/targets/kubernetes/kubernetes_api.h"
 #include "common/base/bytes.h"
+#include "common/json/json.h"
 #include "common/runtime/process.h"
 
 namespace roulette::chaos::targets::kubernetes {
@@ -37,18 +36,18 @@ std::string new_agent_job_name() {
 }
 
 // Null where there is no such member.
-nlohmann::json agent_field(const nlohmann::json& object, const char* pointer) {
-  const nlohmann::json::json_pointer at(pointer);
-  return object.contains(at) ? object.at(at) : nlohmann::json();
+json agent_field(const json& object, const char* pointer) {
+  const json::json_pointer at(pointer);
+  return object.contains(at) ? object.at(at) : json();
 }
 
-std::string agent_text(const nlohmann::json& object, const char* pointer) {
-  const nlohmann::json found = agent_field(object, pointer);
+std::string agent_text(const json& object, const char* pointer) {
+  const json found = agent_field(object, pointer);
   return found.is_string() ? found.get<std::string>() : "";
 }
 
 // Why waiting for this pod is pointless; else empty.
-std::string agent_pod_failure(const nlohmann::json& pod) {
+std::string agent_pod_failure(const json& pod) {
   const std::string reason = agent_text(pod, "/status/containerStatuses/0/state/waiting/reason");
   if (reason == "ImagePullBackOff" || reason == "InvalidImageName" || reason.starts_with("Create"))
     return reason + ": " + agent_text(pod, "/status/containerStatuses/0/state/waiting/message") +
@@ -71,8 +70,8 @@ AgentJob::AgentJob(KubernetesApi& api, const KubernetesPlan& plan, AgentPowers p
       jobs_path_("/apis/batch/v1/namespaces/" + plan.agent_namespace + "/jobs"),
       pods_path_("/api/v1/namespaces/" + plan.agent_namespace + "/pods") {}
 
-Result<nlohmann::json> AgentJob::call(const std::string& method, const std::string& path,
-                                      const nlohmann::json& body) const {
+Result<json> AgentJob::call(const std::string& method, const std::string& path,
+                            const json& body) const {
   Result<ApiAnswer> answer = api_.request(method, path, body);
   if (!answer) return answer.error();
   if (answer->status / 100 == 2) return std::move(answer->body);
@@ -86,9 +85,9 @@ Status AgentJob::check() const {
       return Error{ErrorKind::Preflight,
                    allowed.error().message + "; docs/deploy/kubernetes-agent-role.yaml has all"};
   }
-  const nlohmann::json job = agent_job_manifest(plan_, powers_, name_, node_);
+  const json job = agent_job_manifest(plan_, powers_, name_, node_);
   // Pod Security admits any Job, and refuses only its pod.
-  nlohmann::json pod = job["spec"]["template"];
+  json pod = job["spec"]["template"];
   pod["metadata"]["name"] = name_;
   if (const auto admitted = call("POST", pods_path_ + "?dryRun=All", pod); !admitted) {
     Error refusal = admitted.error();
@@ -108,7 +107,7 @@ Result<std::string> AgentJob::running_pod(const std::atomic<bool>& cancelled) co
     const auto list =
         call("GET", pods_path_ + "?labelSelector=app.kubernetes.io%2Finstance%3D" + name_, nullptr);
     if (!list) return list.error();
-    const nlohmann::json pod = agent_field(*list, "/items/0");
+    const json pod = agent_field(*list, "/items/0");
     if (agent_text(pod, "/status/phase") == "Running") return agent_text(pod, "/metadata/name");
     if (const std::string failure = agent_pod_failure(pod); !failure.empty())
       return Error{ErrorKind::Preflight, "its pod cannot start: " + failure};
@@ -134,8 +133,7 @@ Result<std::unique_ptr<agent::Link>> AgentJob::connect(runtime::EventLoop& loop,
   };
   auto link = agent::Link::open(loop, {"node " + node_, shell, powers_.network});
   if (!link) return link;
-  const auto attached =
-      (*link)->ask("container", "attach", nlohmann::json::object(), kAgentAttachLimit);
+  const auto attached = (*link)->ask("container", "attach", json::object(), kAgentAttachLimit);
   if (!attached) return attached.error();
   if (const Status extended = extend_deadline(); !extended) return extended.error();
   return link;
@@ -143,7 +141,7 @@ Result<std::unique_ptr<agent::Link>> AgentJob::connect(runtime::EventLoop& loop,
 
 Status AgentJob::extend_deadline() const {
   const std::string path = jobs_path_ + "/" + name_;
-  Result<nlohmann::json> job = call("GET", path, nullptr);
+  Result<json> job = call("GET", path, nullptr);
   if (!job) return job.error();
   if (!agent_field(*job, "/spec").is_object() || !agent_field(*job, "/metadata").is_object())
     return Error{ErrorKind::Corrupt, "the API server did not return its Job"};

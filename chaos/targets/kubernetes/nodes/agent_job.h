@@ -7,10 +7,9 @@
 #include <memory>
 #include <string>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/targets/agent/link.h"
 #include "chaos/targets/kubernetes/nodes/agent_manifest.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::kubernetes {
 
@@ -31,8 +30,8 @@ class AgentJob {
   void remove();
 
  private:
-  [[nodiscard]] Result<nlohmann::json> call(const std::string& method, const std::string& path,
-                                            const nlohmann::json& body) const;
+  [[nodiscard]] Result<json> call(const std::string& method, const std::string& path,
+                                  const json& body) const;
   [[nodiscard]] Result<std::string> running_pod(const std::atomic<bool>& cancelled) const;
   [[nodiscard]] Result<std::unique_ptr<agent::Link>> connect(runtime::EventLoop& loop,
                                                              const std::string& pod) const;

@@ -1,7 +1,7 @@
 // See agent_manifest.h.
 #include "chaos/targets/kubernetes/nodes/agent_manifest.h"
 
-#include <nlohmann/json.hpp>
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::kubernetes {
 namespace {
@@ -27,8 +27,7 @@ constexpr char kAgentContainerScript[] = R"sh(
   sleep 1
 )sh";
 
-nlohmann::json agent_container(const std::string& image, AgentPowers powers) {
-  using nlohmann::json;
+json agent_container(const std::string& image, AgentPowers powers) {
   json capabilities = json::array();
   if (powers.signals) capabilities.push_back("KILL");
   if (powers.network) {
@@ -54,9 +53,8 @@ nlohmann::json agent_container(const std::string& image, AgentPowers powers) {
 
 }  // namespace
 
-nlohmann::json agent_job_manifest(const KubernetesPlan& plan, AgentPowers powers,
-                                  const std::string& name, const std::string& node) {
-  using nlohmann::json;
+json agent_job_manifest(const KubernetesPlan& plan, AgentPowers powers, const std::string& name,
+                        const std::string& node) {
   const json labels{{"app.kubernetes.io/name", "roulette-agent"},
                     {"app.kubernetes.io/instance", name}};
   json pod{{"nodeName", node},

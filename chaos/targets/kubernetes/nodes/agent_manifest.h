@@ -6,9 +6,8 @@
 
 #include <string>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/targets/kubernetes/pod_plan.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::kubernetes {
 
@@ -24,8 +23,8 @@ struct AgentPowers {
   bool signals = false, network = false;
 };
 
-[[nodiscard]] nlohmann::json agent_job_manifest(const KubernetesPlan& plan, AgentPowers powers,
-                                                const std::string& name, const std::string& node);
+[[nodiscard]] json agent_job_manifest(const KubernetesPlan& plan, AgentPowers powers,
+                                      const std::string& name, const std::string& node);
 
 // `script`, such that the container stays while it runs.
 [[nodiscard]] std::string agent_session_script(const std::string& script);

@@ -13,12 +13,12 @@
 
 #include <sys/syscall.h>
 #include <unistd.h>
-#include <nlohmann/json.hpp>
 
 #include "chaos/base/process/standby.h"
 #include "chaos/targets/kubernetes/nodes/agent_manifest.h"
 #include "chaos/targets/kubernetes/nodes/container_processes.h"
 #include "chaos/targets/kubernetes/nodes/node_agents.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::kubernetes {
 namespace {
@@ -96,8 +96,7 @@ class ContainerService final : public agent::Service {
   explicit ContainerService(agent::Session& session)
       : loop_(session.loop()), timer_(loop_, [this] { poll(); }) {}
 
-  void handle(const std::string& operation, const nlohmann::json& arguments,
-              const Reply& reply) override {
+  void handle(const std::string& operation, const json& arguments, const Reply& reply) override {
     if (operation == "attach") return reply(attach());
     const std::string id = arguments.at("id");
     if (operation == "resume") return reply(resume(id));
@@ -121,19 +120,19 @@ class ContainerService final : public agent::Service {
     return {ErrorKind::Preflight, "the container has no process on this node"};
   }
 
-  static Result<nlohmann::json> attach() {
+  static Result<json> attach() {
     std::ofstream file(kAgentPidFile);
     if (!(file << ::getpid() << '\n' << std::flush))
       return Error{ErrorKind::Io, std::string(kAgentPidFile) + " cannot be written"};
-    return nlohmann::json::object();
+    return json::object();
   }
 
-  static Result<nlohmann::json> terminate(const std::string& id) {
+  static Result<json> terminate(const std::string& id) {
     const auto processes = container_processes(id);
     if (!processes) return processes.error();
     if (processes->empty()) return not_running();
     if (const Status sent = processes->front().signal(SIGTERM); !sent) return sent.error();
-    return nlohmann::json{{"pid", processes->front().facts().pid}};
+    return json{{"pid", processes->front().facts().pid}};
   }
 
   // A kill stops them all first, so that none sees another one die.
@@ -153,7 +152,7 @@ class ContainerService final : public agent::Service {
     return {};
   }
 
-  Result<nlohmann::json> resume(const std::string& id) {
+  Result<json> resume(const std::string& id) {
     const auto entry = paused_.extract(id);
     if (!entry) return Error{ErrorKind::Refused, "the container is not paused"};
     const HeldProcess& first = entry.mapped()->first();
@@ -163,7 +162,7 @@ class ContainerService final : public agent::Service {
     if (!first.stopped())
       return Error{ErrorKind::Preflight, "something else resumed the container during its pause"};
     if (const Status sent = entry.mapped()->send(SIGCONT); !sent) return sent.error();
-    return nlohmann::json{{"pid", first.facts().pid}};
+    return json{{"pid", first.facts().pid}};
   }
 
   // Whether it has had its reply.
@@ -173,7 +172,7 @@ class ContainerService final : public agent::Service {
       done = Error{ErrorKind::Preflight, "a process of the container did not react to the signal"};
     if (done && !*done) return false;
     if (done) {
-      one.reply(nlohmann::json{{"pid", one.container->first().facts().pid}});
+      one.reply(json{{"pid", one.container->first().facts().pid}});
     } else {
       if (one.number == SIGSTOP) paused_.erase(one.id);
       one.reply(done.error());

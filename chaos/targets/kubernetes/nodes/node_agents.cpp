@@ -10,12 +10,11 @@
 #include <utility>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/targets/kubernetes/cluster_connection.h"
 #include "chaos/targets/kubernetes/kubernetes_api.h"
 #include "chaos/targets/kubernetes/nodes/agent_job.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets::kubernetes {
 namespace {
@@ -40,13 +39,13 @@ Result<std::set<std::string>> nodes_needing_agents(const Places& places) {
     const auto pods = api_of(places).pods(*pods_of(part));
     if (!pods) return pods.error().with_context("part " + part.name);
     const bool enters_pods = part.needs.taps || part.needs.network;
-    for (const nlohmann::json& pod : *pods) {
-      if (enters_pods && pod.value(nlohmann::json::json_pointer("/spec/hostNetwork"), false))
+    for (const json& pod : *pods) {
+      if (enters_pods && pod.value(json::json_pointer("/spec/hostNetwork"), false))
         return Error{ErrorKind::Preflight,
                      "part " + part.name +
                          ": its pods use their node's network (hostNetwork), so a network fault or "
                          "a tap would affect the whole node: remove those from the file"};
-      nodes.insert(pod.value(nlohmann::json::json_pointer("/spec/nodeName"), ""));
+      nodes.insert(pod.value(json::json_pointer("/spec/nodeName"), ""));
     }
   }
   nodes.erase("");  // not scheduled yet

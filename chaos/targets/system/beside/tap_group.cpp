@@ -10,8 +10,6 @@
 namespace roulette::chaos::targets {
 namespace {
 
-using nlohmann::json;
-
 constexpr Duration kLocationInterval = milliseconds(200);
 constexpr Duration kTapOpenLimit = seconds(60);  // a new node needs an agent first
 // A pod that is being deleted is no location any more, but works on during its grace period.

@@ -12,10 +12,9 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/tap/tap_channel.h"
 #include "chaos/targets/system/places.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets {
 
@@ -31,8 +30,8 @@ class TapGroup final : public tap::TapChannel {
   [[nodiscard]] Status start();
 
   void listen(Listener listener) override { listener_ = std::move(listener); }
-  [[nodiscard]] bool send(const nlohmann::json& order) override;
-  [[nodiscard]] Status begin_fault(const nlohmann::json& order) override;
+  [[nodiscard]] bool send(const json& order) override;
+  [[nodiscard]] Status begin_fault(const json& order) override;
 
  private:
   using Id = std::int64_t;
@@ -48,7 +47,7 @@ class TapGroup final : public tap::TapChannel {
     Id member = 0, number = 0;
   };
   struct Armed {
-    nlohmann::json order;
+    json order;
     std::int64_t passes_left = 0;
   };
   struct Fault {
@@ -60,15 +59,15 @@ class TapGroup final : public tap::TapChannel {
 
   void follow_locations();
   void open(Id id, Member& member);
-  void on_opened(Id id, const Result<nlohmann::json>& outcome);
+  void on_opened(Id id, const Result<json>& outcome);
   void remove(Id id);
   [[nodiscard]] std::string missing_tap(Duration for_at_least) const;
-  void send_to(Id member, const nlohmann::json& order);
-  void send_to_all(const nlohmann::json& order);
-  void settle(nlohmann::json order);
-  void hear(Id member, nlohmann::json line);
-  void on_hit(Id member, nlohmann::json line);
-  void on_healed(Id member, const nlohmann::json& line);
+  void send_to(Id member, const json& order);
+  void send_to_all(const json& order);
+  void settle(json order);
+  void hear(Id member, json line);
+  void on_hit(Id member, json line);
+  void on_healed(Id member, const json& line);
   void report_healed();
 
   runtime::EventLoop& loop_;
@@ -79,7 +78,7 @@ class TapGroup final : public tap::TapChannel {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // for the agents' answers
   std::map<Id, Member> members_;
   Id last_member_ = 0;
-  std::vector<nlohmann::json> setup_;  // the orders that every new member gets
+  std::vector<json> setup_;  // the orders that every new member gets
   std::map<Id, Armed> armed_;
   std::map<Id, Numbered> held_, losing_;  // by point
   std::map<Id, Fault> faults_;

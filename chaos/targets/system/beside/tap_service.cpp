@@ -9,8 +9,6 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/tap/tap.h"
 #include "chaos/tap/tap_channel.h"
 #include "chaos/targets/agent/link.h"
@@ -18,11 +16,10 @@
 #include "chaos/targets/system/beside/socket_owner.h"
 #include "chaos/targets/system/network/network_namespace.h"
 #include "chaos/targets/system/network/nft_table.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets {
 namespace {
-
-using nlohmann::json;
 
 // A tap on a thread of its own, which is in the part's network namespace.
 class AgentTap {

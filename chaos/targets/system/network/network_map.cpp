@@ -109,7 +109,7 @@ Status NetworkMap::read_sockets() {
     if (!found) return found.error().with_context("cannot list the sockets on " + name);
     try {
       sockets_[name] = found->get<PartSockets>();
-    } catch (const nlohmann::json::exception&) {
+    } catch (const json::exception&) {
       return Error{ErrorKind::Corrupt, "the agent on " + name + " sent a malformed reply"};
     }
     ports_.merge(sockets_[name].ports);
@@ -254,7 +254,7 @@ void call_together(runtime::EventLoop& loop, const std::vector<NetworkCall>& cal
   if (calls.empty()) loop.post([state] { state->all_there(state->answers); });
   for (std::size_t i = 0; i < calls.size(); ++i) {
     calls[i].agent->call(kNetworkService, calls[i].operation, calls[i].arguments,
-                         [state, i](Result<nlohmann::json> answer) {
+                         [state, i](Result<json> answer) {
                            state->answers[i] = std::move(answer);
                            if (--state->missing == 0) state->all_there(state->answers);
                          });

@@ -78,9 +78,9 @@ class NetworkMap {
 struct NetworkCall {
   agent::Link* agent = nullptr;
   std::string operation;
-  nlohmann::json arguments;
+  json arguments;
 };
-using NetworkAnswers = std::vector<Result<nlohmann::json>>;
+using NetworkAnswers = std::vector<Result<json>>;
 
 [[nodiscard]] NetworkCall probe_call(const NetworkEnd& from, const IpAddresses& targets,
                                      Duration wait, std::uint32_t answers = 1);

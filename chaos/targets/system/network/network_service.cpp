@@ -9,14 +9,13 @@
 #include <string>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/targets/system/network/delay_line.h"
 #include "chaos/targets/system/network/echo_probe.h"
 #include "chaos/targets/system/network/network_namespace.h"
 #include "chaos/targets/system/network/network_side.h"
 #include "chaos/targets/system/network/nft_table.h"
 #include "chaos/targets/system/network/part_network.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets {
 namespace {
@@ -47,8 +46,7 @@ class NetworkService final : public agent::Service {
   explicit NetworkService(agent::Session& session)
       : session_(session), renewal_(session.loop(), [this] { renew(); }) {}
 
-  void handle(const std::string& operation, const nlohmann::json& arguments,
-              const Reply& reply) override {
+  void handle(const std::string& operation, const json& arguments, const Reply& reply) override {
     if (operation == "identify") return reply(identify());
     if (operation == "prepare") return reply(prepare(arguments.at("pod_uid")));
     if (operation == "apply") return reply(apply(arguments.at("key"), arguments.at("side")));
@@ -59,27 +57,27 @@ class NetworkService final : public agent::Service {
   }
 
  private:
-  static Result<nlohmann::json> identify() {
+  static Result<json> identify() {
     const Result<std::string> identity = own_network_identity();
     if (!identity) return identity.error();
-    return nlohmann::json{{"identity", *identity}};
+    return json{{"identity", *identity}};
   }
 
   // The rules of a fault that has no peers.
-  Result<nlohmann::json> prepare(const std::string& pod_uid) {
+  Result<json> prepare(const std::string& pod_uid) {
     const Result<AppliedSide> trial = applied({.pod_uid = pod_uid});
     if (!trial) return trial.error();
-    return nlohmann::json::object();
+    return json::object();
   }
 
-  Result<nlohmann::json> apply(const std::string& key, const NetworkSide& side) {
+  Result<json> apply(const std::string& key, const NetworkSide& side) {
     Result<AppliedSide> made = applied(side);
     if (!made) return made.error();
     if (made->is_renewed && !renewal_.armed())
       renewal_.arm(session_.loop().now() + kDistanceRenewal);
     sides_.erase(key);
     sides_.emplace(key, std::move(made).value());
-    return nlohmann::json::object();
+    return json::object();
   }
 
   Result<AppliedSide> applied(const NetworkSide& side) {
@@ -106,7 +104,7 @@ class NetworkService final : public agent::Service {
     return out;
   }
 
-  Result<nlohmann::json> remove(const std::string& key) {
+  Result<json> remove(const std::string& key) {
     auto found = sides_.extract(key);
     if (!found) return Error{ErrorKind::Refused, "there are no such rules"};
     AppliedSide& side = found.mapped();
@@ -115,12 +113,12 @@ class NetworkService final : public agent::Service {
     if (!side.health) return side.health.error();
     if (session_.loop().now() > side.expires) return Error{ErrorKind::Internal, "they expired"};
     if (!packets) return packets.error();
-    if (!side.line) return nlohmann::json{{"packets", *packets}};
+    if (!side.line) return json{{"packets", *packets}};
     const DelayTally tally = side.line->finish();
     if (tally.lost > 0)
       return Error{ErrorKind::Network, "the delay lost " + std::to_string(tally.lost) + " packets"};
-    if (tally.held == 0) return nlohmann::json{{"packets", 0}};
-    return nlohmann::json{{"packets", *packets}, {"least_held_us", tally.least_held_us}};
+    if (tally.held == 0) return json{{"packets", 0}};
+    return json{{"packets", *packets}, {"least_held_us", tally.least_held_us}};
   }
 
   void renew() {
@@ -136,14 +134,14 @@ class NetworkService final : public agent::Service {
     renewal_.arm(session_.loop().now() + kDistanceRenewal);
   }
 
-  Status probe(const nlohmann::json& arguments, const Reply& reply) {
+  Status probe(const json& arguments, const Reply& reply) {
     probes_.remove_if([](const EchoProbe& one) { return one.is_done(); });
     const Result<runtime::Descriptor> network = network_namespace(arguments.at("pod_uid"));
     if (!network) return network.error();
     EchoProbe::Request request{arguments.at("addresses").get<std::vector<std::string>>(),
                                microseconds(arguments.at("wait_us").get<std::int64_t>()),
                                arguments.at("answers").get<std::uint32_t>()};
-    const auto done = [reply](const EchoProbe::RoundTrips& seen) { reply(nlohmann::json(seen)); };
+    const auto done = [reply](const EchoProbe::RoundTrips& seen) { reply(json(seen)); };
     Status started =
         probes_.emplace_back(session_.loop(), std::move(request), done).start(network->get());
     if (!started) probes_.pop_back();

@@ -10,11 +10,10 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/fault/network_action.h"
 #include "common/base/result.h"
 #include "common/base/time.h"
+#include "common/json/members.h"
 
 namespace roulette::chaos::targets {
 
@@ -46,9 +45,8 @@ struct NetworkSide {
   std::int64_t delay_us = 0, jitter_us = 0;  // of what this side sends
   std::uint32_t seed = 0;                    // of the jitter
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(NetworkSide, pod_uid, action, addresses, all_but, kubelet, ssh,
-                                   counts_all, ports, uplinks, pods, kubelet_port, length_us,
-                                   delay_us, jitter_us, seed)
+ROULETTE_JSON_MEMBERS(NetworkSide, pod_uid, action, addresses, all_but, kubelet, ssh, counts_all,
+                      ports, uplinks, pods, kubelet_port, length_us, delay_us, jitter_us, seed)
 
 // In its shortest spelling, without zone or prefix length. Empty if it is not an IP address.
 [[nodiscard]] std::string canonical_ip(const std::string& text);

@@ -115,7 +115,7 @@ class AgentNetwork final : public PartNetwork {
     distances_.stop();
   }
 
-  [[nodiscard]] nlohmann::json environment() const override { return distances_.environment(); }
+  [[nodiscard]] json environment() const override { return distances_.environment(); }
 
  private:
   using Lasting = std::shared_ptr<LastingFault>;
@@ -153,10 +153,10 @@ class AgentNetwork final : public PartNetwork {
       const bool is_needed = std::ranges::any_of(end.parts, [&](const std::string& part) {
         return part != experiment::kClient && parts_.members().at(part).part.plan().needs.network;
       });
-      const Result<nlohmann::json> prepared =
-          end.agent == nullptr ? Error{ErrorKind::Preflight, "it has no agent"}
-                               : end.agent->ask(kNetworkService, "prepare",
-                                                {{"pod_uid", end.pod_uid}}, agent::kLease);
+      const Result<json> prepared = end.agent == nullptr
+                                        ? Error{ErrorKind::Preflight, "it has no agent"}
+                                        : end.agent->ask(kNetworkService, "prepare",
+                                                         {{"pod_uid", end.pod_uid}}, agent::kLease);
       if (prepared) continue;
       if (is_needed)
         return prepared.error().with_context("cannot add network rules on " + end.name);

@@ -19,7 +19,7 @@ class PartNetwork : public fault::NetworkControl {
   // Removes everything. Distances that cannot be shown to have held are a trouble of the run.
   virtual void stop() = 0;
   // What was measured of the distances, for environment.json. Null without any.
-  [[nodiscard]] virtual nlohmann::json environment() const = 0;
+  [[nodiscard]] virtual json environment() const = 0;
 };
 
 // The agent's side of it.

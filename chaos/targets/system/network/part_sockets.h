@@ -11,6 +11,7 @@
 
 #include "chaos/experiment/system_plan.h"
 #include "chaos/targets/system/network/network_side.h"
+#include "common/json/members.h"
 
 namespace roulette::chaos::targets {
 
@@ -20,7 +21,7 @@ struct PartSockets {
   // The other ends of their TCP connections, except loopback and the parts themselves.
   IpAddresses servers, clients;
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(PartSockets, ports, servers, clients)
+ROULETTE_JSON_MEMBERS(PartSockets, ports, servers, clients)
 
 // Of these processes and their descendants, also in containers.
 [[nodiscard]] PartSockets part_sockets(const std::vector<pid_t>& roots);

@@ -75,9 +75,9 @@ Status SiteDistances::measure(const Say& say) {
   const NetworkAnswers answers = await_together(system_.loop, calls);
   auto answer = answers.begin();
   for (const auto& [key, leg] : applied_) {
-    const Result<nlohmann::json>& seen = *answer++;
+    const Result<json>& seen = *answer++;
     if (!seen) return seen.error().with_context(leg.placed.end.name);
-    for (const nlohmann::json& one : *seen) {
+    for (const json& one : *seen) {
       const auto took_us = one.get<std::int64_t>();
       std::int64_t& shortest = measured_us_.try_emplace(leg.sites, took_us).first->second;
       shortest = std::min(shortest, took_us);
@@ -141,11 +141,10 @@ void SiteDistances::stop() {
   }
 }
 
-nlohmann::json SiteDistances::environment() const {
-  nlohmann::json out;
+json SiteDistances::environment() const {
+  json out;
   for (const auto& [sites, ms] : system_.plan.sites.round_trips_ms) {
-    nlohmann::json one{{"between", nlohmann::json::array({sites.first, sites.second})},
-                       {"round_trip_ms", ms}};
+    json one{{"between", json::array({sites.first, sites.second})}, {"round_trip_ms", ms}};
     if (measured_us_.contains(sites)) one["measured_us"] = measured_us_.at(sites);
     out.push_back(std::move(one));
   }

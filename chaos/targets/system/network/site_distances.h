@@ -21,7 +21,7 @@ class SiteDistances {
   // Applies and measures them. Runs the loop.
   [[nodiscard]] Status start(const Say& say);
   void stop();
-  [[nodiscard]] nlohmann::json environment() const;
+  [[nodiscard]] json environment() const;
 
  private:
   using SitePair = std::pair<std::string, std::string>;  // in alphabetical order

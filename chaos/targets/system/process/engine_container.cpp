@@ -10,19 +10,16 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/http/curl_client.h"
 #include "chaos/base/process/proc_files.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/targets/system/process/restarter.h"
 #include "common/base/json_text.h"
+#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::targets {
 namespace {
-
-using nlohmann::json;
 
 constexpr Duration kLateRead = milliseconds(20);
 constexpr Duration kRequestLimit = seconds(3600);  // beyond every wait for a part

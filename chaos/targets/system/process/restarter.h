@@ -11,11 +11,10 @@
 #include <optional>
 #include <string>
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "chaos/base/process/software.h"
 #include "chaos/targets/system/part_control.h"
 #include "chaos/targets/system/process/kill_hazard.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::targets {
 
@@ -45,7 +44,7 @@ class Restarter {
 
 inline constexpr char kDefaultEngine[] = "/var/run/docker.sock";
 // The path of the engine's socket, by the key `engine` of a part.
-[[nodiscard]] std::string engine_socket(const nlohmann::json& part);
+[[nodiscard]] std::string engine_socket(const json& part);
 
 [[nodiscard]] std::unique_ptr<Restarter> systemd_unit(const std::string& unit);
 [[nodiscard]] std::unique_ptr<Restarter> engine_container(const std::string& name,

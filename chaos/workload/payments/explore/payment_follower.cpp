@@ -6,9 +6,8 @@
 #include <set>
 #include <string>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/workload/payments/node_rpc.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -35,7 +34,7 @@ class PaymentFollower final : public explore::Follower {
   void look() override {
     if (!node_ || seen_ != Instant{}) return;
     const Instant asked = loop_.now();
-    const Result<nlohmann::json> pool = node_->ask("getrawmempool", nlohmann::json::array());
+    const Result<json> pool = node_->ask("getrawmempool", json::array());
     if (!pool || !pool->is_array()) return;  // the time of the broadcast is then known less well
     const std::set<std::string> txids = texts_in(*pool);
     if (!mempool_before_) mempool_before_ = txids;

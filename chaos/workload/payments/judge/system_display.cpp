@@ -5,17 +5,16 @@
 #include <set>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/judge/own_system.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 // Whatever follows may name a customer, or be a token.
 std::string without_query(const std::string& url) {

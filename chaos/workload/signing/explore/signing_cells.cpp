@@ -4,13 +4,12 @@
 #include <algorithm>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/cell_drafts.h"
 #include "chaos/workload/signing/probes.h"
 #include "chaos/workload/signing/signing_plan.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
@@ -85,7 +84,7 @@ std::vector<explore::RequiredKind> required_probes(const experiment::QuorumPlan&
 // The member that the judge takes each tap for.
 std::map<std::string, std::string> members_of_taps(experiment::SystemPlan system) {
   system.cuts_taps = true;
-  return nlohmann::json::parse(experiment::terms_json(system))
+  return json::parse(experiment::terms_json(system))
       .at("tap_members")
       .get<std::map<std::string, std::string>>();
 }

@@ -4,19 +4,18 @@
 #include <algorithm>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/judge/own_system.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = ordered_json;
 
 constexpr std::size_t kMostRequestsShown = 6;  // of one timeline: the first ones, and the last
 constexpr std::size_t kMostFaultsShown = 12;

@@ -6,8 +6,6 @@
 #include <sstream>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "chaos/base/signature/public_key.h"
 #include "chaos/base/signature/test_digest.h"
 #include "chaos/judge/own_system.h"
@@ -16,6 +14,7 @@
 #include "chaos/workload/signing/signing_lines.h"
 #include "common/base/assert.h"
 #include "common/base/strings.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
@@ -167,7 +166,7 @@ void read_signing_run(const std::string& run_dir, SigningHistory& history) {
   SigningReader(history).read(run_dir, history);
   judge::read_common_records(run_dir, history, history.events);
   verify_signatures(history);
-  const auto terms = nlohmann::json::parse(experiment::terms_json(*history.experiment.system));
+  const auto terms = json::parse(experiment::terms_json(*history.experiment.system));
   history.endpoint_members = terms.value("endpoint_members", history.endpoint_members);
   history.tap_members = terms.value("tap_members", history.tap_members);
   history.replicated = terms.value("replicated", history.replicated);
