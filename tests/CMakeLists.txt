@@ -8,6 +8,7 @@ execute_process(COMMAND ${ROULETTE_PYTHON_COMMAND} -c "import sys; print(sys.exe
 
 add_library(roulette_test_main STATIC catch_main.cpp)
 target_link_libraries(roulette_test_main PUBLIC roulette_flags Catch2::Catch2)
+target_compile_options(roulette_test_main PRIVATE $<$<CONFIG:Release>:-Og>)  # built sooner
 
 # Time limits end what hangs; they say nothing about speed. Each test names what it needs on an idle
 # machine.
@@ -22,6 +23,9 @@ set(ROULETTE_ONE_CORE 10)
 include(harness/launched_test.cmake)
 
 # roulette_test(NAME name TIER tier SOURCES a.cpp ... LINK target ... [TIMEOUT s])
+# The sources form one unit of the unity build, and each unit costs seconds before its first test.
+# So add a test file to a program of its subject, up to about 3,500 lines. A file's `using` and
+# private names reach the files after it, so the order of the sources can matter.
 function(roulette_test)
   cmake_parse_arguments(T "" "NAME;TIER;TIMEOUT" "SOURCES;LINK" ${ARGN})
   if(NOT T_TIMEOUT)
@@ -46,13 +50,13 @@ endfunction()
 
 # Each area's tests stand in a folder with a CMakeLists.txt of its own.
 add_subdirectory(fuzz)
-add_subdirectory(vectors)
 add_subdirectory(lint)
-add_subdirectory(npm)
 add_subdirectory(sim)
-add_subdirectory(scenario)
 # These compute little themselves: they are built sooner.
-add_compile_options($<$<CONFIG:Release>:-O1>)
+add_compile_options($<$<CONFIG:Release>:-Og>)
+add_subdirectory(vectors)
+add_subdirectory(npm)
+add_subdirectory(scenario)
 add_subdirectory(unit)
 add_subdirectory(live)
 add_subdirectory(plugins)

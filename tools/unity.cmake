@@ -11,7 +11,7 @@ set(compiled_apart
   common/runtime/members_file.cpp common/runtime/process.cpp common/wire/commands.cpp
   ledger/core/digest.cpp signer/app/journal_records.cpp signer/app/members.cpp
   signer/app/own_secrets.cpp signer/app/vouch.cpp tests/unit/coordinator_openapi_test.cpp
-  tests/unit/json_test.cpp tests/unit/signer_lost_share_test.cpp tests/unit/small_bundle.cpp)
+  tests/unit/json_test.cpp)
 
 function(roulette_unit_of source target result)
   file(RELATIVE_PATH path ${CMAKE_SOURCE_DIR} ${source})

@@ -9,7 +9,7 @@ add_library(roulette_fuzz_targets STATIC tap_targets.cpp wire_targets.cpp text_t
 target_link_libraries(roulette_fuzz_targets PUBLIC roulette_wire roulette_signer_core
   roulette_ledger_core roulette_ledger_log roulette_chaos roulette_coordinator_api
   roulette_group_file roulette_clients_file roulette_tap_conversations roulette_runtime
-  roulette_json roulette_dkls_targets)
+  roulette_dkls_targets)
 roulette_test(NAME test_fuzz TIER unit SOURCES fuzz_test.cpp LINK roulette_fuzz_targets)
 
 # In every build, test_fuzz runs the parsers of other programs' bytes under ASan and UBSan. They are

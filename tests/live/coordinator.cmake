@@ -6,14 +6,9 @@ target_compile_definitions(test_coordinator_alone PRIVATE
   ROULETTE_COORDINATOR_BINARY="$<TARGET_FILE:roulette-coordinator>"
   ROULETTE_OPENAPI="${CMAKE_SOURCE_DIR}/docs/openapi.json")
 
-roulette_test(NAME test_coordinator_cluster TIER live SOURCES coordinator_cluster_test.cpp
-  LINK roulette_chaos roulette_bitcoin roulette_json TIMEOUT 180)
-roulette_test(NAME test_reprovision TIER live SOURCES reprovision_test.cpp
-  LINK roulette_chaos roulette_bitcoin roulette_json TIMEOUT 180)
-add_dependencies(test_reprovision roulette-coordinator roulette-signer roulette-ledger)
-target_compile_definitions(test_reprovision PRIVATE
-  ROULETTE_BINARIES="$<TARGET_FILE_DIR:roulette-coordinator>"
-  ROULETTE_DEPS="${ROULETTE_DEPS_DIR}")
+roulette_test(NAME test_coordinator_cluster TIER live TIMEOUT 180
+  SOURCES coordinator_cluster_test.cpp reprovision_test.cpp
+  LINK roulette_chaos)
 add_dependencies(test_coordinator_cluster roulette-coordinator roulette-signer roulette-ledger)
 target_compile_definitions(test_coordinator_cluster PRIVATE
   ROULETTE_BINARIES="$<TARGET_FILE_DIR:roulette-coordinator>"

@@ -29,16 +29,28 @@ sanitizer_slice(asan
   "a tap cuts, delays and resets connections, loses no byte, and heals by itself"
   "both verifiers accept the bundle of an exploration, and refuse forged ones")
 
+# tsan_test(name program [file ...]): the tests of these files, or of all, in one process.
+function(tsan_test name program)
+  list(TRANSFORM ARGN REPLACE "^.+$" "[#\\0_test]~[.]")  # a file's tag would add its hidden tests
+  list(JOIN ARGN "," selection)
+  launched_test(NAME "tsan: ${name}" TIMEOUT 180
+    COMMAND $<TARGET_FILE:${program}> --warn NoAssertions --filenames-as-tags ${selection})
+  set_tests_properties("tsan: ${name}" PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: no"
+    FAIL_REGULAR_EXPRESSION "No test cases matched")
+  add_dependencies(tsan_slice ${program})
+endfunction()
+
 # The unit tests of code that has threads. Only these programs are built with ThreadSanitizer.
 if(ROULETTE_SANITIZE STREQUAL thread)
-  set(with_threads test_govern test_power test_process test_run test_scratch test_signer_token
-    test_system test_watch)
-  foreach(program ${with_threads})
-    launched_test(NAME "tsan: ${program}" TIMEOUT 180
-      COMMAND $<TARGET_FILE:${program}> --warn NoAssertions)
-    set_property(TEST "tsan: ${program}" PROPERTY SKIP_REGULAR_EXPRESSION "skipped: no")
-  endforeach()
   add_custom_target(tsan_slice)
-  add_dependencies(tsan_slice ${with_threads} planted-errors roulette roulette-coordinator
-    roulette-ledger roulette-signer)
+  add_dependencies(tsan_slice planted-errors roulette roulette-coordinator roulette-ledger
+    roulette-signer)
+  tsan_test(test_govern test_programme govern)
+  tsan_test(test_power test_taps power_watch)
+  tsan_test(test_process test_taps process_spawn system_tap_protocol)
+  tsan_test(test_run test_run run_faults run_load run_machine_watch run_stop run_workload)
+  tsan_test(test_scratch test_taps scratch)
+  tsan_test(test_signer_token test_signer_token)
+  tsan_test(test_system test_system)
+  tsan_test(test_watch test_run watch)
 endif()

@@ -1,7 +1,6 @@
 roulette_test(NAME test_signer_live TIER live TIMEOUT 240
   SOURCES signer_cluster.cpp signer_test.cpp signer_token_test.cpp signer_hsm_test.cpp
-    ../unit/signer_host.cpp
-  LINK roulette_signer_core roulette_signer_token roulette_runtime roulette_group_file
+  LINK roulette_test_signer_host roulette_signer_token roulette_runtime roulette_group_file
     roulette_json)
 add_dependencies(test_signer_live roulette-signer faulty_token)
 target_compile_definitions(test_signer_live PRIVATE FAULTY_TOKEN="$<TARGET_FILE:faulty_token>"

@@ -1,8 +1,7 @@
 # Stories as text with the output that is expected: one test a file. tools/scenarios --rewrite.
 add_executable(test_scenario scenario_test.cpp scenario_file.cpp cluster_stage.cpp
-  ledger_stage.cpp replicas_stage.cpp signer_stage.cpp
-  ${CMAKE_SOURCE_DIR}/tests/unit/signer_host.cpp)
-target_link_libraries(test_scenario PRIVATE roulette_test_main roulette_chaos)
+  ledger_stage.cpp replicas_stage.cpp signer_stage.cpp)
+target_link_libraries(test_scenario PRIVATE roulette_test_signer_host roulette_chaos)
 set_target_properties(test_scenario PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
 set(scenarios)

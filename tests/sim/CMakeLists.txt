@@ -6,9 +6,7 @@ roulette_test(NAME test_sim TIER sim TIMEOUT 300
     sim_rounds_test.cpp sim_trims_test.cpp source_rules.cpp
   LINK roulette_chaos)
 target_compile_definitions(test_sim PRIVATE ROULETTE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-roulette_test(NAME test_fan_out TIER sim TIMEOUT 60
-  SOURCES fan_out_test.cpp ${CMAKE_SOURCE_DIR}/chaos/base/process/fan_out.cpp
-  LINK roulette_base)
+roulette_test(NAME test_fan_out TIER sim TIMEOUT 60 SOURCES fan_out_test.cpp LINK roulette_chaos)
 
 # The commands around it, as a user calls them.
 function(sim_command_test words case)
@@ -101,7 +99,7 @@ set(planted_folder ${CMAKE_BINARY_DIR}/tests/planted-bugs)
 add_executable(planted-hunt planted_hunt.cpp
   ${CMAKE_SOURCE_DIR}/chaos/cluster/sweep/mutants_live.cpp
   ${CMAKE_SOURCE_DIR}/common/base/mutants.cpp)
-target_link_libraries(planted-hunt PRIVATE roulette_chaos roulette_json)
+target_link_libraries(planted-hunt PRIVATE roulette_chaos)
 target_compile_definitions(planted-hunt PRIVATE ROULETTE_MUTANTS)
 target_compile_options(planted-hunt PRIVATE $<$<CONFIG:Release>:-O1>)
 set_target_properties(planted-hunt PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${planted_folder})

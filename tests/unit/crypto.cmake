@@ -1,8 +1,8 @@
 roulette_test(NAME test_crypto TIER unit
-  SOURCES crypto_chilldkg_test.cpp crypto_frost_test.cpp crypto_keys_test.cpp
-    crypto_renewal_test.cpp crypto_scalar_test.cpp
-    crypto_schemes_test.cpp crypto_sealed_share_test.cpp
-  LINK roulette_crypto roulette_soft_ecdsa)
+  SOURCES dkls_setup_test.cpp dkls_signing_test.cpp crypto_chilldkg_test.cpp crypto_frost_test.cpp
+    crypto_keys_test.cpp crypto_renewal_test.cpp crypto_scalar_test.cpp crypto_schemes_test.cpp
+    crypto_sealed_share_test.cpp runtime_group_file_test.cpp
+  LINK roulette_dkls_parties roulette_group_file roulette_soft_ecdsa)
 
 if(NOT ROULETTE_SANITIZE)  # valgrind cannot run a sanitized program
   set(name "unit: signing is constant time under memcheck and a planted leak is found")
@@ -14,8 +14,5 @@ endif()
 
 add_library(roulette_dkls_parties STATIC dkls_parties.cpp)
 target_link_libraries(roulette_dkls_parties PUBLIC roulette_crypto PRIVATE OpenSSL::Crypto)
-roulette_test(NAME test_dkls TIER unit SOURCES dkls_setup_test.cpp dkls_signing_test.cpp
-  LINK roulette_dkls_parties)
-# Both only call the library, so optimising them would cost build time and gain nothing.
+# It only calls the library, so optimising it would cost build time and gain nothing.
 target_compile_options(roulette_dkls_parties PRIVATE -O0)
-target_compile_options(test_dkls PRIVATE -O0)

@@ -1,17 +1,11 @@
 roulette_test(NAME test_evidence TIER unit TIMEOUT 300
-  SOURCES check_run.cpp evidence_archive_test.cpp evidence_bundle_test.cpp evidence_damage_test.cpp
+  SOURCES evidence_archive_test.cpp evidence_bundle_test.cpp evidence_damage_test.cpp
           evidence_controls_test.cpp evidence_long_run_test.cpp evidence_tested_test.cpp
-          finished_run.cpp
-  LINK roulette_chaos roulette_test_system_run roulette_signer_core roulette_soft_ecdsa
-    roulette_bitcoin roulette_crypto roulette_wire roulette_runtime)
-target_link_libraries(test_evidence PRIVATE roulette_json)
+  LINK roulette_test_runs)
 
 # An auditor's own program on a small bundle. small_bundle makes it from the run made by hand.
-# The hand-made run of somebody's own system is a library of system.cmake.
-add_executable(small_bundle small_bundle.cpp check_run.cpp finished_run.cpp)
-target_link_libraries(small_bundle PRIVATE roulette_flags Catch2::Catch2 roulette_test_governed
-  roulette_chaos roulette_test_system_run roulette_signer_core roulette_soft_ecdsa roulette_bitcoin
-  roulette_crypto roulette_wire roulette_runtime roulette_json)
+add_executable(small_bundle small_bundle.cpp)
+target_link_libraries(small_bundle PRIVATE roulette_test_runs)
 set_target_properties(small_bundle PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 function(python_test name)
   launched_test(NAME ${name} TIMEOUT 60 COMMAND ${ROULETTE_PYTHON} ${ARGN})

@@ -1,9 +1,6 @@
-roulette_test(NAME test_plan TIER unit SOURCES plan_test.cpp plan_compare_test.cpp matrix_test.cpp
+# Experiment files, the registry and the records of a run.
+roulette_test(NAME test_plan TIER unit
+  SOURCES registry_test.cpp json_depth_test.cpp record_lines_test.cpp plan_test.cpp
+    plan_compare_test.cpp fault_table_test.cpp system_faults_test.cpp
   LINK roulette_chaos)
-target_link_libraries(test_plan PRIVATE roulette_json)
-roulette_test(NAME test_fault_table TIER unit SOURCES fault_table_test.cpp
-  LINK roulette_chaos roulette_json)
-target_compile_definitions(test_fault_table PRIVATE ROULETTE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-roulette_test(NAME test_registry TIER unit SOURCES registry_test.cpp
-  LINK roulette_chaos roulette_json)
-target_compile_definitions(test_registry PRIVATE ROULETTE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+target_compile_definitions(test_plan PRIVATE ROULETTE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

@@ -471,7 +471,7 @@ TEST_CASE("a watched process stays readable, and has no way around the filter") 
   });
 }
 
-// Figures, not a test: nothing here can fail. test_power "[measure]"
+// Figures, not a test: nothing here can fail. test_taps "[measure]"
 TEST_CASE("what the watch costs a signer's commit", "[.][measure]") {
   constexpr int kCommits = 1000, kRounds = 5;
   struct Times {

@@ -1,10 +1,9 @@
-# Baselines, the breaking point, a year of bundles and post-mortems.
+# What reads verdicts and bundles: governance, programmes, post-mortems and the live page's server.
 roulette_test(NAME test_programme TIER unit
-  SOURCES check_run.cpp finished_run.cpp programme_escalation_test.cpp
-          programme_postmortem_test.cpp programme_regression_test.cpp programme_year_test.cpp
-  LINK roulette_chaos roulette_test_system_run roulette_signer_core roulette_soft_ecdsa
-    roulette_bitcoin roulette_crypto roulette_wire roulette_runtime)
-target_link_libraries(test_programme PRIVATE roulette_json)
+  SOURCES govern_test.cpp programme_escalation_test.cpp programme_postmortem_test.cpp
+    programme_regression_test.cpp programme_year_test.cpp serve_health_test.cpp
+    bundle_limits_test.cpp serve_records_test.cpp serve_picture_test.cpp serve_access_test.cpp
+  LINK roulette_test_runs)
 
 # python_test() and small_bundle: see evidence.cmake.
 python_test("unit: a programme notices each way of making a year look clean"

@@ -51,9 +51,8 @@ TEST_CASE("the published schema is what the built-in plug-ins compose") {
   const std::string path = ROULETTE_SOURCE_DIR "/docs/schemas/system.schema.json";
   if (std::getenv("ROULETTE_REWRITE_SCHEMA") != nullptr)
     std::ofstream(path) << system_schema().dump(2) << "\n";
-  INFO("to rewrite it: ROULETTE_REWRITE_SCHEMA=1 build/release/tests/test_registry");
-  CHECK(json::diff(json::parse(std::ifstream(path)), system_schema()).dump() ==
-        "[]");
+  INFO("to rewrite it: ROULETTE_REWRITE_SCHEMA=1 build/release/tests/test_plan");
+  CHECK(json::diff(json::parse(std::ifstream(path)), system_schema()).dump() == "[]");
 }
 
 }  // namespace roulette::chaos::experiment

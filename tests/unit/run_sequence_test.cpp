@@ -61,8 +61,8 @@ extensions:
 }
 
 // The parts, the tap and the workload. Nothing happens unless the test says so.
-struct Scene final : Victims, Points, chaos::workload::Workload {
-  explicit Scene(const std::vector<std::string>& faults) : experiment(file_with(faults)) {}
+struct SequenceScene final : Victims, Points, chaos::workload::Workload {
+  explicit SequenceScene(const std::vector<std::string>& faults) : experiment(file_with(faults)) {}
 
   std::vector<Victim> all() const override { return {{"payout", "payout"}, {"db", "db"}}; }
   std::optional<pid_t> pid(const Victim& /*victim*/) const override { return 4711; }
@@ -158,7 +158,7 @@ using Names = std::vector<std::string>;
 }  // namespace
 
 TEST_CASE("sequence: only an operation from after the recovery lets the next fault come") {
-  Scene run({kKillPayout, kKillDb});
+  SequenceScene run({kKillPayout, kKillDb});
   run.wait(seconds(5));
   CHECK(run.killed.empty());
   run.succeed();
@@ -180,7 +180,7 @@ TEST_CASE("sequence: only an operation from after the recovery lets the next fau
 }
 
 TEST_CASE("sequence: it stops with a problem, and does not try the remaining faults") {
-  Scene run({kKillPayout, kKillDb});
+  SequenceScene run({kKillPayout, kKillDb});
   run.succeed();
   std::string why;
   SECTION("no operation succeeds, where held time does not count") {
@@ -209,7 +209,7 @@ TEST_CASE("sequence: it stops with a problem, and does not try the remaining fau
 }
 
 TEST_CASE("sequence: a service that works off its backlog is waited for") {
-  Scene run({kKillPayout});
+  SequenceScene run({kKillPayout});
   run.succeed();
   run.seen.unfinished.assign(3, run.sent.back());
   run.recover("payout");
@@ -220,7 +220,7 @@ TEST_CASE("sequence: a service that works off its backlog is waited for") {
 }
 
 TEST_CASE("sequence: when duration_s is over, the cell in progress is completed") {
-  Scene run({kKillPayout, kKillDb});
+  SequenceScene run({kKillPayout, kKillDb});
   run.succeed();
   run.recover("payout");
   run.held = true;
@@ -235,7 +235,7 @@ TEST_CASE("sequence: when duration_s is over, the cell in progress is completed"
 
 TEST_CASE("sequence: a restart waits for an operation that may be lost") {
   const bool same_part = GENERATE(false, true);
-  Scene run({kKillPayout, same_part ? kKillPayout : kKillDb});
+  SequenceScene run({kKillPayout, same_part ? kKillPayout : kKillDb});
   run.succeed();
   run.seen.unfinished = {run.sent.back()};
   run.recover("payout");
@@ -246,7 +246,7 @@ TEST_CASE("sequence: a restart waits for an operation that may be lost") {
 }
 
 TEST_CASE("sequence: a restart of another part waits while the service may plan a retry") {
-  Scene run({kKillPayout, kKillDb});
+  SequenceScene run({kKillPayout, kKillDb});
   run.succeed();
   run.seen.unreported = {run.sent.back()};
   run.held = true;
@@ -260,7 +260,8 @@ TEST_CASE("sequence: a restart of another part waits while the service may plan 
 }
 
 TEST_CASE("sequence: passes count from the anchor, with one operation at a time") {
-  Scene run({kill_at(std::string(kSend) + ", after: node.sign.request.before, occurrence: 2")});
+  SequenceScene run(
+      {kill_at(std::string(kSend) + ", after: node.sign.request.before, occurrence: 2")});
   run.open = 1;
   run.succeed();
   CHECK_FALSE(run.armed);
@@ -283,7 +284,7 @@ TEST_CASE("sequence: passes count from the anchor, with one operation at a time"
 TEST_CASE("sequence: a point meets two orders at once, so that a batch has more than one") {
   const bool counts_passes = GENERATE(false, true);
   const std::uint32_t clients = GENERATE(1U, 2U);
-  Scene run({kill_at(std::string(kSend) + (counts_passes ? ", occurrence: 2" : ""))});
+  SequenceScene run({kill_at(std::string(kSend) + (counts_passes ? ", occurrence: 2" : ""))});
   run.experiment.workload.clients = clients;
   run.open = 1;
   run.succeed();
@@ -297,7 +298,7 @@ TEST_CASE("sequence: a point meets two orders at once, so that a batch has more 
 }
 
 TEST_CASE("sequence: a fault that is not reached is given up with its second fault") {
-  Scene run({kill_at(kSend), kill_at(kSend, ", during_recovery: true"), kKillDb});
+  SequenceScene run({kill_at(kSend), kill_at(kSend, ", during_recovery: true"), kKillDb});
   run.succeed();
   run.wait(seconds(5));
   run.succeed();
@@ -307,7 +308,7 @@ TEST_CASE("sequence: a fault that is not reached is given up with its second fau
 }
 
 TEST_CASE("sequence: a second kill hits a part that has restarted and is not ready") {
-  Scene run({kKillPayout, kill_at(kSend, ", during_recovery: true")});
+  SequenceScene run({kKillPayout, kill_at(kSend, ", during_recovery: true")});
   run.succeed();
   run.pass_point();  // a last message of the dying process
   CHECK(run.killed.size() == 1);

@@ -1,8 +1,4 @@
-# The live page's server: what it reads, whom it lets in, what it answers.
-roulette_test(NAME test_serve TIER unit
-  SOURCES serve_records_test.cpp serve_picture_test.cpp serve_access_test.cpp serve_health_test.cpp
-  LINK roulette_chaos)
-
+# The live page.
 find_program(ROULETTE_NODE node)
 function(page_test name file)
   launched_test(NAME "unit: ${name}" TIMEOUT 24

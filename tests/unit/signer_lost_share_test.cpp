@@ -12,7 +12,6 @@ using namespace roulette;
 using namespace roulette::signer;
 using Catch::Matchers::Contains;
 namespace dkg = roulette::crypto::chilldkg;
-using crypto::test::SeededEntropy;
 
 namespace {
 
@@ -65,7 +64,7 @@ struct Made {
     return {{1, {}, Provisioned{SignerId(1), "run", epoch, held(1).output.threshold_key}}};
   }
 
-  SeededEntropy entropy;
+  crypto::test::SeededEntropy entropy;
   crypto::KeyPlan plan;
   std::vector<Secret<32>> keys;
   Bytes recovery;
@@ -89,7 +88,7 @@ TEST_CASE("a lost share comes back as it was, of a first key and of a renewed on
   CHECK(to_hex(share->secret.span()) == to_hex(made.held(1).output.share->span()));
   CHECK(share->group->threshold_key() == made.held(0).output.threshold_key);
 
-  SeededEntropy entropy(9);
+  crypto::test::SeededEntropy entropy(9);
   const auto old = crypto::deal(3, 2, entropy).value();
   const Made renewed(2, &old, 2);
   const auto again = found(renewed, renewed.journal(2));
@@ -113,7 +112,7 @@ TEST_CASE("a signer without its own journal gets no share") {
 }
 
 TEST_CASE("recovery data of a share epoch that the group has left gives no share") {
-  SeededEntropy entropy(9);
+  crypto::test::SeededEntropy entropy(9);
   const auto old = crypto::deal(3, 2, entropy).value();
   const Made second(2, &old, 2), third(4, &old, 3);
   check_share_refused(found(second, second.journal(3)), "from the earlier share epoch 2");

@@ -7,9 +7,6 @@
 // and have the records of these. system.tar passed on somebody's own payout service; in twice.tar
 // it paid somebody twice; governed.tar is system.tar under a governance folder's rules. All are
 // signed by the key named "operator".
-#define CATCH_CONFIG_RUNNER  // check_run.cpp has expectations of its own; none is used here
-#include <catch2/catch.hpp>
-
 #include <cstdio>
 
 #include "chaos/evidence/bundle.h"

@@ -21,7 +21,7 @@ using Witness = std::vector<std::string>;  // in hex, like all data here
 const std::string kR(64, '1'), kS(64, '2'), kOtherS(64, '3');
 const std::string kKey = "02" + std::string(64, '4'), kScript = "51", kHash(64, '5');
 
-struct Case {
+struct WitnessCase {
   const char* what;
   Witness witness;
 };
@@ -56,48 +56,50 @@ chaos::judge::InvariantResult nonces_of(const test::SystemRun& run, const Witnes
   return *found;
 }
 
-void each_reuses_the_nonce(const Witness& first, const std::vector<Case>& cases) {
+void each_reuses_the_nonce(const Witness& first, const std::vector<WitnessCase>& cases) {
   const test::SystemRun run;
-  for (const Case& one : cases) {
+  for (const WitnessCase& one : cases) {
     INFO(one.what);
     CHECK(has_finding(nonces_of(run, first, one.witness).findings,
                       {"transaction-nonce-reused", {{"nonce", kR}}}));
   }
 }
 
-void none_is_a_new_signature(const Witness& first, const std::vector<Case>& cases) {
+void none_is_a_new_signature(const Witness& first, const std::vector<WitnessCase>& cases) {
   const test::SystemRun run;
   const std::uint64_t without = nonces_of(run, first, {}).checked;
-  for (const Case& one : cases) {
+  for (const WitnessCase& one : cases) {
     INFO(one.what);
     CHECK(nonces_of(run, first, one.witness).checked == without);
   }
 }
 
-const Witness kEcdsa{der(integer(kR) + integer(kS)), kKey}, kSchnorr{kR + kS};
+const Witness kEcdsaWitness{der(integer(kR) + integer(kS)), kKey}, kSchnorr{kR + kS};
 
 }  // namespace
 
 TEST_CASE("a reused ECDSA nonce is found however long the DER integers are") {
-  each_reuses_the_nonce(kEcdsa, {{"32 bytes", {der(integer(kR) + integer(kOtherS)), kKey}},
-                                 {"padded r", {der(integer("00" + kR) + integer(kOtherS)), kKey}},
-                                 {"short s", {der(integer(kR) + integer("07")), kKey}},
-                                 {"multisig", {"", der(integer(kR) + integer(kOtherS)), kScript}}});
+  each_reuses_the_nonce(kEcdsaWitness,
+                        {{"32 bytes", {der(integer(kR) + integer(kOtherS)), kKey}},
+                         {"padded r", {der(integer("00" + kR) + integer(kOtherS)), kKey}},
+                         {"short s", {der(integer(kR) + integer("07")), kKey}},
+                         {"multisig", {"", der(integer(kR) + integer(kOtherS)), kScript}}});
 }
 
 TEST_CASE("malformed DER is not counted as a signature") {
   const std::string r = integer(kR), s = integer(kOtherS);
-  none_is_a_new_signature(kEcdsa, {{"too short", {"30", kKey}},
-                                   {"not a sequence", {"31" + sized(r + s) + "01", kKey}},
-                                   {"no hash type", {"30" + sized(r + s), kKey}},
-                                   {"two hash types", {der(r + s) + "01", kKey}},
-                                   {"r is not an integer", {der("03" + sized(kR) + s), kKey}},
-                                   {"s is not an integer", {der(r + "03" + sized(kOtherS)), kKey}},
-                                   {"r is empty", {der(integer("") + s), kKey}},
-                                   {"r exceeds 256 bits", {der(integer("01" + kR) + s), kKey}},
-                                   {"s is missing", {der(r), kKey}},
-                                   {"s is cut short", {der(r + "0221" + kOtherS), kKey}},
-                                   {"a byte after s", {der(r + s + "00"), kKey}}});
+  none_is_a_new_signature(kEcdsaWitness,
+                          {{"too short", {"30", kKey}},
+                           {"not a sequence", {"31" + sized(r + s) + "01", kKey}},
+                           {"no hash type", {"30" + sized(r + s), kKey}},
+                           {"two hash types", {der(r + s) + "01", kKey}},
+                           {"r is not an integer", {der("03" + sized(kR) + s), kKey}},
+                           {"s is not an integer", {der(r + "03" + sized(kOtherS)), kKey}},
+                           {"r is empty", {der(integer("") + s), kKey}},
+                           {"r exceeds 256 bits", {der(integer("01" + kR) + s), kKey}},
+                           {"s is missing", {der(r), kKey}},
+                           {"s is cut short", {der(r + "0221" + kOtherS), kKey}},
+                           {"a byte after s", {der(r + s + "00"), kKey}}});
 }
 
 TEST_CASE("a reused Schnorr nonce is found in key-path and script-path spends") {
