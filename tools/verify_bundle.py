@@ -1843,8 +1843,9 @@ def check_time_stamp(archive, report):
     """That it is of this envelope; by whom, and so when, needs the authority's own format."""
     if TIME_STAMP not in archive.files:
         return None
-    imprint = b"\x04\x20" + hashlib.sha256(archive.read(ENVELOPE)).digest()  # an OCTET STRING
-    if imprint not in archive.read(TIME_STAMP):
+    envelope, stamp = archive.read(ENVELOPE), archive.read(TIME_STAMP)
+    digests = [hashlib.new(name, envelope).digest() for name in ("sha256", "sha384", "sha512")]
+    if not any(bytes([4, len(digest)]) + digest in stamp for digest in digests):  # an OCTET STRING
         return report.find("%s: not a time stamp of %s" % (TIME_STAMP, ENVELOPE))
     return report.unchecked.append(TIME_STAMP + ": its signer and its time")
 
@@ -1854,12 +1855,15 @@ def check_time_stamp(archive, report):
 #
 # Text around the key is ignored, except a fingerprint. `roulette verify` has the same rules.
 MOST_KEY_FILE_BYTES = 4096
+DER_KEY_START = bytes.fromhex("302a300506032b6570032100")  # RFC 8410, 4
 
 
 def key_of_file(data: bytes) -> bytes:
     """Raises ValueError unless the file names exactly one key."""
     if len(data) > MOST_KEY_FILE_BYTES:
         raise ValueError("larger than %d bytes, so not a key file" % MOST_KEY_FILE_BYTES)
+    if data[:-32] == DER_KEY_START:
+        return data[-32:]
     is_utf_16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))  # PowerShell's `>`
     written = data.decode("utf-16" if is_utf_16 else "latin-1", "replace")
     if "\0" in written:

@@ -70,10 +70,10 @@ Result<int> sign_and_pack(const BundleOptions& options, const std::string& out,
                          ? Bytes()
                          : runtime::read_whole_file(options.time_stamp, kMaxTimeStamp);
   if (!stamp) return Error{ErrorKind::Usage, stamp.error().message};
-  if (!stamp->empty()) {
-    packing.time_stamp = [&](std::string_view) {
-      return std::string(stamp->begin(), stamp->end());
-    };
+  if (!options.time_stamp.empty()) {
+    if (stamp->empty())
+      return Error{ErrorKind::Usage, "--time-stamp: " + options.time_stamp + " is empty"};
+    packing.time_stamp = [&](std::string_view) { return as_time_stamp_response(*stamp); };
   }
   if (const auto* kind = experiment::registry().find<evidence::BundleKind>(chosen_kind(options)))
     return bundle_of_kind(*kind, options.run_dir, out, *key, packing);

@@ -432,8 +432,7 @@ const Registration kGovernAuthorityCommand(Task::Govern, "govern authority", [](
   c.example = "roulette govern authority https://tsa.example/stamp --tsa tsa.pem";
   auto& o = c.runs(govern_authority_command);
   c.text("URL", o.url, "Address of the time-stamping authority").required();
-  c.text("--tsa FILE", o.file, "Accept only time stamps under these PEM root certificates")
-      .required();
+  c.text("--tsa FILE", o.file, "Accept only time stamps under these certificates").required();
   add_governance_folder(c, o.folder);
 });
 

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "chaos/base/attestation/operator_key.h"
+#include "chaos/base/attestation/time_token.h"
 #include "chaos/cli/command.h"
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/bundle_kind.h"
@@ -16,7 +17,6 @@
 #include "chaos/judge/verdict_summary.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
-#include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::cli {
 namespace {
@@ -29,8 +29,6 @@ struct VerifyOptions {
   std::uint32_t min_rules = 1;
   bool json = false;
 };
-
-constexpr std::size_t kMaxCertificate = 1 << 20;
 
 bool is_fingerprint(const std::string& text) {
   constexpr std::string_view kPrefix = "SHA256:";
@@ -257,10 +255,9 @@ Result<int> verify_command(const VerifyOptions& options) {
     if (!named) return named.error();
     trusted = *named;
   }
-  const auto authority = options.authority.empty()
-                             ? Bytes()
-                             : runtime::read_whole_file(options.authority, kMaxCertificate);
-  if (!authority) return Error{ErrorKind::Usage, authority.error().message};
+  const auto authority =
+      options.authority.empty() ? std::string() : read_authority_certificates(options.authority);
+  if (!authority) return authority.error().with_context("--tsa");
   std::error_code unused;
   const bool is_chain =
       fs::is_directory(fs::path(options.bundle) / evidence::canary::kLinks.folder, unused);
@@ -270,8 +267,8 @@ Result<int> verify_command(const VerifyOptions& options) {
     return Error{
         ErrorKind::Usage,
         options.bundle + ": this is a folder: create a bundle from it with `roulette bundle`"};
-  const evidence::Requirements required{trusted, std::string(authority->begin(), authority->end()),
-                                        options.governance.value_or(""), options.min_rules};
+  const evidence::Requirements required{trusted, *authority, options.governance.value_or(""),
+                                        options.min_rules};
   if (is_chain) return verify_segments(options, required);
   const auto unpacked = evidence::UnpackedRecords::of_file(options.bundle);
   if (unpacked && evidence::is_exploration_bundle(*unpacked))
@@ -305,7 +302,7 @@ const Registration kVerifyCommand(Task::Evidence, "verify", [](Command& c) {
   c.text("--trust KEY", o.trust, "Require this signer: a fingerprint or a key file")
       .by_default("any signer, which shows consistency only");
   c.text("--tsa FILE", o.authority,
-         "Require a time stamp by the authority with this PEM certificate");
+         "Require a time stamp by the authority with this certificate (PEM, DER or PKCS #7)");
   c.text("--governance FINGERPRINT", o.governance,
          "Require that this audit log allowed the run; `govern init` prints the fingerprint");
   c.number("--min-rules N", o.min_rules, "Refuse a verdict under an older version of the rules", 1,

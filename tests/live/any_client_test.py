@@ -150,6 +150,15 @@ class Signatures(Client):
         self.assert_all_signed(
             self.sign(["http2", self.service.split(":")[1], *files], request=request))
 
+    def test_tls_with_an_authority_in_der(self):
+        authority = Authority(self.folder, "ca")
+        files = map(str, authority.issue("server", "IP:127.0.0.1"))
+        authority.openssl("x509", "-in", authority.ca, "-outform", "DER",
+                          "-out", self.folder / "ca.cer")
+        request = self.polled(f"https://{self.service}", tls={"ca": "ca.cer"})
+        self.assert_all_signed(
+            self.sign(["http2", self.service.split(":")[1], *files], request=request))
+
     def test_http2_on_a_unix_socket(self):
         request = self.polled("http://signer.invalid", unix_socket="signer.sock")
         self.assert_all_signed(self.sign(["http2", "signer.sock"], request=request,

@@ -9,3 +9,6 @@ roulette_test(NAME test_programme TIER unit
 python_test("unit: a programme notices each way of making a year look clean"
   ${CMAKE_CURRENT_SOURCE_DIR}/clean_year_test.py $<TARGET_FILE:small_bundle>
   $<TARGET_FILE:roulette>)
+python_test("unit: time stamps and their certificates are read in every usual form"
+  ${CMAKE_CURRENT_SOURCE_DIR}/time_stamp_forms_test.py $<TARGET_FILE:small_bundle>
+  $<TARGET_FILE:roulette>)

@@ -5,6 +5,7 @@
 
 Invariant: an accepted file must also give the right key, so each is tried with a stranger's too.
 """
+import base64
 import codecs
 import pathlib
 import subprocess
@@ -26,6 +27,7 @@ SAVED_AS = {
     "blank lines": lambda text: ("\n" + text + "\n \n\n").encode(),
     "no final line feed": lambda text: text.rstrip().encode(),
     "indented in a mail": lambda text: ("Grüße\n  " + text.replace("\n", " \n  ") + "Ada").encode(),
+    "DER": lambda text: base64.b64decode(text.split("-----")[2]),
     "capital hex digits": lambda text: (text[:71].upper() + text[71:]).encode(),
 }
 

@@ -113,7 +113,8 @@ def check_time_stamp(archive, report):
     """That it is of this envelope; by whom, and so when, needs the authority's own format."""
     if TIME_STAMP not in archive.files:
         return None
-    imprint = b"\x04\x20" + hashlib.sha256(archive.read(ENVELOPE)).digest()  # an OCTET STRING
-    if imprint not in archive.read(TIME_STAMP):
+    envelope, stamp = archive.read(ENVELOPE), archive.read(TIME_STAMP)
+    digests = [hashlib.new(name, envelope).digest() for name in ("sha256", "sha384", "sha512")]
+    if not any(bytes([4, len(digest)]) + digest in stamp for digest in digests):  # an OCTET STRING
         return report.find("%s: not a time stamp of %s" % (TIME_STAMP, ENVELOPE))
     return report.unchecked.append(TIME_STAMP + ": its signer and its time")

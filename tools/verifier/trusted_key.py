@@ -9,12 +9,15 @@ import re
 from .statement import PEM_END, PEM_START, fingerprint, key_of_pem
 
 MOST_KEY_FILE_BYTES = 4096
+DER_KEY_START = bytes.fromhex("302a300506032b6570032100")  # RFC 8410, 4
 
 
 def key_of_file(data: bytes) -> bytes:
     """Raises ValueError unless the file names exactly one key."""
     if len(data) > MOST_KEY_FILE_BYTES:
         raise ValueError("larger than %d bytes, so not a key file" % MOST_KEY_FILE_BYTES)
+    if data[:-32] == DER_KEY_START:
+        return data[-32:]
     is_utf_16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))  # PowerShell's `>`
     written = data.decode("utf-16" if is_utf_16 else "latin-1", "replace")
     if "\0" in written:

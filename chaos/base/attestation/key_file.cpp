@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "chaos/base/attestation/operator_key.h"
+#include "chaos/base/signature/containers.h"
 
 namespace roulette::chaos::inline base {
 namespace {
@@ -13,17 +14,11 @@ namespace {
 constexpr std::string_view kPemBegin = "-----BEGIN PUBLIC KEY-----";
 constexpr std::string_view kPemEnd = "-----END PUBLIC KEY-----";
 
-// PowerShell's `>` writes UTF-16. Only ASCII matters here, so any other character becomes '?'.
-std::string decoded(ByteSpan content) {
-  const bool little = content.size() >= 2 && content[0] == 0xFF && content[1] == 0xFE;
-  const bool big = content.size() >= 2 && content[0] == 0xFE && content[1] == 0xFF;
-  if (!little && !big) return {content.begin(), content.end()};
-  std::string text;
-  for (std::size_t at = 2; at + 1 < content.size(); at += 2) {
-    const std::uint8_t low = content[little ? at : at + 1], high = content[little ? at + 1 : at];
-    text += high == 0 && low < 0x80 ? static_cast<char>(low) : '?';
-  }
-  return text;
+// RFC 8410, 4: the only SubjectPublicKeyInfo of an Ed25519 key.
+std::optional<PublicKey> key_in_der(ByteSpan content) {
+  constexpr std::string_view kPrefix = "302a300506032b6570032100";
+  const std::string hex = to_hex(content);
+  return hex.starts_with(kPrefix) ? array_from_hex<32>(hex.substr(kPrefix.size())) : std::nullopt;
 }
 
 bool occurs_twice(std::string_view text, std::string_view part) {
@@ -66,7 +61,8 @@ bool has_other_fingerprint(std::string text, const PublicKey& key) {
 }  // namespace
 
 Result<std::optional<PublicKey>> public_key_of_file(ByteSpan content) {
-  const std::string text = decoded(content);
+  if (const std::optional<PublicKey> key = key_in_der(content)) return key;
+  const std::string text = signature::text_of_file(content);
   if (text.find('\0') != std::string::npos)
     return Error{ErrorKind::Usage, "it has a NUL byte; if this is UTF-16, save the file as UTF-8"};
   if (occurs_twice(text, "-----BEGIN") || occurs_twice(text, "-----END"))

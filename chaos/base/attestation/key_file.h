@@ -10,8 +10,8 @@
 
 namespace roulette::chaos::inline base {
 
-// Reads UTF-8, and UTF-16 with a byte order mark. Returns nothing if the file has no Ed25519 public
-// key; it may then hold a private one. Usage if the file is ambiguous.
+// Reads DER, and PEM in UTF-8 or in UTF-16 with a byte order mark. Returns nothing if the file has
+// no Ed25519 public key; it may then hold a private one. Usage if the file is ambiguous.
 [[nodiscard]] Result<std::optional<PublicKey>> public_key_of_file(ByteSpan content);
 
 }  // namespace roulette::chaos::inline base

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <fstream>
 #include <map>
 #include <optional>
 #include <span>
@@ -16,8 +17,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "chaos/base/signature/certificates.h"
+#include "chaos/base/signature/containers.h"
 #include "common/base/freed_by.h"
 #include "common/base/strings.h"
+#include "common/runtime/durable_file.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/limits.h"
 
@@ -28,6 +32,7 @@ using runtime::HttpResponse;
 
 constexpr std::size_t kMaxHeaderBytes = 256 * 1024;  // of a response, with its 1xx responses
 constexpr std::size_t kEventsAtOnce = 256;
+constexpr std::size_t kPemSearchBytes = 16 * 1024;
 constexpr unsigned kReusesPlainHttp2 = 0x080500;  // libcurl 8.5.0
 
 struct Transfer {
@@ -116,17 +121,43 @@ void set_fixed_options(Options& options) {
   options.set(CURLOPT_MAXAGE_CONN, static_cast<long>(runtime::kHttpClientIdle.us / 1'000'000));
 }
 
+// libcurl takes every file for PEM unless it is told otherwise.
+bool is_der_file(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  if (file.peek() != signature::kDerSequence) return false;  // which is also the digit 0
+  std::string text(kPemSearchBytes, '\0');
+  file.read(text.data(), static_cast<std::streamsize>(text.size()));
+  return text.find("-----BEGIN ") == std::string::npos;
+}
+
+Result<std::string> certificates_of_file(const std::string& path) {
+  const Result<Bytes> content =
+      runtime::read_whole_file(path, signature::kMostCertificateFileBytes);
+  return content ? signature::certificates_as_pem(*content) : content.error();
+}
+
+// A file without certificates goes to libcurl as it is, whose error names it.
+void set_authorities(Options& options, const std::string& path) {
+  options.set(CURLOPT_CAINFO, path.c_str());
+  options.set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+  if (!is_der_file(path)) return;
+  Result<std::string> pem = certificates_of_file(path);
+  if (!pem) return;
+  curl_blob blob{pem->data(), pem->size(), CURL_BLOB_COPY};
+  options.set(CURLOPT_CAINFO_BLOB, &blob);
+}
+
 void set_tls(Options& options, const TlsFiles& tls) {
   options.set(CURLOPT_SSL_VERIFYPEER, 1L);
   options.set(CURLOPT_SSL_VERIFYHOST, 2L);
   options.set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
-  if (!tls.ca.empty()) {
-    options.set(CURLOPT_CAINFO, tls.ca.c_str());
-    options.set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
-  }
+  if (!tls.ca.empty()) set_authorities(options, tls.ca);
   if (tls.cert.empty()) return;
   options.set(CURLOPT_SSLCERT, tls.cert.c_str());
   options.set(CURLOPT_SSLKEY, (tls.key.empty() ? tls.cert : tls.key).c_str());
+  if (is_der_file(tls.cert))
+    options.set(CURLOPT_SSLCERTTYPE, certificates_of_file(tls.cert) ? "DER" : "P12");
+  if (!tls.key.empty() && is_der_file(tls.key)) options.set(CURLOPT_SSLKEYTYPE, "DER");
   options.set(CURLOPT_KEYPASSWD, "");  // or OpenSSL prompts on the terminal
 }
 

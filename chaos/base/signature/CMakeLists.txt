@@ -1,2 +1,3 @@
-# Public keys and signatures of signers that are not ours. Shared by the run and the judge.
-chaos_module(encodings.cpp public_key.cpp read_signature.cpp test_digest.cpp)
+# Public keys, certificates and signatures that others made. Shared by the run and the judge.
+chaos_module(certificates.cpp containers.cpp encodings.cpp public_key.cpp read_signature.cpp
+  test_digest.cpp)

@@ -2,7 +2,9 @@
 #include "chaos/evidence/govern/time_authority.h"
 
 #include "chaos/base/http/curl_client.h"
+#include "chaos/base/text/secret_text.h"
 #include "common/base/json_text.h"
+#include "common/base/utf8.h"
 #include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 
@@ -14,6 +16,19 @@ namespace fs = std::filesystem;
 constexpr char kAuthorityFile[] = "time-authority.json";
 constexpr char kAuthorityFormat[] = "roulette-time-authority";
 constexpr std::size_t kLongestAuthorityUrl = 2000, kMostAuthorityBytes = 8 << 20;
+
+// ": " and the server's own words, if it has any.
+std::string said_in_place_of_a_stamp(const runtime::HttpResponse& response,
+                                     const std::string& token) {
+  if (const auto refusal = time_stamp_refusal(token)) return ": " + *refusal;
+  const std::string_view location = runtime::find_field(response.headers, "location");
+  if (response.status / 100 == 3 && !location.empty())
+    return ": a redirect, which is not followed, to " + quoted_line(without_url_secrets(location));
+  const std::string& body = response.body;
+  const bool is_text = first_not_utf8(body) == body.size() && body.find('\0') == std::string::npos;
+  const std::string line = is_text ? quoted_line(body) : "";
+  return line.empty() ? "" : ": " + line;
+}
 
 }  // namespace
 
@@ -62,11 +77,13 @@ Result<IssuedStamp> request_stamp(const TimeAuthority& authority, const Hash32& 
                                     .content_type = "application/timestamp-query",
                                     .max_response_bytes = kMostTokenBytes});
   if (!response) return no_stamp(response.error().message);
-  if (response->status != 200) return no_stamp("HTTP status " + std::to_string(response->status));
-  const auto stamp =
-      check_time_token(response->body, digest, authority.certificates, "the request");
-  if (!stamp) return no_stamp(stamp.error().message);
-  return IssuedStamp{response->body, *stamp};
+  const std::string token = as_time_stamp_response(as_bytes(response->body));
+  const std::string said = said_in_place_of_a_stamp(*response, token);
+  if (response->status / 100 != 2)
+    return no_stamp("HTTP status " + std::to_string(response->status) + said);
+  const auto stamp = check_time_token(token, digest, authority.certificates, "the request");
+  if (stamp) return IssuedStamp{token, *stamp};
+  return no_stamp(stamp.error().message + (time_stamp_refusal(token) ? "" : said));
 }
 
 }  // namespace roulette::chaos::evidence::govern
