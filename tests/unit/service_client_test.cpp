@@ -311,6 +311,16 @@ TEST_CASE("a driver answers in any order, gets its handle back, and is not asked
   CHECK(caller.client->problem().empty());
 }
 
+TEST_CASE("a driver may write its ids as numbers or as strings") {
+  Caller caller(driver_plan(std::string(kGreeting) + R"(read a
+      echo '{"id":"1","outcome":"ok","handle":17}'
+      read b; case $b in *'"handle":17,'*)
+        echo '{"id":2.0,"outcome":"ok","result":{"state":"paid"}}';; *) exit 1;; esac; read c)"));
+  CHECK(caller.pay() == "accepted 17");
+  CHECK(caller.status() == "accepted ");
+  CHECK(caller.client->problem().empty());
+}
+
 TEST_CASE("a driver that dies, floods or breaks the protocol gives no answer and a problem") {
   const std::string ok = R"('{"id":1,"outcome":"ok"}')";
   for (const auto& [script, problem] : std::vector<std::pair<std::string, std::string>>{

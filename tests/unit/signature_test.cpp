@@ -9,12 +9,17 @@
 #include <string>
 #include <vector>
 
+#include "chaos/base/signature/containers.h"
 #include "chaos/base/signature/read_signature.h"
+#include "chaos/base/signature/signature_json.h"
 #include "chaos/base/signature/test_digest.h"
 #include "chaos/base/stats/histogram.h"
 #include "chaos/base/stats/quantile.h"
 #include "chaos/experiment/prng.h"
+#include "chaos/workload/client/service_json.h"
 #include "common/base/base64.h"
+#include "common/base/strings.h"
+#include "common/bitcoin/address.h"
 #include "common/crypto/hash.h"
 
 using namespace roulette;
@@ -154,6 +159,105 @@ TEST_CASE("an Ed25519 signature verifies with the digest as its message") {
       "44bc3e0bab439e087d86969ed49da01d9a531d8f9604420d7069fd84d06a8d09"
       "60e33c188421d74edab4e6da01d5c1f622cf6a8371751ee3ab1170847e1d5b08";
   check_reading(key, test_digest("run:1"), valid, valid);
+}
+
+TEST_CASE("an ECDSA key is read as HSMs, key services and wallets print it") {
+  const EcdsaVector v = GENERATE(from_range(kEcdsa));
+  const Bytes key = key_of(v.scheme, v.point).bytes(), point = from_hex(v.point).value();
+  const std::string x = v.point.substr(2, 64), y = v.point.substr(66);
+  const json jwk{{"kty", "EC"}, {"x", base64url_of(x)}, {"y", base64_of("00" + y)}};
+  const auto hex_byte = [](std::uint8_t byte) { return formatted("%02X", byte); };
+  const auto signed_byte = [](std::uint8_t byte) {
+    return std::to_string(static_cast<std::int8_t>(byte));
+  };
+  for (const std::string& text : std::vector<std::string>{
+           "0441" + v.point, base64_of("0441" + v.point), "0421" + to_hex(key), "034200" + v.point,
+           joined(point, ":", hex_byte), joined(point, "-", hex_byte), "\\x" + v.point,
+           "[" + joined(point, ", ", signed_byte) + "]", jwk.dump(), json{{"key", jwk}}.dump(),
+           "-----BEGIN PUBLIC KEY-----\\n" + v.spki_base64 + "\\n-----END PUBLIC KEY-----\\n",
+           "ecdsa-sha2-nistp256 " + base64_of("000000016100000041" + v.point) + " ada@host",
+           "4543533120000000" + x + y, "eb5ae98721" + to_hex(key)})
+    CHECK(key_of(v.scheme, text).bytes() == key);
+  json with_secret = jwk;
+  with_secret["d"] = base64url_of(v.s);
+  for (const std::string& text : {"0440" + v.point, "0441" + v.point + "00", with_secret.dump()})
+    CHECK_FALSE(VerifyingKey::parse(v.scheme, text).ok());
+}
+
+TEST_CASE("a key is read from a certificate, base58, an xpub and a Taproot address") {
+  const std::string ed25519 = "e6852e94daa8721f62044112287009ff9f1d7626cbc92d4f32f79c04d858d1ff";
+  const std::string certificate =
+      "MIHSMIGFAhQ1DkB7w6Tn2ioz5B7dxpjSlMdMfTAFBgMrZXAwDDEKMAgGA1UEAwwBYTAeFw0yNjEyMjkxNzA0NDBa"
+      "Fw0yNzAxMjgxNzA0NDBaMAwxCjAIBgNVBAMMAWEwKjAFBgMrZXADIQDmhS6U2qhyH2IEQRIocAn/nx12JsvJLU8y"
+      "95wE2FjR/zAFBgMrZXADQQBxWeeb+sZs22O65FvZB4KP+I147yot4YIh/ZIDuWbxuwUnyAhlCtFH0LI3lo/1zTSP"
+      "u6+YfLLo6ezEnFzhvlIN";
+  for (const std::string& text : std::vector<std::string>{
+           certificate, pem_text("CERTIFICATE", decode_base64(certificate).value()),
+           "0420" + ed25519, "GWrZKhvHP2QoTGBbTkC36zs5HCXLwMapCiDKPUsT6YQ6",
+           "ed25519:GWrZKhvHP2QoTGBbTkC36zs5HCXLwMapCiDKPUsT6YQ6"})
+    CHECK(to_hex(key_of(Scheme::Ed25519, text).bytes()) == ed25519);
+  const std::string x = kEcdsa.front().point.substr(2, 64);
+  std::string xpub =
+      "xpub661MyMwAqRbcEYS8w7XLSVeEsBXy79zSzH1J8vCdxAZningWLdN3zgtU6QyDL8QUb7nNoiuaESwRxq1vatBY"
+      "o6YPSVEMkdMcg3AkEEmg5LY";
+  CHECK(to_hex(key_of(Scheme::EcdsaSecp256k1, xpub).bytes()) == "02" + x);
+  xpub[20] = xpub[20] == 'a' ? 'b' : 'a';
+  CHECK_FALSE(VerifyingKey::parse(Scheme::EcdsaSecp256k1, xpub).ok());
+  const auto address = [&](const char* version) {
+    return bitcoin::address_from_script(from_hex(version + ("20" + x)).value()).value();
+  };
+  CHECK(to_hex(key_of(Scheme::Bip340, address("51")).bytes()) == x);
+  CHECK_FALSE(VerifyingKey::parse(Scheme::Bip340, address("00")).ok());  // the hash of a script
+}
+
+TEST_CASE("a signature is read as the JSON encoders of the usual languages write it") {
+  const EcdsaVector v = GENERATE(from_range(kEcdsa));
+  const VerifyingKey key = key_of(v.scheme, v.point);
+  const Hash32 digest = test_digest("run:1");
+  const auto read = [&](const std::string& text) {
+    const json value = chaos::workload::parse_service_json(text);
+    const auto pair = texts_of_pair(value);
+    const auto found = pair ? read_signature(key, digest, pair->first, pair->second)
+                            : read_signature(key, digest, text_of_bytes(value));
+    return found ? to_hex(*found) : "";
+  };
+  const Bytes bytes = from_hex(v.der).value();
+  json numbered = json::object(), java = json::array();
+  for (std::size_t i = 0; i < bytes.size(); ++i) {
+    numbered[std::to_string(i)] = bytes[i];
+    java.push_back(bytes[i] < 128 ? bytes[i] : bytes[i] - 256);
+  }
+  for (const std::string& text : std::vector<std::string>{
+           R"({"R": )" + v.r_decimal + R"(, "S": )" + v.s_decimal + R"(, "V": 27})",
+           "[" + v.r_decimal + "," + v.s_decimal + "]",
+           json::array({"0x" + v.r, "0x" + v.s, 1}).dump(),
+           json{{"big_r", {{"affine_point", "02" + v.r}}}, {"s", {{"scalar", v.s}}}}.dump(),
+           json{{"type", "Buffer"}, {"data", java}}.dump(), numbered.dump(), java.dump(),
+           json("0440" + v.r + v.s).dump(), json("\\x" + v.der).dump(),
+           json(pem_text("SIGNATURE", bytes)).dump()}) {
+    INFO(text);
+    CHECK(read(text) == v.r + v.s);
+  }
+  CHECK(read(json(v.r + v.s + "0136").dump()).empty() == (v.scheme == Scheme::EcdsaP256));
+  CHECK(read("[5.234311235356765e75," + v.s_decimal + "]").empty());  // it has lost its digits
+  CHECK(read("[-" + v.r_decimal + "," + v.s_decimal + "]") != v.r + v.s);
+}
+
+TEST_CASE("an Ed25519 signature is read in base58, with its message, and with s as a number") {
+  const VerifyingKey key =
+      key_of(Scheme::Ed25519, "e6852e94daa8721f62044112287009ff9f1d7626cbc92d4f32f79c04d858d1ff");
+  const Hash32 digest = test_digest("run:1");
+  const std::string valid =
+      "44bc3e0bab439e087d86969ed49da01d9a531d8f9604420d7069fd84d06a8d0960e33c188421d74edab4e6da"
+      "01d5c1f622cf6a8371751ee3ab1170847e1d5b08";
+  const std::string base58 =
+      "2NhwZqeDFwdKAihFVjNBtYGBmz3Q6B1YQDgbKNLXMo6sjFqNQtcw7qvdm793FP5mzGGFWxeJPihnEnxT3NSvi6HV";
+  const std::string s =
+      "3779489433105626093063755831676641267071164255404048909429457988937177686880";
+  CHECK(to_hex(read_signature(key, digest, base58).value()) == valid);
+  CHECK(to_hex(read_signature(key, digest, valid + to_hex(digest)).value()) == valid);
+  CHECK(to_hex(read_signature(key, digest, valid.substr(0, 64), s).value()) == valid);
+  CHECK_FALSE(read_signature(key, digest, valid + to_hex(Hash32{})));
 }
 
 TEST_CASE("a key that is invalid, ambiguous or of another curve is refused without being quoted") {

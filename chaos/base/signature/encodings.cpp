@@ -9,9 +9,11 @@
 
 #include <openssl/bn.h>
 
-#include "common/base/base64.h"
+#include "chaos/base/signature/containers.h"
+#include "chaos/base/text/words.h"
 #include "common/base/freed_by.h"
 #include "common/base/strings.h"
+#include "common/base/whole_number.h"
 
 namespace roulette::chaos::inline base::signature {
 namespace {
@@ -27,12 +29,47 @@ std::string_view without_0x(std::string_view text) {
   return text.starts_with("0x") || text.starts_with("0X") ? text.substr(2) : text;
 }
 
-// RFC 4648, sections 4 and 5.
-std::optional<Bytes> from_any_base64(std::string text) {
-  std::ranges::replace(text, '-', '+');
-  std::ranges::replace(text, '_', '/');
-  text.append((4 - text.size() % 4) % 4, '=');
-  return decode_base64(text);
+std::optional<Bytes> from_separated_hex(std::string text) {
+  for (const std::string_view mark : {"\\x", "0x", ":", "-", ","}) {
+    for (std::size_t at = 0; (at = text.find(mark, at)) != std::string::npos;)
+      text.erase(at, mark.size());
+  }
+  return from_hex(text);
+}
+
+// "[4, 161]" of Rust and Python, "[4 161]" of Go, and "[4, -95]" of Java.
+std::optional<Bytes> from_decimal_list(std::string text) {
+  if (!text.starts_with('[') || !text.ends_with(']')) return std::nullopt;
+  std::ranges::replace(text, ',', ' ');
+  Bytes out;
+  for (const std::string& word : split_at(text.substr(1, text.size() - 2), ' ')) {
+    if (word.empty()) continue;
+    const Result<int> byte = read_whole_number<int>(word, -128, 255);
+    if (!byte) return std::nullopt;
+    out.push_back(static_cast<std::uint8_t>(*byte));
+  }
+  return out;
+}
+
+std::optional<Bytes> from_base58(std::string_view text) {
+  constexpr std::string_view kDigits = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
+  for (const std::string_view curve : {"ed25519:", "secp256k1:"}) {
+    if (text.starts_with(curve)) text.remove_prefix(curve.size());
+  }
+  if (!consists_of(text, kDigits)) return std::nullopt;
+  Bytes out;  // least significant first
+  for (const char digit : text) {
+    std::size_t carry = kDigits.find(digit);
+    for (std::uint8_t& byte : out) {
+      carry += byte * kDigits.size();
+      byte = static_cast<std::uint8_t>(carry);
+      carry >>= 8;
+    }
+    if (carry > 0) out.push_back(static_cast<std::uint8_t>(carry));
+  }
+  out.resize(out.size() + std::min(text.find_first_not_of('1'), text.size()));
+  std::ranges::reverse(out);
+  return out;
 }
 
 std::optional<Bytes> from_decimal(const std::string& text) {
@@ -47,14 +84,43 @@ std::optional<Bytes> from_decimal(const std::string& text) {
 
 std::optional<ByteArray<32>> as_number(ByteSpan bytes) {
   if (bytes.size() == 33 && (bytes[0] == 2 || bytes[0] == 3)) bytes = bytes.subspan(1);
-  while (!bytes.empty() && bytes.front() == 0) bytes = bytes.subspan(1);
-  ByteArray<32> out{};
-  if (bytes.size() > out.size()) return std::nullopt;
-  std::ranges::copy_backward(bytes, out.end());
-  return out;
+  if (bytes.size() == 65 && bytes[0] == 4) bytes = bytes.subspan(1, 32);
+  return as_32_bytes(bytes);
 }
 
 }  // namespace
+
+std::optional<ByteArray<32>> as_32_bytes(ByteSpan number) {
+  while (!number.empty() && number.front() == 0) number = number.subspan(1);
+  ByteArray<32> out{};
+  if (number.size() > out.size()) return std::nullopt;
+  std::ranges::copy_backward(number, out.end());
+  return out;
+}
+
+std::optional<Bytes> inside_der_string(ByteSpan der) {
+  std::optional<ByteSpan> content = take_der(der, kDerOctetString);
+  if (!content) {
+    content = take_der(der, kDerBitString);
+    if (!content || content->empty() || content->front() != 0) return std::nullopt;
+    content = content->subspan(1);  // that was the number of unused bits
+  }
+  if (!der.empty() || content->empty()) return std::nullopt;
+  return Bytes(content->begin(), content->end());
+}
+
+std::vector<Bytes> uncommon_byte_readings(std::string_view text) {
+  const std::string bare = without_white_space(text);
+  if (bare.empty()) return {};
+  const std::vector<PemBlock> blocks = pem_blocks(text);
+  std::vector<Bytes> out;
+  for (const std::optional<Bytes>& bytes :
+       {from_separated_hex(bare), from_decimal_list(std::string(text)), from_base58(bare),
+        blocks.size() == 1 ? blocks.front().content : std::nullopt}) {
+    if (bytes && !bytes->empty()) out.push_back(*bytes);
+  }
+  return out;
+}
 
 std::vector<Bytes> byte_readings(std::string_view text) {
   const std::string bare = without_white_space(text);

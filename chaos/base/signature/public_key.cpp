@@ -13,7 +13,7 @@
 #include <openssl/x509.h>
 #include <sodium.h>
 
-#include "chaos/base/signature/encodings.h"
+#include "chaos/base/signature/key_forms.h"
 #include "common/base/assert.h"
 #include "common/base/freed_by.h"
 #include "common/crypto/ecdsa.h"
@@ -93,13 +93,13 @@ std::optional<Bytes> canonical_key(Scheme scheme, Bytes raw) {
   return Bytes(raw.begin() + (scheme == Scheme::Bip340 ? 1 : 0), raw.begin() + 33);
 }
 
-// The base64 between the two marker lines (RFC 7468), or the whole text if it has none.
-std::string_view without_pem_markers(std::string_view text) {
-  constexpr std::string_view kBegin = "-----BEGIN PUBLIC KEY-----";
-  const std::size_t begin = text.find(kBegin);
-  if (begin == std::string_view::npos) return text;
-  text.remove_prefix(begin + kBegin.size());
-  return text.substr(0, text.find("-----END PUBLIC KEY-----"));
+std::set<Bytes> keys_among(Scheme scheme, const std::vector<Bytes>& readings) {
+  std::set<Bytes> keys;
+  for (const Bytes& bytes : readings) {
+    if (auto key = canonical_key(scheme, raw_key_in(scheme, bytes).value_or(bytes)))
+      keys.insert(std::move(*key));
+  }
+  return keys;
 }
 
 bool verifies_p256(EVP_PKEY* key, const Hash32& digest, const Signature& signature) {
@@ -138,17 +138,14 @@ VerifyingKey::VerifyingKey(Scheme scheme, Bytes bytes) : scheme_(scheme), bytes_
 }
 
 Result<VerifyingKey> VerifyingKey::parse(Scheme scheme, std::string_view text) {
-  if (text.find("PRIVATE KEY") != std::string_view::npos)
+  if (is_private_key(text))
     return Error{ErrorKind::Usage, "this is a private key: remove it, and give the public key"};
-  std::set<Bytes> keys;
-  for (const Bytes& bytes : byte_readings(without_pem_markers(text))) {
-    if (auto key = canonical_key(scheme, raw_key_in(scheme, bytes).value_or(bytes)))
-      keys.insert(std::move(*key));
-  }
+  std::set<Bytes> keys = keys_among(scheme, plain_key_readings(text));
+  if (keys.empty()) keys = keys_among(scheme, wrapped_key_readings(text));
   ERR_clear_error();
   if (keys.size() == 1) return VerifyingKey(scheme, *keys.begin());
   if (!keys.empty())
-    return Error{ErrorKind::Usage, "this is one key as hex and another as base64: give it as PEM"};
+    return Error{ErrorKind::Usage, "this is another key in each of two encodings: give it as PEM"};
   const SchemeFacts& facts = facts_of(scheme);
   return Error{ErrorKind::Usage, "this is not a valid " + std::string(facts.name) +
                                      " public key: give it as PEM, or as hex or base64 of the " +

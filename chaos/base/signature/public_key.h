@@ -30,7 +30,7 @@ using Signature = ByteArray<64>;
 
 class VerifyingKey {
  public:
-  // Reads hex, base64 or PEM of a raw key or of a SubjectPublicKeyInfo. Errors are of kind Usage.
+  // Reads every form that docs/SIGNING.md lists. Errors are of kind Usage.
   [[nodiscard]] static Result<VerifyingKey> parse(Scheme scheme, std::string_view text);
 
   [[nodiscard]] Scheme scheme() const { return scheme_; }

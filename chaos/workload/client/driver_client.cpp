@@ -10,11 +10,12 @@
 
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/base/text/secret_text.h"
-#include "chaos/base/text/shallow_json.h"
 #include "chaos/workload/client/driver_process.h"
 #include "chaos/workload/client/limits.h"
 #include "chaos/workload/client/response_meaning.h"
+#include "chaos/workload/client/service_json.h"
 #include "chaos/workload/client/transports.h"
+#include "common/base/whole_number.h"
 
 namespace roulette::chaos::workload {
 namespace {
@@ -49,9 +50,9 @@ std::string answer_defect(const json& answer, bool is_status) {
   const std::optional<ReplyOutcome> meaning = reply_outcome_of(member(answer, "outcome"));
   if (!meaning) return R"(an `outcome` other than "ok", "refused" or "unknown")";
   const json &handle = member(answer, "handle"), &error = member(answer, "error");
-  if (!handle.is_null() && (!handle.is_string() || handle.text().size() > kMaxHandleBytes))
-    return "a `handle` that is not a string of at most " + std::to_string(kMaxHandleBytes) +
-           " bytes";
+  if (!handle.is_null() && (!id_text(handle) || id_text(handle)->size() > kMaxHandleBytes))
+    return "a `handle` that is not an integer or a string of at most " +
+           std::to_string(kMaxHandleBytes) + " bytes";
   if (!error.is_null() && !error.is_string()) return "an `error` that is not a string";
   const json& state = member(member(answer, "result"), "state");
   if (is_status && meaning == ReplyOutcome::Accepted && state != "paid" && state != "failed" &&
@@ -104,7 +105,7 @@ class DriverClient final : public ServiceClient {
   std::map<std::uint64_t, OpenCall> open_;  // by id, and so by deadline
   std::set<std::uint64_t> overdue_;         // ids that may still be answered once
   std::set<std::string> sent_;              // keys, where they cannot be repeated
-  std::map<std::string, std::string> handles_;
+  std::map<std::string, json> handles_;
   NotSent not_sent_{loop_};
   runtime::Timer deadline_{loop_, [this] { on_deadline(); }};
   DriverProcess process_{loop_,
@@ -166,7 +167,7 @@ void DriverClient::send(const std::string& operation, const ServiceCall& call, R
 void DriverClient::on_line(std::string_view line) {
   ++lines_;
   last_id_when_heard_ = last_id_;
-  json message = parse_shallow<json>(line);
+  json message = parse_service_json(line);
   if (!message.is_object())
     return violation("is not a JSON object: write logs to the standard error");
   ready_ ? on_answer(message) : on_greeting(message);
@@ -181,8 +182,8 @@ void DriverClient::on_greeting(const json& greeting) {
 }
 
 void DriverClient::on_answer(json& answer) {
-  const json& number = member(answer, "id");
-  const std::uint64_t id = number.is_number_unsigned() ? number.get<std::uint64_t>() : 0;
+  const auto number = read_whole_number<std::uint64_t>(id_text(member(answer, "id")).value_or(""));
+  const std::uint64_t id = number ? *number : 0;
   if (id == 0 || id > last_id_) return violation("does not have the `id` of a request");
   const auto found = open_.find(id);
   if (found == open_.end()) {
@@ -198,9 +199,9 @@ void DriverClient::on_answer(json& answer) {
   open_.erase(found);
   Reply reply;
   reply.outcome = reply_outcome_of(member(answer, "outcome")).value_or(ReplyOutcome::Unknown);
-  if (const json& handle = member(answer, "handle"); handle.is_string()) {
-    if (keeps_handles_) handles_.emplace(call.key, handle.get<std::string>());
-    reply.handle = quote(handle.get<std::string>());
+  if (const std::optional<std::string> handle = id_text(member(answer, "handle"))) {
+    if (keeps_handles_) handles_.emplace(call.key, member(answer, "handle"));
+    reply.handle = quote(*handle);
   }
   if (reply.outcome != ReplyOutcome::Accepted) {
     const json& error = member(answer, "error");

@@ -11,10 +11,10 @@
 
 #include "chaos/base/http/filled_request.h"
 #include "chaos/base/text/secret_text.h"
-#include "chaos/base/text/shallow_json.h"
 #include "chaos/workload/client/limits.h"
 #include "chaos/workload/client/response_error.h"
 #include "chaos/workload/client/response_meaning.h"
+#include "chaos/workload/client/service_json.h"
 #include "chaos/workload/client/transports.h"
 
 namespace roulette::chaos::workload {
@@ -251,7 +251,7 @@ void HttpSteps::on_error(Attempt& attempt, const Error& error) {
 }
 
 void HttpSteps::on_response(Attempt& attempt, HttpResponse& response, const Secrets& sent) {
-  json body = parse_shallow<json>(response.body);
+  json body = parse_service_json(response.body);
   ReplyOutcome outcome =
       response_meaning(plan_, attempt.step, response, body, attempt.poll.has_value());
   const experiment::JsonTests& until = plan_.step(attempt.step).until;
@@ -331,7 +331,7 @@ void HttpSteps::ask_status(std::size_t endpoint, const ServiceCall& call, Replie
                                             done = std::move(done)](Result<HttpResponse> got) {
     Result<HttpResponse> response = with_valid_status(std::move(got));
     if (!response) return done(response.error());
-    json body = parse_shallow<json>(response->body);
+    json body = parse_service_json(response->body);
     const bool success = response->status / 100 == 2;
     const bool plain = success && !body.is_discarded() && !reports_error(body);
     const std::string problem = plain ? "" : error_text(*response, secrets(sent, values));

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "chaos/base/signature/read_signature.h"
+#include "chaos/base/signature/signature_json.h"
 #include "chaos/base/signature/test_digest.h"
 #include "chaos/workload/signing/digests.h"
 #include "common/base/base64.h"
@@ -14,7 +15,7 @@
 namespace roulette::chaos::workload::signing {
 namespace {
 
-constexpr std::size_t kMostSignatureBytes = 80;
+constexpr std::size_t kMostSignatureBytes = 96;
 constexpr std::size_t kMostCommitments = 200;  // two for each of the most members
 constexpr std::size_t kMostCommitmentBytes = 130;
 constexpr std::size_t kMostQuoted = 160;
@@ -30,26 +31,15 @@ const json* value_at(const json& document, const json::json_pointer& pointer) {
   }
 }
 
-// A string, or an array of byte values as hex. Empty for anything else.
-std::string text_of(const json& value) {
-  if (value.is_string()) return value.get<std::string>();
-  const auto is_byte = [](const json& one) { return one.is_number_unsigned() && one < 256; };
-  if (!value.is_array() || value.size() > kMostSignatureBytes ||
-      !std::all_of(value.begin(), value.end(), is_byte))
-    return {};
-  return to_hex(value.get<Bytes>());
-}
-
 std::optional<signature::Signature> decode(const signature::VerifyingKey& key, const Hash32& digest,
                                            const std::vector<const json*>& values, bool is_json) {
   const json& first = *values.front();
   if (values.size() == 2)
-    return signature::read_signature(key, digest, text_of(first), text_of(*values.back()));
-  if (first.is_object()) {
-    const json r = first.value(first.contains("r") ? "r" : "R", json());
-    return signature::read_signature(key, digest, text_of(r), text_of(first.value("s", json())));
-  }
-  const std::string text = text_of(first);
+    return signature::read_signature(key, digest, signature::text_of_number(first),
+                                     signature::text_of_number(*values.back()));
+  if (const auto pair = signature::texts_of_pair(first))
+    return signature::read_signature(key, digest, pair->first, pair->second);
+  const std::string text = signature::text_of_bytes(first);
   const auto found = signature::read_signature(key, digest, text);
   if (found || is_json || text.size() > kMostSignatureBytes) return found;
   // A binary body. Any text of the right length would fit, so it counts only if it is valid.
@@ -61,7 +51,7 @@ std::optional<std::string> joined_commitments(const json& list) {
   if (!list.is_array() || list.size() > kMostCommitments) return std::nullopt;
   std::vector<std::string> texts;
   for (const json& one : list) {
-    const std::string text = text_of(one);
+    const std::string text = signature::text_of_bytes(one);
     const std::optional<Bytes> bytes = from_hex(text.starts_with("0x") ? text.substr(2) : text);
     if (!bytes || bytes->empty() || bytes->size() > kMostCommitmentBytes) return std::nullopt;
     texts.push_back(to_hex(*bytes));
