@@ -6,6 +6,7 @@
 
 #include "chaos/base/request/web_address.h"
 #include "chaos/base/text/quoted_output.h"
+#include "chaos/base/text/words.h"
 #include "chaos/experiment/read_key.h"
 #include "common/base/strings.h"
 
@@ -36,6 +37,21 @@ void read_answer_rules(const json& object, const char* key, AnswerRule::List lis
   }
 }
 
+SavedSource read_saved_source(const json& value) {
+  if (value.is_string()) return {SavedSource::From::Body, value.text()};
+  if (value.contains("header")) return {SavedSource::From::Header, value.at("header").text()};
+  if (value.contains("cookie")) return {SavedSource::From::Cookie, value.at("cookie").text()};
+  return {SavedSource::From::Link, value.at("link").text()};
+}
+
+// "{job}/approve" follows the saved link, and so is short for "/{job|link}/approve".
+std::string with_link_as_path(const std::string& url) {
+  const std::size_t end = url.find('}');
+  if (!url.starts_with('{') || end == std::string::npos) return url;
+  const std::string name = url.substr(1, end - 1);
+  return is_word_of(name, "_") ? "/{" + name + kLinkFilter + url.substr(end) : url;
+}
+
 RequestStep read_step(const json& object) {
   RequestStep out;
   static_cast<RequestTemplate&>(out) = read_request(object);
@@ -43,7 +59,8 @@ RequestStep read_step(const json& object) {
   out.url = out.urls.front();
   if (object.contains("url") == object.contains("urls"))
     out.url_defect = "write either `url` or, for several instances of the service, `urls`";
-  read_key(object, "save", out.save);
+  const json save = object.value("save", json::object());
+  for (const auto& [name, source] : save.items()) out.save[name] = read_saved_source(source);
   out.until = read_tests(object, "until");
   if (!out.until.empty() && !object.contains("method")) out.method = "GET";
   read_key(object, "every_ms", out.every_ms);
@@ -63,6 +80,7 @@ bool is_on_server_of(const std::string& url, const RequestStep& first) {
 // Credentials go only to the servers that they were written for.
 RequestStep read_follower(const json& object, const RequestStep& first) {
   RequestStep out = read_step(object);
+  if (object.contains("url")) out.url = with_link_as_path(out.url);
   if (object.contains("url") && out.url.starts_with('/')) {
     out.urls.clear();
     for (const std::string& url : first.urls) {
@@ -160,6 +178,11 @@ bool ClientPlan::uses(const std::string& placeholder) const {
   return driver || has(request) || std::ranges::any_of(then, has);
 }
 
+bool ClientPlan::follows(const std::string& saved_name) const {
+  const auto has = [&](const RequestStep& one) { return one.uses(saved_name + kLinkFilter); };
+  return std::ranges::any_of(then, has) || (status && has(status->request));
+}
+
 bool ClientPlan::describes_operation(std::size_t index) const {
   return std::ranges::any_of(operation.placeholders.names, [&](const std::string& name) {
     return name != "id" && step(index).uses(name);
@@ -175,13 +198,15 @@ bool ClientPlan::can_repeat(std::size_t index) const {
   if (describes_operation(index)) return false;
   // What remains is safe if it reads, precedes the operation (a login), or addresses an object
   // that was created for this operation. A query is an argument, like a body: with
-  // `/payouts?quote={quote}`, each request may create a payout.
+  // `/payouts?quote={quote}`, each request may create a payout. A link may have such a query.
   const std::string path = one.url.substr(0, one.url.find('?'));
   bool under_way = false, addresses_object = false;
   for (std::size_t i = 0; i < index; ++i) {
     under_way = under_way || describes_operation(i);
-    for (const auto& [name, pointer] : step(i).save)
-      addresses_object = addresses_object || (under_way && has_placeholder(path, name));
+    for (const auto& [name, source] : step(i).save) {
+      addresses_object = addresses_object || (under_way && has_placeholder(path, name) &&
+                                              !has_placeholder(path, name + kLinkFilter));
+    }
   }
   return one.method == "GET" || !under_way || addresses_object;
 }

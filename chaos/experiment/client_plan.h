@@ -43,10 +43,17 @@ struct AnswerRule {
   [[nodiscard]] bool tests_body() const { return !body.empty() || !has.empty(); }
 };
 
+// Where `save` finds a value in a response.
+struct SavedSource {
+  enum class From : std::uint8_t { Body, Header, Cookie, Link };
+  From from = From::Body;
+  std::string name;  // a JSON pointer, the name of a header or a cookie, or a link's relation
+};
+
 // `request`, or an entry of its `then`.
 struct RequestStep : RequestTemplate {
   std::vector<std::string> urls;            // `url` is the first; all have the same placeholders
-  std::map<std::string, std::string> save;  // a placeholder's name -> a JSON pointer
+  std::map<std::string, SavedSource> save;  // by the placeholder's name
   JsonTests until;                          // not empty: the step is polled until all hold
   std::uint32_t every_ms = 50;              // between two polls
   std::optional<bool> idempotent;           // as the file declares it
@@ -82,6 +89,8 @@ struct ClientPlan {
   [[nodiscard]] const RequestStep& step(std::size_t index) const;  // 0 is `request`
   // Whether some step has this placeholder ("slot"). A driver receives every value.
   [[nodiscard]] bool uses(const std::string& placeholder) const;
+  // Whether a step or `status` has {NAME|link}.
+  [[nodiscard]] bool follows(const std::string& saved_name) const;
   // Whether the step has one of the workload's values other than {id}.
   [[nodiscard]] bool describes_operation(std::size_t index) const;
   // Whether the step may be sent again after it may have arrived.

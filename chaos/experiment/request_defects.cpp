@@ -23,9 +23,10 @@ std::string place_of_step(const std::string& at, std::size_t index) {
 Placeholders known_at(const ClientPlan& plan, std::size_t index) {
   Placeholders out = plan.operation.placeholders;
   for (std::size_t i = 0; i < index; ++i) {
-    for (const auto& [name, pointer] : plan.step(i).save) {
+    for (const auto& [name, source] : plan.step(i).save) {
       out.names.push_back(name);
       out.numbers.push_back(name);
+      out.saved.push_back(name);
     }
   }
   return out;
@@ -96,14 +97,18 @@ Found urls_defect(const RequestStep& step, const std::string& at, const Placehol
 }
 
 Found save_defect(const RequestStep& step, const std::string& at, const Placeholders& known) {
-  for (const auto& [name, pointer] : step.save) {
+  for (const auto& [name, source] : step.save) {
     if (!is_word_of(name, "_"))
       return PlanDefect{at, "the name of a saved value may have only letters, digits and '_'"};
     if (known.has("{" + name + "}"))
       return PlanDefect{at, "{" + name +
                                 "} already has a value: save it under another name, such as " +
                                 "server_" + name};
-    if (Found defect = pointer_defect(pointer, at)) return defect;
+    if (source.from != SavedSource::From::Body) continue;
+    if (Found defect = pointer_defect(source.name, at)) {
+      defect->what += ", or {header: NAME} for a header";
+      return defect;
+    }
   }
   return std::nullopt;
 }

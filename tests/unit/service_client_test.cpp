@@ -2,6 +2,7 @@
 #include "chaos/workload/client/service_client.h"
 
 #include <algorithm>
+#include <array>
 #include <csignal>
 #include <cstdlib>
 #include <fstream>
@@ -215,6 +216,67 @@ TEST_CASE("a saved value cannot change the request that it goes into") {
   Caller caller(payment_with(create_then(R"({"url": "/", "body": ["{job}"]})"), server.url()));
   CHECK(caller.pay() == "accepted ");
   CHECK_THAT(server.requests().at(1), Catch::EndsWith(R"(["\"{env:HOME}"])"));
+}
+
+TEST_CASE("an id is saved with all its digits, however its language writes it") {
+  const std::string big = "340282366920938463463374607431768211455";
+  for (const auto& [pointer, body, id] : std::vector<std::array<std::string, 3>>{
+           {"/id", R"({"note":"\" 99999999999999999999","id":)" + big + "}", big},
+           {"/id", R"({"id":18446744073709551615})", "18446744073709551615"},
+           {"/id", R"({"id":7.0})", "7"},
+           {"", "0b-7\r\n", "0b-7"},
+           {"", "1e5", "1e5"},
+           {"", R"("a")", "a"}}) {
+    const ScriptedServer server(responses({{200, body}, {200, "{}"}}));
+    Caller caller(payment_with(R"("request": {"url": "SERVER/{address}", "save": {"job": ")" +
+                                   pointer + R"("}, "then": [{"url": "/{job}"}]})",
+                               server.url()));
+    CHECK(caller.pay() == "accepted " + id);
+    CHECK(request_lines(server).back() == "POST /" + id);
+  }
+}
+
+TEST_CASE("a saved path keeps its slashes only if the file says so, and an error tells how") {
+  const ScriptedServer server(responses({{200, R"({"id":"p/1/op:a b"})"}, {404, "no"}}));
+  CHECK_THAT(Caller(payment_with(create_then(kApprove), server.url())).pay(),
+             Contains("%2F") && Contains("{job|path}"));
+  const std::string step = create_then(R"({"url": "/v1/{job|path}"})");
+  const ScriptedServer kept(responses({{200, R"({"id":"/p/1/op:a b?"})"}}));
+  CHECK_THAT(Caller(payment_with(step, kept.url())).pay(), StartsWith("accepted"));
+  CHECK(request_lines(kept).back() == "POST /v1/p/1/op:a%20b%3F");
+  const ScriptedServer climbing(responses({{200, R"({"id":"p/../../admin"})"}}));
+  CHECK_THAT(Caller(payment_with(step, climbing.url())).pay(), Contains("dot segment"));
+  CHECK(climbing.requests().size() == 1);
+}
+
+TEST_CASE("a link from a header is followed on the request's own server") {
+  const ScriptedServer other(responses({{200, "{}"}}));
+  const std::string location = R"({"header": "location"})";
+  for (const auto& [source, header, url, path] : std::vector<std::array<std::string, 4>>{
+           {location, "Location: /jobs/a%2Fb?v=1#top", "{job}", "/jobs/a%2Fb?v=1"},
+           {location, "Location: /jobs/7?v=1", "{job}/state?w=2", "/jobs/7/state?w=2&v=1"},
+           {location, "Location: ../jobs/7{?fields}", "{job}", "/v1/jobs/7"},
+           {location, "Location: " + other.url() + "/jobs/7", "{job}", "/jobs/7"},
+           {R"({"link": "Monitor"})", R"(Link: </a,b>; rel=self, </c>; rel="next monitor")",
+            "{job}", "/c"},
+           {R"({"cookie": "job"})", "Set-Cookie: jobs=1\r\nSet-Cookie: job=7; Path=/", "/{job}",
+            "/7"},
+           {location, "Location: mailto:a@b", "{job}", ""},
+           {location, "Location: /a\r\nLocation: /b", "{job}", ""},
+           {location, "Other: /a", "{job}", ""}}) {
+    CAPTURE(header);
+    const std::string response =
+        "HTTP/1.1 202 X\r\nConnection: close\r\n" + header + "\r\nContent-Length: 0\r\n\r\n";
+    const ScriptedServer server([&](std::size_t) { return ScriptedServer::Reply{response, true}; });
+    Caller caller(payment_with(R"("request": {"url": "SERVER/v1/new/{address}", "save": {"job": )" +
+                                   source + R"(}, "then": [{"method": "GET", "url": ")" + url +
+                                   R"("}]})",
+                               server.url()));
+    CHECK_THAT(caller.pay(), StartsWith(path.empty() ? "unknown step 1: `save`" : "accepted"));
+    CHECK(request_lines(server).back() == (path.empty() ? "POST /v1/new/bc" : "GET " + path));
+  }
+  CHECK(other.requests().empty());
+  CHECK_FALSE(payment_with(create_then(R"({"url": "{job}"})")).can_repeat(1));
 }
 
 TEST_CASE("a later step gets neither the idempotency key nor credentials for another server") {

@@ -30,6 +30,10 @@ void replace_all(std::string& text, std::string_view what, const std::string& by
     text.replace(at, what.size(), by);
 }
 
+bool is_unreserved(unsigned char c) {
+  return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_' || c == '~';
+}
+
 std::string percent_encoded_unless(std::string_view text, bool (*is_kept)(unsigned char)) {
   std::string out;
   for (const char c : text) {
@@ -105,10 +109,23 @@ class Filler {
       const std::size_t begin = std::min(text.rfind('{', end), end);
       const std::string_view name = text.substr(begin, end - begin + 1);
       const std::optional<std::string> value = value_of(name, place);
-      out.append(text.substr(0, begin)).append(value ? encode(*value) : std::string(name));
+      out.append(text.substr(0, begin));
+      if (!value)
+        out.append(name);
+      else if (encode == percent_encoded)
+        append_to_url(name, *value, out);
+      else
+        out.append(encode(*value));
       text.remove_prefix(end + 1);
     }
     return out.append(text);
+  }
+
+  // A link's query goes last, behind whatever the template adds to its path.
+  std::string url(const std::string& text) {
+    const std::string out = printable_url(fill(text, percent_encoded, "url"));
+    if (link_query_.empty()) return out;
+    return out + (out.find('?') == std::string::npos ? "?" : "&") + link_query_;
   }
 
   std::string header(const std::string& name, const HeaderValue& value) {
@@ -160,6 +177,27 @@ class Filler {
   std::optional<Error> error;  // the first
 
  private:
+  void append_to_url(std::string_view in_braces, std::string_view value, std::string& url) {
+    const std::string_view name = in_braces.substr(0, in_braces.size() - 1);
+    if (name.ends_with(kLinkFilter)) {
+      const std::size_t query = value.find('?');
+      url += value.substr(0, query);
+      if (query != std::string_view::npos) link_query_ = value.substr(query + 1);
+    } else if (name.ends_with(kPathFilter)) {
+      const std::string segments = "/" + std::string(value) + "/";
+      const bool has_dots =
+          segments.find("/./") != std::string::npos || segments.find("/../") != std::string::npos;
+      if (has_dots && !error)
+        error = unreadable("url: the value of " + std::string(in_braces) + " has a dot segment");
+      if (url.ends_with('/') && value.starts_with('/')) url.pop_back();
+      url += percent_encoded_unless(value, [](unsigned char c) {
+        return is_unreserved(c) || c == '/' || c == ':' || c == '@';
+      });
+    } else {
+      url += percent_encoded(value);
+    }
+  }
+
   static bool is_public(const std::string& header) {
     return runtime::same_word(header, "content-type") || runtime::same_word(header, "accept") ||
            runtime::same_word(header, "host");
@@ -188,8 +226,9 @@ class Filler {
   std::optional<std::string> value_of(std::string_view in_braces, const std::string& place) {
     if (!in_braces.starts_with('{')) return std::nullopt;
     const bool number = in_braces.ends_with(kAsNumber);
-    const auto found =
-        values_.find(in_braces.substr(1, in_braces.size() - 1 - (number ? kAsNumber.size() : 1)));
+    std::string_view name = in_braces.substr(1, in_braces.size() - 2);
+    if (number || name.ends_with(kPathFilter)) name = name.substr(0, name.rfind('|'));
+    const auto found = values_.find(name);
     if (found == values_.end()) {
       const auto source = secret_placeholder(in_braces);
       return source ? std::optional(secret(*source, place)) : std::nullopt;
@@ -201,6 +240,7 @@ class Filler {
   }
 
   const RequestValues& values_;
+  std::string link_query_;
 };
 
 Result<TlsFiles> readable_tls(const TlsFiles& written) {
@@ -216,9 +256,11 @@ Result<TlsFiles> readable_tls(const TlsFiles& written) {
 }  // namespace
 
 std::string percent_encoded(std::string_view text) {
-  return percent_encoded_unless(text, [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_' || c == '~';
-  });
+  return percent_encoded_unless(text, is_unreserved);
+}
+
+std::string printable_url(std::string_view url) {
+  return percent_encoded_unless(url, [](unsigned char c) { return c > 0x20 && c < 0x7f; });
 }
 
 Result<FilledRequest> render(const RequestTemplate& request, const RequestValues& values) {
@@ -231,8 +273,7 @@ Result<FilledRequest> render(const RequestTemplate& request, const RequestValues
   out.unix_socket = with_home(request.unix_socket);
   out.http2 = request.http2;
   out.timeout = milliseconds(request.timeout_ms);
-  out.url = percent_encoded_unless(filler.fill(request.url, percent_encoded, "url"),
-                                   [](unsigned char c) { return c > 0x20 && c < 0x7f; });
+  out.url = filler.url(request.url);
   for (const auto& [name, value] : request.headers) {
     std::string text = filler.header(name, value);
     if (runtime::same_word(name, "content-type"))

@@ -24,12 +24,14 @@ struct FilledRequest {
   std::vector<std::string> secrets;  // in each form in which a server might quote them
 };
 
-// Preflight where a secret or a file of `tls` cannot be read, or where {NAME|number} is given a
-// value that is not a number.
+// Preflight where a secret or a file of `tls` cannot be read, or where {NAME|number} or {NAME|path}
+// is given a value that does not fit. {NAME|link} has a value of its own, under that whole name.
 [[nodiscard]] Result<FilledRequest> render(const RequestTemplate& request,
                                            const RequestValues& values);
 
 // Everything but the unreserved characters of RFC 3986, 2.3.
 [[nodiscard]] std::string percent_encoded(std::string_view text);
+// Only what cannot stand in a request line: spaces, and what is not printable ASCII.
+[[nodiscard]] std::string printable_url(std::string_view url);
 
 }  // namespace roulette::chaos::inline base

@@ -131,7 +131,8 @@ bool Placeholders::has(std::string_view in_braces) const {
     return std::ranges::any_of(list,
                                [&](const auto& name) { return in_braces == "{" + name + ending; });
   };
-  return is_in(names, "}") || is_in(numbers, "|number}");
+  return is_in(names, "}") || is_in(numbers, "|number}") || is_in(saved, "|path}") ||
+         is_in(saved, "|link}");
 }
 
 bool Placeholders::occur_in(std::string_view text) const {
@@ -139,8 +140,10 @@ bool Placeholders::occur_in(std::string_view text) const {
 }
 
 bool has_placeholder(std::string_view text, const std::string& name) {
-  return text.find("{" + name + "}") != std::string_view::npos ||
-         text.find("{" + name + "|number}") != std::string_view::npos;
+  for (const char* filter : {"", "|number", kPathFilter, kLinkFilter}) {
+    if (text.find("{" + name + filter + "}") != std::string_view::npos) return true;
+  }
+  return false;
 }
 
 bool RequestTemplate::uses(const std::string& placeholder) const {

@@ -28,10 +28,15 @@ struct HeaderValue {
 
 inline constexpr std::uint32_t kDefaultRequestTimeoutMs = 10'000;
 
+// In a URL, {NAME|path} keeps the slashes of a saved value, and {NAME|link} is the path and query
+// of a saved link, without the first slash.
+inline constexpr char kPathFilter[] = "|path", kLinkFilter[] = "|link";
+
 // The names that a template may have in braces.
 struct Placeholders {
   std::vector<std::string> names = {};    // "address" for {address}
   std::vector<std::string> numbers = {};  // those of them that can be written {amount_sat|number}
+  std::vector<std::string> saved = {};    // those that can also have the filters above
   [[nodiscard]] bool has(std::string_view in_braces) const;
   [[nodiscard]] bool occur_in(std::string_view text) const;
 };

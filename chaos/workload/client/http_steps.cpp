@@ -4,7 +4,6 @@
 // succeeded, with the values saved so far; a step that may have arrived is sent again only if
 // ClientPlan::can_repeat(); an attempt is "not sent" only if none of its steps left.
 #include <algorithm>
-#include <cctype>
 #include <map>
 #include <optional>
 #include <utility>
@@ -14,6 +13,7 @@
 #include "chaos/workload/client/limits.h"
 #include "chaos/workload/client/response_error.h"
 #include "chaos/workload/client/response_meaning.h"
+#include "chaos/workload/client/saved_values.h"
 #include "chaos/workload/client/service_json.h"
 #include "chaos/workload/client/transports.h"
 
@@ -39,6 +39,7 @@ struct Attempt {
   Progress* progress = nullptr;  // null where repeating is harmless
   bool sent = false;             // one of its requests may have arrived
   bool own_connection = false;
+  std::string url;   // of its latest request
   Instant deadline;  // of the step, with all its polls
   std::optional<runtime::Timer> poll;
   ServiceClient::Replied done;
@@ -53,25 +54,8 @@ RequestValues values_of(const ServiceCall& call) {
   return out;
 }
 
-// The value goes into URLs, headers and bodies. Encoding cannot make "." and ".." safe in a path.
-Result<std::string> saved_value(const json& body, const std::string& pointer) {
-  const auto unusable = [&](const std::string& what) {
-    return Error{ErrorKind::Corrupt, "`save`: " + pointer + " of the response " + what};
-  };
-  const json* const value = value_at(body, pointer);
-  if (value == nullptr || value->is_null()) return unusable("is missing");
-  if (value->is_number_integer()) return value->dump();
-  if (!value->is_string()) return unusable("is not a string or a 64-bit integer");
-  const auto& text = value->text();
-  if (text.size() > kMaxSavedBytes)
-    return unusable("exceeds " + std::to_string(kMaxSavedBytes) + " bytes");
-  if (text.empty() || text == "." || text == ".." ||
-      std::ranges::any_of(text, [](unsigned char c) { return std::iscntrl(c) != 0; }))
-    return unusable("is empty, is a path's dot segment or has a control character");
-  return text;
-}
-
-// The first saved value that a URL's path has is taken for the service's id of the operation.
+// The first saved value that a URL's path has is taken for the service's id of the operation. A
+// link is not: it may have a credential.
 std::string handle_name(const experiment::ClientPlan& plan) {
   std::string paths;
   const auto add = [&](const std::string& url) { paths += url.substr(0, url.find('?')); };
@@ -82,9 +66,9 @@ std::string handle_name(const experiment::ClientPlan& plan) {
   bool under_way = false;  // what a login returns is a credential
   for (std::size_t i = 0; i < plan.steps(); ++i) {
     under_way = under_way || plan.describes_operation(i);
-    for (const auto& [name, pointer] : plan.step(i).save) {
+    for (const auto& [name, source] : plan.step(i).save) {
       const std::size_t at = std::min(paths.find("{" + name + "}"), paths.find("{" + name + "|"));
-      if (!under_way || at >= first || names_a_secret(name)) continue;
+      if (!under_way || at >= first || names_a_secret(name) || plan.follows(name)) continue;
       first = at;
       out = name;
     }
@@ -123,7 +107,7 @@ class HttpSteps final : public ServiceClient {
   void on_error(Attempt& attempt, const Error& error);
   void on_response(Attempt& attempt, HttpResponse& response, const Secrets& sent);
   bool poll_again(Attempt& attempt);
-  Status complete_step(Attempt& attempt, const json& body) const;
+  Status complete_step(Attempt& attempt, const HttpResponse& response, const json& body) const;
   std::string step_label(const Attempt& attempt) const;
   void finish(Attempt& attempt, Result<Reply> reply);
   Secrets secrets(Secrets sent, const RequestValues& values);
@@ -155,7 +139,8 @@ HttpSteps::HttpSteps(runtime::EventLoop& loop, experiment::ClientPlan plan, Clie
       requests_.back().emplace_back(request).url = url;
       with_secrets_.push_back(requests_.back().back());
     }
-    for (const auto& [name, pointer] : step.save) saved_names_.push_back(name);
+    for (const auto& [name, source] : step.save)
+      saved_names_.insert(saved_names_.end(), {name, name + kLinkFilter});
   }
   if (plan_.status) with_secrets_.emplace_back(plan_.status->request);
 }
@@ -225,6 +210,7 @@ void HttpSteps::send(Attempt& attempt) {
     return not_sent_.report(filled.error().message,
                             [this, &attempt](const Error& error) { on_error(attempt, error); });
   }
+  attempt.url = filled->request.url;
   if (attempt.poll) filled->request.timeout = attempt.deadline - loop_.now();
   // A request that cannot be repeated must not meet a connection that the server is closing.
   filled->request.own_connection = attempt.own_connection || !can_repeat_[attempt.step];
@@ -262,7 +248,7 @@ void HttpSteps::on_response(Attempt& attempt, HttpResponse& response, const Secr
     problem = "`until` did not hold within timeout_ms: ";
   }
   if (outcome == ReplyOutcome::Accepted) {
-    const Status completed = complete_step(attempt, body);
+    const Status completed = complete_step(attempt, response, body);
     if (completed && attempt.step < plan_.steps()) return begin_step(attempt);
     if (completed) return finish(attempt, reply_of(response, std::move(body), outcome, ""));
     // Without the body: it may have the credential that was to be saved.
@@ -270,10 +256,12 @@ void HttpSteps::on_response(Attempt& attempt, HttpResponse& response, const Secr
     return finish(attempt, reply_of(response, std::move(body), ReplyOutcome::Unknown, problem));
   }
   RequestValues values = attempt.values;  // and those that this step would have saved
-  for (const auto& [name, pointer] : plan_.step(attempt.step).save) {
-    if (const Result<std::string> value = saved_value(body, pointer)) values.emplace(name, *value);
+  for (const auto& [name, source] : plan_.step(attempt.step).save) {
+    if (const auto value = saved_value(source, response, body)) values.emplace(name, *value);
   }
   problem = step_label(attempt) + problem + error_text(response, secrets(sent, values));
+  if (response.status / 100 != 2)
+    problem += encoded_slashes_hint(plan_.step(attempt.step).url, attempt.values);
   finish(attempt, reply_of(response, std::move(body), outcome, problem));
 }
 
@@ -285,12 +273,18 @@ bool HttpSteps::poll_again(Attempt& attempt) {
   return true;
 }
 
-Status HttpSteps::complete_step(Attempt& attempt, const json& body) const {
+Status HttpSteps::complete_step(Attempt& attempt, const HttpResponse& response,
+                                const json& body) const {
   RequestValues saved;
-  for (const auto& [name, pointer] : plan_.step(attempt.step).save) {
-    Result<std::string> value = saved_value(body, pointer);
+  for (const auto& [name, source] : plan_.step(attempt.step).save) {
+    const Result<std::string> value = saved_value(source, response, body);
     if (!value) return value.error();
-    saved[name] = attempt.values[name] = std::move(value).value();
+    saved[name] = attempt.values[name] = *value;
+    if (!plan_.follows(name)) continue;
+    const Result<std::string> target = link_target(*value, attempt.url);
+    if (!target)
+      return Error{ErrorKind::Corrupt, "`save`: {" + name + "} " + target.error().message};
+    saved[name + kLinkFilter] = attempt.values[name + kLinkFilter] = *target;
   }
   attempt.poll.reset();
   ++attempt.step;
@@ -334,7 +328,8 @@ void HttpSteps::ask_status(std::size_t endpoint, const ServiceCall& call, Replie
     json body = parse_service_json(response->body);
     const bool success = response->status / 100 == 2;
     const bool plain = success && !body.is_discarded() && !reports_error(body);
-    const std::string problem = plain ? "" : error_text(*response, secrets(sent, values));
+    std::string problem = plain ? "" : error_text(*response, secrets(sent, values));
+    if (!success) problem += encoded_slashes_hint(plan_.status->request.url, values);
     done(reply_of(*response, std::move(body),
                   success ? ReplyOutcome::Accepted : ReplyOutcome::Unknown, problem));
   });
