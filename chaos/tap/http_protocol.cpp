@@ -19,7 +19,7 @@ class HttpProtocol final : public TapProtocol {
     HttpFramer& framer = request ? requests_ : responses_;
     Framed out{.begins = framer.between()};
     if (out.begins && !request) framer.answers_head(!asked_.empty() && asked_.front().head);
-    if (out.begins && !request && !asked_.empty()) {
+    if (out.begins && !request && !asked_.empty() && !asked_.front().request.long_polling) {
       const RpcRequest& asked = asked_.front().request;
       out.possible_names = asked.methods();
       std::ranges::copy(asked.route.points, std::back_inserter(out.possible_names));

@@ -14,6 +14,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/base/text/words.h"
+#include "chaos/tap/socket_io.h"
 #include "common/base/bytes.h"
 #include "common/base/strings.h"
 
@@ -304,6 +305,7 @@ std::string RpcRequest::methods_text() const {
 
 RpcRequest request_of(const HttpSeen& request) {
   RpcRequest out;
+  out.long_polling = is_long_polling(request.target);
   out.unread = read_calls(request, out);
   out.rpc = !out.calls.empty();
   out.route = route_of(request, !out.rpc && out.unread.empty());
@@ -349,7 +351,10 @@ RpcAnswer answer_of(const RpcRequest& request, const HttpSeen& response) {
 RpcRequest frame_request(HttpSeen&& request, Framed& out) {
   RpcRequest asked = request_of(request);
   out.unread = asked.unread;
-  out.complete(names_of(asked, asked.methods()), request.bytes, std::move(request.body));
+  MessageNames names = names_of(asked, asked.methods());
+  if (asked.long_polling && out.unread.empty())
+    out.unread = name_polled_events(request.body, names);
+  out.complete(std::move(names), request.bytes, std::move(request.body));
   std::size_t room = kMaxTransactionHex;
   for (std::string& hex : std::exchange(asked.transactions, {})) {
     if (hex.size() > room) {
@@ -365,7 +370,11 @@ RpcRequest frame_request(HttpSeen&& request, Framed& out) {
 void frame_answer(const RpcRequest& request, HttpSeen&& response, Framed& out) {
   RpcAnswer answer = answer_of(request, response);
   out.unread = std::move(answer.unread);
-  out.complete(names_of(request, std::move(answer.done)), response.bytes, std::move(response.body));
+  MessageNames names = names_of(request, std::move(answer.done));
+  if (request.long_polling && !names.points.empty() && out.unread.empty())
+    out.unread =
+        response.unread.empty() ? name_polled_events(response.body, names) : response.unread;
+  out.complete(std::move(names), response.bytes, std::move(response.body));
   out.message->status = response.status;
   out.message->txid = std::move(answer.txid);
 }

@@ -31,7 +31,8 @@ struct RpcCall {
 struct RpcRequest {
   std::vector<RpcCall> calls;  // at least one
   bool rpc = false;
-  MessageNames route;                     // "POST /v1/payouts"
+  bool long_polling = false;  // of Socket.IO: its response can have the name of any event
+  MessageNames route;         // "POST /v1/payouts"
   std::vector<std::string> transactions;  // that it broadcasts, in hex
   std::string unread;
   [[nodiscard]] std::vector<std::string> methods() const;

@@ -1,15 +1,19 @@
 // WebSocket in a tap (RFC 6455, 5; compression: RFC 7692). A message with all its fragments is one
-// point. A JSON message is also named by its type, and a JSON-RPC response by its call.
+// point. A JSON message is also named by its type, a JSON-RPC response by its call, and the
+// acknowledgement of a Socket.IO event by that event.
 #include <algorithm>
 #include <array>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include <zlib.h>
 #include <nlohmann/json.hpp>
 
+#include "chaos/base/text/shallow_json.h"
 #include "chaos/tap/frame_reader.h"
+#include "chaos/tap/socket_io.h"
 #include "chaos/tap/tap_protocol.h"
 #include "common/base/strings.h"
 
@@ -29,6 +33,8 @@ constexpr std::array<std::string_view, 7> kTypeFields{"method", "type",    "even
 class TopFields final : public nlohmann::json::json_sax_t {
  public:
   std::map<std::string, std::string, std::less<>> found;
+  std::optional<std::string> name_space, first_data;  // `nsp`, and the first element of `data`
+  std::size_t most_depth = SIZE_MAX;
 
   bool null() override { return value(""); }
   bool boolean(bool truth) override { return value(truth ? "?" : ""); }
@@ -37,10 +43,10 @@ class TopFields final : public nlohmann::json::json_sax_t {
     return value("#" + std::to_string(number));
   }
   bool number_float(double /*number*/, const std::string& text) override {
-    return value("#" + text);
+    return value("#" + text.substr(0, text.size() - (text.ends_with(".0") ? 2 : 0)));  // 7.0 is 7
   }
   bool string(std::string& text) override { return value(text); }
-  bool binary(nlohmann::json::binary_t& /*bytes*/) override { return false; }
+  bool binary(nlohmann::json::binary_t& /*bytes*/) override { return value("?"); }
   bool start_object(std::size_t /*size*/) override { return enter(); }
   bool start_array(std::size_t /*size*/) override { return enter(); }
   bool end_object() override { return --depth_ > 0; }
@@ -60,10 +66,11 @@ class TopFields final : public nlohmann::json::json_sax_t {
  private:
   bool enter() {
     value("?");
-    ++depth_;
-    return true;
+    return ++depth_ <= most_depth;
   }
   bool value(const std::string& text) {
+    if (depth_ == 1 && key_ == "nsp") name_space = text.substr(0, kMaxFieldBytes);
+    if (depth_ == 2 && key_ == "data" && !first_data) first_data = text.substr(0, kMaxFieldBytes);
     if (depth_ == 1 && std::exchange(wanted_, false) && !text.empty())
       found[key_] = text.substr(0, kMaxFieldBytes);
     return true;
@@ -73,6 +80,22 @@ class TopFields final : public nlohmann::json::json_sax_t {
   std::size_t depth_ = 0;
   bool wanted_ = true;
 };
+
+// Socket.IO with its MessagePack parser: a map with `type`, `nsp`, `data` and perhaps `id`.
+std::optional<SocketIoPacket> packed_socket_io_packet(std::string_view payload) {
+  constexpr unsigned kMapBits = 0xf0, kSmallMap = 0x80;
+  if (payload.empty() || (static_cast<unsigned char>(payload[0]) & kMapBits) != kSmallMap)
+    return std::nullopt;
+  TopFields fields;
+  fields.most_depth = kMaxJsonDepth;  // this parser is recursive
+  nlohmann::json::sax_parse(payload, &fields, nlohmann::json::input_format_t::msgpack);
+  const std::string type = fields.found["type"], first = fields.first_data.value_or("");
+  if ((type != "#2" && type != "#3") || !fields.name_space.value_or("").starts_with('/'))
+    return std::nullopt;
+  return SocketIoPacket{type == "#3", 0, fields.name_space->substr(1),
+                        fields.found["id"].starts_with('#') ? fields.found["id"] : "",
+                        first == "?" ? "" : first.substr(first.starts_with('#') ? 1 : 0)};
+}
 
 // The messages of one direction share a window, so none can be read after one that was skipped.
 class MessageInflater {
@@ -141,8 +164,8 @@ class WebSocketProtocol final : public TapProtocol {
   [[nodiscard]] std::size_t memory() const override {
     std::size_t bytes = 0;
     for (const Side& side : sides_) {
-      bytes += side.frame.body.size() + side.payload.size() + side.calls.size() * kOpenCallBytes +
-               (side.inflater ? kInflaterBytes : 0);
+      bytes += side.frame.body.size() + side.payload.size() + side.packet_text.size() +
+               side.calls.size() * kOpenCallBytes + (side.inflater ? kInflaterBytes : 0);
     }
     return bytes;
   }
@@ -155,6 +178,8 @@ class WebSocketProtocol final : public TapProtocol {
     std::string payload;
     std::unique_ptr<MessageInflater> inflater;
     std::map<std::string, std::string> calls;  // that this side made: methods by id
+    SocketIoPacket packet;                     // the latest; it may still wait for attachments
+    std::string packet_text;                   // while it does
   };
 
   void on_frame(Side& side, Framed& out) {
@@ -189,13 +214,50 @@ class WebSocketProtocol final : public TapProtocol {
     }
     MessageNames names;
     names.add("ws");
-    names.alias((first & kOpcodeBits) == kTextFrame ? "ws.text" : "ws.binary");
-    name_json(side, payload, names, out);
+    const bool is_text = (first & kOpcodeBits) == kTextFrame;
+    names.alias(is_text ? "ws.text" : "ws.binary");
+    if (!name_socket_io(side, is_text, payload, names, out)) name_json(side, payload, names, out);
     out.complete(std::move(names), std::exchange(side.bytes, 0), std::move(payload));
   }
 
+  // False if the message is not part of a Socket.IO event. An event takes effect with its last
+  // attachment, so that message gets its names, and its text for `contains`.
+  bool name_socket_io(Side& side, bool is_text, std::string& payload, MessageNames& names,
+                      Framed& out) {
+    SocketIoPacket& packet = side.packet;
+    if (!is_text && packet.attachments > 0) {
+      if (--packet.attachments == 0) payload.insert(0, std::exchange(side.packet_text, {}));
+    } else if (auto read = is_text ? socket_io_packet(payload) : packed_socket_io_packet(payload)) {
+      packet = std::move(*read);
+      side.packet_text = packet.attachments > 0 ? payload : "";
+    } else {
+      return false;
+    }
+    if (packet.attachments > 0) return true;
+    const std::string id = "/" + packet.name_space + "," + packet.ack_id;
+    if (packet.is_ack) {
+      if (const auto call = other_than(side).calls.extract(id))
+        name_event(packet.name_space, call.mapped(), names);
+      if (!packet.event.empty()) names.alias("ws." + packet.event);  // as any other array
+    } else {
+      name_event(packet.name_space, packet.event, names);
+      if (!packet.ack_id.empty()) remember_call(side, id, packet.event, out);
+    }
+    return true;
+  }
+
+  Side& other_than(const Side& side) { return sides_.at(&side == sides_.data() ? 1 : 0); }
+
+  static void remember_call(Side& side, const std::string& id, const std::string& name,
+                            Framed& out) {
+    if (side.calls.size() < kMaxOpenCalls)
+      side.calls[id] = name;
+    else
+      out.unread = "more than " + std::to_string(kMaxOpenCalls) + " unanswered WebSocket calls";
+  }
+
   void name_json(Side& side, std::string_view payload, MessageNames& names, Framed& out) {
-    // Socket.IO puts its packet type first: 42["name", ...]
+    // Engine.IO puts its packet type first: 4{"type": ...}
     payload.remove_prefix(std::min(payload.size(), payload.find_first_not_of("0123456789 \t\r\n")));
     if (!payload.starts_with('{') && !payload.starts_with('[')) return;
     TopFields fields;
@@ -204,14 +266,9 @@ class WebSocketProtocol final : public TapProtocol {
     const bool failed = fields.found.erase("error") > 0;
     for (const auto& [field, word] : fields.found) name_word(word, field == "method", names);
     if (!id) return;
-    if (const auto method = fields.found.find("method"); method != fields.found.end()) {
-      if (side.calls.size() < kMaxOpenCalls)
-        side.calls[id.mapped()] = method->second;
-      else
-        out.unread = "more than " + std::to_string(kMaxOpenCalls) + " unanswered WebSocket calls";
-      return;
-    }
-    const auto call = sides_.at(&side == sides_.data() ? 1 : 0).calls.extract(id.mapped());
+    if (const auto method = fields.found.find("method"); method != fields.found.end())
+      return remember_call(side, id.mapped(), method->second, out);
+    const auto call = other_than(side).calls.extract(id.mapped());
     if (call && !failed) name_word(call.mapped(), true, names);
   }
 

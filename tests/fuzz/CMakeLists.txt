@@ -27,6 +27,7 @@ if(NOT ROULETTE_SANITIZE)
     chaos/tap/redis_protocol.cpp
     chaos/tap/resp_reader.cpp
     chaos/tap/rpc_message.cpp
+    chaos/tap/socket_io.cpp
     chaos/tap/sql_statement.cpp
     chaos/tap/tap_protocol.cpp
     chaos/tap/tls_protocol.cpp

@@ -64,6 +64,38 @@ Conversation websocket() {
            {kClient, ws_frame(0x82, "", true) + ws_frame(0x88, "", true), "ws; ws.close"}}};
 }
 
+Conversation socket_io() {
+  const std::string upgrade = "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\r\n";
+  const std::string target = " /io/?EIO=4&transport=polling&sid=sesame HTTP/1.1";
+  const std::string ok = "HTTP/1.1 200 OK";
+  const auto text = [](bool side, const std::string& packet, const std::string& recorded) {
+    return Turn{side, ws_frame(0x81, packet, side == kClient), recorded};
+  };
+  return {
+      "socket.io",
+      {{kClient, http("POST" + target, "40\x1e"s + R"(42/mpc,["join"])" + "\x1e" + R"(42["a"])"),
+        "post,POST /io,ws.join,ws.a"},
+       {kServer, http(ok, "ok"), "post,POST /io"},
+       {kClient, "GET" + target + "\r\n\r\n", "get,GET /io"},
+       {kServer, http(ok, "11:42[\"b\",\"\xc3\xa9\"]10:42[\"join\"]"), "get,GET /io,ws.b,ws.join"},
+       {kClient, http("POST" + target, "\0\7\xff"s + R"(42["c"])"), "post,POST /io,ws.c"},
+       {kServer, http(ok, "ok"), "post,POST /io"},
+       {kClient, "GET /io/ HTTP/1.1" + upgrade, "get,GET /io"},
+       {kServer, "HTTP/1.1 101 Go" + upgrade, "get,GET /io"},
+       text(kClient, R"(42/mpc,7["share",{}])", "ws,ws.share"),
+       text(kClient, R"(427["chat message","sesame"])", "ws,ws.chat.message"),
+       text(kServer, R"(437["sesame"])", "ws,ws.chat.message"),
+       text(kServer, R"(43/mpc,8[])", "ws"),
+       text(kServer, R"(43/mpc,7[])", "ws,ws.share"),
+       text(kClient, R"(452-/mpc,["nonce",{"_placeholder":true,"num":0}])", "ws"),
+       {kClient, ws_frame(0x82, "a", true), "ws"},
+       text(kClient, "3", "ws"),
+       {kClient, ws_frame(0x82, "b", true), "ws,ws.nonce"},
+       text(kClient, R"(42/mpc,["cut)", "ws"),
+       {kServer, ws_frame(0x82, "\x83\xa4type\2\xa4"s + "data\x91\xa4" + "done\xa3nsp\xa1/", false),
+        "ws,ws.done"}}};
+}
+
 std::string h2_frame(int type, int flags, std::uint64_t stream, const std::string& body) {
   return in_bytes(body.size(), 3) + static_cast<char>(type) + static_cast<char>(flags) +
          in_bytes(stream, 4) + body;
@@ -218,8 +250,9 @@ Conversation redis() {
 }  // namespace
 
 const std::vector<Conversation>& tap_conversations() {
-  static const std::vector<Conversation> kAll{http_routes(),         websocket(), grpc(), tls13(),
-                                              postgres_over_tls12(), postgres(),  redis()};
+  static const std::vector<Conversation> kAll{http_routes(), websocket(), socket_io(),
+                                              grpc(),        tls13(),     postgres_over_tls12(),
+                                              postgres(),    redis()};
   return kAll;
 }
 

@@ -173,6 +173,10 @@ TEST_CASE("a fault can name a message in each of the documented ways") {
   CHECK(hits_of("websocket", "ws.EVENT") == "r");
   CHECK(hits_of("websocket", "signRound") == "ra");
   CHECK(hits_of("websocket", "ws.binary") == "r");
+  CHECK(hits_of("socket.io", "ws.join") == "ra");
+  CHECK(hits_of("socket.io", "ws.mpc.join") == "r");
+  CHECK(hits_of("socket.io", "ws.share") == "ra");
+  CHECK(hits_of("socket.io", "ws.mpc.nonce") == "r");
   CHECK(hits_of("tls", "tls.data.1") == "ra");
   CHECK(hits_of("postgres", "COMMIT") == "rar");  // the second one rolls back
   CHECK(hits_of("postgres", "insert public.payouts") == "rarrara");
