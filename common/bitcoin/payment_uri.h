@@ -17,6 +17,9 @@ namespace roulette::bitcoin {
 struct Payee {
   std::string address;
   std::optional<std::int64_t> amount_sat;  // of a URI that names one
+  // Without an amount: what suggests that the URI had one and was damaged. No default amount may
+  // be paid unless this is empty.
+  std::string doubt = {};
 };
 
 // Errors are of kind Usage and name the part that is wrong.

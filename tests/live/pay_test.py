@@ -204,6 +204,7 @@ class Pay(unittest.TestCase):
         with cluster(runs, withdrawal("confirmed")) as server:
             for to, amount, wanted in (
                     (ADDRESS, 20_000, 20_000), (f"bitcoin:{ADDRESS}?amount=0.0003", None, 30_000),
+                    (f"bitcoin:{ADDRESS}?label=a&amp;amount=0.0003", None, 30_000),
                     (f"BITCOIN:{ADDRESS.upper()}?AMOUNT=0.0003&label=x", 30_000, 30_000)):
                 flags = [] if amount is None else ["--amount-sat", amount]
                 done = roulette("pay", "--runs", runs, "--to", to, *flags)
@@ -215,6 +216,7 @@ class Pay(unittest.TestCase):
             for flags, words in ((["--to", f"bitcoin:{ADDRESS}?amount=0.0003", "--amount-sat", 1],
                                   "30000"),
                                  (["--to", f"bitcoin:{ADDRESS}?req-x=1"], "req-x"),
+                                 (["--to", f"bitcoin:{ADDRESS}?label=a;amount=1"], "--amount-sat"),
                                  (["--to", "bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t4"], "main"),
                                  (["--account", "carol"], "alice, bob"),
                                  (["--idempotency-key", "a b"], "--idempotency-key")):

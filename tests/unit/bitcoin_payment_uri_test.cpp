@@ -52,6 +52,29 @@ TEST_CASE("an amount of a bitcoin: URI is exact, or no amount") {
   }
 }
 
+TEST_CASE("a bitcoin: URI copied from HTML keeps its amount and its requirements") {
+  for (const std::string separator : {"&amp;", "&AMP;", "&amp;amp;", "&#38;", "&#x26;"}) {
+    const std::string start = "bitcoin:" + kAddress + "?label=Shop" + separator;
+    CHECK(read_payee(start + "amount=0.0003").value().amount_sat == 30'000);
+    CHECK_FALSE(read_payee(start + "req-x=1").ok());
+  }
+}
+
+TEST_CASE("a bitcoin: URI that may have lost its amount allows no default") {
+  const auto doubt = [](const std::string& query) {
+    return read_payee("bitcoin:" + kAddress + query).value().doubt;
+  };
+  for (const char* damaged :
+       {"?", "?label=a&", "?label=a&amo", "?label=", "?ammount=1", "??amount=1", "?amount%3D1",
+        "?label=a& amount=1", "?label=a?amount=1", "?label=a;amount=1", "?label=a%26amount%3D1",
+        "?label=a\\u0026amount=1", "?label=a&amp%3Bamount=1", "?label=aamo\nunt=1"}) {
+    INFO(damaged);
+    CHECK_FALSE(doubt(damaged).empty());
+  }
+  for (const char* intact : {"", "?label=Shop&amp;message=Thanks", "?own=1&amount=1"})
+    CHECK(doubt(intact).empty());
+}
+
 TEST_CASE("a bitcoin: URI that asks for what is not understood is refused by name") {
   CHECK(payee_refusal("bitcoin:" + kAddress + "?req-cosigner=x").find("req-cosigner") !=
         std::string::npos);

@@ -77,6 +77,9 @@ Result<Order> order_of(const PayOptions& options, const RunningCluster& cluster)
   order.address = payee->address;
   const auto script = bitcoin::script_from_address(order.address);
   if (!script) return usage("--to: " + script.error().message);
+  if (!options.amount_sat && !payee->doubt.empty())
+    return usage("--to: the bitcoin: URI has no amount, and " + payee->doubt +
+                 ": copy it again, or give --amount-sat");
   order.amount_sat = options.amount_sat.value_or(payee->amount_sat.value_or(kUsualAmountSat));
   if (payee->amount_sat.value_or(order.amount_sat) != order.amount_sat)
     return usage("--to asks for " + std::to_string(*payee->amount_sat) + " sat, --amount-sat for " +
