@@ -51,9 +51,11 @@ class NodeFallback(unittest.TestCase):
     def mine(self, rpc, blocks):
         self.assertEqual(len(rpc.call("generatetodescriptor", blocks, f"raw({MINER})")), blocks)
 
+    def flags(self, name):
+        return pathlib.Path(f"/proc/{self.up['pids'][name]}/cmdline").read_text().split("\0")
+
     def peer_address(self, name):
-        words = pathlib.Path(f"/proc/{self.up['pids'][name]}/cmdline").read_text().split("\0")
-        return next(w.removeprefix("-bind=") for w in words if w.startswith("-bind="))
+        return next(w.removeprefix("-bind=") for w in self.flags(name) if w.startswith("-bind="))
 
     def lags(self):
         self.primary.call("setnetworkactive", False)
@@ -88,6 +90,8 @@ class NodeFallback(unittest.TestCase):
             nodes = [NodeRpc(self.up[name]["rpc"], self.up[name]["cookie"])
                      for name in ("bitcoind", "fallback_bitcoind")]
             self.primary, self.fallback = nodes
+            for name in ("bitcoind-0", "bitcoind-1"):
+                self.assertIn("-natpmp=0", self.flags(name), "no node asks the router for a port")
             self.wait_held_by_fallback(self.pay())  # by way of the primary: they are peers
             self.lags()
             self.hangs()

@@ -744,8 +744,9 @@ class Maker {
   // transactions at once (others hear of them seconds later, for privacy).
   std::vector<std::string> peers_of_node(std::uint16_t node) {
     if (plan_.nodes == 1) return {"-listen=0"};
+    // Newer nodes that listen ask the router to forward their port from the internet.
     std::vector<std::string> flags{"-listen=1", "-bind=" + text(at_.node_p2p[node]),
-                                   "-listenonion=0"};
+                                   "-listenonion=0", "-natpmp=0"};
     const std::vector<Endpoint> others =
         reached_by(ProcessName{Role::Bitcoind, node}.text(), Role::Bitcoind, at_.node_p2p);
     for (std::uint16_t i = 0; i < plan_.nodes; ++i)
