@@ -89,6 +89,16 @@ class PodPlan(unittest.TestCase):
         self.assertEqual({line.split()[0] for line in self.calls.read_text().splitlines()},
                          {"--context=staging"})
 
+    def test_the_proxy_keeps_the_path_of_the_server(self):
+        for server, has_path in (("https://127.0.0.1:1/k8s/clusters/a", True),
+                                 ("127.0.0.1:1/a/", True), ("https://127.0.0.1:1/", False)):
+            (self.folder / "kubectl").write_text(KUBECTL.replace(
+                "\n", f'\n[ "$2" = config ] && printf %s {server} && exit\n', 1))
+            done = self.dry_run({"selector": "app=web"})
+            self.assertEqual(done.returncode, 2, done.stdout)
+            words = self.calls.read_text().splitlines()[-1].split()
+            self.assertEqual((words[1], "--append-server-path" in words), ("proxy", has_path))
+
 
 if __name__ == "__main__":
     main()

@@ -46,6 +46,13 @@ std::string label_expression_text(const json& expression) {
   return key + " " + relation + " (" + joined(api_field(expression, "/values"), ",", text) + ")";
 }
 
+// A kubeconfig may name its server without a scheme.
+bool has_url_path(std::string_view server) {
+  if (const std::size_t scheme = server.find("://"); scheme != std::string_view::npos)
+    server.remove_prefix(scheme + 3);
+  return server.find_first_not_of('/', server.find('/')) != std::string_view::npos;
+}
+
 class KubectlProxy final : public KubernetesApi {
  public:
   explicit KubectlProxy(KubernetesPlan plan) : plan_(std::move(plan)) {}
@@ -152,6 +159,7 @@ class KubectlProxy final : public KubernetesApi {
     const std::string last_line = answer->substr(answer->rfind('\n') + 1);  // after any warnings
     if (last_line.empty()) return Error{ErrorKind::Preflight, "its cluster has no `server`"};
     server_ = quoted_command({last_line});
+    server_has_path_ = has_url_path(last_line);
     return {};
   }
 
@@ -168,6 +176,9 @@ class KubectlProxy final : public KubernetesApi {
                        .output_path = folder_ + "/log",
                        .lookup = Lookup::Path};
     proxy.argv.insert(proxy.argv.end(), {"proxy", "--unix-socket=" + socket_path()});
+    // Without it the proxy sends to the server's root, which at a gateway can be another cluster.
+    // kubectl before 1.23 lacks the flag, and then refuses to start.
+    if (server_has_path_) proxy.argv.emplace_back("--append-server-path");
     const Result<Spawned> child = spawner_.spawn(proxy);
     if (!child) return child.error();
     pid_ = child->pid;
@@ -186,6 +197,7 @@ class KubectlProxy final : public KubernetesApi {
   KubernetesPlan plan_;
   Spawner spawner_;
   std::string folder_, server_, version_;
+  bool server_has_path_ = false;
   pid_t pid_ = -1;
   runtime::Descriptor pidfd_;
 };
