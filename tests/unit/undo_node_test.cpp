@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/base/regtest/block_pace.h"
 #include "chaos/workload/payments/node_fault.h"
 #include "chaos/workload/payments/regtest_chain.h"
 #include "common/json/json.h"
@@ -250,4 +251,30 @@ TEST_CASE_METHOD(FaultyChain, "no chain is exported from a node that still lags"
   CHECK(chain->finish(0, seconds(60)).ok());
   CHECK(chain->in_block(mined));
   CHECK(chain->in_block(waiting));
+}
+
+TEST_CASE("the blocks that a run keeps are limited for one look at the node, not in all") {
+  ModelNode node;
+  const runtime::test::TemporaryFolder folder;
+  chaos::workload::payments::ChainPlan plan;
+  plan.rpc = node.url();
+  plan.cookie = (folder / "cookie").string();
+  std::ofstream(plan.cookie) << "user:password";
+  runtime::EventLoop loop;
+  NodeRpc rpc(loop, plan);
+  KeptChain kept(rpc, test::TestChain().chain().start, 2);
+  const auto follow_after = [&](int blocks) {
+    for (int i = 0; i < blocks; ++i) node.mine();
+    return kept.follow();
+  };
+  for (int look = 0; look < 3; ++look) REQUIRE(follow_after(2).ok());
+  CHECK(kept.blocks().size() == 6);
+  CHECK(kept.blocks().back().hash == node.tip());
+  CHECK(follow_after(3).error().kind == ErrorKind::Refused);
+}
+
+TEST_CASE("mining slows down only when the chain's time is far ahead of the clock") {
+  CHECK(chaos::block_interval(milliseconds(50), seconds(600)) == milliseconds(50));
+  CHECK(chaos::block_interval(milliseconds(50), seconds(4000)) * 6 > seconds(1));
+  CHECK(chaos::block_interval(milliseconds(500), seconds(4000)) == milliseconds(500));
 }

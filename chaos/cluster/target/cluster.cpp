@@ -9,6 +9,7 @@
 #include <set>
 
 #include "chaos/base/process/software.h"
+#include "chaos/base/regtest/block_pace.h"
 #include "chaos/base/regtest/node.h"
 #include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/cluster/target/cluster_files.h"
@@ -63,6 +64,7 @@ struct Cluster::State {
   std::unique_ptr<runtime::Timer> mining;
   std::unique_ptr<Reconciliation> reconciliation;
   std::uint32_t mining_interval_ms = 0;
+  Duration chain_lead;  // at most; see block_pace.h
   std::set<std::size_t> mining_calls;  // the nodes that have yet to answer
   std::size_t next_miner = 0, last_miner = 0;
   bool cancelled = false;  // nobody wants the start under way any more
@@ -280,7 +282,9 @@ struct Cluster::State {
 
   // By turns: what only one node was told of gets into a block as well.
   void mine_one() {
-    mining->arm(loop.now() + milliseconds(mining_interval_ms));
+    const Duration interval = block_interval(milliseconds(mining_interval_ms), chain_lead);
+    chain_lead = std::max(Duration{}, chain_lead + kChainTimePerBlock - interval);
+    mining->arm(loop.now() + interval);
     for (std::size_t i = 0; i < nodes.size(); ++i) {
       const std::size_t miner = next_miner++ % nodes.size();
       if (mining_calls.contains(miner) || !serving(miner)) continue;

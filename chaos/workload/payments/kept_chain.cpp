@@ -2,6 +2,7 @@
 #include "chaos/workload/payments/kept_chain.h"
 
 #include <algorithm>
+#include <ctime>
 #include <utility>
 
 #include "common/json/json.h"
@@ -9,7 +10,6 @@
 namespace roulette::chaos::workload::payments {
 namespace {
 
-constexpr std::size_t kMaxBlocks = 100'000;
 constexpr int kMaxGiven = 20;  // times that one payment is given back: then another took its coins
 
 std::int64_t amount_for(const std::map<Bytes, std::int64_t>& amounts, const Bytes& script) {
@@ -27,9 +27,7 @@ bool spends_any(const bitcoin::Transaction& transaction, const std::set<bitcoin:
 
 // The number of kept blocks up to this one; nothing for one that is not kept.
 std::optional<std::size_t> KeptChain::place_of(const std::string& hash) const {
-  for (std::size_t i = blocks_.size(); i > 0; --i) {
-    if (blocks_[i - 1].hash == hash) return i;
-  }
+  if (const auto found = places_.find(hash); found != places_.end()) return found->second;
   return hash == bitcoin::txid_to_hex(start_.hash) ? std::optional<std::size_t>(0) : std::nullopt;
 }
 
@@ -84,6 +82,7 @@ void KeptChain::count_mempool(const Txids& txids) {
 void KeptChain::take_branch(std::size_t fork, std::vector<KeptBlock> branch) {
   for (std::size_t i = fork; i < blocks_.size(); ++i) {
     count(blocks_[i], false);
+    places_.erase(blocks_[i].hash);
     // A network would still mine the payments of this block, but not its coinbase.
     const bitcoin::Block& block = blocks_[i].block;
     for (std::size_t n = 1; n < block.transactions.size(); ++n) {
@@ -94,6 +93,7 @@ void KeptChain::take_branch(std::size_t fork, std::vector<KeptBlock> branch) {
   blocks_.resize(fork);
   for (KeptBlock& kept : branch) {
     count(kept, true);
+    places_[kept.hash] = blocks_.size() + 1;
     blocks_.push_back(std::move(kept));
   }
 }
@@ -102,15 +102,20 @@ Status KeptChain::follow(bool reorganised) {
   const Result<json> info = node_.ask("getblockchaininfo", json::array());
   if (!info) return info.error();
   const auto node_height = info->value("blocks", std::int64_t{0});
+  const auto chain_time_s = info->value("mediantime", std::uint32_t{0});
+  lead_ = seconds(std::int64_t{chain_time_s} - std::time(nullptr));
   std::string at = info->value("bestblockhash", "");
   std::vector<KeptBlock> branch;
   std::optional<std::size_t> fork = place_of(at);
   for (; !fork; fork = place_of(at)) {
-    if (node_height - static_cast<std::int64_t>(branch.size()) <= start_.height ||
-        blocks_.size() + branch.size() >= kMaxBlocks) {
+    if (node_height - static_cast<std::int64_t>(branch.size()) <= start_.height) {
       return Error{ErrorKind::Corrupt, "the node does not have block " +
                                            std::to_string(start_.height) +
                                            " any more, on which this run began"};
+    }
+    if (branch.size() == most_new_blocks_) {
+      return Error{ErrorKind::Refused, "the node got more than " + std::to_string(branch.size()) +
+                                           " blocks at once: stop its other miner"};
     }
     const Result<json> hex = node_.ask("getblock", {at, 0});
     if (!hex) return hex.error();

@@ -23,6 +23,8 @@ namespace roulette::chaos::workload::payments {
 
 using Txids = std::set<std::string>;
 
+inline constexpr std::size_t kMostNewBlocks = 100'000;  // between two looks at the node
+
 struct KeptBlock {
   std::string hash;
   Bytes raw;
@@ -31,7 +33,8 @@ struct KeptBlock {
 
 class KeptChain {
  public:
-  KeptChain(NodeRpc& node, const ChainPoint& start) : node_(node), start_(start) {}
+  KeptChain(NodeRpc& node, const ChainPoint& start, std::size_t most_new_blocks = kMostNewBlocks)
+      : node_(node), start_(start), most_new_blocks_(most_new_blocks) {}
 
   // Makes the node and the kept blocks one chain again: the longer one, or the node's if they are
   // equally long. `reorganised`: the run itself has replaced blocks, so none counts as lost.
@@ -48,6 +51,8 @@ class KeptChain {
   void forget(const Txids& txids);
 
   [[nodiscard]] const std::vector<KeptBlock>& blocks() const { return blocks_; }
+  // How far the chain's time was ahead of the clock at the last follow().
+  [[nodiscard]] Duration lead() const { return lead_; }
 
   // ---- any thread; see RegtestChain ----
   [[nodiscard]] const ChainPoint& start() const { return start_; }
@@ -77,7 +82,10 @@ class KeptChain {
 
   NodeRpc& node_;
   const ChainPoint start_;
+  const std::size_t most_new_blocks_;
   std::vector<KeptBlock> blocks_;
+  std::map<std::string, std::size_t> places_;  // see place_of()
+  Duration lead_;
   std::vector<Payment> payments_;                      // in the order in which they were seen
   std::map<std::string, bitcoin::Transaction> known_;  // each of `payments_`
   std::set<bitcoin::OutPoint> spent_in_blocks_;

@@ -8,6 +8,7 @@
 #include <thread>
 #include <utility>
 
+#include "chaos/base/regtest/block_pace.h"
 #include "chaos/base/text/secret_text.h"
 #include "chaos/workload/payments/kept_chain.h"
 #include "chaos/workload/payments/node_controls.h"
@@ -133,7 +134,7 @@ struct RegtestChain::State {
     if (open && open->aim(*pool)) return {};
     if (open && open->wants_block(*pool)) mine_at = loop.now();
     if (before_kill || !take_turn_to_mine()) return {};
-    mine_at = loop.now() + milliseconds(plan.mine_every_ms);
+    mine_at = loop.now() + block_interval(milliseconds(plan.mine_every_ms), kept->lead());
     const Status made = mine(1);
     return made ? follow() : made;  // hold() returns with the new block known
   }
