@@ -20,7 +20,7 @@ RESULTS = ("pass", "inconclusive", "fail")  # the worst last
 EXIT_CODES = {"pass": 0, "fail": 1, "inconclusive": 2}
 PYTHON_VERIFIER = (sys.executable, "-B", ROOT / "tools/verify_bundle.py")
 VERIFIERS = ((TOOL, "verify"), PYTHON_VERIFIER)
-OLD_WORDING = 4  # up to this one, only the signature covers a bundle's sentences
+OLD_WORDING = 5  # up to this one, only the signature covers a bundle's sentences
 
 
 def plain(packed, folder):

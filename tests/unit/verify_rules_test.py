@@ -115,8 +115,8 @@ class Payouts(Verifiers):
 
 class Rules(Verifiers):
     def test_a_verdict_names_its_rules(self):
-        self.both(self.made("system.tar"), 0, "rules: 3\n", ("--min-rules", "3"))
-        self.both(self.made("system.tar"), 1, "--min-rules asks for 4", ("--min-rules", "4"))
+        self.both(self.made("system.tar"), 0, "rules: 4\n", ("--min-rules", "4"))
+        self.both(self.made("system.tar"), 1, "--min-rules asks for 5", ("--min-rules", "5"))
 
     def test_min_rules_refuses_older_rules(self):
         self.both(self.released("system-pass"), 0, "rules: 1\n", ("--min-rules", "1"))
@@ -145,8 +145,9 @@ class Rules(Verifiers):
         forger = self.made("twice.tar")
         forger.files["junit.xml"] = self.made("system.tar").files["junit.xml"]
         self.both(forger.remade(views=1), 1, "older than its verdict.json")
-        edit_verdict(forger, lambda told: told.update(wording=1))
-        self.both(forger.remade(views=1), 1, "wording")
+        for older in (1, 5):
+            edit_verdict(forger, lambda told, older=older: told.update(wording=older))
+            self.both(forger.remade(views=older), 1, "wording")
 
     def test_an_old_verdict_cannot_carry_a_coverage_that_nobody_compares(self):
         coverage = json.loads(self.made("system.tar").files["verdict.json"])["coverage"]

@@ -595,7 +595,7 @@ class NoncesOfPayments(Judged):
         path.write_bytes(forger.remade(views=1).tar())
         done, (code, out) = self.tool("verify", path), verified(path)
         self.assertEqual((done.returncode, code), (0, 0), done.stdout + done.stderr + out)
-        found = ["rules 3: fail" in text for text in (done.stdout + done.stderr, out)]
+        found = ["rules 4: fail" in text for text in (done.stdout + done.stderr, out)]
         self.assertEqual(found[0], found[1], done.stdout + done.stderr + out)
         return found[0]
 

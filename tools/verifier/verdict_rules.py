@@ -4,7 +4,7 @@ import json
 
 from .archive import Archive
 from .findings import MOST_LISTED
-from .formats import CURRENT_RULES, FIRST_RULES, SINCE_RULES_2, VIEWS_NUMBER
+from .formats import CURRENT_RULES, FIRST_RULES, OLDEST_WORDING, SINCE_RULES_2, VIEWS_NUMBER
 from .manifest import MANIFEST
 from .record_access import recorded_under
 from .record_types import Verdict
@@ -30,7 +30,7 @@ def check_rules(archive: Archive, report: Report, verdict: Verdict, least: int) 
     if SINCE_RULES_2 & set(verdict) != (set() if rules == FIRST_RULES else SINCE_RULES_2):
         return report.find("verdict.json: its keys do not match rules %d" % rules)
     wording = verdict.get("wording", 1)
-    if type(wording) is not int or wording < min(rules, 2):
+    if type(wording) is not int or wording < OLDEST_WORDING[rules]:
         return report.find("verdict.json: %s is not a valid wording version for its "
                            "rules" % json.dumps(wording))
     report.older_wording = wording < VIEWS_NUMBER
