@@ -338,15 +338,8 @@ TEST_CASE("a scheduled SIGKILL excuses the shutdown that it cuts short, and no e
       fields(R"({"name": "signer-1", "pid": 99, "code": 3, "signal": 0, "asked": true})"));
   expect_fail(earlier, kStops, kEvents, {"stop-exit-code", {{"exit_code", 3}}});
 
-  const auto status_if_made_by = [&](const std::string& version) {
-    json environment = fields(R"({"format": "roulette-environment"})");
-    environment["programs"]["roulette-ledger"]["version"] = "roulette-ledger " + version;
-    const std::string folder = earlier.write();
-    std::ofstream(folder + "/environment.json") << json_document(environment);
-    return status_of(earlier.judged_at(folder), kStops);
-  };
-  CHECK(status_if_made_by("0.3.0") == InvariantStatus::Fail);
-  CHECK(status_if_made_by("0.2.0") == InvariantStatus::Pass);  // as its stored verdict
+  earlier.facts.rules = kNonceRules;
+  CHECK(status_of(earlier.judged(), kStops) == InvariantStatus::Pass);  // as its stored verdict
 }
 
 TEST_CASE("an empty report of limits, or one unsettled ancestor too many, breaks the limits") {

@@ -11,15 +11,6 @@
 namespace roulette::chaos::cluster {
 namespace {
 
-// By the ledger's version, because 0.1.0 did not always record the tool's.
-bool is_of_0_2_or_earlier(const std::string& run_dir) {
-  const json read =
-      judge::read_document(run_dir + "/environment.json", "roulette-environment");
-  const json::json_pointer at("/programs/roulette-ledger/version");
-  return read.contains(at) &&
-         (read.at(at) == "roulette-ledger 0.1.0" || read.at(at) == "roulette-ledger 0.2.0");
-}
-
 void read_tokens(const std::string& run_dir, History& history) {
   const ClusterPlan& plan = history.plan();
   for (std::uint16_t i = 0; plan.faulty_tokens && i < plan.signers; ++i) {
@@ -127,7 +118,6 @@ void load::all(const std::string& run_dir, History& history) {
   for (std::uint16_t i = 0; i < plan.signers; ++i) journal(run_dir, i, history);
   for (std::uint16_t i = 0; i < plan.ledgers; ++i) replica(run_dir, i, history);
   replicas_from_the_beginning(history);
-  history.made_by_0_2_or_earlier = is_of_0_2_or_earlier(run_dir);
 }
 
 Result<History> load_history(const std::string& run_dir,

@@ -318,7 +318,6 @@ struct History : judge::PaymentHistory {
   std::vector<Replica> replicas;    // one per ledger of the plan
   std::vector<ShareEpochs> shares;  // one per signer of the plan
   std::vector<GoesOver> gone_over;  // by time
-  bool made_by_0_2_or_earlier = false;
 
   [[nodiscard]] const judge::Events& log() const override { return events; }
   [[nodiscard]] const ClusterPlan& plan() const { return cluster_plan(experiment); }

@@ -124,10 +124,10 @@ class Stops {
 
   void check_stop(const judge::Lifecycle& start) {
     const judge::Exited* exit = next_exit(start.process, start.t_us);
-    // After an exit for another reason, a kill hit the next incarnation and excuses nothing. Up to
-    // 0.2.0 it did, and those verdicts must come out the same to stay authentic.
+    // After an exit for another reason, a kill hit the next incarnation and excuses nothing. Under
+    // older rules it did.
     const bool cut_short = exit == nullptr || exit->signal == kSigkill;
-    if (killed_meanwhile(start) && (cut_short || history_.made_by_0_2_or_earlier)) return;
+    if (killed_meanwhile(start) && (cut_short || history_.rules < judge::kClaimRules)) return;
     out_.checked();
     if (exit == nullptr)
       return out_.violation(start.at, {"stop-without-exit", {{"process", start.process}}});
