@@ -342,6 +342,23 @@ TEST_CASE("a scheduled SIGKILL excuses the shutdown that it cuts short, and no e
   CHECK(status_of(earlier.judged(), kStops) == InvariantStatus::Pass);  // as its stored verdict
 }
 
+TEST_CASE("a replica that a fault removed permanently need not export anything") {
+  const auto status_without_export = [](const char* recover, RulesVersion rules) {
+    Run run;
+    run.facts.rules = rules;
+    json fault = run.files["faults.ndjson"].front();
+    fault.update(fields(R"({"fault_id": 3, "role": "ledger", "victim": "ledger-1"})"));
+    fault["recover"] = recover;
+    run.files["faults.ndjson"].push_back(fault);
+    const std::string folder = run.write();
+    REQUIRE(std::remove((folder + "/" + kLedgers[1]).c_str()) == 0);
+    return status_of(run.judged_at(folder), kReplicas);
+  };
+  CHECK(status_without_export("none", kClaimRules) == InvariantStatus::Pass);
+  CHECK(status_without_export("restart", kClaimRules) == InvariantStatus::Inconclusive);
+  CHECK(status_without_export("none", kNonceRules) == InvariantStatus::Fail);  // as it was stored
+}
+
 TEST_CASE("an empty report of limits, or one unsettled ancestor too many, breaks the limits") {
   const char* const id = "limits-respected";
   expect_violations(id, {{{"no-limit-in-report", {{"process", "signer-0"}}},

@@ -23,6 +23,8 @@ class Agreement {
   void run() {
     const std::set<std::string> lost = history_.lost();
     for (const Replica& replica : history_.replicas) {
+      const bool excused = lost.contains(replica.name) && !history_.source(replica.source).present;
+      if (excused && history_.rules >= judge::kClaimRules) continue;
       compare_entries(replica);
       take_digests(replica);
       compare_with_replay(replica);
