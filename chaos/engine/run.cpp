@@ -75,7 +75,7 @@ Status Run::set_up(const MakeUnderTest& make) {
   folder_ = std::move(folder).value();
   signals_ = std::make_unique<runtime::TerminationSignals>(folder_->loop(), [this] {
     signalled_ = true;
-    interrupt(record::kStoppedBySignal);
+    interrupt({record::Stopper::Signal, "interrupted by a signal"});
   });
   if (!e_.text.empty())
     if (const Status written = folder_->write("experiment.yaml", e_.text); !written)
@@ -138,12 +138,16 @@ void Run::phase(const std::string& name, const record::PhaseEvent& event) {
   watcher_.phase(name, subject_->victims());
 }
 
-void Run::interrupt(const std::string& why) {
+// The first stop is the one that is recorded: a later signal must not hide a broken rule.
+void Run::interrupt(const record::Interruption& stop) {
   stopped_ = true;
   if (subject_) subject_->cancel_start();
-  facts_.interrupted = true;
-  facts_.interruption = why;
-  watcher_.say(why);
+  if (!facts_.interrupted) {
+    facts_.interrupted = true;
+    facts_.interruption = stop.why;
+    facts_.stopped_by = stop.by;
+  }
+  watcher_.say(stop.why);
   folder_->loop().stop();
 }
 
@@ -268,9 +272,10 @@ void Run::tick() {
   const Instant now = folder_->loop().now();
   note_disturbed_phase(now);
   show(now);
-  if (const auto why = stop_rules_.broken(*load_, now)) interrupt(*why);
-  if (const auto why = kpis_ ? kpis_->broken(now) : std::nullopt; why && !stopped_) interrupt(*why);
-  if (!load_->broken().empty()) interrupt(load_->broken());
+  if (const auto why = stop_rules_.broken(*load_, now)) interrupt({record::Stopper::Rule, *why});
+  if (const auto why = kpis_ ? kpis_->broken(now) : std::nullopt; why && !stopped_)
+    interrupt({record::Stopper::Rule, *why});
+  if (!load_->broken().empty()) interrupt({record::Stopper::Workload, load_->broken()});
   stop_if_hopeless();
   faults_->count_successes(load_->counts().acknowledged);
   if (sequence_ && !stopped_) return tick_->arm(now + kTick);  // it ends the load itself
@@ -294,7 +299,7 @@ void Run::stop_if_hopeless() {
   const int status = load_->counts().last_status;
   const bool lasting_error = status != 0 && status < 500 && status != 408 && status != 429;
   if (const auto why = workload_->hopeless(lasting_error || load_over_); why && !stopped_)
-    interrupt("stopped early: " + *why);
+    interrupt({record::Stopper::Workload, "stopped early: " + *why});
 }
 
 void Run::show(Instant now) {

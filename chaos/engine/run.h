@@ -107,7 +107,7 @@ class Run {
   [[nodiscard]] Status set_up(const MakeUnderTest& make);
   void watch_rules();
   void phase(const std::string& name, const record::PhaseEvent& event = {});
-  void interrupt(const std::string& why);
+  void interrupt(const record::Interruption& stop);
   [[nodiscard]] Status start();
   [[nodiscard]] Status look_at_kpis();
   [[nodiscard]] Error abandoned(const Error& error, const std::string& context);

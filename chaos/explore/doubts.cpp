@@ -35,9 +35,12 @@ const judge::Finding* lasting_doubt(const WorkloadCells& workload, const judge::
   return first_lasting(workload, verdict.findings.inconclusive);
 }
 
-std::optional<std::string> interruption_of(const judge::Verdict& verdict) {
+std::optional<record::Interruption> interruption_of(const judge::Verdict& verdict) {
   for (const judge::Finding& doubt : verdict.findings.inconclusive) {
-    if (doubt.code == "interrupted") return doubt.text_argument("why");
+    if (doubt.code != "interrupted") continue;
+    const std::string why = doubt.text_argument("why");
+    const auto by = record::stopper_named(doubt.text_argument("by"));  // from rules 4 on
+    return record::Interruption{by.value_or(record::stopper_in_older_journal(why)), why};
   }
   return std::nullopt;
 }

@@ -5,9 +5,9 @@
 #pragma once
 
 #include <optional>
-#include <string>
 
 #include "chaos/explore/workload_cells.h"
+#include "chaos/record/interruption.h"
 
 namespace roulette::chaos::explore {
 
@@ -15,7 +15,7 @@ namespace roulette::chaos::explore {
 [[nodiscard]] const judge::Finding* lasting_doubt(const WorkloadCells& workload,
                                                   const judge::Verdict& verdict);
 
-// Why the run was stopped by a signal, a stop rule or the emergency stop, if it was.
-[[nodiscard]] std::optional<std::string> interruption_of(const judge::Verdict& verdict);
+// Who stopped the run and why, if it was stopped by a signal, a stop rule or the emergency stop.
+[[nodiscard]] std::optional<record::Interruption> interruption_of(const judge::Verdict& verdict);
 
 }  // namespace roulette::chaos::explore

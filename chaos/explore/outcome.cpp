@@ -247,9 +247,10 @@ void summarise(const WorkloadCells& workload, const judge::Verdict& verdict, Run
     out.has_lasting_doubt = true;
     out.summary = judge::text_of(*doubt);
   }
-  if (const std::optional<std::string> why = interruption_of(verdict)) {
+  if (const std::optional<record::Interruption> stop = interruption_of(verdict)) {
     out.interrupted = true;
-    out.summary = *why;
+    out.stopped_by_rule = !record::is_operators_stop(stop->by);
+    out.summary = stop->why;
   }
   if (verdict.findings.fail.empty()) return;
   const judge::Finding& first = verdict.findings.fail.front();

@@ -40,7 +40,7 @@ struct RunOutcome {
   std::uint32_t held_ms = 0;        // see WorkloadHold
 };
 
-// `cells` are those of the run, in its order. Does not set `folder` and `stopped_by_rule`.
+// `cells` are those of the run, in its order. Does not set `folder`.
 [[nodiscard]] Result<RunOutcome> read_outcome(const WorkloadCells& workload,
                                               const std::string& run_dir,
                                               const judge::Verdict& verdict,

@@ -61,7 +61,12 @@ void prove_faults(const CheckerList& list, Assessment& out) {
 // An interruption, the steps of the run's end that failed, and what became of the folder since.
 void check_ending(Assessment& out) {
   const RunFacts& facts = out.facts;
-  if (facts.interrupted) out.doubt(Topic::Ending, {"interrupted", {{"why", facts.interruption}}});
+  if (facts.interrupted) {
+    Finding stopped("interrupted", {{"why", facts.interruption}});
+    if (facts.rules >= kClaimRules)
+      stopped.arguments["by"] = std::string(record::stopper_name(facts.stopped_by));
+    out.doubt(Topic::Ending, std::move(stopped));
+  }
   for (const std::string& problem : facts.problems)
     out.doubt(Topic::Ending, {"run-problem", {{"problem", problem}}});
   if (facts.damage) out.reasons[Topic::Folder].inconclusive = *facts.damage;

@@ -24,7 +24,8 @@ namespace {
 namespace fs = std::filesystem;
 
 // 1 had no digest of environment.json. 2 has the fields of 3, and may be judged by the first rules.
-constexpr int kVersion = 3;
+// 4 adds `stopped_by`.
+constexpr int kVersion = 4;
 constexpr int kOldestVersion = 2;
 constexpr char kFormat[] = "roulette-run";
 // What a verdict is read from, beside everything in state/; what it was made on, who allowed it.
@@ -73,6 +74,14 @@ struct JournalFile {
   std::vector<Finding> damage;  // since the run ended
 };
 
+// A name that this reader does not know excuses nothing.
+record::Stopper stopper_in(const json& j) {
+  if (j.at("version") != kVersion)
+    return record::stopper_in_older_journal(j.at("interruption").get<std::string>());
+  return record::stopper_named(j.at("stopped_by").get<std::string>())
+      .value_or(record::Stopper::Rule);
+}
+
 // Every field is required: one that is missing is an excuse that was removed.
 JournalFile parse_journal(const json& j) {
   JournalFile out;
@@ -83,6 +92,7 @@ JournalFile parse_journal(const json& j) {
   out.facts.schedule_hash = j.at("schedule_hash").get<std::string>();
   out.facts.interrupted = j.at("interrupted").get<bool>();
   out.facts.interruption = j.at("interruption").get<std::string>();
+  out.facts.stopped_by = stopper_in(j);
   out.facts.problems = j.at("problems").get<std::vector<std::string>>();
   out.facts.unasked_exits = j.at("unasked_exits").get<std::vector<std::string>>();
   out.facts.memory_mb = j.at("memory_mb").get<std::map<std::string, double>>();
@@ -122,15 +132,19 @@ Result<JournalFile> read_journal(const std::string& run_dir) {
   if (!j.is_object())
     return Error{ErrorKind::Preflight, path + ": " + why_not_an_object(text.str())};
   const json version = j.value("version", json());
-  if (j.value("format", json()) != kFormat || (version != kVersion && version != kOldestVersion)) {
+  const bool is_known =
+      version.is_number_integer() && version >= kOldestVersion && version <= kVersion;
+  if (j.value("format", json()) != kFormat || !is_known) {
     return Error{ErrorKind::Preflight, path + ": not format '" + kFormat + "' version " +
-                                           std::to_string(kOldestVersion) + " or " +
+                                           std::to_string(kOldestVersion) + " to " +
                                            std::to_string(kVersion) +
                                            "; if a later roulette wrote it, use that one"};
   }
   try {
     JournalFile journal = parse_journal(j);
-    journal.facts.recorded_under = version == kOldestVersion ? kFirstRules : kFirstRules + 1;
+    journal.facts.recorded_under = version == kVersion         ? kClaimRules
+                                   : version == kOldestVersion ? kFirstRules
+                                                               : kFirstRules + 1;
     // A line twice, moved or cut where it does not show: what else was lost, nobody knows.
     if (json_document(j) != text.str())
       journal.damage.push_back({"file-reformatted", {{"file", "journal.json"}}});
@@ -175,6 +189,7 @@ Result<std::string> run_journal_json(const std::string& run_dir,
                                      const RunFacts& facts, const RunSpan& span) {
   const auto records = digests(run_dir);
   if (!records) return records.error();
+  const char* stopped_by = facts.interrupted ? record::stopper_name(facts.stopped_by) : "";
   return json_document(json{{"format", kFormat},
                             {"version", kVersion},
                             {"title", experiment.title},
@@ -186,6 +201,7 @@ Result<std::string> run_journal_json(const std::string& run_dir,
                             {"schedule_hash", facts.schedule_hash},
                             {"interrupted", facts.interrupted},
                             {"interruption", facts.interruption},
+                            {"stopped_by", stopped_by},
                             {"problems", facts.problems},
                             {"unasked_exits", facts.unasked_exits},
                             {"memory_mb", facts.memory_mb},

@@ -18,6 +18,7 @@
 #include "chaos/judge/rules.h"
 #include "chaos/judge/verdict_coverage.h"
 #include "chaos/judge/violation_timeline.h"
+#include "chaos/record/interruption.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::judge {
@@ -150,6 +151,7 @@ void conclude(Verdict& verdict, Reasons reasons);
 struct RunFacts {
   bool interrupted = false;
   std::string interruption;                // stop condition, signal, pre-flight
+  record::Stopper stopped_by = record::Stopper::Rule;  // if `interrupted`
   std::vector<std::string> unasked_exits;  // each makes the verdict `fail`
   std::vector<std::string>
       problems;  // steps of the end of the run that failed: at best `inconclusive`

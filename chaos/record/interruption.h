@@ -1,21 +1,31 @@
-// The values of `interruption` in journal.json which say that people stopped a run, or the limits
-// of its approval. Any other value is about what the system under test did.
-//
-// Invariant: stored runs have these texts, so they never change.
+// Who stopped a run before its end: `stopped_by` in journal.json.
 #pragma once
 
+#include <cstdint>
+#include <optional>
+#include <string>
 #include <string_view>
 
 namespace roulette::chaos::record {
 
-inline constexpr char kStoppedBySignal[] = "interrupted by a signal";
-inline constexpr char kStoppedByLever[] = "the lever was engaged: ";  // then the reason
-inline constexpr char kPlanExpired[] = "the plan has expired";
-inline constexpr char kMinutesUsedUp[] = "the approved minutes of the exploration are used up";
+enum class Stopper : std::uint8_t {
+  Rule,      // a stop rule of the experiment
+  Workload,  // it could not go on
+  Signal,
+  Lever,
+  Approval,  // its time window or its minutes ended
+};
+// "rule", "workload", "signal", "lever", "approval"
+[[nodiscard]] const char* stopper_name(Stopper stopper);
+[[nodiscard]] std::optional<Stopper> stopper_named(std::string_view name);
+// Such a stop says nothing about the system under test.
+[[nodiscard]] bool is_operators_stop(Stopper stopper);
+// For a journal of version 2 or 3, which has only the sentence. Any other sentence is a rule's.
+[[nodiscard]] Stopper stopper_in_older_journal(std::string_view interruption);
 
-[[nodiscard]] inline bool is_operators_stop(std::string_view interruption) {
-  return interruption == kStoppedBySignal || interruption.starts_with(kStoppedByLever) ||
-         interruption == kPlanExpired || interruption == kMinutesUsedUp;
-}
+struct Interruption {
+  Stopper by = Stopper::Rule;
+  std::string why;  // for people
+};
 
 }  // namespace roulette::chaos::record

@@ -28,7 +28,9 @@ class StopRule(unittest.TestCase):
             crossed = time.time()
             self.assertEqual(tool.wait(), 2, tool.errors())
         run = run_folder(folder / "runs")
-        self.assertIn("above 100", json.loads((run / "journal.json").read_text())["interruption"])
+        journal = json.loads((run / "journal.json").read_text())
+        self.assertIn("above 100", journal["interruption"])
+        self.assertEqual(journal["stopped_by"], "rule")
         stopped = next(event["wall_us"] for event in records(run / "events.ndjson")
                        if event["event"] == "phase" and event["name"] == "settle") / 1e6
         print(f"it struck no more {stopped - crossed:.1f} s after the figure was beyond its bound")

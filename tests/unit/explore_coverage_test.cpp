@@ -618,6 +618,15 @@ TEST_CASE("to remove the cell that stands for a lasting doubt gives no pass") {
     CHECK(claims.check_doubts(1, verdict).empty());
     CHECK(claims.caveats().against_pass.empty() == by_operator);
   }
+  SECTION("the code of who stopped it counts, whatever the sentence says") {
+    const auto [by, by_operator] =
+        GENERATE(table<std::string, bool>({{"rule", false}, {"workload", false}, {"lever", true}}));
+    const char* why = by_operator ? "any words" : "interrupted by a signal";
+    verdict.findings.inconclusive.push_back({"interrupted", {{"why", why}, {"by", by}}});
+    chaos::evidence::Claims claims = planned.claims(planned.state);
+    CHECK(claims.check_doubts(1, verdict).empty());
+    CHECK(claims.caveats().against_pass.empty() == by_operator);
+  }
 }
 
 TEST_CASE("a change to a program that is found on the PATH is noticed") {

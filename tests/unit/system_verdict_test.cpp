@@ -56,6 +56,20 @@ TEST_CASE("a system whose payments were each made once over a kill passes") {
   }
 }
 
+TEST_CASE("the journal records who stopped a run as a code, whatever its sentence says") {
+  using chaos::record::Stopper;
+  SystemRun run;
+  run.facts.interrupted = true;
+  run.facts.interruption = "interrupted by a signal";
+  run.facts.stopped_by = GENERATE(Stopper::Rule, Stopper::Signal, Stopper::Approval);
+  run.close();
+  const auto verdict = chaos::judge::judge_folder(run.path());
+  REQUIRE(verdict.ok());
+  const chaos::judge::Finding& stop = verdict->findings.inconclusive.at(0);
+  CHECK(stop.code == "interrupted");
+  CHECK(stop.text_argument("by") == chaos::record::stopper_name(run.facts.stopped_by));
+}
+
 TEST_CASE("the command that restarts a part can be pasted into a shell") {
   chaos::experiment::SystemPlan plan = *SystemRun().experiment.system;
   plan.parts.at(0).target =

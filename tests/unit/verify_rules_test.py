@@ -126,9 +126,10 @@ class Rules(Verifiers):
             self.assertEqual(verified(self.whole, "--min-rules", bad)[0], 64, bad)
 
     def test_rules_older_than_the_records_are_not_authentic(self):
-        for change in (as_first_rules, lambda told: told.update(rules=1)):
+        for change in (as_first_rules, lambda told: told.update(rules=1),
+                       lambda told: told.update(rules=3)):
             forger = edit_verdict(self.made("system.tar"), change)
-            self.both(forger.remade(views=1), 1, "its records were written for rules 2")
+            self.both(forger.remade(views=1), 1, "its records were written for rules 4")
 
     def test_what_is_no_version_is_not_authentic(self):
         for rules in (0, -2, "2", 2.0, None, True):

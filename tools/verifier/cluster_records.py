@@ -550,7 +550,7 @@ class Run:
         self.journal = self.archive.json("journal.json")
         if self.journal["format"] != "roulette-run" or \
                 self.journal["version"] not in RECORDED_UNDER:
-            raise Unreadable("journal.json: not roulette-run of version 2 or 3")
+            raise Unreadable("journal.json: not roulette-run of version 2 to 4")
         self.interrupted = self.journal["interrupted"] is True
         for name, digest in self.journal["records"].items():
             if is_dropping(name):

@@ -10,7 +10,6 @@
 #include "chaos/evidence/govern/lever.h"
 #include "chaos/evidence/govern/log_stamps.h"
 #include "chaos/evidence/govern/plan_facts.h"
-#include "chaos/record/interruption.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::evidence::govern {
@@ -92,10 +91,15 @@ Result<std::unique_ptr<GovernedRun>> GovernedRun::begin(const Actor& actor,
   return run;
 }
 
-std::optional<std::string> GovernedRun::must_stop(bool injecting) const {
-  if (const auto says = lever_says(actor_.folder)) return record::kStoppedByLever + *says;
-  if (injecting && until_ && now_of(actor_) >= *until_) return record::kPlanExpired;
-  if (injecting && budget_ends_ && now_of(actor_) >= *budget_ends_) return record::kMinutesUsedUp;
+std::optional<record::Interruption> GovernedRun::must_stop(bool injecting) const {
+  using record::Interruption;
+  using record::Stopper;
+  if (const auto says = lever_says(actor_.folder))
+    return Interruption{Stopper::Lever, "the lever was engaged: " + *says};
+  if (injecting && until_ && now_of(actor_) >= *until_)
+    return Interruption{Stopper::Approval, "the plan has expired"};
+  if (injecting && budget_ends_ && now_of(actor_) >= *budget_ends_)
+    return Interruption{Stopper::Approval, "the approved minutes of the exploration are used up"};
   return std::nullopt;
 }
 

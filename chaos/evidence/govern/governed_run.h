@@ -13,6 +13,7 @@
 
 #include "chaos/evidence/govern/actor.h"
 #include "chaos/experiment/schedule.h"
+#include "chaos/record/interruption.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::evidence::govern {
@@ -33,7 +34,7 @@ class GovernedRun {
   [[nodiscard]] const std::string& description() const { return description_; }
   // Why it stops now: the lever or, while it injects faults, the end of its plan's time window or
   // of an exploration's approved minutes.
-  [[nodiscard]] std::optional<std::string> must_stop(bool injecting) const;
+  [[nodiscard]] std::optional<record::Interruption> must_stop(bool injecting) const;
   // Once. The log should hold it before the run's end; an error is for people.
   [[nodiscard]] Status stopped(const std::string& why) const;
   // The whole log up to the entry of its end, for the run's folder. That entry has the SHA-256 of

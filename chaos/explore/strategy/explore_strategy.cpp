@@ -59,7 +59,7 @@ class ExploreStrategy final : public engine::Strategy {
   [[nodiscard]] std::string heading(const Trial& trial) const;
   [[nodiscard]] Result<RunOutcome> outcome_of(const std::string& run_dir,
                                               const judge::Verdict& verdict) const;
-  [[nodiscard]] Status take(const engine::RunEnd& end, bool stopped_by_operator);
+  [[nodiscard]] Status take(const engine::RunEnd& end);
   [[nodiscard]] Status plan(const std::string& run_dir);
   [[nodiscard]] Status plan_second_faults(const RunOutcome& outcome);
   [[nodiscard]] Status write_reproduction();
@@ -202,7 +202,7 @@ Status ExploreStrategy::record(const engine::RunResult& run) {
   RunEntry& entry = state_.runs.back();
   entry.took_s = run.took_s;
   state_.used_s += run.took_s;
-  const Status taken = run.end ? take(*run.end, run.stopped) : Status{};
+  const Status taken = run.end ? take(*run.end) : Status{};
   if (!run.end) entry.summary = run.end.error().message;
   if (!run.end || !taken)
     state_.ending = "a run ended with an error: " + (taken ? entry.summary : taken.error().message);
@@ -210,14 +210,13 @@ Status ExploreStrategy::record(const engine::RunResult& run) {
   return targets::both(taken, folder_.save());
 }
 
-Status ExploreStrategy::take(const engine::RunEnd& end, bool stopped_by_operator) {
+Status ExploreStrategy::take(const engine::RunEnd& end) {
   RunEntry& entry = state_.runs.back();
   entry.folder = "runs" / fs::path(end.run_dir).filename();
   entry.verdict = judge::verdict_name(end.verdict.verdict);
   entry.summary = end.verdict.summary;
   Result<RunOutcome> outcome = outcome_of(end.run_dir, end.verdict);
   if (!outcome) return outcome.error();
-  outcome->stopped_by_rule = outcome->interrupted && !stopped_by_operator;
   const bool passed = end.verdict.verdict == judge::VerdictKind::Pass;
   std::cerr << "run " << state_.runs.size() << " ends in " << entry.verdict << ": "
             << (passed ? entry.summary : outcome->summary) << std::endl;
