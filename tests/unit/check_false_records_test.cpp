@@ -338,15 +338,25 @@ TEST_CASE("a scheduled SIGKILL excuses the shutdown that it cuts short, and no e
       fields(R"({"name": "signer-1", "pid": 99, "code": 3, "signal": 0, "asked": true})"));
   expect_fail(earlier, kStops, kEvents, {"stop-exit-code", {{"exit_code", 3}}});
 
-  const auto status_if_made_by = [&](const std::string& version) {
-    json environment = fields(R"({"format": "roulette-environment"})");
-    environment["programs"]["roulette-ledger"]["version"] = "roulette-ledger " + version;
-    const std::string folder = earlier.write();
-    std::ofstream(folder + "/environment.json") << json_document(environment);
-    return status_of(earlier.judged_at(folder), kStops);
+  earlier.facts.rules = kNonceRules;
+  CHECK(status_of(earlier.judged(), kStops) == InvariantStatus::Pass);  // as its stored verdict
+}
+
+TEST_CASE("a replica that a fault removed permanently need not export anything") {
+  const auto status_without_export = [](const char* recover, RulesVersion rules) {
+    Run run;
+    run.facts.rules = rules;
+    json fault = run.files["faults.ndjson"].front();
+    fault.update(fields(R"({"fault_id": 3, "role": "ledger", "victim": "ledger-1"})"));
+    fault["recover"] = recover;
+    run.files["faults.ndjson"].push_back(fault);
+    const std::string folder = run.write();
+    REQUIRE(std::remove((folder + "/" + kLedgers[1]).c_str()) == 0);
+    return status_of(run.judged_at(folder), kReplicas);
   };
-  CHECK(status_if_made_by("0.3.0") == InvariantStatus::Fail);
-  CHECK(status_if_made_by("0.2.0") == InvariantStatus::Pass);  // as its stored verdict
+  CHECK(status_without_export("none", kClaimRules) == InvariantStatus::Pass);
+  CHECK(status_without_export("restart", kClaimRules) == InvariantStatus::Inconclusive);
+  CHECK(status_without_export("none", kNonceRules) == InvariantStatus::Fail);  // as it was stored
 }
 
 TEST_CASE("an empty report of limits, or one unsettled ancestor too many, breaks the limits") {

@@ -115,8 +115,8 @@ class Payouts(Verifiers):
 
 class Rules(Verifiers):
     def test_a_verdict_names_its_rules(self):
-        self.both(self.made("system.tar"), 0, "rules: 3\n", ("--min-rules", "3"))
-        self.both(self.made("system.tar"), 1, "--min-rules asks for 4", ("--min-rules", "4"))
+        self.both(self.made("system.tar"), 0, "rules: 4\n", ("--min-rules", "4"))
+        self.both(self.made("system.tar"), 1, "--min-rules asks for 5", ("--min-rules", "5"))
 
     def test_min_rules_refuses_older_rules(self):
         self.both(self.released("system-pass"), 0, "rules: 1\n", ("--min-rules", "1"))
@@ -126,9 +126,10 @@ class Rules(Verifiers):
             self.assertEqual(verified(self.whole, "--min-rules", bad)[0], 64, bad)
 
     def test_rules_older_than_the_records_are_not_authentic(self):
-        for change in (as_first_rules, lambda told: told.update(rules=1)):
+        for change in (as_first_rules, lambda told: told.update(rules=1),
+                       lambda told: told.update(rules=3)):
             forger = edit_verdict(self.made("system.tar"), change)
-            self.both(forger.remade(views=1), 1, "its records were written for rules 2")
+            self.both(forger.remade(views=1), 1, "its records were written for rules 4")
 
     def test_what_is_no_version_is_not_authentic(self):
         for rules in (0, -2, "2", 2.0, None, True):
@@ -145,8 +146,9 @@ class Rules(Verifiers):
         forger = self.made("twice.tar")
         forger.files["junit.xml"] = self.made("system.tar").files["junit.xml"]
         self.both(forger.remade(views=1), 1, "older than its verdict.json")
-        edit_verdict(forger, lambda told: told.update(wording=1))
-        self.both(forger.remade(views=1), 1, "wording")
+        for older in (1, 5):
+            edit_verdict(forger, lambda told, older=older: told.update(wording=older))
+            self.both(forger.remade(views=older), 1, "wording")
 
     def test_an_old_verdict_cannot_carry_a_coverage_that_nobody_compares(self):
         coverage = json.loads(self.made("system.tar").files["verdict.json"])["coverage"]
