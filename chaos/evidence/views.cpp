@@ -1,18 +1,9 @@
 // Which views a bundle has, and the one that is only a table: see views.h.
 #include "chaos/evidence/views.h"
 
+#include "chaos/base/text/csv_text.h"
+
 namespace roulette::chaos::evidence {
-namespace {
-
-// RFC 4180: quoted when it must be.
-std::string csv_field(std::string_view text) {
-  if (text.find_first_of(",\"\r\n") == std::string_view::npos) return std::string(text);
-  std::string out = "\"";
-  for (const char c : text) out += c == '"' ? "\"\"" : std::string(1, c);
-  return out + "\"";
-}
-
-}  // namespace
 
 void operations_csv(const Facts& facts, const files::Sink& out) {
   if (!facts.details.requests) return;

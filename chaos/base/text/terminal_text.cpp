@@ -128,6 +128,18 @@ void filter_terminal_output() {
   std::clog.rdbuf(err);
 }
 
+std::string without_direction_overrides(std::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    const Character c = take_character(text);
+    if ((c.code >= 0x202a && c.code <= 0x202e) || (c.code >= 0x2066 && c.code <= 0x2069))
+      out += formatted("\\u%04x", c.code);
+    else
+      out += c.bytes;
+  }
+  return out;
+}
+
 std::string visible_line(std::string_view text) {
   std::string out;
   while (!text.empty()) move_character(text, false, out);

@@ -33,5 +33,8 @@ void filter_terminal_output();
 
 // For text that must stay within one line: line ends and bytes that are not UTF-8 are escaped too.
 [[nodiscard]] std::string visible_line(std::string_view text);
+// For pages and tables: only the embeddings, overrides and isolates of Unicode's bidirectional
+// algorithm are escaped, because they can reorder the text around them.
+[[nodiscard]] std::string without_direction_overrides(std::string_view text);
 
 }  // namespace roulette::chaos::inline base

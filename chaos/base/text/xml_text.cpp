@@ -1,11 +1,13 @@
 // See xml_text.h.
 #include "chaos/base/text/xml_text.h"
 
+#include "chaos/base/text/terminal_text.h"
+
 namespace roulette::chaos::inline base {
 
 std::string xml_text(std::string_view text) {
   std::string out;
-  for (const char c : text) {
+  for (const char c : without_direction_overrides(text)) {
     switch (c) {
       case '&': out += "&amp;"; break;
       case '<': out += "&lt;"; break;

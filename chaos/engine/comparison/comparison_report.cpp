@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "chaos/base/stats/quantile.h"
+#include "chaos/base/text/csv_text.h"
 #include "chaos/engine/comparison/comparison.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
@@ -396,15 +397,6 @@ TableRows blow_rows(const Comparison& comparison) {
   return out;
 }
 
-std::string csv_cell(std::string cell) {
-  // A name comes from a file name, and a spreadsheet would run one that looks like a formula.
-  if (cell.find_first_of("=+-@\t\r") == 0) cell.insert(0, "'");
-  if (cell.find_first_of(",\"\n") == std::string::npos) return cell;
-  std::string out = "\"";
-  for (const char c : cell) out += c == '"' ? std::string("\"\"") : std::string(1, c);
-  return out + "\"";
-}
-
 std::string csv_number(const Value& value) {
   if (!value) return "";
   return *value == std::floor(*value) ? text(*value, 0) : text(*value, 6);
@@ -482,8 +474,9 @@ std::string comparison_csv(const Comparison& comparison) {
   for (const VariantFigures& variant : comparison.variants) {
     for (std::size_t i = 0; i < variant.repeats.size(); ++i) {
       const RunFigures& run = variant.repeats[i];
-      out += csv_cell(variant.name) + "," + csv_cell(variant.scheme) + "," + std::to_string(i + 1) +
-             "," + judge::verdict_name(run.verdict) + "," + csv_cell(run.folder);
+      out += csv_field(variant.name) + "," + csv_field(variant.scheme) + "," +
+             std::to_string(i + 1) + "," + judge::verdict_name(run.verdict) + "," +
+             csv_field(run.folder);
       for (const Column& c : kColumns) out += "," + csv_number(c.of(run));
       out += "\n";
     }

@@ -1,12 +1,15 @@
 // See markdown.h.
 #include "chaos/evidence/programme/markdown.h"
 
+#include "chaos/base/text/terminal_text.h"
 #include "common/base/json_text.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::evidence::programme {
 
-std::string markdown_text(std::string_view raw) {
+std::string markdown_text(std::string_view text) {
+  const std::string shown = without_direction_overrides(text);
+  const std::string_view raw = shown;
   std::string out;
   for (std::size_t i = 0; i < raw.size(); ++i) {
     const char c = raw[i];
@@ -36,7 +39,7 @@ std::string markdown_text(std::string_view raw) {
 }
 
 std::string yaml_text(std::string_view raw) {
-  const std::string quoted = json_line(json(std::string(raw)));
+  const std::string quoted = without_direction_overrides(json_line(json(std::string(raw))));
   std::string out;
   for (const char c : quoted) out += c == '`' ? std::string("\\u0060") : std::string(1, c);
   return out;

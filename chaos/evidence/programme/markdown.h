@@ -9,7 +9,7 @@
 
 namespace roulette::chaos::evidence::programme {
 
-[[nodiscard]] std::string markdown_text(std::string_view raw);
+[[nodiscard]] std::string markdown_text(std::string_view text);
 // For a line of code between fences: no fence can stand in it.
 [[nodiscard]] std::string yaml_text(std::string_view raw);
 

@@ -424,4 +424,11 @@ function drawn(name, data, width) {
   return {option: option(data, size), height: size.height};
 }
 
-export {drawn};
+// report.json with each direction override as a visible escape, so that none can reorder a page.
+function shownData(text) {
+  const escaped = (mark) => `\\\\u${mark.charCodeAt(0).toString(16)}`;
+  return JSON.parse(
+      JSON.stringify(JSON.parse(text)).replace(/[\u202a-\u202e\u2066-\u2069]/g, escaped));
+}
+
+export {drawn, shownData};

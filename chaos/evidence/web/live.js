@@ -1,6 +1,6 @@
 
 // ---- in the page: the charts become live, marks lead to their records ----
-const data = JSON.parse(document.getElementById("report-data").textContent);
+const data = shownData(document.getElementById("report-data").textContent);
 for (const figure of document.querySelectorAll("figure[data-chart]")) {
   const holder = figure.querySelector(".chart");
   holder.replaceChildren();

@@ -8,7 +8,7 @@ import {createRequire} from "node:module";
 
 import echarts from "echarts/dist/echarts.min.js";
 
-import {drawn} from "./charts.js";
+import {drawn, shownData} from "./charts.js";
 import {page} from "./page.js";
 
 const WIDTH = 1060;
@@ -28,7 +28,7 @@ const here = (name) => read(new URL(name, import.meta.url));
 
 function scripts() {
   const library = read(createRequire(import.meta.url).resolve("echarts/dist/echarts.min.js"));
-  const own = here("charts.js").replace(/^export \{drawn\};$/m, "") + here("live.js");
+  const own = here("charts.js").replace(/^export \{.*\};$/m, "") + here("live.js");
   return [library, `(() => {\n${own}\n})();`]
       .map((text) => text.replaceAll("</script", "<\\/script"));
 }
@@ -39,7 +39,7 @@ if (!source || !target) {
   process.exit(64);
 }
 const text = readFileSync(source, "utf8");
-const data = JSON.parse(text);
+const data = shownData(text);
 if (data.format !== "roulette-report" || data.version !== 1) {
   console.error(`${source}: not format 'roulette-report' version 1`);
   process.exit(64);

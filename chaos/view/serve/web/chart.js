@@ -2,6 +2,7 @@
 //
 // Invariant: draws what it is given and decides nothing; colours come from the page's style, and no
 // mark differs from another by colour alone. The tables beside a chart say the same in words.
+import {visible} from "./dom.js";
 import {absencesOf, ASKED, capital, clock, healthAt, isMember, loadStart, P99, progressStep,
         quorumOf, role, SENT} from "./moment.js";
 
@@ -30,7 +31,7 @@ class Sheet {
 
   text(words, x, y, {colour = this.colour.ink, align = "left", most} = {}) {
     Object.assign(this.pen, {fillStyle: colour, textAlign: align, textBaseline: "middle"});
-    this.pen.fillText(words, x, y, most);
+    this.pen.fillText(visible(String(words)), x, y, most);
   }
 
   // A point whose y is null is a gap.

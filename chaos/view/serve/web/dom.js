@@ -3,6 +3,11 @@
 // Invariant: every text becomes a text node, whoever wrote it; nothing here takes HTML.
 import {outcomeOf} from "./outcomes.js";
 
+// A direction override could reorder the text around it, so it is shown as its escape.
+const visible = (text) => text.replace(
+    /[\u202a-\u202e\u2066-\u2069]/g, (mark) => `\\u${mark.charCodeAt(0).toString(16)}`);
+const shown = (child) => typeof child === "string" ? visible(child) : child;
+
 // element("a", {href: "#", class: "x", onclick: f}, "text", child, null)
 function element(tag, attributes = {}, ...children) {
   const made = document.createElement(tag);
@@ -11,9 +16,10 @@ function element(tag, attributes = {}, ...children) {
     if (name.startsWith("on"))
       made.addEventListener(name.slice(2), value);
     else
-      made.setAttribute(name, value === true ? "" : value);
+      made.setAttribute(name, value === true ? "" : name === "title" ? shown(value) : value);
   }
-  made.append(...children.flat().filter((child) => child !== null && child !== undefined));
+  made.append(
+      ...children.flat().filter((child) => child !== null && child !== undefined).map(shown));
   return made;
 }
 
@@ -27,7 +33,7 @@ const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 // Changes only what differs: a selection, a focus or a screen reader's place survive.
 function say(node, words) {
-  if (node.textContent !== words) node.textContent = words;
+  if (node.textContent !== shown(words)) node.textContent = shown(words);
 }
 
 // Shows a notice, or hides it if there are no words.
@@ -106,4 +112,4 @@ const wallTime = (time) =>
     new Date(time).toLocaleString([], {dateStyle: "medium", timeStyle: "short"});
 
 export {ask, badge, button, confirmed, element, failure, list, notify, pathOf, post, quiet,
-        runAddress, say, sleep, slowly, stopConfirmed, table, wallTime};
+        runAddress, say, sleep, slowly, stopConfirmed, table, visible, wallTime};

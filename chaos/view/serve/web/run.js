@@ -5,7 +5,7 @@
 // stays green. A page that looks back keeps listening, and says that it looks back.
 import {drawRun} from "./chart.js";
 import {ask, badge, button, element, notify, pathOf, post, say, sleep, slowly, stopConfirmed,
-        table} from "./dom.js";
+        table, visible} from "./dom.js";
 import {absencesOf, answersAt, capital, clock, loadStart, momentAt, number, scheduleSentence,
         span} from "./moment.js";
 import {outcomeOf} from "./outcomes.js";
@@ -213,7 +213,8 @@ class RunView {
     const outcome = {state: run.state, verdict: this.verdict?.verdict};
     const sign = live ? SIGNS[answers.money.level] : outcomeOf(outcome).sign;
     // A hidden tab is not kept up to date, so its title gives no answer.
-    document.title = `${live && document.hidden ? "" : `${sign} `}${run.plan.title ?? run.id}`;
+    document.title =
+        visible(`${live && document.hidden ? "" : `${sign} `}${run.plan.title ?? run.id}`);
     this.show_head(outcome, live, silent_ms);
     this.show_time(ms, live, back);
     this.show_flow(momentAt(run, ms), live && !back);
