@@ -1,17 +1,27 @@
-// A digest of the programs that the parts run, so that an exploration is not continued on other
-// code than it began with.
+// Notices that the parts run other code than an exploration began with.
 //
-// It covers the executables and scripts that a part's command line names, and the sources beside a
-// script. It cannot see into a container or a systemd unit, or find libraries in other folders.
+// The digest is made before any run, from the parts' commands. It cannot see into a container, a
+// systemd unit or another host. The records of the runs can, so they are compared too.
 #pragma once
 
+#include <filesystem>
 #include <string>
+#include <vector>
 
 #include "chaos/experiment/system_plan.h"
+#include "common/base/result.h"
 
 namespace roulette::chaos::explore {
 
 // In hex.
 [[nodiscard]] std::string programs_digest(const experiment::SystemPlan& system);
+// The same for one command that starts in `folder`.
+[[nodiscard]] std::string command_digest(const std::vector<std::string>& words,
+                                         const std::filesystem::path& folder);
+
+// An error names a part that ran another build in the later run (docs/TESTED_SOFTWARE.md). A
+// process that only came or went is not another build.
+[[nodiscard]] Status check_same_programs(const std::filesystem::path& earlier_run,
+                                         const std::filesystem::path& later_run);
 
 }  // namespace roulette::chaos::explore

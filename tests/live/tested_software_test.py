@@ -81,7 +81,7 @@ class TestedSoftware(unittest.TestCase):
         link, edited = self.folder / "current.py", self.folder / "edited.py"
         link.symlink_to("idle.py")
         for name, *words in (("relative", "idle.py"), ("edited", edited), ("linked", link),
-                             ("module", "-m", "idle")):
+                             ("module", "-m", "idle"), ("inline", "-c", IDLE)):
             self.running_part(name, *words)
         edited.write_text(IDLE)
         link.unlink()
@@ -106,7 +106,8 @@ class TestedSoftware(unittest.TestCase):
         self.assertEqual(recorded(run, "relative", "script"), [digest(self.folder / "idle.py")])
         self.assertEqual(recorded(run, "edited", "script"), [stale, digest(edited)])
         self.assertEqual(recorded(run, "linked", "script"), [stale])
-        self.assertIn("names no readable file", recorded(run, "module", "script")[0])
+        self.assertEqual(recorded(run, "module", "script"), [digest(self.folder / "idle.py")])
+        self.assertIn("names no file", recorded(run, "inline", "script")[0])
         shown = {(item["part"], item["value"], item["at_end"])
                  for item in bundled_report(self, run)["tested"]}
         self.assertLessEqual({("roulette (the tool)", digest(TOOL), False),

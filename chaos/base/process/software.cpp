@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <set>
 #include <system_error>
 
@@ -14,10 +15,12 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "chaos/base/process/code_files.h"
 #include "chaos/base/process/held_process.h"
 #include "chaos/base/process/proc_files.h"
 #include "chaos/base/process/program_identity.h"
 #include "chaos/base/text/secret_text.h"
+#include "common/base/strings.h"
 #include "common/crypto/hash.h"
 #include "common/json/json.h"
 #include "common/runtime/clock.h"
@@ -122,6 +125,35 @@ SoftwareItem named_file(const char* kind, const ProcessFacts& process, const std
   return file_item(kind, path, digest);
 }
 
+// One item for all the code of a class path, a module or a package, if the command line has one.
+std::optional<SoftwareItem> loaded_code(const ProcessFacts& process, FileDigests& digests) {
+  const fs::path folder = proc_folder(process.pid);
+  const std::string root = folder / "root";
+  const auto variable = [&folder](const std::string& name) {
+    for (const std::string& line : proc_lines(folder / "environ", '\0')) {
+      if (line.starts_with(name + "=")) return line.substr(name.size() + 1);
+    }
+    return std::string();
+  };
+  const fs::path inside = fs::path(proc_link(folder / "cwd")).lexically_relative(proc_link(root));
+  const std::vector<fs::path> paths =
+      loaded_paths(proc_lines(folder / "cmdline", '\0'), {root / inside, variable, root});
+  std::set<fs::path> files;
+  bool whole = true;
+  for (const fs::path& path : paths) whole = add_code_files(path, files) && whole;
+  if (files.empty()) return std::nullopt;
+  const auto name_of = [&root](const fs::path& path) { return path.string().substr(root.size()); };
+  const std::string name = joined(paths, ":", name_of);
+  if (!whole) return file_item("script", name, Error{ErrorKind::Io, "it has too many files"});
+  crypto::Sha256 all;
+  for (const fs::path& path : files) {
+    SoftwareItem one = named_file("script", process, name_of(path), digests);
+    if (one.value.empty() || files.size() == 1) return one;
+    all.update(as_bytes(path.filename().string() + " " + one.value + "\n"));
+  }
+  return file_item("script", name, "sha256:" + to_hex(all.finish()));
+}
+
 Software software_of_process(const ProcessFacts& process, bool is_root, FileDigests& digests) {
   const fs::path folder = proc_folder(process.pid);
   const fs::path executable = proc_link(folder / "exe");
@@ -133,6 +165,11 @@ Software software_of_process(const ProcessFacts& process, bool is_root, FileDige
     out.push_back(named_file("script", process, program.file, digests));
   else if (executable.filename().string().starts_with("ld-"))
     out.push_back(named_file("executable", process, program.file, digests));
+  const bool loads_code = !program.runtime.empty() && program.runtime != "sh";
+  if (const auto loaded = loads_code ? loaded_code(process, digests) : std::nullopt) {
+    if (out.back().name.empty()) out.pop_back();  // a class or a module is not a file
+    out.push_back(*loaded);
+  }
   const std::optional<ProcStat> now = proc_stat(process.pid);
   const bool is_alive = now && now->start_ticks == process.start_ticks && now->state != 'Z';
   return is_alive ? out : Software{};

@@ -10,6 +10,7 @@
 #include "chaos/engine/strategy/planned.h"
 #include "chaos/engine/strategy/strategy.h"
 #include "chaos/explore/observe/diagram.h"
+#include "chaos/explore/programs.h"
 #include "chaos/explore/search.h"
 #include "chaos/explore/strategy/explore_folder.h"
 #include "chaos/explore/strategy/observing_script.h"
@@ -60,6 +61,7 @@ class ExploreStrategy final : public engine::Strategy {
   [[nodiscard]] Result<RunOutcome> outcome_of(const std::string& run_dir,
                                               const judge::Verdict& verdict) const;
   [[nodiscard]] Status take(const engine::RunEnd& end);
+  [[nodiscard]] Status check_programs(const engine::RunEnd& end);
   [[nodiscard]] Status plan(const std::string& run_dir);
   [[nodiscard]] Status plan_second_faults(const RunOutcome& outcome);
   [[nodiscard]] Status write_reproduction();
@@ -210,7 +212,22 @@ Status ExploreStrategy::record(const engine::RunResult& run) {
   return targets::both(taken, folder_.save());
 }
 
+// Cells that held for one build say nothing about another, so the exploration ends for good. The
+// run that showed the change counts only if it failed.
+Status ExploreStrategy::check_programs(const engine::RunEnd& end) {
+  const std::string& first = state_.runs.front().folder;
+  const Status same =
+      first.empty() ? Status{} : check_same_programs(folder_.path / first, end.run_dir);
+  if (same) return {};
+  state_.programs_sha256.clear();
+  state_.ending = same.error().message;
+  if (end.verdict.verdict == judge::VerdictKind::Fail) return {};
+  state_.runs.back().summary = same.error().message;
+  return same;
+}
+
 Status ExploreStrategy::take(const engine::RunEnd& end) {
+  if (Status same = check_programs(end); !same) return same;
   RunEntry& entry = state_.runs.back();
   entry.folder = "runs" / fs::path(end.run_dir).filename();
   entry.verdict = judge::verdict_name(end.verdict.verdict);
