@@ -217,6 +217,31 @@ class Canary(unittest.TestCase):
         self.assertEqual(self.linked("result"), ["pass", "error"])
         self.assertTrue((self.out / "segments/00000002.d/00000001.tar.gz").exists())
 
+    def test_refused_orders(self) -> None:
+        self.prepare("refused", "payout/careful.yaml", {
+            "$ROULETTE_EXPERIMENTS/payout/payout_service.py": "runs/service.py",
+            "accepted: [200]": "accepted: [200]\n        refused: [403]"})
+        service = (SHIPPED / "payout/payout_service.py").read_text()
+        paying = 'self.answer(200, {"txid": self.payouts.pay(body["id"], body["to"], body["btc"])})'
+        self.assertIn(paying, service)
+        (self.folder / "service.py").write_text(service.replace(paying, "self.answer(403, {})"))
+        self.expect(2, *self.command, "--segments", 2)
+        self.assertEqual(self.hook.events, [(1, "inconclusive"), (2, "inconclusive")])
+        self.expect(0, "verify", self.out)
+
+    def test_outage(self) -> None:
+        self.prepare_signer("outage")
+        working = self.file.read_text()
+        refusing = working.replace('/sign"', '/closed"')
+        self.file.write_text(refusing)
+        self.assertIn("3 segments in a row", self.expect(2, *self.command), "it never worked")
+        self.file.write_text(working)
+        self.expect(0, *self.command, "--segments", 1)
+        self.file.write_text(refusing)
+        self.expect(2, *self.command, "--segments", 4)
+        self.assertEqual(self.linked("result"), ["error"] * 3 + ["pass"] + ["error"] * 4)
+        self.assertEqual([one for one in self.hook.events if "stopped" in one], [(3, "stopped")])
+
 
 class Chain(unittest.TestCase):
     """Works on copies of what Canary.test_life left."""

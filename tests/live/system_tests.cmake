@@ -94,5 +94,9 @@ tool_test(NAME "a canary obeys governance and its limits, and loses no notificat
   COMMAND canary_test.py Canary.test_refusals)
 tool_test(NAME "a canary finds a payment for an order of an earlier segment" TIMEOUT 300
   COMMAND canary_test.py Canary.test_late_payment)
+tool_test(NAME "a canary goes on while a service refuses every order" TIMEOUT 200
+  COMMAND canary_test.py Canary.test_refused_orders)
+tool_test(NAME "a canary outlasts an outage of a signer that has worked before" TIMEOUT 300
+  SLOW COMMAND canary_test.py Canary.test_outage)
 tool_test(NAME "a canary's chain verifies, and no falsified one does" TIMEOUT 100
   NEEDS canary_chain COMMAND canary_test.py Chain)

@@ -28,6 +28,7 @@ constexpr Duration kChildPoll = milliseconds(100);
 constexpr Duration kOrphanLimit = seconds(600);
 constexpr Duration kLastDelivery = seconds(40);
 constexpr int kMaxErrorsInARow = 3;
+constexpr Duration kLongestBackoff = seconds(300);
 constexpr std::size_t kMaxReasonBytes = 2000;
 
 struct Segment {
@@ -66,6 +67,7 @@ class Canary {
         CanaryFolder::open(root_, std::move(key).value(), [this](const SegmentLink& link) {
           metrics_.linked(link);
           latest_ = link;
+          has_worked_ = has_worked_ || !link.bundle.empty();
         });
     if (!folder) return folder.error();
     folder_.emplace(std::move(folder).value());
@@ -88,7 +90,7 @@ class Canary {
     for (std::uint64_t count = 0; count != plan_.segments; ++count) {
       if (failed_ && plan_.stop_on_failure)
         return Error{ErrorKind::Refused, "a segment failed, and --stop-on-failure is set"};
-      const Duration pause = count == 0 ? kChildPoll : seconds(plan_.pause_s);
+      const Duration pause = count == 0 ? kChildPoll : std::max(seconds(plan_.pause_s), backoff_);
       if (loop_.run_until([this] { return stopping_; }, pause)) break;
       if (webhook_) webhook_->deliver();
       if (Status room = check_disk(); !room) return room;
@@ -159,7 +161,7 @@ class Canary {
       segment.set_result("error", ran.error().message);
     if (segment.resumed && link.result == "interrupted")
       segment.set_result("interrupted", "the canary was killed or crashed");
-    errors_in_a_row_ = link.result == "error" ? errors_in_a_row_ + 1 : 0;
+    count_error(segment);
     if (Status published = publish(segment); !published) return published;
     if (verdict && verdict->interruption && !stopped_by_us)
       return Error{ErrorKind::Refused, "the run was stopped: " + *verdict->interruption};
@@ -167,6 +169,16 @@ class Canary {
       return Error{ErrorKind::Preflight,
                    std::to_string(errors_in_a_row_) + " segments in a row ended with an error"};
     return {};
+  }
+
+  // A system that has worked with this chain is having an outage, which the canary must outlast.
+  // One that never did is more likely set up wrongly.
+  void count_error(const Segment& segment) {
+    const bool is_error = segment.link.result == "error";
+    has_worked_ = has_worked_ || !segment.link.bundle.empty();
+    const bool is_outage = is_error && has_worked_ && segment.records.why_not_started();
+    backoff_ = is_outage ? std::clamp(backoff_ * 2, seconds(1), kLongestBackoff) : Duration{};
+    if (!is_outage) errors_in_a_row_ = is_error ? errors_in_a_row_ + 1 : 0;
   }
 
   void take_verdict(Segment& segment, const SegmentVerdict& verdict) {
@@ -276,6 +288,8 @@ class Canary {
   SegmentLink latest_;
   std::uint64_t passed_ = 0;
   int errors_in_a_row_ = 0;
+  Duration backoff_;
+  bool has_worked_ = false;  // a segment of the chain was judged
   bool stopping_ = false, failed_ = false, doubtful_ = false;
 };
 

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "chaos/record/event_lines.h"
+#include "chaos/record/interruption.h"
 #include "chaos/record/tolerant_reader.h"
 #include "common/json/json.h"
 #include "common/runtime/folder_lock.h"
@@ -12,12 +13,15 @@ namespace roulette::chaos::evidence::canary {
 namespace {
 
 constexpr std::size_t kMaxVerdictBytes = 64 << 20;
+constexpr std::size_t kMaxStartLogBytes = 16 << 20;
 
 SegmentVerdict summary_of(const json& verdict, const json& journal) {
   SegmentVerdict out;
   out.verdict = verdict.at("verdict");
   if (!verdict.at("reasons").empty()) out.reason = verdict.at("reasons").at(0);
-  if (journal.at("interrupted").get<bool>())
+  // A workload that gives up says something about the service, and nobody has asked for a stop.
+  const auto stopper = record::stopper_named(journal.value("stopped_by", ""));
+  if (journal.at("interrupted").get<bool>() && stopper != record::Stopper::Workload)
     out.interruption = journal.at("interruption").get<std::string>();
   out.completed = verdict.at("load").at("settled");
   out.faults = verdict.at("faults").at("proven");
@@ -64,10 +68,25 @@ std::uint64_t SegmentRecords::last_request_s() const {
   return static_cast<std::uint64_t>(facts.st_mtime);
 }
 
+std::optional<std::string> SegmentRecords::why_not_started() const {
+  if (run().empty()) return std::nullopt;
+  record::GrowingFile log(run() / "work/tool-0.events.ndjson");
+  record::LineParser parser;
+  std::optional<std::string> why;
+  const auto read = log.read_more(kMaxStartLogBytes, [&](std::string_view text) {
+    record::FieldReader line = parser.parse(text);
+    if (line.read<record::EventPrefix>().event == record::NotStartedEvent::kEvent)
+      why = std::string(line.read<record::NotStartedEvent>().why);
+  });
+  return read ? why : std::nullopt;
+}
+
 Result<SegmentVerdict> SegmentRecords::verdict() const {
   if (run().empty()) return Error{ErrorKind::Preflight, "the run was refused or did not start"};
   if (std::error_code unused; !fs::exists(run() / "verdict.json", unused))
-    return Error{ErrorKind::Preflight, "the run ended without a verdict; see the canary's output"};
+    return Error{
+        ErrorKind::Preflight,
+        why_not_started().value_or("the run ended without a verdict; see the canary's output")};
   const auto verdict = read_text(run() / "verdict.json", kMaxVerdictBytes);
   if (!verdict) return verdict.error();
   const auto journal = read_text(run() / "journal.json", kMaxVerdictBytes);

@@ -34,6 +34,9 @@ class SegmentRecords {
   void read_alarms(const record::Raise& raise);
   // When the run last wrote to its client history, in Unix seconds; 0 if it has none.
   [[nodiscard]] std::uint64_t last_request_s() const;
+  // Why the system did not start, or failed the first request. Nothing if the run was refused, got
+  // further or crashed.
+  [[nodiscard]] std::optional<std::string> why_not_started() const;
   [[nodiscard]] Result<SegmentVerdict> verdict() const;
 
  private:
