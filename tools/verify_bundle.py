@@ -296,6 +296,14 @@ class StatedCoverage(TypedDict):
     limits: List[StatedFinding]
 
 
+class StatedClaim(TypedDict, total=False):
+    id: str
+    state: str
+    waived_by: str
+    checked: int
+    findings: List[StatedFinding]
+
+
 class Results(TypedDict):
     """What the operator's statement says of any kind of bundle."""
     verdict: str
@@ -310,6 +318,7 @@ class Verdict(Results, total=False):
     schedule_hash: str
     reasons: List[str]
     findings: List[StatedFinding]
+    claims: List[StatedClaim]
     violation_counts: Dict[str, int]
     coverage: StatedCoverage
     faults: StatedFaults
@@ -327,6 +336,7 @@ RECORDED_UNDER = {2: 1, 3: 2, 4: 4}  # version of journal.json -> the oldest rul
 VIEWS_NUMBER = 6  # those are the names of this number and of all before it
 SINCE_RULES_2 = {"rules", "wording", "findings", "violation_counts", "coverage", "outages",
                  "unanswered"}
+SINCE_CLAIM_RULES = {"claims"}
 EXPLORATION = "explore.json"
 CEREMONIES = "ceremonies.json"
 
@@ -359,6 +369,9 @@ class Report:
         self.allowed = ""  # by whose rules
         # Of an own system's `faults`, by index: each fault is proven.
         self.proven_rules: Set[int] = set()
+        # The states of claims other than invariants, as a workload's module derived them.
+        self.claims: Dict[str, str] = {}
+        self.waived: List[str] = []  # the verdict's claims, with their keys
         self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
         self.segments: List[str] = []  # the lines to print for a canary's folder
         self.unverified: List[str] = []  # its bundles that could not be verified, and why
@@ -4152,7 +4165,9 @@ def check_rules(archive: Archive, report: Report, verdict: Verdict, least: int) 
     if rules < recorded_under(archive):
         report.find("verdict.json names rules %d, but its records were written for rules %d or "
                     "later" % (rules, recorded_under(archive)))
-    if SINCE_RULES_2 & set(verdict) != (set() if rules == FIRST_RULES else SINCE_RULES_2):
+    due = (SINCE_RULES_2 if rules > FIRST_RULES else set()) | \
+        (SINCE_CLAIM_RULES if rules >= CLAIM_RULES else set())
+    if (SINCE_RULES_2 | SINCE_CLAIM_RULES) & set(verdict) != due:
         return report.find("verdict.json: its keys do not match rules %d" % rules)
     wording = verdict.get("wording", 1)
     if type(wording) is not int or wording < OLDEST_WORDING[rules]:
@@ -4189,6 +4204,60 @@ def admits_change(verdict: Verdict, rules: int, record: str) -> bool:
     if rules == FIRST_RULES:  # which had sentences only, and those releases no longer change
         return any(reason.startswith(record + " ") for reason in verdict["reasons"])
     return any(one["arguments"].get("file") == record for one in verdict["findings"])
+
+
+# ---- verifier/claims.py --------------------------------------------------------------------------
+# From rules 4 on: the claims of a verdict, and the result that follows from them alone.
+# Every verdict has these, besides one for each invariant.
+RUN_CLAIMS = ("operations-explained", "run-completed", "schedule-followed", "faults-proven",
+              "floors-reached", "expectations-met", "records-complete", "records-unchanged")
+STATES_OF_STATUS = {"fail": ["violated"], "inconclusive": ["open"], "pass": ["shown"],
+                    "not-exercised": ["waived", "open"]}
+
+
+def state_of(claim: StatedClaim) -> str:
+    kinds = {one["kind"] for one in claim["findings"]}
+    if "violation" in kinds:
+        return "violated"
+    if "doubt" in kinds:
+        return "open"
+    if "waiver" in kinds:
+        return "waived" if claim.get("waived_by") else "open"
+    return "shown" if claim["checked"] > 0 else "open"
+
+
+def claim_defects(report: Report, verdict: Verdict, states: Dict[str, str]) -> Iterator[str]:
+    if len(states) != len(verdict["claims"]):
+        yield "a claim is listed twice"
+    for claim in verdict["claims"]:
+        if claim["state"] != state_of(claim):
+            yield "the claim %s is %s, but its findings give %s" % (claim["id"], claim["state"],
+                                                                    state_of(claim))
+    for name in RUN_CLAIMS:
+        if states.get(name) in (None, "waived"):
+            yield "the claim %s is missing or waived" % name
+    # The workload's module has compared these statuses with the records.
+    for invariant in verdict["invariants"]:
+        if states.get(invariant["id"]) not in STATES_OF_STATUS[invariant["status"]]:
+            yield "the claim %s does not match its status %s" % (invariant["id"],
+                                                                 invariant["status"])
+    for name, state in sorted(report.claims.items()):
+        if states.get(name) != state:
+            yield "the claim %s is %s, but the records give %s" % (
+                name, states.get(name, "missing"), state)
+
+
+def check_claims(report: Report, verdict: Verdict) -> None:
+    states = {claim["id"]: claim["state"] for claim in verdict["claims"]}
+    for defect in claim_defects(report, verdict, states):
+        report.find("verdict.json: " + defect)
+    found = set(states.values())
+    due = "fail" if "violated" in found else "inconclusive" if "open" in found else "pass"
+    if verdict["verdict"] != due:
+        report.find("verdict.json: %s, though its claims give %s" % (verdict["verdict"], due))
+    report.count("claims", len(states))
+    report.waived = ["%s (by `%s`)" % (claim["id"], claim.get("waived_by"))
+                     for claim in verdict["claims"] if claim["state"] == "waived"]
 
 
 # ---- verifier/own_system.py ----------------------------------------------------------------------
@@ -4230,6 +4299,16 @@ class OwnSystem(Run):
         self.phases, self.pauses = {}, []  # when each began; when the machine did not run
         self.end, self.last_fault, self.last_return = 0, -1, 0
         self.overdue, self.not_back = [], []  # parts
+        self.claims: Dict[str, str] = {}  # see Report.claims
+        self.unread_broadcasts = 0
+
+    def claim(self, name: str, state: str) -> None:
+        """The state that verdict.json must give a claim. Rules before 4 have none."""
+        if self.rules < CLAIM_RULES:
+            return
+        self.claims[name] = state
+        if state == "open":
+            self.doubts.append("the claim %s is open" % name)
 
     def load_all(self, *of_workload: Tuple[str, Callable[[], None]]) -> None:
         self.load(*of_workload, ("faults", self.load_faults), ("events", self.load_events),
@@ -4276,6 +4355,7 @@ class OwnSystem(Run):
                 self.messages.append((record["tap"], record["answer"],
                                       text(record, "method").split(","), integer(record, "t_us")))
             self.broadcasts += record.get("transactions") or []
+            self.unread_broadcasts += record.get("transactions_omitted") is True
             if record["fate"] == "lost":
                 self.losses.add((record["tap"], integer(record, "t_us")))
 
@@ -4541,6 +4621,10 @@ def check_counts(system: OwnSystem, report: Report, verdict: Verdict, operations
 def check_result(system: OwnSystem, report: Report, verdict: Verdict,
                  violations: List[str]) -> None:
     """A failure needs a violation, and a pass needs records without a doubt."""
+    report.claims.update(system.claims)
+    violations = violations + ["the claim %s is violated" % name
+                               for name, state in sorted(system.claims.items())
+                               if state == "violated"]
     if (verdict["verdict"] == "fail") != bool(violations):
         report.find("verdict.json says %s; violations found here: %d" %
                     (verdict["verdict"], len(violations)))
@@ -4677,7 +4761,9 @@ class System(OwnSystem):
             try:
                 self.take_signatures(parse_transaction(raw))
             except MISREAD:
-                continue  # not a transaction; the verdict lists it as a limit
+                self.unread_broadcasts += 1
+        if self.unread_broadcasts:
+            self.claim("broadcasts-read", "open")
         first: Table[int, int] = Table()
         self.found |= {("transaction-nonce-reused", "%064x" % r) for r, s, _ in self.signatures
                        if first.setdefault(r, s) != s}
@@ -4765,6 +4851,11 @@ class System(OwnSystem):
                 self.doubts.append("the run watched for less than paid_within_s")
         for fault in fired:
             self.weigh_return(fault)
+        if not self.terms["status"]:
+            self.claim("open-orders-observed", "waived")
+        if self.recorded_under == FIRST_RULES and any(
+                fault.get("hit") and not takes_nothing_down(fault) for fault in fired):
+            self.claim("sender-known", "open" if len(self.parts) > 1 else "waived")
 
     @remembered
     def next_acceptance(self) -> Callable[[float], float]:
@@ -4898,8 +4989,10 @@ def stated_violations(verdict: Verdict, rules: int) -> Set[Tuple[str, Any]]:
 
 def result_of(system: System) -> Tuple[str, List[str]]:
     """(result, why) by the rules that this file checks."""
-    if system.found:
-        return "fail", ["%s: %s" % one for one in sorted(system.found)]
+    violated = ["%s: %s" % one for one in sorted(system.found)] + \
+        sorted(name for name, state in system.claims.items() if state == "violated")
+    if violated:
+        return "fail", violated
     return "inconclusive" if system.doubts else "pass", list(system.doubts[:MOST_LISTED])
 
 
@@ -6429,6 +6522,8 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
         check_run(archive, report, verdict)
         if report.rules > FIRST_RULES:
             check_findings(report, verdict)
+        if report.rules >= CLAIM_RULES:
+            check_claims(report, verdict)
     except LaterRules:
         if not report.findings:
             raise
@@ -7167,6 +7262,8 @@ def say_verdict(report: Report, verdict: Union[Verdict, Explored], signed: str) 
     if report.rules < CURRENT_RULES or report.older_wording:
         print("written by an earlier release: its wording and its views are covered by the "
               "signature only")
+    for claim in report.waived:
+        print("waived: " + claim)
     print("allowed by: " + report.allowed)
     print(signed)
     print("verdict stated: %s; %s rules violated: %d" %

@@ -3,8 +3,9 @@
 // The judge calls `read` of every checker, in order, then proves the faults, then calls `check`.
 // `read` gets records one line at a time (record_reader.h), and a list is made anew for each run,
 // so a checker may keep as little state as it needs.
-// Invariant: a checker can add reasons against a pass, and never remove one. The schedule, fault
-// proofs, floors and completeness of records are checked for every list (judge.cpp).
+// Invariant: a checker can add to the claims of a verdict (claim.h), and never take from them. The
+// schedule, fault proofs, floors and completeness of records are checked for every list
+// (judge.cpp).
 #pragma once
 
 #include <cstdint>
@@ -19,9 +20,7 @@
 
 namespace roulette::chaos::judge {
 
-inline constexpr std::size_t kMaxViolationsKept = 20;  // the rest is counted
-
-// Collects what one checker finds and turns it into a result.
+// Collects what is found about one invariant. The judge makes a claim of its result.
 class Findings {
  public:
   Findings(const RunRecords& records, std::string id) : records_(records) {
@@ -32,7 +31,8 @@ class Findings {
   bool need(std::uint16_t source);
   // Something this invariant rests on could not be established.
   void inconclusive(const Finding& why);
-  void not_exercised(const Finding& why);
+  // Its claim is waived by `key` of the file. It is open without a key, or if it is required.
+  void not_exercised(const Finding& why, std::string key = {});
   void checked(std::uint64_t more = 1) { result_.checked += more; }
   void violation(const At& at, Finding what);
   void violation(Finding what);
@@ -49,9 +49,9 @@ class Findings {
   std::optional<Finding> not_exercised_;
 };
 
-// A verdict lists its reasons in this order.
+// The claims that every verdict has. It lists its reasons in this order.
 enum class Topic : std::uint8_t {
-  Invariants,
+  Invariants,  // the operations: what leaves the workload's invariants in doubt
   Ending,
   Schedule,
   Faults,
@@ -61,7 +61,9 @@ enum class Topic : std::uint8_t {
   Folder,   // of a folder that is judged by its journal.json
 };
 
-// A verdict in the making. Its faults are already counted; checkers add invariants and figures.
+[[nodiscard]] const char* claim_of(Topic topic);  // its id
+
+// A verdict in the making. Its faults are already counted; checkers add claims and figures.
 struct Assessment {
   const std::string& run_dir;
   const RunFacts& facts;
@@ -70,7 +72,15 @@ struct Assessment {
   std::string outcome = {};  // for the headline: "301 payments: none lost, none paid twice"
   std::optional<std::int64_t> watched_until_us = {};
   bool recovery_measured = false;  // by a checker; otherwise it is the time until a victim is ready
+  std::vector<Claim> stated = {};
 
+  // Statements with one id add up. Rules before `kClaimRules` ignore them, so stored verdicts stay
+  // as they are. An invariant takes only notes here: its Findings decide it.
+  void state(Claim claim);
+  // The same for a finding that those rules printed as a limit. Not for new findings.
+  void state_former_limit(Claim claim);
+
+  // These add to a topic's claim under all rules.
   void fail(Topic topic, Finding why) { reasons[topic].fail.push_back(std::move(why)); }
   void doubt(Topic topic, Finding why) { reasons[topic].inconclusive.push_back(std::move(why)); }
 };
@@ -108,6 +118,10 @@ struct CheckerList {
 [[nodiscard]] CheckerList checkers_for(const experiment::Experiment& experiment);
 [[nodiscard]] Result<JudgedRun> judge(const std::string& run_dir, CheckerList list,
                                       const RunFacts& facts);
+// Why an invariant that is undecided leaves its claim open.
+[[nodiscard]] Finding doubt_about(const InvariantResult& result);
+// After all checkers: sets the verdict's claims, its result and its reasons.
+void conclude(const CheckerList& list, Assessment& assessed);
 // The recorded faults are those that file and seed draw: each once, as drawn, and no others.
 void check_schedule(const RunRecords& records, Assessment& out);
 

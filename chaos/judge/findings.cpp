@@ -22,8 +22,9 @@ void Findings::inconclusive(const Finding& why) {
   if (std::find(why_.begin(), why_.end(), why) == why_.end()) why_.push_back(why);
 }
 
-void Findings::not_exercised(const Finding& why) {
+void Findings::not_exercised(const Finding& why, std::string key) {
   not_exercised_ = why;
+  result_.waived_by = std::move(key);
 }
 
 void Findings::violation(const At& at, Finding what) {

@@ -26,6 +26,13 @@ bool was_read(const RunRecords& records, const std::string& file) {
   return std::ranges::count(records.sources, file, &Source::file) > 0;
 }
 
+// A fault that was scheduled and is not proven is a doubt, and nothing waives that.
+void waive_faults(const RunRecords& records, Assessment& out) {
+  if (records.rules >= kClaimRules && !records.faults.empty()) return;
+  const char* key = records.experiment.faults.empty() ? "faults" : "workload.duration_s";
+  out.state_former_limit(Claim::waived("fault-tested", key, Finding("no-fault-tested")));
+}
+
 void prove_faults(const CheckerList& list, Assessment& out) {
   Verdict& verdict = out.verdict;
   const Source& source = list.records->source(list.records->faults_file);
@@ -50,11 +57,12 @@ void prove_faults(const CheckerList& list, Assessment& out) {
     }
   }
   verdict.coverage.points_tested = verdict.faults_by_point;
-  if (verdict.faults_proven == 0) verdict.coverage.limits.emplace_back("no-fault-tested");
+  if (verdict.faults_proven == 0) waive_faults(*list.records, out);
   if (waived.empty()) return;
   std::vector<std::string> ids;
   for (const std::uint64_t id : waived) ids.push_back(std::to_string(id));
-  verdict.coverage.limits.push_back(Finding("faults-not-injected", {{"faults", ids}}));
+  out.state_former_limit(Claim::waived("optional-faults-injected", "sequence.optional",
+                                       Finding("faults-not-injected", {{"faults", ids}})));
   if (verdict.faults_proven == 0) out.doubt(Topic::Floors, {"no-fault-tested"});
 }
 
@@ -97,31 +105,6 @@ void check_nothing_unread(const RunRecords& records, Assessment& out) {
   }
 }
 
-// Any violation fails the run, required or not; what is required must pass besides.
-void weigh_invariants(const CheckerList& list, Assessment& out) {
-  for (InvariantResult& result : out.verdict.invariants) {
-    // Not even a checker's own slip may claim a pass over nothing.
-    if (result.status == InvariantStatus::Pass && result.checked == 0)
-      result.status = InvariantStatus::Inconclusive;
-    if (result.status == InvariantStatus::Fail) {
-      const std::size_t listed = list.format.every_violation ? result.findings.size() : 1;
-      for (std::size_t i = 0; i < listed; ++i) out.fail(Topic::Invariants, result.findings.at(i));
-    } else if (result.status != InvariantStatus::Pass &&
-               std::ranges::count(list.required, result.id) > 0) {
-      Finding open = result.status == InvariantStatus::NotExercised
-                         ? Finding("required-not-exercised")
-                         : Finding("required-inconclusive");
-      open.invariant = result.id;
-      open.causes = result.notes;
-      out.doubt(Topic::Invariants, std::move(open));
-    }
-  }
-  for (const std::string& id : list.required) {
-    if (std::ranges::count(out.verdict.invariants, id, &InvariantResult::id) == 0)
-      out.doubt(Topic::Invariants, {"required-unknown", {{"id", id}}});
-  }
-}
-
 void check_floors(const CheckerList& list, Assessment& out) {
   Verdict& verdict = out.verdict;
   const auto at_least = [&](const char* code, const std::string& what, std::uint64_t count,
@@ -136,25 +119,6 @@ void check_floors(const CheckerList& list, Assessment& out) {
            floor.settled);
   at_least("floor-faults", "proven faults", verdict.faults_proven, floor.kills);
   at_least("floor-points", "points with a fault", verdict.faults_by_point.size(), floor.points);
-}
-
-// A doubt is left out only where another reason already rules out a pass.
-Reasons listed_reasons(const ReasonFormat& format, const Assessment& assessed) {
-  Reasons out;
-  for (const auto& [topic, reasons] : assessed.reasons) {
-    out.fail.insert(out.fail.end(), reasons.fail.begin(), reasons.fail.end());
-    const bool doubted = !out.inconclusive.empty();
-    const bool failed = !out.fail.empty() && !format.every_violation;
-    if (topic == Topic::Faults && format.own_fault_doubts && doubted) continue;
-    if (topic == Topic::Records && (doubted || failed)) continue;
-    out.inconclusive.insert(out.inconclusive.end(), reasons.inconclusive.begin(),
-                            reasons.inconclusive.end());
-  }
-  const bool none_held = std::ranges::count(assessed.verdict.invariants, InvariantStatus::Pass,
-                                            &InvariantResult::status) == 0;
-  if (none_held && out.fail.empty() && out.inconclusive.empty())
-    out.inconclusive.emplace_back("nothing-checked");
-  return out;
 }
 
 // "2 kills, 1 lost message", "12 kills and 3 other faults". A fault counts with its proof only.
@@ -196,12 +160,11 @@ Verdict assess(const std::string& run_dir, const CheckerList& list, const RunFac
   for (const Checker& checker : list.checkers) {
     if (checker.check) checker.check(out);
   }
-  weigh_invariants(list, out);
   check_floors(list, out);
   check_nothing_unread(records, out);
   measure_faults(records, out);
   verdict.headline = proven_faults(list) + ", " + out.outcome;
-  conclude(verdict, listed_reasons(list.format, out));
+  conclude(list, out);
   return verdict;
 }
 

@@ -47,7 +47,7 @@ std::optional<Finding> terms_defect(const std::string& run_dir, const experiment
 }
 
 // Kubernetes lets a pod shut down before it is evicted or deleted, which shows nothing of a crash.
-void note_graceful_stops(const RunRecords& records, Verdict& verdict) {
+void note_graceful_stops(const RunRecords& records, Assessment& out) {
   std::set<std::string> stopped;
   for (const FaultRecord& fault : records.faults) {
     const fault::FaultKind* kind = fault::find_fault(fault.signal);
@@ -57,30 +57,33 @@ void note_graceful_stops(const RunRecords& records, Verdict& verdict) {
     if (fault.counts() && has_effect(fault, fault::FaultEffect::Kills)) stopped.erase(fault.victim);
   }
   if (stopped.empty()) return;
-  verdict.coverage.limits.push_back(
-      {"crash-not-tested", {{"parts", std::vector<std::string>(stopped.begin(), stopped.end())}}});
+  const std::vector<std::string> parts(stopped.begin(), stopped.end());
+  out.state_former_limit(
+      Claim::waived("crash-tested", "faults", Finding("crash-not-tested", {{"parts", parts}})));
 }
 
-void note_spared_connections(const RunRecords& records, Verdict& verdict) {
+void note_spared_connections(const RunRecords& records, Assessment& out) {
   std::set<std::string> spared;
   for (const FaultRecord& fault : records.faults) {
     for (const std::string& address : fault.seen.list("not_affected")) spared.insert(address);
   }
   if (spared.empty()) return;
   const std::vector<std::string> addresses(spared.begin(), spared.end());
-  verdict.coverage.limits.push_back({"connections-not-affected", {{"addresses", addresses}}});
+  out.state_former_limit(
+      Claim::waived("all-connections-affected", "system.parts",
+                    Finding("connections-not-affected", {{"addresses", addresses}})));
 }
 
 // Whether it is the run that its file asks for, and came to its end.
 void check_run(const RunRecords& records, const std::vector<std::string>& environment_keys,
                Assessment& out) {
   if (const auto defect = terms_defect(out.run_dir, *records.experiment.system, environment_keys))
-    out.doubt(Topic::Invariants, *defect);
+    out.doubt(records.rules < kClaimRules ? Topic::Invariants : Topic::Folder, *defect);
   for (const std::string& exit : out.facts.unasked_exits)
     out.doubt(Topic::Ending, {"unasked-exit", {{"exit", exit}}});
   if (!phases_of(records.log()).settle) out.doubt(Topic::Ending, {"run-not-ended"});
-  note_graceful_stops(records, out.verdict);
-  note_spared_connections(records, out.verdict);
+  note_graceful_stops(records, out);
+  note_spared_connections(records, out);
   if (out.facts.schedule_hash.empty()) out.doubt(Topic::Ending, {"schedule-not-recorded"});
 }
 
@@ -275,15 +278,12 @@ void check_returns(const RunRecords& records, std::int64_t end_us,
     }
   }
   for (const Finding& doubt : return_doubts(records, first_success)) findings.inconclusive(doubt);
-  if (absences.empty()) findings.not_exercised({"no-part-restarted"});
+  if (absences.empty()) findings.not_exercised({"no-part-restarted"}, "faults");
 }
 
 void doubt_if_inconclusive(const InvariantResult& result, Assessment& out) {
-  if (result.status != InvariantStatus::Inconclusive) return;
-  Finding open("required-inconclusive");
-  open.invariant = result.id;
-  open.causes = result.notes;
-  out.doubt(Topic::Invariants, std::move(open));
+  if (out.facts.rules < kClaimRules && result.status == InvariantStatus::Inconclusive)
+    out.doubt(Topic::Invariants, doubt_about(result));
 }
 
 // A lost message is also recorded as held.

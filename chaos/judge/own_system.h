@@ -59,7 +59,7 @@ void check_returns(const RunRecords& records, std::int64_t end_us,
                    const FirstSuccess& first_success,
                    const std::function<void(const Absence&, const Finding&)>& on_late,
                    Findings& findings);
-// An invariant that need not be exercised still prevents a pass if it is inconclusive.
+// For rules before `kClaimRules`, under which only a required invariant was a doubt by itself.
 void doubt_if_inconclusive(const InvariantResult& result, Assessment& out);
 
 [[nodiscard]] std::map<std::string, std::uint64_t> observed_points(const RunRecords& records);

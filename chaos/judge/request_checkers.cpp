@@ -161,8 +161,8 @@ void measure_load(const RequestRecords& records, const KeyedOperations& operatio
   verdict.withdrawal_undisturbed = quantiles_of(samples.undisturbed);
   verdict.withdrawal_disturbed = quantiles_of(samples.disturbed);
   if (records.skipped_turns > 0)
-    verdict.coverage.limits.push_back(
-        Finding("turns-not-sent", {{"turns", records.skipped_turns}}));
+    out.state_former_limit(Claim::noted(
+        claim_of(Topic::Ending), Finding("turns-not-sent", {{"turns", records.skipped_turns}})));
   if (verdict.load_requested == 0) return;
   verdict.availability =
       static_cast<double>(std::ranges::count_if(waits, is_prompt_success)) /

@@ -257,9 +257,11 @@ void require_signature(const std::string& run_dir, Verdict& verdict) {
   const std::string& signature = verdict.labels.signature_file;
   if (signature.empty() || verdict.labels.signature_optional) return;
   if (fs::exists(fs::path(run_dir) / signature)) return;
+  const Finding missing("identity-missing");
+  add_claim(verdict.claims, Claim::open(claim_of(Topic::Folder), missing));
   Reasons reasons = std::move(verdict.findings);
-  reasons.inconclusive.emplace_back("identity-missing");
-  conclude(verdict, std::move(reasons));
+  reasons.inconclusive.push_back(missing);
+  set_result(verdict, std::move(reasons));
   if (verdict.other && verdict.other->verdict == VerdictKind::Pass) verdict.other.reset();
 }
 

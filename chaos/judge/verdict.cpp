@@ -5,6 +5,7 @@
 #include <array>
 
 #include "chaos/judge/wording.h"
+#include "common/base/assert.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::judge {
@@ -45,17 +46,36 @@ bool is_worse(VerdictKind verdict, VerdictKind than) {
   return verdict != than && (verdict == VerdictKind::Fail || than == VerdictKind::Pass);
 }
 
-void conclude(Verdict& verdict, Reasons reasons) {
-  verdict.verdict = !reasons.fail.empty()           ? VerdictKind::Fail
-                    : !reasons.inconclusive.empty() ? VerdictKind::Inconclusive
-                                                    : VerdictKind::Pass;
+VerdictKind result_of(const std::vector<Claim>& claims) {
+  const auto any = [&](ClaimState state) {
+    return std::ranges::count(claims, state, &Claim::state) > 0;
+  };
+  if (any(ClaimState::Violated)) return VerdictKind::Fail;
+  return any(ClaimState::Open) || claims.empty() ? VerdictKind::Inconclusive : VerdictKind::Pass;
+}
+
+void set_result(Verdict& verdict, Reasons listed) {
+  verdict.verdict = result_of(verdict.claims);
+  ROULETTE_ASSERT((verdict.verdict == VerdictKind::Pass) ==
+                  (listed.fail.empty() && listed.inconclusive.empty()));
   verdict.reasons.clear();
-  for (const Finding& found : reasons.fail)
+  for (const Finding& found : listed.fail)
     verdict.reasons.push_back((found.invariant.empty() ? "" : found.invariant + ": ") +
                               text_of(found));
-  for (const Finding& doubt : reasons.inconclusive) verdict.reasons.push_back(text_of(doubt));
-  verdict.findings = std::move(reasons);
+  for (const Finding& doubt : listed.inconclusive) verdict.reasons.push_back(text_of(doubt));
+  verdict.findings = std::move(listed);
   verdict.summary = summary_of(verdict);
+}
+
+std::vector<ClaimLimit> limits_of(const Verdict& verdict) {
+  std::vector<ClaimLimit> out;
+  for (const Finding& limit : verdict.older_limits) out.push_back({limit});
+  if (verdict.rules < kClaimRules) return out;
+  for (const Claim& claim : verdict.claims) {
+    for (const Finding& waiver : claim.waivers) out.push_back({waiver, claim.id, claim.waived_by});
+    for (const Finding& note : claim.notes) out.push_back({note, claim.id});
+  }
+  return out;
 }
 
 std::vector<std::string> not_applicable(const Verdict& verdict) {

@@ -14,6 +14,7 @@
 
 #include "chaos/experiment/experiment.h"
 #include "chaos/experiment/schedule.h"
+#include "chaos/judge/claim.h"
 #include "chaos/judge/finding.h"
 #include "chaos/judge/rules.h"
 #include "chaos/judge/verdict_coverage.h"
@@ -37,9 +38,10 @@ struct InvariantResult {
   // What `violations` and `note` display (Findings in checker.h fills all of them).
   std::vector<Finding> findings = {}, notes = {};
   std::uint64_t violation_count = 0;  // also those beyond the cap
+  std::string waived_by = {};         // of NotExercised: the key of the file that allows that
 };
 
-// What speaks against a pass. A violation of an invariant is also in its InvariantResult.
+// The violations and doubts of a verdict's claims, as it lists them for people.
 struct Reasons {
   std::vector<Finding> fail;
   std::vector<Finding> inconclusive;
@@ -106,6 +108,7 @@ struct Objective {
 struct Verdict {
   VerdictKind verdict = VerdictKind::Inconclusive;
   RulesVersion rules = kCurrentRules;
+  std::vector<Claim> claims;  // in verdict.json from `kClaimRules` on
   Reasons findings;
   std::vector<std::string> reasons;  // the text of each of `findings`, the gravest first
   std::uint64_t seed = 0;
@@ -123,6 +126,7 @@ struct Verdict {
   std::map<std::string, double>
       steady_state;  // metric of the file's hypothesis -> what was measured
   Coverage coverage;
+  std::vector<Finding> older_limits;  // what rules before `kClaimRules` only printed
   std::vector<Outage> outages;
   // Where a workload measures them; otherwise empty, and not in verdict.json.
   std::map<std::string, SignalFigures> by_signal;
@@ -141,8 +145,18 @@ struct Verdict {
   std::vector<Objective> objectives;
   Labels labels;
 };
-// Sets `verdict`, `findings`, `reasons` and `summary`.
-void conclude(Verdict& verdict, Reasons reasons);
+// Fail if any claim is violated, else inconclusive if any is open or there is none.
+[[nodiscard]] VerdictKind result_of(const std::vector<Claim>& claims);
+// Sets `verdict` from the claims, and `findings`, `reasons` and `summary` from `listed`.
+void set_result(Verdict& verdict, Reasons listed);
+
+// An entry of `coverage.limits` in verdict.json: a waiver or a note of a claim.
+struct ClaimLimit {
+  Finding finding;
+  std::string claim = {};      // empty under older rules
+  std::string waived_by = {};  // empty for a note
+};
+[[nodiscard]] std::vector<ClaimLimit> limits_of(const Verdict& verdict);
 // Invariants that neither hold nor fail here, since nothing in the run could try them, and were not
 // required: one that was stands among the reasons instead.
 [[nodiscard]] std::vector<std::string> not_applicable(const Verdict& verdict);

@@ -8,9 +8,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
-
-#include "chaos/judge/finding.h"
 
 namespace roulette::chaos::judge {
 
@@ -28,7 +25,6 @@ struct Coverage {
   std::map<std::string, std::uint64_t> points_tested;    // name -> proven faults there
   std::optional<std::int64_t> watched_ms;                // after the last fault; nothing: no fault
   ChainConditions chain;
-  std::vector<Finding> limits;  // what the run could not show; none changes the result
 };
 
 // Of one fault.

@@ -76,10 +76,32 @@ Json json_of(const ChainConditions& chain) {
           {"hold_blocks_s", chain.hold_blocks_s}};
 }
 
-Json json_of(const Coverage& coverage) {
+Json json_of(const Claim& claim) {
+  Json out{{"id", claim.id}, {"state", claim_state_name(claim.state())}};
+  if (!claim.waived_by.empty()) out["waived_by"] = claim.waived_by;
+  out["checked"] = claim.checked;
+  if (claim.violation_count > 0) out["violation_count"] = claim.violation_count;
+  Json findings = Json::array();
+  const auto add = [&findings](const char* kind, const std::vector<Finding>& all) {
+    for (const Finding& one : all) findings.push_back(with_finding(Json{{"kind", kind}}, one));
+  };
+  add("violation", claim.violations);
+  add("doubt", claim.doubts);
+  add("waiver", claim.waivers);
+  add("note", claim.notes);
+  out["findings"] = std::move(findings);
+  return out;
+}
+
+Json coverage_json(const Verdict& verdict) {
+  const Coverage& coverage = verdict.coverage;
   Json limits = Json::array();
-  for (const Finding& limit : coverage.limits)
-    limits.push_back(with_finding(Json{{"text", text_of(limit)}}, limit));
+  for (const ClaimLimit& limit : limits_of(verdict)) {
+    Json head{{"text", text_of(limit.finding)}};
+    if (!limit.claim.empty()) head["claim"] = limit.claim;
+    if (!limit.waived_by.empty()) head["waived_by"] = limit.waived_by;
+    limits.push_back(with_finding(std::move(head), limit.finding));
+  }
   return {{"points_observed", coverage.points_observed},
           {"points_tested", coverage.points_tested},
           {"watched_after_last_fault_ms", json_of(coverage.watched_ms)},
@@ -96,7 +118,7 @@ void add_versioned_keys(const Verdict& v, Json& out) {
   for (const InvariantResult& result : v.invariants) {
     if (result.violation_count > 0) out["violation_counts"][result.id] = result.violation_count;
   }
-  out["coverage"] = json_of(v.coverage);
+  out["coverage"] = coverage_json(v);
   out["outages"] = Json::array();
   for (const Outage& outage : v.outages) {
     out["outages"].push_back({{"fault_id", outage.fault_id},
@@ -149,6 +171,10 @@ std::string verdict_json(const Verdict& v) {
   for (const auto& [role, mb] : v.memory_mb) out["memory_mb"][role] = mb;
   if (!v.steady_state.empty()) out["steady_state"] = v.steady_state;
   add_versioned_keys(v, out);
+  if (v.rules >= kClaimRules) {
+    out["claims"] = Json::array();
+    for (const Claim& claim : v.claims) out["claims"].push_back(json_of(claim));
+  }
   // Reasons quote what others wrote: bytes that are no UTF-8 must not cost the verdict.
   return json_document(out);
 }

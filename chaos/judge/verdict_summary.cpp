@@ -45,6 +45,11 @@ std::string chain_line(const ChainConditions& chain) {
          std::to_string(chain.hold_blocks_s) + ")";
 }
 
+std::string limit_label(const ClaimLimit& limit) {
+  if (!limit.waived_by.empty()) return "waived by `" + limit.waived_by + "`";
+  return limit.claim.empty() ? "limit" : limit.claim;
+}
+
 bool is_component(const Verdict& verdict, const std::string& name) {
   return std::ranges::count(verdict.labels.components, name, &Component::name) > 0;
 }
@@ -107,7 +112,8 @@ std::vector<std::string> coverage_lines(const Verdict& verdict) {
   if (coverage.watched_ms)
     out.push_back("watched for " + whole_tenths(*coverage.watched_ms) + " after the last fault");
   if (coverage.chain.used) out.push_back(chain_line(coverage.chain));
-  for (const Finding& limit : coverage.limits) out.push_back("limit: " + text_of(limit));
+  for (const ClaimLimit& limit : limits_of(verdict))
+    out.push_back(limit_label(limit) + ": " + text_of(limit.finding));
   return out;
 }
 

@@ -62,7 +62,7 @@ std::span<const Wording> own_system_wording() {
       {"part-not-described", "{file} does not identify the process of {part}"},
       {"tap-not-described", "{file} lacks the addresses of the tap {tap}"},
 
-      // ---- limits of a verdict
+      // ---- what was not tested
       {"faults-not-injected", "these optional faults were not injected: {faults}",
        "`why_not` in faults.ndjson has the reason for each."},
       {"connections-not-affected",

@@ -104,6 +104,7 @@ std::span<const Wording> run_wording() {
       // required invariants and coverage
       {"no-fault-tested", "no fault was proven, so the run says nothing about failures"},
       {"invariant-untested", "{id} was not exercised"},
+      {"claim-unchecked", "nothing was checked for {id}"},
       {"required-not-exercised", "{invariant} is required, but was not exercised[: {causes}]",
        "Add a fault or probe that exercises it. For the built-in cluster, you can also remove it "
        "from `require`."},

@@ -134,13 +134,14 @@ TEST_CASE("a cluster's verdict states its points, the time that it watched and i
   CHECK(coverage.watched_ms.value_or(0) > 0);
   CHECK(coverage.chain.block_interval_ms ==
         cluster::cluster_plan(run.experiment).block_interval_ms);
-  CHECK(coverage.limits.empty());
+  CHECK(limits_of(verdict).empty());
   CHECK(coverage_lines(verdict).size() == 3);
   Run with_quorum;
   with_quorum.keep_quorum();
-  const std::vector<Finding> limits = with_quorum.judged().coverage.limits;
+  const std::vector<ClaimLimit> limits = limits_of(with_quorum.judged());
   REQUIRE(limits.size() == 1);
-  CHECK(limits[0].text_argument("id") == "safe-refusal");
+  CHECK(limits[0].finding.text_argument("id") == "safe-refusal");
+  CHECK(limits[0].waived_by == "require");
 }
 
 TEST_CASE("a request that was never answered counts in the latency figures until the run ended") {

@@ -1,10 +1,12 @@
 // The judge around a list of checkers that knows nothing of payments.
 #include <catch2/catch.hpp>
 #include <filesystem>
+#include <functional>
 
 #include "chaos/judge/checker.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/record_reader.h"
+#include "common/json/json.h"
 #include "tests/unit/check_run.h"
 
 namespace roulette::chaos::judge::test {
@@ -49,7 +51,82 @@ Verdict judged_by(CheckerList list, Run& run) {
   return judged->verdict;
 }
 
+Verdict judged_with(const std::function<void(Assessment&)>& check,
+                    RulesVersion rules = kClaimRules) {
+  Run run;
+  run.facts.rules = rules;
+  CheckerList list = bare_list(run);
+  list.checkers.push_back({.check = check});
+  return judged_by(std::move(list), run);
+}
+
+Finding any_finding() {
+  return {"no-proof"};
+}
+
 }  // namespace
+
+TEST_CASE("the gravest statement about a claim decides its state and the result") {
+  const Claim violated = Claim::violated("coins", any_finding());
+  const Claim open = Claim::open("coins", any_finding());
+  const Claim waived = Claim::waived("coins", "wallet", any_finding());
+  const Claim held = Claim::shown("coins", 3);
+  const auto gives = [](const std::vector<Claim>& stated, ClaimState state, VerdictKind result) {
+    const Verdict verdict = judged_with([&](Assessment& out) {
+      for (const Claim& one : stated) out.state(one);
+    });
+    const Claim* claim = find_claim(verdict.claims, "coins");
+    REQUIRE(claim != nullptr);
+    CHECK(claim->state() == state);
+    CHECK(verdict.verdict == result);
+    CHECK(verdict.reasons.empty() == (result == VerdictKind::Pass));
+  };
+  gives({held}, ClaimState::Shown, VerdictKind::Pass);
+  gives({waived, held}, ClaimState::Waived, VerdictKind::Pass);
+  gives({open, waived, held}, ClaimState::Open, VerdictKind::Inconclusive);
+  gives({held, violated, open, waived}, ClaimState::Violated, VerdictKind::Fail);
+  gives({Claim::shown("coins", 0)}, ClaimState::Open, VerdictKind::Inconclusive);
+  gives({Claim::noted("coins", any_finding())}, ClaimState::Open, VerdictKind::Inconclusive);
+}
+
+TEST_CASE("a claim keeps its first violations and counts the rest") {
+  const Verdict verdict = judged_with([](Assessment& out) {
+    for (int i = 0; i < 50; ++i) out.state(Claim::violated("coins", any_finding()));
+  });
+  CHECK(verdict.findings.fail.size() == kMaxViolationsKept);
+  CHECK(verdict.claims.back().violation_count == 50);
+}
+
+TEST_CASE("older rules know no new claim, and print a former limit without weighing it") {
+  const Verdict verdict = judged_with(
+      [](Assessment& out) {
+        out.state(Claim::violated("coins", any_finding()));
+        out.state_former_limit(Claim::open("orders", any_finding()));
+      },
+      kNonceRules);
+  CHECK(verdict.verdict == VerdictKind::Pass);
+  CHECK(limits_of(verdict).size() == 1);
+  CHECK_FALSE(json::parse(verdict_json(verdict)).contains("claims"));
+}
+
+TEST_CASE("an invariant that is undecided prevents a pass unless a key of the file waives it") {
+  const auto result_if = [](const std::function<void(Findings&)>& find, RulesVersion rules) {
+    const auto check = [&](Assessment& out) {
+      BareRecords none;
+      Findings found(none, "not-required");
+      find(found);
+      out.verdict.invariants.push_back(found.result());
+    };
+    return judged_with(check, rules).verdict;
+  };
+  const auto doubted = [](Findings& found) { found.inconclusive(any_finding()); };
+  const auto untried = [](Findings& found) { found.not_exercised(any_finding()); };
+  const auto waived = [](Findings& found) { found.not_exercised(any_finding(), "faults"); };
+  CHECK(result_if(doubted, kClaimRules) == VerdictKind::Inconclusive);
+  CHECK(result_if(untried, kClaimRules) == VerdictKind::Inconclusive);
+  CHECK(result_if(waived, kClaimRules) == VerdictKind::Pass);
+  CHECK(result_if(doubted, kNonceRules) == VerdictKind::Pass);
+}
 
 TEST_CASE("a new list of checkers gets counts, coverage and a headline from the judge") {
   Run run;

@@ -34,7 +34,7 @@ void record_terms(const SystemRun& run) {
 
 }  // namespace
 
-TEST_CASE("a verdict on a system states points, watch time, holds, outage and its limits") {
+TEST_CASE("a verdict on a system states points, watch time, holds, outage and its waivers") {
   const chaos::judge::Verdict verdict = SystemRun().judged();
   const std::map<std::string, std::uint64_t> observed{
       {"node-rpc.sendrawtransaction.answer.before", 4}};
@@ -43,7 +43,9 @@ TEST_CASE("a verdict on a system states points, watch time, holds, outage and it
   CHECK(verdict.coverage.watched_ms == 52'955);
   CHECK(verdict.coverage.chain.holds == 1);
   CHECK(verdict.coverage.chain.held_ms == 11'908);
-  CHECK(codes_of(verdict.coverage.limits) == Codes{"retries-not-observed", "readiness-unproven"});
+  Codes waived;
+  for (const auto& limit : chaos::judge::limits_of(verdict)) waived.push_back(limit.claim);
+  CHECK(waived == Codes{"nonce-unique", "open-orders-observed", "readiness-proven"});
   REQUIRE(verdict.outages.size() == 1);
   CHECK(verdict.outages[0].returned_ms == 1'855);
   CHECK_FALSE(verdict.outages[0].return_proven);

@@ -7,6 +7,7 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/experiment/schedule.h"
+#include "chaos/judge/run_journal.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "common/json/json.h"
 #include "tests/unit/expected_finding.h"
@@ -54,6 +55,18 @@ TEST_CASE("a system whose payments were each made once over a kill passes") {
                                 ? chaos::judge::InvariantStatus::NotExercised
                                 : chaos::judge::InvariantStatus::Pass));
   }
+}
+
+TEST_CASE("a broadcast that cannot be read leaves a claim open, where older rules passed") {
+  SystemRun run;
+  const json unread =
+      GENERATE(json{{"transactions", json::array({"00"})}}, json{{"transactions_omitted", true}});
+  run.edit("state/taps.ndjson", {{"fate", "passed"}}, unread);
+  doubted(run.judged(), {"transactions-unread", {{"count", 1}}});
+  run.facts.rules = run.facts.recorded_under = chaos::judge::kNonceRules;
+  const chaos::judge::Verdict older = run.judged();
+  CHECK(older.verdict == VerdictKind::Pass);
+  CHECK(chaos::judge::test::has_finding(older.older_limits, {"transactions-unread"}));
 }
 
 TEST_CASE("the journal records who stopped a run as a code, whatever its sentence says") {

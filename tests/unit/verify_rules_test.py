@@ -32,7 +32,7 @@ def edit_verdict(forger, change):
 
 
 def as_first_rules(told):
-    for key in auditor.SINCE_RULES_2:
+    for key in auditor.SINCE_RULES_2 | auditor.SINCE_CLAIM_RULES:
         del told[key]
 
 
@@ -184,6 +184,29 @@ class Rules(Verifiers):
                        lambda told: told["coverage"]["points_tested"].update(everywhere=5),
                        lambda told: told.pop("coverage")):
             self.both(edit_verdict(self.made("twice.tar"), change).remade(), 1, "verdict.json")
+
+    def test_a_doctored_claim_is_not_authentic(self):
+        def changed(name, **members):
+            return lambda told: next(one for one in told["claims"] if one["id"] == name).update(
+                members)
+
+        def without(name):
+            return lambda told: told.update(claims=[one for one in told["claims"]
+                                                    if one["id"] != name])
+        shown = {"state": "shown", "checked": 1, "findings": []}
+        for bundle, change in (("twice.tar", changed("no-duplicate-payment", state="shown")),
+                               ("twice.tar", changed("no-duplicate-payment", **shown)),
+                               ("twice.tar", without("no-duplicate-payment")),
+                               ("system.tar", changed("open-orders-observed", **shown)),
+                               ("system.tar", changed("readiness-proven", waived_by="")),
+                               ("system.tar", without("faults-proven")),
+                               ("system.tar", lambda told: told.pop("claims"))):
+            self.both(edit_verdict(self.made(bundle), change).remade(), 1, "verdict.json")
+
+    def test_a_broadcast_that_cannot_be_read_is_open_for_both(self):
+        forger = self.released("system-pass").edit(
+            "state/taps.ndjson", lambda line: line.update(transactions=["00"]), answer=False)
+        self.both(forger.remade(views=1), 0, "rules 4: inconclusive")
 
     def test_other_sentences_are_no_forgery_and_no_full_check(self):
         forger = self.made("twice.tar")

@@ -85,6 +85,7 @@ class Judged(unittest.TestCase):
             file.seek(0)
             auditor.check_run(auditor.Archive(file, report), report, verdict)
         auditor.check_findings(report, verdict)
+        auditor.check_claims(report, verdict)
         return report.findings
 
     def judge(self, run, edit=None):

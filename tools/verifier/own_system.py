@@ -11,7 +11,7 @@ from .fault_proofs import (CHAIN_FAULTS, CLIENT_FAULTS, NEAR_US, NETWORK_FAULTS,
                            PROXY_STATUSES, chain_unproven, gone_at, keeps_running, network_unproven,
                            power_was_lost, ready_at, stays_down, takes_nothing_down)
 from .findings import Unreadable
-from .formats import FIRST_RULES, NONCE_RULES
+from .formats import CLAIM_RULES, FIRST_RULES, NONCE_RULES
 from .history import Request
 from .record_access import recorded_under
 from .record_fields import GETS, integer, text
@@ -55,6 +55,16 @@ class OwnSystem(Run):
         self.phases, self.pauses = {}, []  # when each began; when the machine did not run
         self.end, self.last_fault, self.last_return = 0, -1, 0
         self.overdue, self.not_back = [], []  # parts
+        self.claims: Dict[str, str] = {}  # see Report.claims
+        self.unread_broadcasts = 0
+
+    def claim(self, name: str, state: str) -> None:
+        """The state that verdict.json must give a claim. Rules before 4 have none."""
+        if self.rules < CLAIM_RULES:
+            return
+        self.claims[name] = state
+        if state == "open":
+            self.doubts.append("the claim %s is open" % name)
 
     def load_all(self, *of_workload: Tuple[str, Callable[[], None]]) -> None:
         self.load(*of_workload, ("faults", self.load_faults), ("events", self.load_events),
@@ -101,6 +111,7 @@ class OwnSystem(Run):
                 self.messages.append((record["tap"], record["answer"],
                                       text(record, "method").split(","), integer(record, "t_us")))
             self.broadcasts += record.get("transactions") or []
+            self.unread_broadcasts += record.get("transactions_omitted") is True
             if record["fate"] == "lost":
                 self.losses.add((record["tap"], integer(record, "t_us")))
 

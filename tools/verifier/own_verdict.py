@@ -48,6 +48,10 @@ def check_counts(system: OwnSystem, report: Report, verdict: Verdict, operations
 def check_result(system: OwnSystem, report: Report, verdict: Verdict,
                  violations: List[str]) -> None:
     """A failure needs a violation, and a pass needs records without a doubt."""
+    report.claims.update(system.claims)
+    violations = violations + ["the claim %s is violated" % name
+                               for name, state in sorted(system.claims.items())
+                               if state == "violated"]
     if (verdict["verdict"] == "fail") != bool(violations):
         report.find("verdict.json says %s; violations found here: %d" %
                     (verdict["verdict"], len(violations)))

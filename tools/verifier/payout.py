@@ -7,7 +7,7 @@ from typing import Any, Callable, Iterator, List, Optional, Set, Tuple, cast
 from .archive import Archive
 from .bitcoin import Block, Transaction, parse_transaction
 from .cluster_records import Key
-from .fault_proofs import ADDS_A_BLOCK, NEAR_US, gone_at, stays_down
+from .fault_proofs import ADDS_A_BLOCK, NEAR_US, gone_at, stays_down, takes_nothing_down
 from .findings import MISREAD, MOST_LISTED, Unreadable
 from .formats import CURRENT_RULES, FIRST_RULES, NONCE_RULES
 from .history import Operation, Request
@@ -103,7 +103,9 @@ class System(OwnSystem):
             try:
                 self.take_signatures(parse_transaction(raw))
             except MISREAD:
-                continue  # not a transaction; the verdict lists it as a limit
+                self.unread_broadcasts += 1
+        if self.unread_broadcasts:
+            self.claim("broadcasts-read", "open")
         first: Table[int, int] = Table()
         self.found |= {("transaction-nonce-reused", "%064x" % r) for r, s, _ in self.signatures
                        if first.setdefault(r, s) != s}
@@ -191,6 +193,11 @@ class System(OwnSystem):
                 self.doubts.append("the run watched for less than paid_within_s")
         for fault in fired:
             self.weigh_return(fault)
+        if not self.terms["status"]:
+            self.claim("open-orders-observed", "waived")
+        if self.recorded_under == FIRST_RULES and any(
+                fault.get("hit") and not takes_nothing_down(fault) for fault in fired):
+            self.claim("sender-known", "open" if len(self.parts) > 1 else "waived")
 
     @remembered
     def next_acceptance(self) -> Callable[[float], float]:
@@ -324,8 +331,10 @@ def stated_violations(verdict: Verdict, rules: int) -> Set[Tuple[str, Any]]:
 
 def result_of(system: System) -> Tuple[str, List[str]]:
     """(result, why) by the rules that this file checks."""
-    if system.found:
-        return "fail", ["%s: %s" % one for one in sorted(system.found)]
+    violated = ["%s: %s" % one for one in sorted(system.found)] + \
+        sorted(name for name, state in system.claims.items() if state == "violated")
+    if violated:
+        return "fail", violated
     return "inconclusive" if system.doubts else "pass", list(system.doubts[:MOST_LISTED])
 
 

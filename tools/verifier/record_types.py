@@ -115,6 +115,14 @@ class StatedCoverage(TypedDict):
     limits: List[StatedFinding]
 
 
+class StatedClaim(TypedDict, total=False):
+    id: str
+    state: str
+    waived_by: str
+    checked: int
+    findings: List[StatedFinding]
+
+
 class Results(TypedDict):
     """What the operator's statement says of any kind of bundle."""
     verdict: str
@@ -129,6 +137,7 @@ class Verdict(Results, total=False):
     schedule_hash: str
     reasons: List[str]
     findings: List[StatedFinding]
+    claims: List[StatedClaim]
     violation_counts: Dict[str, int]
     coverage: StatedCoverage
     faults: StatedFaults

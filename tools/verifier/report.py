@@ -31,6 +31,9 @@ class Report:
         self.allowed = ""  # by whose rules
         # Of an own system's `faults`, by index: each fault is proven.
         self.proven_rules: Set[int] = set()
+        # The states of claims other than invariants, as a workload's module derived them.
+        self.claims: Dict[str, str] = {}
+        self.waived: List[str] = []  # the verdict's claims, with their keys
         self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
         self.segments: List[str] = []  # the lines to print for a canary's folder
         self.unverified: List[str] = []  # its bundles that could not be verified, and why

@@ -2,8 +2,9 @@
 from typing import Optional, Tuple
 
 from .archive import Archive
+from .claims import check_claims
 from .findings import MISREAD, Unreadable
-from .formats import FIRST_RULES, VIEWS_NUMBER
+from .formats import CLAIM_RULES, FIRST_RULES, VIEWS_NUMBER
 from .governance import check_governance
 from .known_faults import check_faults_are_known
 from .manifest import (AUDIT, ENVELOPE, IDENTITY, MANIFEST, PUBLIC_KEY, TIME_STAMP, TOP_RECORDS,
@@ -32,6 +33,8 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
         check_run(archive, report, verdict)
         if report.rules > FIRST_RULES:
             check_findings(report, verdict)
+        if report.rules >= CLAIM_RULES:
+            check_claims(report, verdict)
     except LaterRules:
         if not report.findings:
             raise

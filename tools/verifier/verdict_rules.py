@@ -4,7 +4,8 @@ import json
 
 from .archive import Archive
 from .findings import MOST_LISTED
-from .formats import CURRENT_RULES, FIRST_RULES, OLDEST_WORDING, SINCE_RULES_2, VIEWS_NUMBER
+from .formats import (CLAIM_RULES, CURRENT_RULES, FIRST_RULES, OLDEST_WORDING, SINCE_CLAIM_RULES,
+                      SINCE_RULES_2, VIEWS_NUMBER)
 from .manifest import MANIFEST
 from .record_access import recorded_under
 from .record_types import Verdict
@@ -27,7 +28,9 @@ def check_rules(archive: Archive, report: Report, verdict: Verdict, least: int) 
     if rules < recorded_under(archive):
         report.find("verdict.json names rules %d, but its records were written for rules %d or "
                     "later" % (rules, recorded_under(archive)))
-    if SINCE_RULES_2 & set(verdict) != (set() if rules == FIRST_RULES else SINCE_RULES_2):
+    due = (SINCE_RULES_2 if rules > FIRST_RULES else set()) | \
+        (SINCE_CLAIM_RULES if rules >= CLAIM_RULES else set())
+    if (SINCE_RULES_2 | SINCE_CLAIM_RULES) & set(verdict) != due:
         return report.find("verdict.json: its keys do not match rules %d" % rules)
     wording = verdict.get("wording", 1)
     if type(wording) is not int or wording < OLDEST_WORDING[rules]:

@@ -57,9 +57,11 @@ void check_invariants(const History& history, judge::Assessment& out) {
     const auto i = (turn + static_cast<std::size_t>(slowest - checkers.begin())) % checkers.size();
     results[i] = checkers[i].result(history);
   });
-  for (const judge::InvariantResult& result : results) {
-    if (result.status == judge::InvariantStatus::NotExercised)
-      out.verdict.coverage.limits.push_back({"invariant-untested", {{"id", result.id}}});
+  for (judge::InvariantResult& result : results) {
+    if (result.status != judge::InvariantStatus::NotExercised) continue;
+    result.waived_by = "require";
+    if (history.rules < judge::kClaimRules)
+      out.verdict.older_limits.push_back({"invariant-untested", {{"id", result.id}}});
   }
 }
 

@@ -16,7 +16,7 @@ constexpr char kIntroduction[] = R"(# Findings
 This page is generated: `roulette explain --findings > docs/FINDINGS.md`.
 
 A **finding** is one thing that the judge found in a run's records: a violation, a reason why the
-run is `inconclusive`, or a limit of its coverage. `verdict.json` and `roulette explain RUN
+run is `inconclusive`, or what it did not test. `verdict.json` and `roulette explain RUN
 --json` give its code. Scripts should use the code, because the sentences can change between
 releases.
 

@@ -38,6 +38,11 @@ function resultElements(run, verdict, explained) {
   ];
 }
 
+// Verdicts of older rules have no claims.
+function limitLine({text, claim, waived_by}) {
+  return `${waived_by ? `Waived by ${waived_by}` : claim ?? "Limitation"}: ${text}`;
+}
+
 function coverageLines({points_tested, points_observed, chain, limits, ...coverage}) {
   const watched = coverage.watched_after_last_fault_ms;
   return [
@@ -47,7 +52,7 @@ function coverageLines({points_tested, points_observed, chain, limits, ...covera
     // A signing run has no chain.
     chain?.block_interval_ms > 0 && `One block every ${span(chain.block_interval_ms)}`,
     chain?.holds > 0 && `Mining paused ${plural(chain.holds, "time")}, for ${span(chain.held_ms)}`,
-    ...limits.map((limit) => `Limitation: ${limit.text}`)
+    ...limits.map(limitLine)
   ].filter(Boolean);
 }
 

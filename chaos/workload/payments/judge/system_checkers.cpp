@@ -46,9 +46,9 @@ judge::InvariantResult result_of(const SystemHistory& history, std::string_view 
   }
   if (!out.failed() && !judged.doubts.empty()) out.inconclusive(judged.doubts.front());
   if (checked == 0 && (id != "parts-return" || history.faults.empty()))
-    out.not_exercised({"no-fault-injected"});
+    out.not_exercised({"no-fault-injected"}, "faults");
   else if (checked == 0)
-    out.not_exercised({"no-part-restarted"});
+    out.not_exercised({"no-part-restarted"}, "faults");
   return out.result();
 }
 
@@ -106,7 +106,7 @@ void note_results(const SystemHistory& history, const Judgement& judged, judge::
 
 void check_nonces(const SystemHistory& history, judge::Assessment& out) {
   judge::Verdict& verdict = out.verdict;
-  const judge::InvariantResult result = transaction_nonces(history, verdict.coverage);
+  const judge::InvariantResult result = transaction_nonces(history, out);
   verdict.invariants.insert(verdict.invariants.end() - 1, result);  // before parts-return
   const std::uint64_t reused = result.violation_count;
   if (reused == 0) return;
@@ -141,7 +141,7 @@ void check_payments(SystemHistory& history, judge::Assessment& out) {
   if (why) out.doubt(judge::Topic::Invariants, *why);
   for (const judge::Finding& doubt : judged.doubts) out.doubt(judge::Topic::Invariants, doubt);
   judge::measure_payments(history, progress, verdict);
-  describe_coverage(history, verdict);
+  describe_coverage(history, out);
   verdict.stories = payment_timelines(history, judged);
   note_results(history, judged, verdict);
   out.outcome = outcome_text(history, judged);

@@ -59,7 +59,7 @@ std::int64_t outage_us(const judge::FaultRecord& fault, const Payments& payments
 }
 
 void describe_outages(const SystemHistory& history, const Payments& payments,
-                      judge::Verdict& verdict) {
+                      judge::Assessment& out) {
   const std::vector<judge::Interval> stalls = stalls_of(payments);
   const judge::FirstSuccess first_acceptance = first_acceptances(payments);
   std::set<std::string> unproven;
@@ -70,11 +70,13 @@ void describe_outages(const SystemHistory& history, const Payments& payments,
                          outage_us(fault, payments, stalls, first_acceptance) / 1000};
     if (fault.ready_us) outage.returned_ms = (*fault.ready_us - fault.sent_us) / 1000;
     if (fault.ready_us && !outage.return_proven) unproven.insert(fault.victim);
-    verdict.outages.push_back(std::move(outage));
+    out.verdict.outages.push_back(std::move(outage));
   }
   if (unproven.empty()) return;
   const std::vector<std::string> parts(unproven.begin(), unproven.end());
-  verdict.coverage.limits.push_back(judge::Finding("readiness-unproven", {{"parts", parts}}));
+  out.state_former_limit(
+      judge::Claim::waived("readiness-proven", "system.parts.*.ready",
+                           judge::Finding("readiness-unproven", {{"parts", parts}})));
 }
 
 // Older releases held no blocks, whatever the default of the file's reader is today.
@@ -129,12 +131,32 @@ void weigh_watch(const SystemHistory& history, const Payments& payments,
       "watch-too-short", {{"watched_ms", watched_us / 1000}, {"paid_within_ms", within_ms}}));
 }
 
+// With `hold_blocks_s` above 0, a hold that is missing is a doubt of weigh_holds().
+void claim_holds(const SystemHistory& history, judge::Assessment& out) {
+  if (out.verdict.faults_fired == 0 || !history.payments.chain.holds.empty()) return;
+  if (history.rules >= judge::kClaimRules && hold_blocks_s(history) > 0) return;
+  out.state_former_limit(judge::Claim::waived("blocks-held", "system.chain.hold_blocks_s",
+                                              judge::Finding("blocks-not-held")));
+}
+
+// The first releases did not record who sent a message. Among several parts it may be a replica.
+void claim_senders(const SystemHistory& history, judge::Assessment& out) {
+  const bool at_message = std::ranges::any_of(history.faults, [](const judge::FaultRecord& fault) {
+    return fault.fired && fault.has_hit && !judge::hits_message(fault);
+  });
+  if (!at_message || history.recorded_under != judge::kFirstRules) return;
+  const judge::Finding unknown("sender-not-recorded");
+  out.state_former_limit(history.experiment.system->parts.size() > 1
+                             ? judge::Claim::open("sender-known", unknown)
+                             : judge::Claim::waived("sender-known", "system.parts", unknown));
+}
+
 }  // namespace
 
-void describe_coverage(const SystemHistory& history, judge::Verdict& verdict) {
+void describe_coverage(const SystemHistory& history, judge::Assessment& out) {
   const Payments& payments = history.payments;
   const PayoutPlan& plan = history.plan();
-  judge::Coverage& coverage = verdict.coverage;
+  judge::Coverage& coverage = out.verdict.coverage;
   coverage.points_observed = judge::observed_points(history);
   const std::vector<MiningHold>& holds = payments.chain.holds;
   coverage.chain = {plan.chain.mine_every_ms,
@@ -143,14 +165,12 @@ void describe_coverage(const SystemHistory& history, judge::Verdict& verdict) {
                     held_between(holds, 0, payments.end_us) / 1000,
                     hold_blocks_s(history),
                     true};
-  const bool at_message = std::ranges::any_of(history.faults, [](const judge::FaultRecord& fault) {
-    return fault.fired && fault.has_hit && !judge::hits_message(fault);
-  });
-  if (!plan.payment.status) coverage.limits.emplace_back("retries-not-observed");
-  if (verdict.faults_fired > 0 && holds.empty()) coverage.limits.emplace_back("blocks-not-held");
-  if (at_message && history.recorded_under == judge::kFirstRules)
-    coverage.limits.emplace_back("sender-not-recorded");
-  describe_outages(history, payments, verdict);
+  if (!plan.payment.status)
+    out.state_former_limit(judge::Claim::waived("open-orders-observed", "system.payment.status",
+                                                judge::Finding("retries-not-observed")));
+  claim_holds(history, out);
+  claim_senders(history, out);
+  describe_outages(history, payments, out);
 }
 
 std::vector<judge::Finding> coverage_doubts(const SystemHistory& history) {

@@ -36,15 +36,15 @@ void take_faults(SystemHistory& history);
 // A payment is done when the service first said yes.
 [[nodiscard]] judge::PaymentProgress service_progress(const SystemHistory& history);
 
-// ---- system_coverage.cpp: it finds no violation, only doubts and limits ----
-void describe_coverage(const SystemHistory& history, judge::Verdict& verdict);
+// ---- system_coverage.cpp: it finds no violation, only doubts and waivers ----
+void describe_coverage(const SystemHistory& history, judge::Assessment& out);
 // A hold that is missing or was broken, a watch that was too short, a return that only an open port
 // shows, a point that did not occur. None under the first rules.
 [[nodiscard]] std::vector<judge::Finding> coverage_doubts(const SystemHistory& history);
 
 // ---- transaction_nonces.cpp: from `kNonceRules` on ----
 [[nodiscard]] judge::InvariantResult transaction_nonces(const SystemHistory& history,
-                                                        judge::Coverage& coverage);
+                                                        judge::Assessment& assessed);
 
 // ---- payment_timelines.cpp: one for each of the first findings, in their order ----
 [[nodiscard]] std::vector<judge::ViolationTimeline> payment_timelines(const SystemHistory& history,

@@ -158,7 +158,8 @@ class NonceCheck {
 
 }  // namespace
 
-judge::InvariantResult transaction_nonces(const SystemHistory& history, judge::Coverage& coverage) {
+judge::InvariantResult transaction_nonces(const SystemHistory& history,
+                                          judge::Assessment& assessed) {
   judge::Findings out(history, "nonce-unique");
   if (!history.payments.defects.empty()) {
     out.inconclusive(history.payments.defects.front());
@@ -183,11 +184,12 @@ judge::InvariantResult transaction_nonces(const SystemHistory& history, judge::C
     }
   }
   if (unread > 0)
-    coverage.limits.push_back(judge::Finding("transactions-unread", {{"count", unread}}));
+    assessed.state_former_limit(judge::Claim::open(
+        "broadcasts-read", judge::Finding("transactions-unread", {{"count", unread}})));
   if (nonces.schnorr() > 0)
-    out.not_exercised({"schnorr-nonces-not-observable"});
+    out.not_exercised({"schnorr-nonces-not-observable"}, "system.payment");
   else if (nonces.of_service() < 2)
-    out.not_exercised({"too-few-signatures"});
+    out.not_exercised({"too-few-signatures"}, "floor.settled");
   return out.result();
 }
 

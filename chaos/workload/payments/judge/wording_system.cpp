@@ -121,9 +121,10 @@ std::span<const judge::Wording> system_wording() {
        "member's "
        "nonce reuse is not observable"},
       {"transactions-unread",
-       "the nonces of {count#broadcast} at a tap were not compared: too large or malformed"},
+       "the nonces of {count#broadcast} at a tap were not compared: too large or malformed",
+       "Look up those requests in `state/taps.ndjson` and in the service's log."},
 
-      // ---- limits of a verdict
+      // ---- what was not tested
       {"retries-not-observed",
        "later retries were not observed: without `status` the run cannot tell whether the service "
        "still has open orders",

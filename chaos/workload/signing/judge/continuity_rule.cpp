@@ -112,7 +112,8 @@ bool ended_during_outage(const SigningHistory& history) {
 void check_signs_again(const SigningJudgement& judged, judge::Findings& findings) {
   const SigningHistory& history = judged.history;
   const std::int64_t lost_us = quorum_lost_us(judged);
-  if (lost_us != judge::kForever) judged.limit(judge::Finding("quorum-lost-for-good"));
+  if (lost_us != judge::kForever)
+    judged.waive("quorum-returns", "faults", judge::Finding("quorum-lost-for-good"));
   if (lost_us == judge::kForever && ended_during_outage(history)) {
     const SigningOutage& last = *std::ranges::find(judged.outages, true, &SigningOutage::open);
     return findings.inconclusive(
@@ -191,7 +192,8 @@ void check_failover(const SigningJudgement& judged, const std::vector<judge::Int
   }
   if (unshown.empty()) return;
   const std::vector<std::string> members(unshown.begin(), unshown.end());
-  judged.limit(judge::Finding("failover-not-shown", {{"members", members}}));
+  judged.waive("failover-of-every-member", "faults",
+               judge::Finding("failover-not-shown", {{"members", members}}));
   for (const std::string& member : members) {
     if (awaited.contains(member))
       return findings.inconclusive({"signing-waited-for-member", {{"member", member}}});
@@ -300,9 +302,10 @@ void report_excused(const SigningJudgement& judged, std::int64_t counted_us) {
     down.insert(stretch.others_down.begin(), stretch.others_down.end());
   }
   if (down.empty()) return;
-  judged.limit(judge::Finding("outage-excused",
-                              {{"outage_ms", (longest->to - longest->from) / 1000},
-                               {"parts", std::vector<std::string>(down.begin(), down.end())}}));
+  judged.note("quorum-continuity",
+              judge::Finding("outage-excused",
+                             {{"outage_ms", (longest->to - longest->from) / 1000},
+                              {"parts", std::vector<std::string>(down.begin(), down.end())}}));
 }
 
 }  // namespace

@@ -190,8 +190,10 @@ void report_unproven_returns(const SigningJudgement& judged) {
       members.insert(judged.history.part_of(fault.victim));
   }
   if (members.empty()) return;
-  judged.limit(judge::Finding(
-      "rejoin-not-shown", {{"members", std::vector<std::string>(members.begin(), members.end())}}));
+  judged.waive(
+      "every-return-shown", "faults",
+      judge::Finding("rejoin-not-shown",
+                     {{"members", std::vector<std::string>(members.begin(), members.end())}}));
 }
 
 }  // namespace
@@ -262,13 +264,16 @@ void threshold_enforced(SigningJudgement& judged, judge::Findings& findings) {
   require_evidence(probes, evidence_us, {}, judge::Finding("nothing-fresh-reached-signer"),
                    findings);
   if (!findings.failed()) check_signed_with_quorum(judged, findings);
-  if (evidence_us.empty()) return findings.not_exercised({"never-below-threshold"});
-  judged.limit(judge::Finding("threshold-watched", {{"watched_ms", longest_us / 1000}}));
+  if (evidence_us.empty()) return findings.not_exercised({"never-below-threshold"}, "faults");
+  judged.note("threshold-enforced",
+              judge::Finding("threshold-watched", {{"watched_ms", longest_us / 1000}}));
   if (!findings.failed() && !never_left.empty())
-    judged.limit(judge::Finding("threshold-members-untested", {{"members", never_left}}));
+    judged.waive("threshold-of-every-member", "faults",
+                 judge::Finding("threshold-members-untested", {{"members", never_left}}));
   const auto asked_member = [&](const ProbeRun& probe) { return any_in(probe, at_member_us); };
   if (!findings.failed() && (at_member_us.empty() || !std::ranges::all_of(probes, asked_member)))
-    judged.limit(judge::Finding("threshold-endpoint-unknown"));
+    judged.waive("threshold-at-a-member", "system.signing.request.urls",
+                 judge::Finding("threshold-endpoint-unknown"));
 }
 
 void member_rejoins(SigningJudgement& judged, judge::Findings& findings) {
@@ -295,7 +300,7 @@ void member_rejoins(SigningJudgement& judged, judge::Findings& findings) {
   }
   require_evidence(fired_probes(history, "member-rejoins"), evidence_us, idle_us,
                    judge::Finding("no-returned-member-needed"), findings);
-  if (evidence_us.empty()) findings.not_exercised({"rejoin-not-probed"});
+  if (evidence_us.empty()) findings.not_exercised({"rejoin-not-probed"}, "faults");
   report_unproven_returns(judged);
 }
 

@@ -145,12 +145,16 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
     findings.checked();
   }
   if (digests.size() < 2) return findings.inconclusive({"too-few-signatures"});
-  if (all_committed) return judged.limit(judge::Finding("commitments-trusted"));
+  if (all_committed) return judged.note("nonce-unique", judge::Finding("commitments-trusted"));
   if (!signatures_show_nonces(plan)) {
-    findings.not_exercised({"nonces-not-observable", {{"protocol", plan.protocol}}});
-    return judged.limit(judge::Finding("member-nonces-unseen"));
+    findings.not_exercised({"nonces-not-observable", {{"protocol", plan.protocol}}},
+                           "system.signing.driver");
+    return judged.waive("member-nonces-unique", "system.signing.driver",
+                        judge::Finding("member-nonces-unseen"));
   }
-  if (plan.protocol == "threshold-ecdsa") judged.limit(judge::Finding("member-nonces-unseen"));
+  if (plan.protocol == "threshold-ecdsa")
+    judged.waive("member-nonces-unique", "system.signing.driver",
+                 judge::Finding("member-nonces-unseen"));
 }
 
 void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings) {
@@ -174,7 +178,8 @@ void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings)
                      {*first->signed_by, *digest->signed_by},
                      between(one, other)});
   }
-  if (!history.plan().conflicting_slots) return findings.not_exercised({"slots-not-contested"});
+  if (!history.plan().conflicting_slots)
+    return findings.not_exercised({"slots-not-contested"}, "system.signing.conflicting_slots");
   bool contested = false, across_kill = false;
   for (const SignRequest& request : history.requests) {
     const Digest& digest = history.digests[request.digest];
@@ -191,7 +196,7 @@ void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings)
   if (findings.failed()) return;
   if (!contested) return findings.inconclusive({"no-conflict-refused"});
   if (killed && history.plan().quorum.parts.size() > 1)
-    judged.limit(judge::Finding("slot-memory-shared"));
+    judged.waive("slots-kept-by-every-member", "faults", judge::Finding("slot-memory-shared"));
   if (killed && !across_kill) findings.inconclusive({"no-conflict-across-kill"});
 }
 

@@ -94,7 +94,8 @@ void count_digests(const SigningJudgement& judged) {
                        std::to_string(verdict.load_settled) + " signed and verified";
   if (left > 0) {
     judged.out.outcome += ", " + std::to_string(left) + " not signed";
-    judged.limit(
+    judged.note(
+        "quorum-continuity",
         judge::Finding("digests-unsigned", {{"count", left}, {"of", verdict.load_requested}}));
   }
   if (verdict.load_settled == 0)
@@ -107,7 +108,8 @@ void note_unwatched_return(const SigningJudgement& judged) {
   for (const judge::FaultRecord& fault : history.faults) {
     if (!takes_part_down(fault) || !fault.ready_us || history.next_signature_us(*fault.ready_us))
       continue;
-    return judged.limit(
+    return judged.waive(
+        "last-return-watched", "workload.duration_s",
         judge::Finding("return-not-watched", {{"part", fault.victim}, {"fault", fault.fault_id}}));
   }
 }

@@ -192,9 +192,10 @@ void check_load(const SigningJudgement& judged) {
   if (late_us > history.outage_limit_us())
     judged.out.doubt(judge::Topic::Objectives, behind);
   else if (turns > 0)
-    judged.limit(behind);
+    judged.note(judge::claim_of(judge::Topic::Ending), behind);
   if (!history.skipped_us.empty())
-    judged.limit(judge::Finding("turns-skipped", {{"turns", history.skipped_us.size()}}));
+    judged.note(judge::claim_of(judge::Topic::Ending),
+                judge::Finding("turns-skipped", {{"turns", history.skipped_us.size()}}));
   const std::int64_t began_us = judge::phases_of(history.events).baseline.value_or(0);
   std::int64_t busy_until_us = began_us, idle_us = 0;
   for (const Digest* digest : history.wanted) {
@@ -202,7 +203,8 @@ void check_load(const SigningJudgement& judged) {
     busy_until_us = std::max(busy_until_us, digest->until_us);
   }
   if (idle_us > history.outage_limit_us())
-    judged.limit(judge::Finding("load-too-sparse", {{"idle_ms", idle_us / 1000}}));
+    judged.waive("outages-observable", "workload.rate_per_s",
+                 judge::Finding("load-too-sparse", {{"idle_ms", idle_us / 1000}}));
 }
 
 }  // namespace roulette::chaos::workload::signing

@@ -45,8 +45,12 @@ struct SigningJudgement {
   // Includes every outage that ends after this time, and few others.
   [[nodiscard]] std::span<const SigningOutage> outages_after(std::int64_t t_us) const;
   void violated(judge::Findings& findings, SigningViolation incident);
-  void limit(judge::Finding finding) const {
-    out.verdict.coverage.limits.push_back(std::move(finding));
+  // For the findings that older rules printed as limits. A new one goes to `out.state()`.
+  void waive(const char* claim, const char* key, judge::Finding untested) const {
+    out.state_former_limit(judge::Claim::waived(claim, key, std::move(untested)));
+  }
+  void note(const char* claim, judge::Finding figure) const {
+    out.state_former_limit(judge::Claim::noted(claim, std::move(figure)));
   }
 };
 

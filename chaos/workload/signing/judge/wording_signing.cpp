@@ -141,7 +141,7 @@ std::span<const judge::Wording> signing_wording() {
        "no conflicting requests were sent; use the `slot` placeholder and set "
        "`conflicting_slots: true`"},
 
-      // ---- limits of a verdict
+      // ---- waivers and notes
       {"member-nonces-unseen",
        "only the combined nonce of each signature was compared, so reuse by a single member would "
        "not be seen"},
