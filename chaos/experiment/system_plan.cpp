@@ -50,6 +50,25 @@ PlacePlans read_places(const json& system) {
 
 }  // namespace
 
+const PartPlan* part_at(const SystemPlan& plan, const std::string& url) {
+  const auto behind_tap = [&](const std::string& address) {
+    const auto tap = std::ranges::find_if(
+        plan.taps, [&](const TapPlan& one) { return same_address(one.listen, address); });
+    return tap == plan.taps.end() ? address : tap->to;
+  };
+  const std::string address = behind_tap(address_of_url(url));
+  const std::optional<HostPort> called = split_address(address);
+  const auto is_there = [&](const PartPlan& part) {
+    if (part.ready.empty()) return false;
+    // A probe on a host's loopback stands for that port at the address under which ssh reaches it.
+    return same_address(behind_tap(part.ready), address) ||
+           (called && called->host == part.target.host_address &&
+            same_address(part.ready, "127.0.0.1:" + std::to_string(called->port)));
+  };
+  if (std::ranges::count_if(plan.parts, is_there) != 1) return nullptr;
+  return &*std::ranges::find_if(plan.parts, is_there);
+}
+
 bool is_quorum_member(const SystemPlan& system, const std::string& part) {
   const QuorumPlan* quorum = system.workload->quorum_plan();
   return quorum != nullptr && std::ranges::count(quorum->parts, part) > 0;

@@ -82,6 +82,10 @@ template <class Plan>
 // Whether the part is a member of the workload's quorum.
 [[nodiscard]] bool is_quorum_member(const SystemPlan& system, const std::string& part);
 
+// The part whose `ready` address this URL has, directly or through a tap. Null if there is none, or
+// if several parts share the address: it is a proxy's.
+[[nodiscard]] const PartPlan* part_at(const SystemPlan& plan, const std::string& url);
+
 // Of an object that the schema and workload_keys_defect() accepted.
 [[nodiscard]] SystemPlan read_system(const json& object);
 

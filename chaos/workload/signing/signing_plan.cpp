@@ -65,31 +65,9 @@ std::optional<PlanDefect> first_slot_defect(const experiment::SystemPlan& system
                     "start: set it just above the highest slot that the test signer has signed"};
 }
 
-// A probe on a host's loopback stands for that port at the address under which ssh reaches the
-// host.
-bool is_ready_on_host(const experiment::PartPlan& part, const std::string& address) {
-  const std::optional<experiment::HostPort> called = experiment::split_address(address);
-  return called && called->host == part.target.host_address &&
-         experiment::same_address(part.ready, "127.0.0.1:" + std::to_string(called->port));
-}
-
-// The member whose `ready` address this URL has, directly or through a tap. An address that several
-// parts share is a proxy's.
 const experiment::PartPlan* member_at(const experiment::SystemPlan& plan, const std::string& url) {
-  const auto behind_tap = [&](const std::string& address) {
-    const auto tap = std::ranges::find_if(plan.taps, [&](const experiment::TapPlan& one) {
-      return experiment::same_address(one.listen, address);
-    });
-    return tap == plan.taps.end() ? address : tap->to;
-  };
-  const std::string address = behind_tap(experiment::address_of_url(url));
-  const auto is_there = [&](const experiment::PartPlan& part) {
-    return !part.ready.empty() && (experiment::same_address(behind_tap(part.ready), address) ||
-                                   is_ready_on_host(part, address));
-  };
-  if (std::ranges::count_if(plan.parts, is_there) != 1) return nullptr;
-  const experiment::PartPlan& part = *std::ranges::find_if(plan.parts, is_there);
-  return experiment::is_quorum_member(plan, part.name) ? &part : nullptr;
+  const experiment::PartPlan* part = experiment::part_at(plan, url);
+  return part != nullptr && experiment::is_quorum_member(plan, part->name) ? part : nullptr;
 }
 
 // By endpoint, the members that the steps of a request go to, as far as the file shows.
