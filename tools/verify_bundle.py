@@ -319,6 +319,7 @@ class Verdict(Results, total=False):
     reasons: List[str]
     findings: List[StatedFinding]
     claims: List[StatedClaim]
+    strength: Record
     violation_counts: Dict[str, int]
     coverage: StatedCoverage
     faults: StatedFaults
@@ -336,7 +337,7 @@ RECORDED_UNDER = {2: 1, 3: 2, 4: 4}  # version of journal.json -> the oldest rul
 VIEWS_NUMBER = 6  # those are the names of this number and of all before it
 SINCE_RULES_2 = {"rules", "wording", "findings", "violation_counts", "coverage", "outages",
                  "unanswered"}
-SINCE_CLAIM_RULES = {"claims"}
+SINCE_CLAIM_RULES = {"claims", "strength"}
 EXPLORATION = "explore.json"
 CEREMONIES = "ceremonies.json"
 
@@ -372,6 +373,7 @@ class Report:
         # The states of claims other than invariants, as a workload's module derived them.
         self.claims: Dict[str, str] = {}
         self.waived: List[str] = []  # the verdict's claims, with their keys
+        self.strength = ""  # of a pass, in words
         self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
         self.segments: List[str] = []  # the lines to print for a canary's folder
         self.unverified: List[str] = []  # its bundles that could not be verified, and why
@@ -4260,6 +4262,68 @@ def check_claims(report: Report, verdict: Verdict) -> None:
                      for claim in verdict["claims"] if claim["state"] == "waived"]
 
 
+# ---- verifier/strength.py ------------------------------------------------------------------------
+# What a pass rests on: the parts, points and kinds of its faults, and the build.
+CLUSTER_ROLES = ("signer", "coordinator", "ledger", "etcd", "bitcoind")
+FAULT_CLASSES = (("crash", ("SIGKILL", "power-loss")), ("power-loss", ("power-loss",)),
+                 ("graceful-stop", ("SIGTERM", *POD_REMOVALS)), ("pause", ("SIGSTOP",)),
+                 ("network-cut", CUTS), ("message", ("lose-request", "lose-answer", "delay")))
+
+
+def build_of(environment: Record) -> Optional[str]:
+    """SHA-256 of the sorted lines "PART KIND VALUE" of the tested software."""
+    lines = {"%s executable sha256:%s" % (name, program["sha256"])
+             for name, program in environment.get("programs", {}).items()
+             if name != "roulette" and program and program.get("sha256")}
+    lines |= {"%s %s %s" % (part, item["kind"], item["value"])
+              for part, items in environment.get("software", {}).items()
+              for item in items if item.get("value")}
+    return sha256("".join(line + "\n" for line in sorted(lines)).encode()).hex() if lines else None
+
+
+def derived_strength(archive: Archive, own_system: bool, involved: Set[str]) -> Record:
+    """Only of a pass, in which every fault that fired is proven."""
+    environment = archive.json("environment.json")
+    parts = environment["parts"] if own_system else CLUSTER_ROLES
+    hit: Set[str] = set()
+    points: Set[str] = set()
+    kinds: Dict[str, int] = collections.Counter()
+    for _, fault in archive.records("faults.ndjson", "roulette-faults"):
+        if fault["fired"] is not True:
+            continue
+        part = fault["victim" if own_system else "role"]
+        if part in parts:
+            hit.add(part)
+        if part in parts and part not in involved:
+            continue
+        kinds[fault["signal"]] += 1
+        if not fault["point"].endswith(".at_time"):
+            points.add(fault["point"])
+    return {"parts_hit": sorted(hit & involved), "other_parts_hit": sorted(hit - involved),
+            "faults": dict(kinds), "points_tested": len(points), "build": build_of(environment),
+            "not_tried": [name for name, members in FAULT_CLASSES
+                          if not set(members) & set(kinds) and (own_system or name != "message")]}
+
+
+def check_strength(archive: Archive, report: Report, verdict: Verdict) -> None:
+    stated = verdict["strength"]
+    involved = set(cast("List[str]", stated["parts"]))
+    due = derived_strength(archive, report.own_system, involved)
+    for name, value in due.items():
+        if stated[name] != value:
+            report.find("verdict.json: its strength has other `%s` than the records" % name)
+    report.strength = "hit %d of %d parts, at %d points; " % (
+        len(due["parts_hit"]), len(involved), due["points_tested"]) + "; ".join(
+            "%s: %s" % (label, ", ".join(names)) for label, names in (
+                ("hit, but not shown to take part", due["other_parts_hit"]),
+                ("faults", ["%d %s" % (n, kind) for kind, n in sorted(due["faults"].items())] or
+                 ["none"]),
+                ("not tried", due["not_tried"]),
+                ("build", [due["build"] or "not identified"])) if names)
+    report.unchecked.append("which parts take part in an operation, and the objectives in its "
+                            "strength")
+
+
 # ---- verifier/own_system.py ----------------------------------------------------------------------
 # What every run on a user's own system has: parts, taps and faults.
 PARTS_RECORD = "state/parts.ndjson"  # only with disk faults or system-call points
@@ -6524,6 +6588,8 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
             check_findings(report, verdict)
         if report.rules >= CLAIM_RULES:
             check_claims(report, verdict)
+            if verdict["verdict"] == "pass" and not report.findings:
+                check_strength(archive, report, verdict)
     except LaterRules:
         if not report.findings:
             raise
@@ -7262,6 +7328,8 @@ def say_verdict(report: Report, verdict: Union[Verdict, Explored], signed: str) 
     if report.rules < CURRENT_RULES or report.older_wording:
         print("written by an earlier release: its wording and its views are covered by the "
               "signature only")
+    if report.strength:
+        print("strength: " + report.strength)
     for claim in report.waived:
         print("waived: " + claim)
     print("allowed by: " + report.allowed)

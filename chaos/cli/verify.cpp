@@ -121,6 +121,10 @@ json todays_result(const evidence::Verification& found) {
   return judge::verdict_name(verdict.other ? verdict.other->verdict : verdict.verdict);
 }
 
+json strength_of(const evidence::Verification& found) {
+  return found.verdict ? json::parse(judge::strength_json(*found.verdict)) : json();
+}
+
 json as_json(const evidence::Verification& found) {
   return {{"run", found.run},
           {"consistent", found.consistent() && found.whole()},
@@ -139,6 +143,7 @@ json as_json(const evidence::Verification& found) {
           {"verdict",
            found.verdict ? json(judge::verdict_name(found.verdict->verdict)) : json(nullptr)},
           {"rules", found.verdict ? json(found.verdict->rules) : json(nullptr)},
+          {"strength", strength_of(found)},
           {"verdict_under_current_rules", todays_result(found)},
           {"covered_by_signature_only", found.older_text},
           {"findings", found.findings}};

@@ -2,6 +2,7 @@
 #include "chaos/evidence/control_claims.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <set>
 
@@ -39,10 +40,11 @@ bool takes_out(const FaultRecord& fault) {
   return action != fault::NetworkAction::Delay;
 }
 
+// Without those on a part that is not shown to take part in an operation.
 Faults proven_faults(const ClaimedRun& run) {
   Faults out;
   for (const FaultRecord& fault : run.records.faults) {
-    if (fault.counts()) out.push_back(&fault);
+    if (fault.tests_operation()) out.push_back(&fault);
   }
   return out;
 }
@@ -207,7 +209,18 @@ void add_system_claim(const SystemClaim& claim, const ClaimedRun& run, ControlSt
 // A test that found a defect is still evidence of testing.
 void add_test_claim(const ClaimedRun& run, ControlStatement& out) {
   const Faults faults = proven_faults(run);
-  if (faults.empty()) return out.not_shown.push_back("Testing: no fault was proven");
+  const judge::Strength& strength = run.verdict.strength;
+  if (!strength.other_parts_hit.empty())
+    out.not_shown.push_back(
+        "Testing: not shown to take part in an operation, so their faults "
+        "support nothing: " +
+        joined(strength.other_parts_hit, ", "));
+  if (faults.empty()) return out.not_shown.push_back("Testing: no proven fault tests an operation");
+  std::vector<std::string> spared;
+  std::ranges::set_difference(strength.parts, strength.parts_hit, std::back_inserter(spared));
+  if (!spared.empty()) out.not_shown.push_back("Testing: no fault hit " + joined(spared, ", "));
+  if (!strength.not_tried.empty())
+    out.not_shown.push_back("Testing: faults not tried: " + joined(strength.not_tried, ", "));
   if (run.result() == VerdictKind::Inconclusive)
     return out.not_shown.push_back("Testing: the run was inconclusive");
   const bool pays_twice = run.records.experiment.expect == experiment::Expectation::Duplicate;

@@ -1,7 +1,8 @@
 // What one run says about each requirement of controls.json (docs/CONTROLS.md).
 //
 // Invariants: a statement about the system is evidence only if the run passed, its invariants held
-// and a fault that tests it was proven. Nothing here says that a requirement is met.
+// and a fault that tests it was proven on a part that takes part in an operation. Nothing here says
+// that a requirement is met.
 #pragma once
 
 #include <cstdint>

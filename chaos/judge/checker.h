@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -107,6 +108,8 @@ struct CheckerList {
   std::string (*fault_noun)(const FaultRecord&) =
       nullptr;                        // of a proven one: "kill", "other fault"
   std::vector<std::string> required;  // invariants that must pass, not merely not fail
+  // The components that take part in an operation. Unset: all that the run started.
+  std::function<std::set<std::string>()> involved;
   ReasonFormat format;
   Labels labels;
 };
@@ -120,7 +123,9 @@ struct CheckerList {
                                       const RunFacts& facts);
 // Why an invariant that is undecided leaves its claim open.
 [[nodiscard]] Finding doubt_about(const InvariantResult& result);
-// After all checkers: sets the verdict's claims, its result and its reasons.
+// After all checkers: sets `Verdict::strength` and each fault's `hit_bystander`.
+void measure_strength(const CheckerList& list, Assessment& out);
+// Last: sets the verdict's claims, its result and its reasons.
 void conclude(const CheckerList& list, Assessment& assessed);
 // The recorded faults are those that file and seed draw: each once, as drawn, and no others.
 void check_schedule(const RunRecords& records, Assessment& out);

@@ -163,8 +163,12 @@ Verdict assess(const std::string& run_dir, const CheckerList& list, const RunFac
   check_floors(list, out);
   check_nothing_unread(records, out);
   measure_faults(records, out);
-  verdict.headline = proven_faults(list) + ", " + out.outcome;
+  measure_strength(list, out);
   conclude(list, out);
+  verdict.headline = proven_faults(list) + ", " + out.outcome;
+  const std::string strength = strength_in_brief(verdict.strength, list.labels.operation);
+  if (verdict.verdict != VerdictKind::Fail && !strength.empty())
+    verdict.headline += "; " + strength;
   return verdict;
 }
 

@@ -9,6 +9,7 @@
 
 #include "chaos/base/files/record_file.h"
 #include "chaos/judge/fault_proof.h"
+#include "chaos/judge/involved_parts.h"
 #include "chaos/judge/record_reader.h"
 #include "common/base/time.h"
 #include "common/json/json.h"
@@ -109,6 +110,7 @@ CheckerList own_system_list(const std::shared_ptr<RunRecords>& records, Checker 
                    }}};
   list.prove = [records](const FaultRecord& fault) { return observed_defect(*records, fault); };
   list.fault_noun = [](const FaultRecord& fault) { return fault::find_fault(fault.signal)->noun; };
+  list.involved = [records] { return involved_parts(*records, {}); };
   list.format.floor_code = "floor-completed";
   return list;
 }

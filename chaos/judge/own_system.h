@@ -77,7 +77,8 @@ inline constexpr const char* kOwnSystemFaultProof =
     "A kill is proven when the signal was sent through the descriptor of the process and the "
     "process was seen to be gone. A fault at a message also needs the tap's record that it held "
     "this message.";
-// Components, record folders, and `identity` with the names of parts and taps added.
+// Components with their bounds, record folders, and `identity` with the names of parts and taps
+// added.
 [[nodiscard]] Labels own_system_labels(const experiment::SystemPlan& plan, ordered_json identity);
 struct ReportWords {
   std::string description;

@@ -23,6 +23,9 @@ Labels own_system_labels(const experiment::SystemPlan& plan, Json identity) {
     out.components.push_back({part.name, part.target.restart_command,
                               part.ready.empty() ? "" : part.ready + " accepts connections"});
     identity["parts"].push_back(part.name);
+    if (part.returns_within_ms)
+      out.bounds.push_back(
+          {"system.parts." + part.name + ".returns_within_ms", *part.returns_within_ms});
   }
   for (const experiment::TapPlan& tap : plan.taps) identity["taps"].push_back(tap.name);
   out.identity_json = identity.dump();

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "chaos/judge/client_proof.h"
+#include "chaos/judge/involved_parts.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/judge/record_reader.h"
 #include "common/base/strings.h"
@@ -274,6 +275,7 @@ CheckerList request_checkers(const experiment::Experiment& experiment, const Req
       {read, [records, rules](Assessment& out) { check_request_run(*records, rules, out); },
        [records](Details& details) { describe_request_run(*records, details); }});
   prove_client_faults(list, records->requests);
+  involve_parts_by(list, records->requests);
   ReportWords words{rules.description, rules.not_claimed, {}};
   for (const RequestInvariant& invariant : rules.invariants) {
     list.required.push_back(invariant.id);

@@ -41,8 +41,10 @@ struct Source {
 struct FaultRecord : record::FaultLine {
   At at;
   std::optional<Finding> defect;  // set by the judge: why a fault that fired is not proven
+  bool hit_bystander = false;     // likewise: its victim is not shown to take part in an operation
   // `proven` is only what the record claims.
   [[nodiscard]] bool counts() const { return fired && !defect; }
+  [[nodiscard]] bool tests_operation() const { return counts() && !hit_bystander; }
 };
 
 // ---- state/taps.ndjson, of a system that is not ours ----

@@ -40,6 +40,7 @@ Stated without_sentences(Stated verdict, RulesVersion rules) {
   }
   if (rules == kFirstRules) return verdict;
   for (Stated& limit : verdict.at("coverage").at("limits")) erase_sentence(limit, "text");
+  if (rules >= kClaimRules) erase_sentence(verdict.at("strength"), "text");
   verdict.erase("wording");
   return verdict;
 }

@@ -17,6 +17,7 @@
 #include "chaos/judge/claim.h"
 #include "chaos/judge/finding.h"
 #include "chaos/judge/rules.h"
+#include "chaos/judge/strength.h"
 #include "chaos/judge/verdict_coverage.h"
 #include "chaos/judge/violation_timeline.h"
 #include "chaos/record/interruption.h"
@@ -96,6 +97,7 @@ struct Labels {
   std::string plan_json;       // an object: what a report's plan says about the system
   std::string report_json;     // an object: the sentences and tables of a report (web/page.js)
   std::string identity_json;   // runs are comparable only where this is equal
+  std::vector<Bound> bounds;   // of its parts and its workload
 };
 [[nodiscard]] Labels labels_of(const experiment::Experiment& experiment);
 
@@ -126,6 +128,7 @@ struct Verdict {
   std::map<std::string, double>
       steady_state;  // metric of the file's hypothesis -> what was measured
   Coverage coverage;
+  Strength strength;  // in verdict.json from `kClaimRules` on
   std::vector<Finding> older_limits;  // what rules before `kClaimRules` only printed
   std::vector<Outage> outages;
   // Where a workload measures them; otherwise empty, and not in verdict.json.
@@ -184,5 +187,6 @@ struct RunFacts {
                                     const experiment::Experiment& experiment,
                                     const RunFacts& facts);
 [[nodiscard]] std::string verdict_json(const Verdict& verdict);  // verdict.json of docs/RECORDS.md
+[[nodiscard]] std::string strength_json(const Verdict& verdict);  // its `strength`, under any rules
 
 }  // namespace roulette::chaos::judge

@@ -93,6 +93,23 @@ Json json_of(const Claim& claim) {
   return out;
 }
 
+Json strength_object(const Verdict& verdict) {
+  const Strength& strength = verdict.strength;
+  Json objectives = Json::object();
+  for (const Bound& one : strength.objectives)
+    objectives[one.key][one.at_least ? "at_least" : "at_most"] = one.value;
+  return {{"text", strength_sentence(strength, verdict.labels.operation)},
+          {"parts", strength.parts},
+          {"parts_hit", strength.parts_hit},
+          {"other_parts_hit", strength.other_parts_hit},
+          {"faults", strength.faults},
+          {"not_tried", strength.not_tried},
+          {"points_tested", strength.points_tested.size()},
+          {"points_seen", strength.points_seen ? Json(strength.points_seen->size()) : Json()},
+          {"objectives", std::move(objectives)},
+          {"build", strength.build.empty() ? Json() : Json(strength.build)}};
+}
+
 Json coverage_json(const Verdict& verdict) {
   const Coverage& coverage = verdict.coverage;
   Json limits = Json::array();
@@ -143,6 +160,10 @@ void add_versioned_keys(const Verdict& v, Json& out) {
 
 }  // namespace
 
+std::string strength_json(const Verdict& verdict) {
+  return json_line(strength_object(verdict));
+}
+
 std::string verdict_json(const Verdict& v) {
   Json out;
   out["verdict"] = verdict_name(v.verdict);
@@ -174,6 +195,7 @@ std::string verdict_json(const Verdict& v) {
   if (v.rules >= kClaimRules) {
     out["claims"] = Json::array();
     for (const Claim& claim : v.claims) out["claims"].push_back(json_of(claim));
+    out["strength"] = strength_object(v);
   }
   // Reasons quote what others wrote: bytes that are no UTF-8 must not cost the verdict.
   return json_document(out);

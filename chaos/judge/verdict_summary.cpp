@@ -108,7 +108,9 @@ std::vector<TimelineStep> folded(std::vector<TimelineStep> steps) {
 
 std::vector<std::string> coverage_lines(const Verdict& verdict) {
   const Coverage& coverage = verdict.coverage;
-  std::vector<std::string> out{points_line(coverage)};
+  std::vector<std::string> out{
+      points_line(coverage),
+      "strength: " + strength_sentence(verdict.strength, verdict.labels.operation)};
   if (coverage.watched_ms)
     out.push_back("watched for " + whole_tenths(*coverage.watched_ms) + " after the last fault");
   if (coverage.chain.used) out.push_back(chain_line(coverage.chain));

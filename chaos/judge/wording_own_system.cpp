@@ -68,6 +68,10 @@ std::span<const Wording> own_system_wording() {
       {"connections-not-affected",
        "a network fault did not affect its victims' connections with {addresses}, because no "
        "part runs there"},
+      {"only-bystanders-hit",
+       "no fault hit a part that is shown to take part in an operation, only {parts}",
+       "Give each part that serves requests its `ready` address, inject the fault at a message "
+       "with `target: sender`, or use `roulette explore`."},
       {"crash-not-tested",
        "the pods of {parts} were stopped gracefully and never crashed: use `signal: SIGKILL` to "
        "test a crash"},

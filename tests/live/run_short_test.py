@@ -86,7 +86,7 @@ class ShortRun(unittest.TestCase):
 
     def headline(self):
         accepted = self.verdict()["load"]["acknowledged"]
-        return f"6 kills and 2 other faults, {accepted} payments: none lost, none paid twice"
+        return f"6 kills and 2 other faults, {accepted} payments: none lost, none paid twice; hit "
 
     def run_ends_pass(self):
         run_tool.fresh_runs("short")
@@ -96,7 +96,7 @@ class ShortRun(unittest.TestCase):
         verdict = self.verdict()
         self.assertEqual(json.loads(done.stdout), verdict, "stdout is the verdict and nothing else")
         self.assertIn(str(run_folder(FOLDER)), done.stderr)
-        self.assertIn(f"\n{self.headline()}\npass\n", done.stderr)
+        self.assertRegex(done.stderr, f"\n{self.headline()}.* of fault\npass\n")
         print(f"run and verdict took {time.monotonic() - began:.0f} s")
         for member in (run_folder(FOLDER) / "work").iterdir():
             if member.name.startswith("etcd-"):
@@ -221,7 +221,7 @@ class ShortRun(unittest.TestCase):
             self.page_stands_alone(page)
             verdict = self.verdict()
             self.assertIn(f"<b>{verdict['load']['settled']:,}</b>withdrawals settled", page)
-            self.assertIn(f"proven faults.</b><br>{self.headline()}. ", page)
+            self.assertIn(f"proven faults.</b><br>{self.headline()}", page)
             first = page.index('data-chart="overview"')
             self.assertLess(first, page.index("withdrawals settled"), "payments and kills first")
             for invariant in verdict["invariants"]:

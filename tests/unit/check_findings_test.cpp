@@ -135,7 +135,7 @@ TEST_CASE("a cluster's verdict states its points, the time that it watched and i
   CHECK(coverage.chain.block_interval_ms ==
         cluster::cluster_plan(run.experiment).block_interval_ms);
   CHECK(limits_of(verdict).empty());
-  CHECK(coverage_lines(verdict).size() == 3);
+  CHECK(coverage_lines(verdict).size() == 4);
   Run with_quorum;
   with_quorum.keep_quorum();
   const std::vector<ClaimLimit> limits = limits_of(with_quorum.judged());

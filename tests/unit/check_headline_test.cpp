@@ -8,8 +8,8 @@ namespace roulette::chaos::judge::test {
 
 TEST_CASE("a verdict's headline counts kills and payments, and says that none was lost") {
   Run run;
-  CHECK(run.judged().headline ==
-        "1 kill and 2 other faults, 4 payments: none lost, none paid twice");
+  CHECK(run.judged().headline.starts_with(
+      "1 kill and 2 other faults, 4 payments: none lost, none paid twice; hit "));
 }
 
 TEST_CASE("a verdict's headline says what was lost and what was paid twice") {

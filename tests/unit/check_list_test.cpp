@@ -128,6 +128,19 @@ TEST_CASE("an invariant that is undecided prevents a pass unless a key of the fi
   CHECK(result_if(doubted, kNonceRules) == VerdictKind::Pass);
 }
 
+TEST_CASE("faults on parts that take no part in an operation add nothing to a verdict's strength") {
+  Run run;
+  CheckerList list = bare_list(run);
+  list.labels = labels_of(run.experiment);
+  const bool takes_part = GENERATE(false, true);
+  if (!takes_part) list.involved = [] { return std::set<std::string>{"bitcoind"}; };
+  const Verdict verdict = judged_by(std::move(list), run);
+  CHECK(verdict.verdict == VerdictKind::Pass);
+  CHECK(verdict.strength.faults.empty() != takes_part);
+  CHECK(verdict.strength.other_parts_hit.empty() == takes_part);
+  CHECK((find_claim(verdict.claims, "fault-tested") == nullptr) == takes_part);
+}
+
 TEST_CASE("a new list of checkers gets counts, coverage and a headline from the judge") {
   Run run;
   const Verdict verdict = judged_by(bare_list(run), run);

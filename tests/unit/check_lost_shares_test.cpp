@@ -210,7 +210,7 @@ TEST_CASE("a run in which a share came back passes, and with a lie about it does
   SECTION("as it was") {
     const judge::Verdict verdict = run.judged();
     CHECK(verdict.reasons.empty());
-    CHECK(verdict.headline.ends_with("; signer-1 lost its share and signs again"));
+    CHECK(verdict.headline.find("; signer-1 lost its share and signs again") != std::string::npos);
   }
   SECTION("it was never gone") {
     run.event({{"moment", "share_gone"}})["moment"] = "sent";

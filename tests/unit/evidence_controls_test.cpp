@@ -55,6 +55,11 @@ TEST_CASE("a run is evidence of failover only if it passed under a proven outage
     run.faults[0].defect.emplace("any");
     check_status();
   }
+  SECTION("a fault on a part that takes no part in a payment") {
+    run.faults[0].hit_bystander = true;
+    for (const ControlStatement& one : control_statements(run.verdict, run))
+      CHECK(one.status() == ControlStatus::NotShown);
+  }
   SECTION("a fault that takes nothing out") {
     run.faults[0].signal = "hold-blocks";
     check_status();

@@ -84,6 +84,10 @@ class Year:
         software = {"payout": [{"kind": "version", "name": "a probe", "value": version}]}
         files["environment.json"] = auditor.pretty(
             {**json.loads(files["environment.json"]), "software": software}).encode()
+        stated = json.loads(sample["verdict.json"])
+        stated["strength"]["build"] = build = auditor.build_of({"software": software})
+        stated["strength"]["text"] = stated["strength"]["text"].replace("not identified",
+                                                                        build[:12] + "...")
         journal.update(start=self.log.at, end=self.log.at + 30)
         if who:
             run = self.begin(who, plan)
@@ -93,7 +97,8 @@ class Year:
         journal["records"] = {record: digest(text) for record, text in files.items()}
         files["journal.json"] = auditor.pretty(journal).encode()
         (self.folder / name / "state").mkdir(parents=True)
-        for record, text in {**files, "verdict.json": sample["verdict.json"]}.items():
+        files["verdict.json"] = (json.dumps(stated, indent=2) + "\n").encode()
+        for record, text in files.items():
             (self.folder / name / record).write_bytes(text)
         if who:
             self.log.add(who, "judged", run=run, verdict=verdict,

@@ -45,7 +45,7 @@ TEST_CASE("a system whose payments were each made once over a kill passes") {
   CHECK(verdict.faults_by_point.at("node-rpc.sendrawtransaction.answer.before") == 1);
   CHECK(verdict.headline ==
         "1 kill, 3 payments: none was lost, none was paid twice; later retries were not observed "
-        "(the file has no `status`)");
+        "(the file has no `status`); hit 1 of 1 part, at 1 of 1 point, with 1 kind of fault");
   CHECK(verdict.withdrawal_undisturbed.n == 1);
   CHECK(verdict.withdrawal_disturbed.max == Approx(2'099));
   CHECK(verdict.recovery_ms.at("payout").max == Approx(1'855));

@@ -203,6 +203,14 @@ class Rules(Verifiers):
                                ("system.tar", lambda told: told.pop("claims"))):
             self.both(edit_verdict(self.made(bundle), change).remade(), 1, "verdict.json")
 
+    def test_a_doctored_strength_is_not_authentic(self):
+        self.both(self.made("system.tar"), 0, "strength: hit 1 of 1 part")
+        for members in ({"not_tried": []}, {"points_tested": 2}, {"faults": {"power-loss": 1}},
+                        {"parts_hit": ["db", "payout"]}, {"build": "0" * 64}):
+            forger = edit_verdict(self.made("system.tar"),
+                                  lambda told, members=members: told["strength"].update(members))
+            self.both(forger.remade(), 1, "strength")
+
     def test_a_broadcast_that_cannot_be_read_is_open_for_both(self):
         forger = self.released("system-pass").edit(
             "state/taps.ndjson", lambda line: line.update(transactions=["00"]), answer=False)

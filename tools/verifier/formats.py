@@ -7,6 +7,6 @@ RECORDED_UNDER = {2: 1, 3: 2, 4: 4}  # version of journal.json -> the oldest rul
 VIEWS_NUMBER = 6  # those are the names of this number and of all before it
 SINCE_RULES_2 = {"rules", "wording", "findings", "violation_counts", "coverage", "outages",
                  "unanswered"}
-SINCE_CLAIM_RULES = {"claims"}
+SINCE_CLAIM_RULES = {"claims", "strength"}
 EXPLORATION = "explore.json"
 CEREMONIES = "ceremonies.json"

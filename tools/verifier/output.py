@@ -46,6 +46,8 @@ def say_verdict(report: Report, verdict: Union[Verdict, Explored], signed: str) 
     if report.rules < CURRENT_RULES or report.older_wording:
         print("written by an earlier release: its wording and its views are covered by the "
               "signature only")
+    if report.strength:
+        print("strength: " + report.strength)
     for claim in report.waived:
         print("waived: " + claim)
     print("allowed by: " + report.allowed)

@@ -138,6 +138,7 @@ class Verdict(Results, total=False):
     reasons: List[str]
     findings: List[StatedFinding]
     claims: List[StatedClaim]
+    strength: Record
     violation_counts: Dict[str, int]
     coverage: StatedCoverage
     faults: StatedFaults

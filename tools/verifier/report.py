@@ -34,6 +34,7 @@ class Report:
         # The states of claims other than invariants, as a workload's module derived them.
         self.claims: Dict[str, str] = {}
         self.waived: List[str] = []  # the verdict's claims, with their keys
+        self.strength = ""  # of a pass, in words
         self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
         self.segments: List[str] = []  # the lines to print for a canary's folder
         self.unverified: List[str] = []  # its bundles that could not be verified, and why

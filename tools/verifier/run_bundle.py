@@ -13,6 +13,7 @@ from .record_types import Verdict
 from .report import LaterRules, Report
 from .run_verdict import ELSEWHERE, check_run
 from .statement import check_envelope, check_time_stamp
+from .strength import check_strength
 from .verdict_rules import check_findings, check_rules
 
 TERMS_UNCHECKED = "that the objectives and keys in environment.json are those of experiment.yaml"
@@ -35,6 +36,8 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
             check_findings(report, verdict)
         if report.rules >= CLAIM_RULES:
             check_claims(report, verdict)
+            if verdict["verdict"] == "pass" and not report.findings:
+                check_strength(archive, report, verdict)
     except LaterRules:
         if not report.findings:
             raise

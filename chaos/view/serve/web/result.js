@@ -56,11 +56,12 @@ function coverageLines({points_tested, points_observed, chain, limits, ...covera
   ].filter(Boolean);
 }
 
-// A verdict of the first releases has no coverage.
-function detailElements({invariants, reasons, coverage, rules}) {
+// A verdict of the first releases has no coverage, and one before rules 4 no strength.
+function detailElements({invariants, reasons, coverage, rules, strength}) {
   const rows = invariants.filter((one) => !["pass", "not-exercised"].includes(one.status))
                    .map((one) => [one.id, one.status, shortHashes(one.note ?? "")]);
   return [
+    ...section("Strength", strength ? [`The run ${strength.text}`] : []),
     ...section(`Coverage (rules version ${rules})`, coverage ? coverageLines(coverage) : []),
     rows.length > 0 ? table("Invariants not passed", ["Invariant", "Status", "Note"], rows) : "",
     ...section("Findings", reasons)

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "chaos/judge/client_proof.h"
+#include "chaos/judge/involved_parts.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "common/base/strings.h"
@@ -161,6 +162,7 @@ judge::CheckerList system_checkers(const experiment::Experiment& experiment) {
        [history](judge::Details& details) { describe_system(*history, details); }},
       {"chain"});
   judge::prove_client_faults(list, history->operations);
+  judge::involve_parts_by(list, history->operations);
   list.format = {.floor_code = "floor-paid", .every_violation = true, .own_fault_doubts = true};
   list.labels = system_labels(*experiment.system);
   return list;

@@ -90,12 +90,24 @@ Json system_words(const experiment::SystemPlan& system) {
   return out;
 }
 
+void add_payout_bounds(const PayoutPlan& plan, std::vector<judge::Bound>& out) {
+  const PaymentPlan& payment = plan.payment;
+  if (payment.paid_within_s)
+    out.push_back({"system.payment.paid_within_s", *payment.paid_within_s});
+  out.push_back({"system.payment.fee_from_amount_sat", payment.fee_from_amount_sat});
+  if (payment.status)
+    out.push_back({"system.payment.wait_for_open_s", payment.wait_for_open_s, true});
+  out.push_back({"system.chain.hold_blocks_s", plan.chain.hold_blocks_s, true});
+  out.push_back({"system.chain.confirmations", plan.chain.confirmations, true});
+}
+
 }  // namespace
 
 judge::Labels system_labels(const experiment::SystemPlan& system) {
   const PayoutPlan& plan = payout_plan(system);
   judge::Labels out =
       judge::own_system_labels(system, {{"confirmations", plan.chain.confirmations}});
+  add_payout_bounds(plan, out.bounds);
   out.operation = "payment";
   out.operation_latency = "request to acceptance";
   out.plan_json = json_line(Json{{"system", system_plan_json(system)}});

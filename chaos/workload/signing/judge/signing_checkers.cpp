@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "chaos/judge/client_proof.h"
+#include "chaos/judge/involved_parts.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
 #include "common/base/strings.h"
@@ -164,6 +165,7 @@ judge::CheckerList signing_checkers(const experiment::Experiment& experiment) {
                 [history](judge::Assessment& out) { check_signing(*history, out); },
                 [history](judge::Details& details) { describe_signing(*history, details); }});
   judge::prove_client_faults(list, history->requests);
+  judge::involve_parts_by(list, history->requests);
   list.required = required_invariants(experiment);
   list.format = {.floor_code = "floor-signed"};
   list.labels = signing_labels(*experiment.system);

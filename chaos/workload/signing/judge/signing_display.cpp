@@ -164,6 +164,9 @@ judge::Labels signing_labels(const experiment::SystemPlan& system) {
   judge::Labels out = judge::own_system_labels(
       system,
       {{"scheme", plan.scheme}, {"protocol", plan.protocol}, {"threshold", plan.quorum.threshold}});
+  out.bounds.push_back({"system.signing.objectives.outage_ms", plan.objectives.outage_ms});
+  if (plan.objectives.p99_ms)
+    out.bounds.push_back({"system.signing.objectives.p99_ms", *plan.objectives.p99_ms});
   out.operation = "signature";
   out.operation_latency = "request to signature";
   Json described = judge::parts_and_taps_json(system);

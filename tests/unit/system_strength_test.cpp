@@ -1,0 +1,121 @@
+// Which parts take part in an operation, and what a verdict therefore rests on.
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <catch2/catch.hpp>
+
+#include "chaos/judge/involved_parts.h"
+#include "tests/unit/system_run.h"
+
+namespace roulette::chaos::judge {
+namespace {
+
+using PartNames = std::set<std::string>;
+constexpr std::int64_t kSecondUs = 1'000'000;
+
+// The load begins at 1 s. The part `payout` is dead from 10 s, restarted at 12 s and ready at 13 s.
+struct TimedKill : RunRecords {
+  explicit TimedKill(const std::string& ready = "") {
+    roulette::test::SystemRun run;
+    run.changed_plan().parts.at(0).ready = ready;
+    experiment = run.experiment;
+    Phase& baseline = events.phases.emplace_back();
+    baseline.name = "undisturbed";
+    baseline.t_us = kSecondUs;
+    FaultRecord& fault = faults.emplace_back();
+    fault.fired = true;
+    fault.signal = "SIGKILL";
+    fault.victim = fault.role = "payout";
+    fault.point = "payout.process.at_time";
+    fault.reaped_us = fault.sent_us = 10 * kSecondUs;
+    fault.restarted_us = 12 * kSecondUs;
+    fault.ready_us = 13 * kSecondUs;
+  }
+  [[nodiscard]] const Events& log() const override { return events; }
+
+  void request_at(std::int64_t second, int status) {
+    ClientRequest& one = requests.emplace_back();
+    one.coordinator = scratch::Text("service");
+    one.invoked_us = second * kSecondUs;
+    one.answered_us = one.invoked_us + 1000;
+    one.answered = status != 0;
+    one.status = status;
+  }
+  void messages_at(const std::vector<std::int64_t>& half_seconds) {
+    for (const std::int64_t at : half_seconds) {
+      TapSeen seen;
+      seen.tap = scratch::Text("node-rpc");
+      seen.t_us = at * kSecondUs / 2;
+      taps.push_back(seen);
+    }
+  }
+  [[nodiscard]] bool takes_part() const {
+    const auto rows = [this](const std::function<void(const ClientRequest&)>& take) {
+      for (const ClientRequest& one : requests) take(one);
+    };
+    return involved_parts(*this, rows).contains("payout");
+  }
+
+  Events events;
+  std::vector<ClientRequest> requests;
+};
+
+}  // namespace
+
+TEST_CASE("a part takes part if requests fail while it alone is down") {
+  TimedKill run;
+  run.request_at(2, 200);
+  run.request_at(11, 200);
+  CHECK_FALSE(run.takes_part());
+  run.request_at(11, GENERATE(0, 503));
+  CHECK(run.takes_part());
+  SECTION("unless they failed without any fault too") {
+    run.request_at(3, 503);
+    CHECK_FALSE(run.takes_part());
+  }
+  SECTION("unless another fault can be the cause") {
+    FaultRecord other = run.faults.front();
+    other.victim = "db";
+    run.faults.push_back(other);
+    CHECK_FALSE(run.takes_part());
+  }
+}
+
+TEST_CASE("a part at the address of the requests takes part, unless they succeed without it") {
+  TimedKill run("127.0.0.1:8080");
+  CHECK(run.takes_part());
+  run.request_at(11, 200);
+  CHECK_FALSE(run.takes_part());
+  CHECK_FALSE(TimedKill("127.0.0.1:9999").takes_part());
+}
+
+TEST_CASE("a part takes part if a tap is silent from its death until its return") {
+  const auto takes_part_with = [](const std::vector<std::int64_t>& half_seconds) {
+    TimedKill run;
+    run.messages_at(half_seconds);
+    return run.takes_part();
+  };
+  CHECK(takes_part_with({17, 18, 19, 26}));
+  CHECK_FALSE(takes_part_with({17, 18, 19, 22, 26}));  // it was not needed for a message
+  CHECK_FALSE(takes_part_with({17, 18, 19, 40}));      // the silence outlasts it
+  CHECK_FALSE(takes_part_with({10, 19, 26}));          // such a silence is usual
+}
+
+TEST_CASE("a pass states its parts, points, faults and objectives") {
+  const Strength strength = roulette::test::SystemRun().judged().strength;
+  CHECK(strength.parts == PartNames{"payout"});
+  CHECK(strength.parts_hit == strength.parts);
+  CHECK(strength.faults.at("SIGKILL") == 1);
+  CHECK(strength.points_tested.size() == 1);
+  CHECK(strength.not_tried ==
+        std::vector<std::string>{"power-loss", "graceful-stop", "pause", "network-cut", "message"});
+  CHECK_FALSE(weakened_bound({{"system.parts.payout.returns_within_ms", 9000},
+                              {"system.payment.paid_within_s", 5},
+                              {"floor.settled", 3, true}},
+                             strength.objectives));
+  CHECK(weakened_bound({{"system.payment.paid_within_s", 4}}, strength.objectives));
+}
+
+}  // namespace roulette::chaos::judge
