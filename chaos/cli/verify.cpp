@@ -13,6 +13,7 @@
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
 #include "chaos/experiment/registry.h"
+#include "chaos/explore/record/grid.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
@@ -122,7 +123,9 @@ json todays_result(const evidence::Verification& found) {
 }
 
 json strength_of(const evidence::Verification& found) {
-  return found.verdict ? json::parse(judge::strength_json(*found.verdict)) : json();
+  if (!found.verdict) return nullptr;
+  return json::parse(
+      judge::strength_json(found.verdict->strength, found.verdict->labels.operation));
 }
 
 json as_json(const evidence::Verification& found) {
@@ -181,8 +184,14 @@ void print_exploration(const evidence::ExplorationVerification& found) {
     std::cout << "not checked: " << what << "\n";
   for (const explore::ExplorationFinding& finding : found.exploration->findings)
     std::cout << "finding: " << finding.code << "\n";
+  if (!found.operation.empty())
+    std::cout << "strength: " << judge::strength_sentence(found.strength, found.operation)
+              << explore::skipped_words(found.skipped) << "\n";
   std::cout << "verdict, derived again from the records: " << judge::verdict_name(found.verdict())
             << "\n";
+  if (found.verdict_today() != found.verdict())
+    std::cout << "under today's rules " << judge::kCurrentRules << ": "
+              << judge::verdict_name(found.verdict_today()) << " (the worse result counts)\n";
   for (const std::string& why : found.caveats.against_pass)
     std::cout << "PASS NOT CONFIRMED: explore.json says pass, but " << why << "\n";
 }
@@ -204,7 +213,10 @@ Result<int> verify_exploration(const VerifyOptions& options,
       out["exploration"]["not_covered"] = found->caveats.not_covered;
       out["exploration"]["not_checked"] = found->caveats.not_checked;
       out["exploration"]["against_pass"] = found->caveats.against_pass;
+      out["exploration"]["skipped"] = found->skipped;
       out["verdict"] = judge::verdict_name(found->verdict());
+      out["verdict_under_current_rules"] = judge::verdict_name(found->verdict_today());
+      out["strength"] = json::parse(judge::strength_json(found->strength, found->operation));
     }
     std::cout << out.dump(2) << "\n";
     return code;

@@ -187,6 +187,7 @@ struct RunFacts {
                                     const experiment::Experiment& experiment,
                                     const RunFacts& facts);
 [[nodiscard]] std::string verdict_json(const Verdict& verdict);  // verdict.json of docs/RECORDS.md
-[[nodiscard]] std::string strength_json(const Verdict& verdict);  // its `strength`, under any rules
+// `strength` of verdict.json, whatever the rules.
+[[nodiscard]] std::string strength_json(const Strength& strength, const std::string& operation);
 
 }  // namespace roulette::chaos::judge

@@ -93,12 +93,11 @@ Json json_of(const Claim& claim) {
   return out;
 }
 
-Json strength_object(const Verdict& verdict) {
-  const Strength& strength = verdict.strength;
+Json strength_object(const Strength& strength, const std::string& operation) {
   Json objectives = Json::object();
   for (const Bound& one : strength.objectives)
     objectives[one.key][one.at_least ? "at_least" : "at_most"] = one.value;
-  return {{"text", strength_sentence(strength, verdict.labels.operation)},
+  return {{"text", strength_sentence(strength, operation)},
           {"parts", strength.parts},
           {"parts_hit", strength.parts_hit},
           {"other_parts_hit", strength.other_parts_hit},
@@ -160,8 +159,8 @@ void add_versioned_keys(const Verdict& v, Json& out) {
 
 }  // namespace
 
-std::string strength_json(const Verdict& verdict) {
-  return json_line(strength_object(verdict));
+std::string strength_json(const Strength& strength, const std::string& operation) {
+  return json_line(strength_object(strength, operation));
 }
 
 std::string verdict_json(const Verdict& v) {
@@ -195,7 +194,7 @@ std::string verdict_json(const Verdict& v) {
   if (v.rules >= kClaimRules) {
     out["claims"] = Json::array();
     for (const Claim& claim : v.claims) out["claims"].push_back(json_of(claim));
-    out["strength"] = strength_object(v);
+    out["strength"] = strength_object(v.strength, v.labels.operation);
   }
   // Reasons quote what others wrote: bytes that are no UTF-8 must not cost the verdict.
   return json_document(out);

@@ -16,7 +16,9 @@
 using Catch::Contains;
 using roulette::json;
 using roulette::chaos::explore::Exploration;
+using roulette::chaos::explore::parse_exploration;
 using roulette::chaos::explore::Purpose;
+using roulette::chaos::explore::skipped_words;
 using roulette::chaos::judge::VerdictKind;
 using roulette::chaos::record::CellStatus;
 
@@ -76,6 +78,12 @@ bool junit_is_green(const Exploration& exploration) {
 TEST_CASE("an exploration passes, and its JUnit is green, only if a passed run holds each cell") {
   CHECK(verdict_of(all_cells_held()) == VerdictKind::Pass);
   CHECK(junit_is_green(all_cells_held()));
+  Exploration narrowed = all_cells_held();
+  narrowed.skipped = {"power-loss", "SIGSTOP"};
+  const auto stored = parse_exploration(exploration_json(narrowed), "explore.json");
+  REQUIRE(stored.ok());
+  CHECK(summary_of(*stored) == summary_of(all_cells_held()) + skipped_words(narrowed.skipped));
+  CHECK(summary_of(*stored) != summary_of(all_cells_held()));
   using Change = std::function<void(Exploration&)>;
   const auto set_status = [](CellStatus status) -> Change {
     return [status](Exploration& e) { e.cells[1].result.status = status; };
@@ -132,7 +140,7 @@ TEST_CASE("a damaged explore.json is refused with the place of the damage") {
     const char* message;
   };
   for (const Damage& damage : std::vector<Damage>{
-           {"/version", 3, "version must be 1 or 2"},
+           {"/version", 4, "version must be 1 to 3"},
            {"/verdict", "pass", "verdict must be fail"},
            {"/extra", 1, "extra is not a known key"},
            {"/used_s", -1, "used_s must be a number"},

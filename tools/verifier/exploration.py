@@ -56,6 +56,7 @@ class Explored(TypedDict):
     runs: List[ListedRun]
     cells: List[ListedCell]
     findings: List[ListedFinding]
+    skipped: List[str]  # from version 3 on
 
 
 class Inside:
@@ -105,8 +106,8 @@ class Exploration:
             raise Unreadable(EXPLORATION + " is larger than 32 MiB")
         self.stated = stated = archive.json(EXPLORATION)
         if stated["format"] != "roulette-exploration" or integer(stated, "version") < 1:
-            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 or 2")
-        if stated["version"] > 2:
+            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 3")
+        if stated["version"] > 3:
             raise LaterRules("its explore.json is of a later release: use that release's verifier")
         self.runs, self.explored, self.allowed = stated["runs"], None, set()
         self.cells = by_name(stated["cells"], "id")
@@ -143,6 +144,16 @@ class Exploration:
         if self.stated["verdict"] != due:
             self.find("it says %s, but its runs and cells give %s" % (self.stated["verdict"], due))
 
+    def strength(self) -> str:
+        """The kinds of its held cells, whose faults check_bundle() has seen proven."""
+        kinds = sorted({str(rule[key]) for cell in self.cells.values() if cell["status"] == "held"
+                        for rule in cell["faults"] for key in ("signal", "do", "probe")
+                        if key in rule})
+        skipped = self.stated.get("skipped")
+        return "faults: " + (", ".join(kinds) or "none") + (
+            "; %d kinds of fault SKIPPED: %s" % (len(skipped), ", ".join(skipped)) if skipped
+            else "")
+
     def check_names(self) -> None:
         archive, report = self.archive, self.report
         own = {EXPLORATION, "experiment.yaml", MANIFEST, ENVELOPE, PUBLIC_KEY, TIME_STAMP}
@@ -162,6 +173,7 @@ class Exploration:
             "that the runs have the workload of experiment.yaml, and no floors of their own",
             "that the cells are all that the observing run calls for",
             "that each recovery has its second faults, and that the version is the true one",
+            "that the skipped kinds are those of experiment.yaml",
             "that each cell's id, point, fault and target are those of its faults",
             "that no inconclusive run left a doubt which prevents a pass",
             "that no run was removed from the end of the list",
@@ -241,6 +253,7 @@ def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
             report.find("no run shows that the exploration was under governance")
         report.allowed = "; ".join(sorted(exploration.allowed)) or "no run has records"
         report.count("cells", len(exploration.cells))
+        report.strength = exploration.strength()
         if len(exploration.bundles) < len(exploration.runs):
             report.unchecked.append("that the runs with an error had no verdict: %d" %
                                     (len(exploration.runs) - len(exploration.bundles)))

@@ -33,6 +33,8 @@ def say(report: Report, verdict: Stated, signer: Optional[str], trusted: Optiona
         print(signed, *report.segments, sep="\n")
     else:
         say_verdict(report, cast("Union[Verdict, Explored]", verdict), signed)
+    for run in report.changed_today[:MOST_LISTED]:
+        print("under today's rules %d: %s (the worse result counts)" % (CURRENT_RULES, run))
     for why in report.unverified:
         print("CHECKED IN PART: " + why)
     if report.other_views is not None:

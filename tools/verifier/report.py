@@ -26,6 +26,7 @@ class Report:
         self.older_wording = False
         # (result, why) under today's rules, where that is another
         self.today: Optional[Tuple[str, List[str]]] = None
+        self.changed_today: List[str] = []  # the same of the runs in it, by name
         self.kind_of_rules = "money"  # that the last line counts violations of
         self.own_system = False  # its user's, which has other invariants
         self.allowed = ""  # by whose rules
@@ -56,3 +57,6 @@ class Report:
             self.count(what, count)
         self.other_views = self.other_views or inner.other_views
         self.kind_of_rules = inner.kind_of_rules
+        self.rules = min(self.rules, inner.rules)
+        if inner.today:
+            self.changed_today += ["%s: %s" % (name, inner.today[0])]

@@ -30,11 +30,19 @@ struct ExplorationVerification {
   std::optional<explore::Exploration> exploration;  // set if the bundle is consistent
   std::set<std::string> allowed_by;                 // audit_words() of its runs
   Caveats caveats;
+  judge::Strength strength;          // of its runs together
+  std::string operation;             // as their labels have it
+  std::vector<std::string> skipped;  // by the explored file
+  // The worst result that today's rules give a run which its own rules judged more mildly.
+  std::optional<judge::VerdictKind> worse_today;
 
   // That of `exploration`, or inconclusive in place of a pass that is not confirmed.
   [[nodiscard]] judge::VerdictKind verdict() const {
     return caveats.against_pass.empty() ? explore::verdict_of(exploration.value())
                                         : judge::VerdictKind::Inconclusive;
+  }
+  [[nodiscard]] judge::VerdictKind verdict_today() const {
+    return worse_today && judge::is_worse(*worse_today, verdict()) ? *worse_today : verdict();
   }
 };
 

@@ -22,8 +22,10 @@ constexpr judge::RulesVersion kFirstExplorationRules = 3;
 constexpr std::int64_t kFirstExplorationViews = 4;
 constexpr std::int64_t kLastWordingOfVersion1 = 4;
 
-// Whether the run has something that no program with version 1 of explore.json wrote.
-bool is_newer_than_version_1(const RunFiles& run) {
+// Whether the run has something that no program with this version of explore.json wrote.
+bool is_newer_than(std::uint64_t version, const RunFiles& run, const judge::Verdict& verdict) {
+  if (version >= explore::kSkippedKindsVersion) return false;
+  if (version > 1) return verdict.rules >= judge::kClaimRules;
   return judge::stated_wording(run.text("verdict.json")) > kLastWordingOfVersion1 ||
          parse_shallow<json>(run.text("environment.json")).contains("software");
 }
@@ -104,6 +106,10 @@ class ExplorationVerifier {
       return {};
     }
     check_views(exploration, *explored);
+    result_.skipped = scope->skipped;
+    if (exploration.version >= explore::kSkippedKindsVersion && !exploration.cells.empty() &&
+        exploration.skipped != scope->skipped)
+      out_.find("explore.json: it lists other skipped kinds than experiment.yaml");
     Claims claims(exploration, *explored, *scope);
     for (const std::string& what : claims.check_references()) out_.find("explore.json: " + what);
     for (const std::string& what : claims.check_cells()) out_.find("explore.json: " + what);
@@ -172,16 +178,28 @@ class ExplorationVerifier {
     if (!run->consistent()) return {};
     if (out_.views < run->views)
       out_.find("manifest.json: it claims views that are older than those of " + name);
-    // Less is required of version 1, so a later exploration must not pass for one.
-    if (exploration.version == 1 && exploration.runs[index].purpose == explore::Purpose::Observe &&
-        is_newer_than_version_1(records->files()))
-      out_.find("explore.json: it claims version 1, which is older than " + name);
+    // Less is required of older versions, so a later exploration must not pass for one.
+    if (exploration.runs[index].purpose == explore::Purpose::Observe &&
+        is_newer_than(exploration.version, records->files(), *run->verdict))
+      out_.find("explore.json: it claims version " + std::to_string(exploration.version) +
+                ", which is older than " + name);
+    take_verdict(*run->verdict);
     for (const std::string& file : run->unchecked) out_.unchecked.push_back(name + ":" + file);
     if (!run->older_text.empty()) out_.older_text.push_back(name);
     result_.allowed_by.insert(audit_words(*run));
     for (const std::string& what : claims.check_run(index, *run, records->path()))
       out_.find("explore.json and " + name + ": " + what);
     return {};
+  }
+
+  void take_verdict(const judge::Verdict& verdict) {
+    const bool is_first = result_.operation.empty();
+    result_.strength =
+        is_first ? verdict.strength : combined(std::move(result_.strength), verdict.strength);
+    result_.operation = verdict.labels.operation;
+    if (!verdict.other || !judge::is_worse(verdict.other->verdict, verdict.verdict)) return;
+    if (result_.worse_today != judge::VerdictKind::Fail)
+      result_.worse_today = verdict.other->verdict;
   }
 
   const UnpackedRecords& bundle_;

@@ -170,6 +170,7 @@ void members(MaybeConst<Exploration> auto& exploration, auto& member) {
   member("rows", exploration.rows);
   member("cells", exploration.cells);
   member("not_planned", exploration.not_planned);
+  if (exploration.version >= kSkippedKindsVersion) member("skipped", exploration.skipped);
   member("observation", exploration.observation);
 }
 
@@ -360,12 +361,12 @@ Exploration load_exploration(const std::string& text) {
           std::string("must be ") + kExplorationFormat);
   const std::uint64_t version = unsigned_member(read, "version");
   require(version >= 1 && version <= kExplorationVersion, "version",
-          "must be 1 or 2; a newer release may have written the file");
+          "must be 1 to 3; a newer release may have written the file");
   const std::string stated = string_member(read, "verdict");
   for (const char* key : {"format", "version", "verdict"}) read.erase(key);
   Exploration out;
-  load(read, "", out);
   out.version = version;
+  load(read, "", out);
   for (Cell& cell : out.cells) cell.victim = stored_victim(cell);
   check_references(out);
   const std::string derived = judge::verdict_name(verdict_of(out));

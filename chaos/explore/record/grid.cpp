@@ -87,7 +87,8 @@ std::string summary_of(const Exploration& exploration) {
   const judge::VerdictKind verdict = verdict_of(exploration);
   const std::string tally =
       exploration.cells.empty() ? "no cell was planned" : tally_of(exploration);
-  if (verdict == judge::VerdictKind::Pass) return "No violation was found: " + tally;
+  if (verdict == judge::VerdictKind::Pass)
+    return "No violation was found: " + tally + skipped_words(exploration.skipped);
   if (verdict == judge::VerdictKind::Inconclusive)
     return "No violation was found, but the exploration is incomplete: " + tally;
   const std::vector<ExplorationFinding>& findings = exploration.findings;
@@ -95,6 +96,11 @@ std::string summary_of(const Exploration& exploration) {
   const auto once = std::ranges::count(findings, "", &ExplorationFinding::repeated_run);
   return "Found " + counted(findings.size(), "violation") +
          (once == 0 ? "" : " (" + std::to_string(once) + " not repeated)") + ": " + tally;
+}
+
+std::string skipped_words(const std::vector<std::string>& kinds) {
+  if (kinds.empty()) return "";
+  return "; " + counted(kinds.size(), "kind") + " of fault SKIPPED: " + joined(kinds, ", ");
 }
 
 std::string effort_of(const Exploration& exploration) {

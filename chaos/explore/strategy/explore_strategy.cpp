@@ -237,6 +237,7 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
                      shell_word(run_dir) + "` says why"};
   state_.observation = std::move(observation).value();
   state_.version = kExplorationVersion;
+  state_.skipped = scope_.skipped;
   search_.add(plan_cells(explored_, scope_, workload_, state_.observation));
   double planned_s = 0;
   for (const Cell& cell : state_.cells) planned_s += cell.cost_ms / 1000.0;
