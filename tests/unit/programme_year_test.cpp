@@ -45,6 +45,7 @@ EvidenceRun a_test(const std::string& name, const char* day, judge::VerdictKind 
   run.start_s = noon(day);
   run.plan = {"a service", "a load", "one kill"};
   run.verdict.verdict = verdict;
+  run.tested = {{"payout", "executable", "/payout", "sha256:" + name}};
   run.outages["payout"].ms = {1000, recovery_ms};
   return run;
 }
@@ -356,6 +357,49 @@ TEST_CASE("a retest that shows no fix leaves its finding open") {
     year.autumn.tested.push_back({"payout", "executable", "/bin/sleep", "sha256:2"});
     expect(year, Gravity::Finding, "shows no change");
   }
+}
+
+TEST_CASE("a retest closes a finding only if it is as hard as the run that failed") {
+  Year year;
+  judge::Strength &failed = year.spring.verdict.strength, &retest = year.autumn.verdict.strength;
+  failed.objectives = retest.objectives = {{"returns_within_ms", 50}, {"hold_blocks_s", 10, true}};
+  failed.parts_hit = retest.parts_hit = {"payout"};
+  const auto state = [&year] { return year.made().findings.front().state; };
+  retest.objectives[0].value = 40;
+  CHECK(state() == FindingState::Retested);
+  SECTION("a longer deadline") {
+    retest.objectives[0].value = 600'000;
+  }
+  SECTION("a shorter hold") {
+    retest.objectives[1].value = 0;
+  }
+  SECTION("an objective less") {
+    retest.objectives.pop_back();
+  }
+  SECTION("a victim that takes no part any more") {
+    retest.parts_hit.clear();
+  }
+  SECTION("the violated claim is waived") {
+    year.spring.verdict.claims = {judge::Claim::violated("coins", {"no-proof"})};
+    year.autumn.verdict.claims = {judge::Claim::waived("coins", "wallet", {"no-proof"})};
+  }
+  CHECK(state() == FindingState::Overdue);
+}
+
+TEST_CASE("only a failed run of older rules is excused for not identifying its software") {
+  Year year;
+  year.spring.tested.clear();
+  CHECK(year.made().findings.front().state == FindingState::Overdue);
+  year.spring.verdict.rules = judge::kNonceRules;
+  CHECK(year.made().findings.front().state == FindingState::Retested);
+}
+
+TEST_CASE("a run that hit only a part which takes no part in an operation meets no interval") {
+  Year year;
+  year.autumn.verdict.strength.other_parts_hit = {"bystander"};
+  expect(year, Gravity::Finding, "last tested on 2026-03-20");
+  year.autumn.verdict.strength.faults["SIGKILL"] = 1;
+  CHECK(year.made().concerns.empty());
 }
 
 TEST_CASE("a run without a proven fault meets no test interval, but can be a retest") {

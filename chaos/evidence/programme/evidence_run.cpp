@@ -16,6 +16,7 @@
 #include "chaos/evidence/govern/audit_log.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "chaos/explore/record/grid.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/run_journal.h"
 #include "common/base/json_text.h"
@@ -49,6 +50,17 @@ json stated(const std::string& experiment, const char* pointer) {
     if (extension.contains(at)) return extension.at(at);
   }
   return json::array();
+}
+
+// A part's objective, probe and safeguard change how it is judged, and nothing of the part itself.
+std::string setup_of(const std::string& experiment) {
+  const json stated_parts = stated(experiment, "/system/parts");
+  json parts = json::object();
+  for (const auto& [name, part] : stated_parts.items()) {
+    parts[name] = part;
+    for (const char* key : {"returns_within_ms", "ready", "disposable"}) parts[name].erase(key);
+  }
+  return json_line(stated(experiment, "/cluster")) + json_line(parts);
 }
 
 std::string record_text(const fs::path& path) {
@@ -104,8 +116,7 @@ EvidenceRun measured(const std::string& run_dir, const judge::JudgedRun& judged,
   out.machine = machine_of(parse_shallow<json>(environment));
   out.tested = tested_of(environment);
   out.controls = control_statements(judged.verdict, *judged.records);
-  for (const char* section : {"/cluster", "/system/parts"})
-    out.setup += json_line(stated(today.records->experiment.text, section));
+  out.setup = setup_of(today.records->experiment.text);
   out.title = today.records->experiment.title;
   out.plan = plan_of(today.records->experiment);
   out.payment_ms = std::move(details.latencies);
@@ -191,7 +202,10 @@ void add_explored_run(const EvidenceRun& run, EvidenceRun& all) {
   }
   std::ranges::copy(run.controls, std::back_inserter(all.controls));
   std::ranges::copy(run.verdict.invariants, std::back_inserter(all.verdict.invariants));
-  if (run.verdict.verdict == judge::VerdictKind::Fail) all.verdict.verdict = run.verdict.verdict;
+  for (const judge::Claim& claim : run.verdict.claims) {
+    if (claim.state() == judge::ClaimState::Violated || claim.state() == judge::ClaimState::Shown)
+      judge::add_claim(all.verdict.claims, claim);
+  }
 }
 
 Result<EvidenceRun> read_explored(const BundleFile& file, const OnAuditLog& on_log) {
@@ -207,9 +221,15 @@ Result<EvidenceRun> read_explored(const BundleFile& file, const OnAuditLog& on_l
   describe_seal(path, found->bundle, out);
   out.sha256 = file.sha256;
   out.title = exploration->title;
-  if (out.verdict.verdict != judge::VerdictKind::Fail) out.verdict.verdict = found->verdict();
+  out.verdict.verdict = found->verdict_today();
+  out.verdict.strength = found->strength;
+  out.verdict.labels.operation = found->operation;
   out.verdict.headline = "An exploration of " + counted(exploration->runs.size(), "run") +
                          ", with " + counted(exploration->findings.size(), "finding");
+  if (const std::string hit = judge::strength_in_brief(found->strength, found->operation);
+      !hit.empty())
+    out.verdict.headline += "; " + hit;
+  out.verdict.headline += explore::skipped_words(found->skipped);
   // The logs count only now that the whole bundle is authentic.
   for (std::size_t i = 0; i < exploration->runs.size(); ++i) {
     if (!has_verdict(exploration->runs[i])) continue;

@@ -35,8 +35,8 @@ bool identifies_software(const EvidenceRun& run) {
                              [](const auto& item) { return !item.value.empty(); });
 }
 
-// The first invariant that one run violated and the other did not show to hold; empty if none.
-std::string invariant_not_retested(const judge::Verdict& found, const judge::Verdict& retest) {
+// The first claim that one run violated and the other did not show to hold; empty if none.
+std::string claim_not_retested(const judge::Verdict& found, const judge::Verdict& retest) {
   for (const judge::InvariantResult& violated : found.invariants) {
     const auto holds = [&](const judge::InvariantResult& one) {
       return one.id == violated.id && one.status == judge::InvariantStatus::Pass;
@@ -45,7 +45,29 @@ std::string invariant_not_retested(const judge::Verdict& found, const judge::Ver
         std::ranges::none_of(retest.invariants, holds))
       return violated.id;
   }
+  for (const judge::Claim& claim : found.claims) {
+    const judge::Claim* again = judge::find_claim(retest.claims, claim.id);
+    if (claim.state() == judge::ClaimState::Violated &&
+        (again == nullptr || again->state() != judge::ClaimState::Shown))
+      return claim.id;
+  }
   return "";
+}
+
+// How the retest is an easier test than the run that failed; empty if it is not.
+std::string strength_not_retested(const judge::Strength& found, const judge::Strength& retest) {
+  if (const auto bound = judge::weakened_bound(found.objectives, retest.objectives))
+    return "has a milder " + bound->key + " than the " + std::to_string(bound->value) +
+           " of the run that failed";
+  for (const std::string& part : found.parts_hit) {
+    if (!retest.parts_hit.contains(part))
+      return "did not hit " + part + " as a part that takes part in an operation";
+  }
+  return "";
+}
+
+bool hit_only_bystanders(const judge::Strength& strength) {
+  return strength.faults.empty() && !strength.other_parts_hit.empty();
 }
 
 std::vector<std::string> retest_changes(const EvidenceRun& found, const EvidenceRun& retest) {
@@ -79,7 +101,9 @@ TestRow test_row(const TestEntry& entry, const EvidenceRun& run) {
   row.controls = run.controls;
   std::ranges::transform(run.tested, std::back_inserter(row.tested), tested_line);
   row.counts = !run.expects_duplicate;
-  row.without_faults = run.proven_rules && run.proven_rules->empty();
+  row.without_faults =
+      (run.proven_rules && run.proven_rules->empty()) || hit_only_bystanders(run.verdict.strength);
+  row.strength = judge::strength_sentence(run.verdict.strength, run.verdict.labels.operation);
   measure_recovery(run, row);
   return row;
 }
@@ -135,6 +159,10 @@ class Maker {
       if (run.expects_duplicate)
         out_.limits.push_back(entry.bundle +
                               " does not count: it expects a payment to be made twice");
+      else if (hit_only_bystanders(run.verdict.strength))
+        out_.limits.push_back(entry.bundle + " meets no test interval: its faults hit only " +
+                              joined(run.verdict.strength.other_parts_hit, ", ") +
+                              ", not shown to take part in an operation");
       else if (out_.tests.back().without_faults)
         out_.limits.push_back(entry.bundle + " meets no test interval: it has no proven fault");
     }
@@ -208,7 +236,8 @@ class Maker {
     if (!row.last_test) {
       concern(
           Gravity::Missing, row.name,
-          "no test in this period passed or failed: run one, bundle it and list it under `tests`");
+          "no test in this period passed or failed with a fault that tests an operation: run one, "
+          "bundle it and list it under `tests`");
       return;
     }
     if (!row.worst && !never_back)
@@ -273,8 +302,11 @@ class Maker {
     if (found.proven_rules && retest.proven_rules &&
         !std::ranges::includes(*retest.proven_rules, *found.proven_rules))
       return name + " did not inject every fault that " + entry.found_in + " did";
-    if (const std::string id = invariant_not_retested(found.verdict, retest.verdict); !id.empty())
+    if (const std::string id = claim_not_retested(found.verdict, retest.verdict); !id.empty())
       return name + " did not check " + id;
+    const std::string easier =
+        strength_not_retested(found.verdict.strength, retest.verdict.strength);
+    if (!easier.empty()) return name + " " + easier;
     const auto counts = [&](const TestRow& one) { return one.entry.bundle == name && one.counts; };
     return std::ranges::any_of(out_.tests, counts) ? "" : name + " does not count as a test";
   }
@@ -290,7 +322,7 @@ class Maker {
     if (found.verdict.verdict != judge::VerdictKind::Fail || software.new_build) return;
     if (!entry.fix.empty())
       out_.limits.push_back("no record shows the fix of " + entry.id + ": " + entry.fix);
-    else if (!identifies_software(found))
+    else if (found.verdict.rules < judge::kClaimRules && !identifies_software(found))
       out_.limits.push_back(entry.found_in +
                             " does not identify its software, so no record shows "
                             "a fix of " +

@@ -33,7 +33,7 @@ enum class Approval : std::uint8_t { Ungoverned, Approved, Exempt, Unapproved };
 [[nodiscard]] const char* approval_name(Approval approval);
 struct TestRow {
   TestEntry entry;
-  std::string run, sha256, signer, scenario, headline;
+  std::string run, sha256, signer, scenario, headline, strength;
   Day day = 0;
   judge::VerdictKind verdict = judge::VerdictKind::Inconclusive;
   std::optional<double> recovery_ms;  // the worst of that run; none where nobody had to recover
@@ -46,7 +46,7 @@ struct TestRow {
   // False if its approval, records or date are in doubt, or if it expects a duplicate payment. It
   // can then only count against the year.
   bool counts = true;
-  bool without_faults = false;                // none was proven, so it did not test resilience
+  bool without_faults = false;                // no proven one tests an operation
   std::vector<std::string> earlier_attempts;  // that did not pass, since the test last passed
   std::vector<std::string> tested;            // its software, as lines
   std::vector<ControlStatement> controls;

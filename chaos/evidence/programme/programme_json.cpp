@@ -27,6 +27,7 @@ Json tests_json(const Programme& p) {
                    {"tested", test.tested},
                    {"verdict", judge::verdict_name(test.verdict)},
                    {"headline", test.headline},
+                   {"strength", test.strength},
                    {"recovery_ms", test.recovery_ms ? Json(*test.recovery_ms) : Json(nullptr)},
                    {"back_when_it_ended", !test.never_back},
                    {"bundle", test.entry.bundle},
