@@ -44,6 +44,7 @@ import mmap
 import operator
 import os
 import pickle
+import posixpath
 import re
 import stat
 import sys
@@ -282,6 +283,7 @@ class StatedFinding(TypedDict, total=False):
     code: str
     invariant: str
     arguments: Record  # by the code
+    causes: List[Any]  # findings again
 
 
 class StatedFaults(TypedDict):
@@ -375,6 +377,8 @@ class Report:
         self.claims: Dict[str, str] = {}
         self.waived: List[str] = []  # the verdict's claims, with their keys
         self.strength = ""  # of a pass, in words
+        self.audit_log: List[Record] = []  # the entries of --audit-log
+        self.unconfirmed: List[str] = []  # why an authentic bundle does not show what it states
         self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
         self.segments: List[str] = []  # the lines to print for a canary's folder
         self.unverified: List[str] = []  # its bundles that could not be verified, and why
@@ -6570,6 +6574,126 @@ def check_governance(archive, report, asked):
                     "%s" % (AUDIT, log.fingerprint(), asked))
 
 
+# ---- verifier/left_out.py ------------------------------------------------------------------------
+# What an audit log has, and the bundle of an exploration or of ceremonies leaves out.
+
+class LoggedTrial(NamedTuple):
+    entry: int
+    tag: str  # "explore-run:3"
+    folder: str  # empty if it never ended
+    verdict: str  # this and the next are empty if it was not judged
+    journal: str
+
+
+class LogText:
+    """An audit log outside an archive, for Governance to read."""
+
+    def __init__(self, text: bytes) -> None:
+        self.text = text[:text.rfind(b"\n") + 1]  # a crash can leave half an entry
+
+    def read(self, name: str) -> bytes:
+        return self.text
+
+    def entries(self) -> List[Record]:
+        log = Governance(self)
+        if log.findings:
+            raise Unreadable(log.findings[0])
+        return log.entries
+
+
+def logged_trials(entries: List[Record], exploration_id: str) -> List[LoggedTrial]:
+    closing: Dict[Tuple[str, int], Record] = {
+        (one["act"], one["facts"]["run"]): one["facts"] for one in entries
+        if one["act"] in ("ended", "judged")}
+    out = []
+    for one in entries:
+        tags = one["facts"].get("tags") if one["act"] == "ran" else None
+        if isinstance(tags, list) and len(tags) == 2 and tags[0] == "explore:" + exploration_id:
+            ended, judged = (closing.get((act, one["number"]), {}) for act in ("ended", "judged"))
+            out.append(LoggedTrial(one["number"], str(tags[1]), ended.get("folder", ""),
+                                   judged.get("verdict", ""), judged.get("journal", "")))
+    return out
+
+
+def trials_left_out(logged: List[LoggedTrial],
+                    listed: Dict[str, Tuple[str, str]]) -> Iterator[str]:
+    """`listed`: by tag, a run's folder and the SHA-256 of its journal.json; that is empty for an
+    error."""
+    matched: Set[str] = set()  # a later run with that tag is somebody's repetition of its file
+    for trial in logged:
+        label = "entry %d (%s, %s)" % (trial.entry, trial.tag, trial.verdict or "no verdict")
+        folder, journal = listed.get(trial.tag, ("", ""))
+        if trial.tag not in listed:
+            yield label + " is not among its runs"
+        elif not journal:
+            if trial.verdict == "fail":
+                yield label + " is listed as an error"
+        elif trial.tag in matched:
+            continue
+        elif trial.folder != posixpath.basename(folder):
+            yield label + " was replaced by another run"
+        else:
+            matched.add(trial.tag)
+            if trial.journal not in ("", journal):
+                yield label + " had other records"
+
+
+def logged_renewals(entries: List[Record], folder: str) -> int:
+    """The successful `roulette renew` commands on a folder of this name."""
+    renewals = [one for one in entries
+                if one["act"] == "provisioned" and one["facts"].get("command") == "renew"]
+    begun = [one["number"] for one in renewals
+             if posixpath.basename(posixpath.normpath(one["facts"].get("folder", ""))) == folder]
+    return sum(one["facts"].get("begun") in begun and one["facts"].get("exit_code") == 0
+               for one in renewals)
+
+
+# ---- verifier/lasting_doubts.py ------------------------------------------------------------------
+# The doubts about one run of an exploration that later runs cannot make up for.
+# These say that a run tested too little. chaos/explore/doubts.cpp and the workloads have the same.
+HARMLESS_DOUBTS = {
+    "fault-did-not-happen", "fault-not-fired", "fault-not-proven", "floor-completed",
+    "floor-faults", "floor-points", "hit-other-instance", "interrupted", "no-fault-injected",
+    "no-fault-tested", "point-never-occurred", "point-too-rare", "required-not-exercised",
+    "sender-unknown",
+    # Payments:
+    "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
+    # Signing:
+    "floor-signed", "load-fell-behind", "no-conflict-across-kill", "no-conflict-refused",
+    "no-returned-member-needed", "nothing-fresh-reached-signer", "p99-unmeasured",
+    "slow-while-observed"}
+# Journals before version 4 have only these sentences.
+OPERATORS_STOPS = ("interrupted by a signal", "the plan has expired",
+                   "the approved minutes of the exploration are used up")
+
+
+def first_lasting(doubts: Iterable[StatedFinding]) -> Optional[str]:
+    for doubt in doubts:
+        causes: List[StatedFinding] = doubt.get("causes", [])
+        if doubt["code"] == "required-inconclusive" and causes:
+            code = first_lasting(causes)
+        else:
+            code = None if doubt["code"] in HARMLESS_DOUBTS else doubt["code"]
+        if code:
+            return code
+    return None
+
+
+def lasting_doubt(verdict: Verdict, journal: Record, pays: bool) -> Optional[str]:
+    """Also those that its journal and its verified counts show, should the verdict omit them."""
+    if journal["problems"] or journal["unasked_exits"]:
+        return "run-problem"
+    listed = first_lasting(one for one in verdict["findings"] if one["kind"] == "doubt")
+    return listed or ("an unpaid order" if pays and verdict["load"]["indeterminate"] else None)
+
+
+def stopped_by_operator(journal: Record) -> bool:
+    if journal["version"] >= 4:
+        return journal["stopped_by"] in ("signal", "lever", "approval")
+    why: str = journal["interruption"]
+    return why in OPERATORS_STOPS or why.startswith("the lever was engaged: ")
+
+
 # ---- verifier/run_bundle.py ----------------------------------------------------------------------
 # Verifies the bundle of one run, and lists what is not checked.
 TERMS_UNCHECKED = "that the objectives and keys in environment.json are those of experiment.yaml"
@@ -6711,6 +6835,8 @@ class Exploration:
     cells: Dict[str, ListedCell]
     explored: Optional[List[object]]
     allowed: Set[str]
+    journals: Dict[int, str]  # their SHA-256, by the run's number
+    logs: Dict[bytes, bytes]  # the longest bundled copy of each audit log, by its first entry
 
     def __init__(self, archive: Archive, report: Report) -> None:
         self.archive, self.report = archive, report
@@ -6722,6 +6848,7 @@ class Exploration:
         if stated["version"] > 3:
             raise LaterRules("its explore.json is of a later release: use that release's verifier")
         self.runs, self.explored, self.allowed = stated["runs"], None, set()
+        self.journals, self.logs = {}, {}
         self.cells = by_name(stated["cells"], "id")
         self.by_folder = by_name([run for run in self.runs if run["folder"]], "folder")
         self.bundles = {"bundles/%05d.tar" % number: (number, run)
@@ -6787,8 +6914,7 @@ class Exploration:
             "that each recovery has its second faults, and that the version is the true one",
             "that the skipped kinds are those of experiment.yaml",
             "that each cell's id, point, fault and target are those of its faults",
-            "that no inconclusive run left a doubt which prevents a pass",
-            "that no run was removed from the end of the list",
+            "that each inconclusive run lists all its doubts",
             "the sentences in explore.json, and what these files say: " + ", ".join(sorted(views))]
 
     def check_bundle(self, name: str, signer: Optional[str], governance: Optional[str],
@@ -6811,6 +6937,51 @@ class Exploration:
         self.allowed.add(inner.allowed)
         for what in self.false_claims(*self.bundles[name], archive, cast(Verdict, verdict), inner):
             report.find("%s and %s: %s" % (EXPLORATION, name, what))
+        number = self.bundles[name][0]
+        self.check_doubts(number, cast(Verdict, verdict), archive.json("journal.json"), inner)
+        self.journals[number] = archive.sha256("journal.json")
+        if AUDIT in archive.files:
+            log = archive.read(AUDIT)
+            first = log.split(b"\n", 2)[1]
+            self.logs[first] = max(log, self.logs.get(first, b""), key=len)
+
+    def withhold_pass(self, why: str) -> None:
+        if self.stated["verdict"] == "pass":
+            self.report.unconfirmed.append("PASS NOT CONFIRMED: explore.json says pass, but " + why)
+
+    def check_doubts(self, number: int, verdict: Verdict, journal: Record, inner: Report) -> None:
+        if verdict["verdict"] != "inconclusive":
+            return
+        if journal["interrupted"] is True:  # later runs make up for one that the operator stopped
+            if not stopped_by_operator(journal):
+                self.withhold_pass("run %d was stopped for what the system did: %s" %
+                                   (number, journal["interruption"]))
+            return
+        doubt = lasting_doubt(verdict, journal, inner.kind_of_rules == "money")
+        what = "run %d left a doubt that no other run can remove: %s" % (number, doubt)
+        if doubt and self.stated["version"] > 1 and self.stated["verdict"] == "pass":
+            self.find("it says pass, but " + what)
+        elif doubt:  # version 1 let later runs make up for most doubts
+            self.withhold_pass(what)
+
+    def check_logs(self) -> None:
+        """The bundled copies end with the last run, and only --audit-log has what followed."""
+        report = self.report
+        listed = {"explore-run:%d" % number: (run["folder"], self.journals.get(number, ""))
+                  for number, run in enumerate(self.runs, 1)}
+        logs = [LogText(log).entries() for log in self.logs.values()] + [report.audit_log]
+        trials = [logged_trials(entries, self.stated["id"]) for entries in logs]
+        for number, run in enumerate(self.runs, 1):
+            if run["verdict"] == "error" and {"error"} != {
+                    one.verdict for logged in trials for one in logged
+                    if one.tag == "explore-run:%d" % number}:
+                self.withhold_pass("run %d has no records, and no audit log confirms that it ended "
+                                   "with an error" % number)
+        report.unconfirmed += sorted({"LEFT OUT: in the audit log, " + what for logged in trials
+                                      for what in trials_left_out(logged, listed)})
+        if not trials[-1]:
+            report.unchecked.append("that no run was removed from the end of the list: --audit-log "
+                                    "names no log with its runs")
 
     def false_claims(self, number: int, run: ListedRun, archive: Archive, verdict: Verdict,
                      inner: Report) -> Iterator[str]:
@@ -6866,9 +7037,7 @@ def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
         report.allowed = "; ".join(sorted(exploration.allowed)) or "no run has records"
         report.count("cells", len(exploration.cells))
         report.strength = exploration.strength()
-        if len(exploration.bundles) < len(exploration.runs):
-            report.unchecked.append("that the runs with an error had no verdict: %d" %
-                                    (len(exploration.runs) - len(exploration.bundles)))
+        exploration.check_logs()
     except LaterRules:
         if not report.findings:
             raise
@@ -7090,6 +7259,11 @@ def verify_ceremonies(archive: Archive, trusted: Optional[str], report: Report,
         report.unchecked += ["that the newest ceremonies and all restores are listed",
                              "who held the host keys, and that old shares were erased",
                              "the dates and numbers of the ceremonies, and the times of restores"]
+        logged = logged_renewals(report.audit_log, archive.run)
+        renewals = sum(one["share_epoch"] > 1 for one in stated["ceremonies"])
+        if logged > renewals:
+            report.unconfirmed.append("LEFT OUT: in the audit log, %d renewals of %s succeeded, "
+                                      "and the bundle has %d" % (logged, archive.run, renewals))
         check_time_stamp(archive, report)
         return check_envelope(archive, report, history.results, trusted)
     except Unreadable as error:
@@ -7326,7 +7500,7 @@ def say(report: Report, verdict: Stated, signer: Optional[str], trusted: Optiona
     signed = "signed by the trusted key" if trusted else \
         "consistent, signer not pinned: " + cast(str, signer)
     if report.key_history:
-        print(signed, *report.key_history, sep="\n")
+        print(signed, *report.key_history, *report.unconfirmed, sep="\n")
         return
     if report.segments:
         print(signed, *report.segments, sep="\n")
@@ -7334,6 +7508,8 @@ def say(report: Report, verdict: Stated, signer: Optional[str], trusted: Optiona
         say_verdict(report, cast("Union[Verdict, Explored]", verdict), signed)
     for run in report.changed_today[:MOST_LISTED]:
         print("under today's rules %d: %s (the worse result counts)" % (CURRENT_RULES, run))
+    for line in report.unconfirmed:
+        print(line)
     for why in report.unverified:
         print("CHECKED IN PART: " + why)
     if report.other_views is not None:
@@ -7363,7 +7539,7 @@ def say_verdict(report: Report, verdict: Union[Verdict, Explored], signed: str) 
 
 
 USAGE = ("usage: verify_bundle.py BUNDLE.tar [--trust SHA256:...|PUBLIC-KEY.pem] "
-         "[--governance SHA256:...] [--min-rules N] [--first]\n"
+         "[--governance SHA256:...] [--audit-log FOLDER] [--min-rules N] [--first]\n"
          "       verify_bundle.py CANARY-FOLDER [--head SHA256] [the same options]")
 
 
@@ -7385,7 +7561,7 @@ class VisibleText:
 
 def main(arguments):
     words, trust, governance, first = [], None, None, False
-    arguments, min_rules, head = list(arguments), FIRST_RULES, None
+    arguments, min_rules, head, log_folder = list(arguments), FIRST_RULES, None, None
     while arguments:
         word = arguments.pop(0)
         if word == "--trust" and arguments:
@@ -7397,6 +7573,8 @@ def main(arguments):
             min_rules = int(arguments.pop(0))
         elif word == "--head" and arguments and re.match(r"[0-9a-f]{64}\Z", arguments[0]):
             head = arguments.pop(0)
+        elif word == "--audit-log" and arguments:
+            log_folder = arguments.pop(0)
         elif word == "--first":
             first = True
         elif word.startswith("-"):
@@ -7414,6 +7592,13 @@ def main(arguments):
     except (OSError, ValueError) as error:
         print("--trust %s: %s" % (trust, error), file=sys.stderr)
         return 64
+    try:
+        if log_folder is not None:
+            with open(os.path.join(log_folder, AUDIT), "rb") as file:
+                report.audit_log = LogText(file.read()).entries()
+    except (OSError, Unreadable) as error:
+        print("--audit-log %s: %s" % (log_folder, error), file=sys.stderr)
+        return 2
     verdict = signer = None
     try:
         if is_canary:
@@ -7444,7 +7629,8 @@ def main(arguments):
     except OSError as error:
         print("%s: %s" % (error.filename or words[0], error.strerror), file=sys.stderr)
         return 2
-    code = 1 if report.findings else 2 if report.other_views or report.unverified else 0
+    code = 1 if report.findings else \
+        2 if report.other_views or report.unverified or report.unconfirmed else 0
     try:
         if sys.stdout is None:
             raise OSError(errno.EBADF, "it is closed")

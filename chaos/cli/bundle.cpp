@@ -31,9 +31,14 @@ struct BundleOptions {
 
 constexpr std::size_t kMaxTimeStamp = 1 << 20;
 
-Result<int> bundle_exploration(const std::string& folder, const std::string& out,
-                               const OperatorKey& key, const evidence::Packing& packing) {
-  const auto made = evidence::make_exploration_bundle(folder, out, key, packing);
+Result<int> bundle_exploration(const BundleOptions& options, const std::string& out,
+                               const OperatorKey& key, evidence::Packing packing) {
+  if (const auto governance = evidence::govern::folder_to_manage(options.govern)) {
+    auto log = evidence::govern::intact_log_text(*governance);
+    if (!log) return log.error();
+    packing.audit_log = std::move(*log);
+  }
+  const auto made = evidence::make_exploration_bundle(options.run_dir, out, key, packing);
   if (!made) return made.error();
   std::cerr << "an exploration of " << counted(made->exploration->runs.size(), "run")
             << ", verdict " << judge::verdict_name(made->verdict()) << ", signed by "
@@ -78,7 +83,7 @@ Result<int> sign_and_pack(const BundleOptions& options, const std::string& out,
   if (const auto* kind = experiment::registry().find<evidence::BundleKind>(chosen_kind(options)))
     return bundle_of_kind(*kind, options.run_dir, out, *key, packing);
   if (explore::is_exploration(options.run_dir))
-    return bundle_exploration(options.run_dir, out, *key, packing);
+    return bundle_exploration(options, out, *key, packing);
   // The page is for the reader, not part of the proof: a bundle can do without it, and says why.
   // A time stamp covers the files that existed when it was requested, so none may be added.
   Status report;

@@ -10,6 +10,8 @@
 #include "chaos/evidence/bundle_kind.h"
 #include "chaos/evidence/canary/verify_chain.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
+#include "chaos/evidence/govern/audit_log.h"
+#include "chaos/evidence/govern/governed.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
 #include "chaos/experiment/registry.h"
@@ -25,7 +27,7 @@ namespace {
 namespace fs = std::filesystem;
 
 struct VerifyOptions {
-  std::string bundle, authority, head;
+  std::string bundle, authority, head, audit_log;
   std::optional<std::string> trust, governance;
   std::uint32_t min_rules = 1;
   bool json = false;
@@ -152,6 +154,21 @@ json as_json(const evidence::Verification& found) {
           {"findings", found.findings}};
 }
 
+void print_left_out(const std::vector<std::string>& left_out) {
+  for (const std::string& what : left_out)
+    std::cout << "LEFT OUT: in the audit log, " << what << "\n";
+}
+
+// Only bundles of several runs or ceremonies can leave one out, so only they read the log.
+Result<evidence::Requirements> with_audit_log(const VerifyOptions& options,
+                                              evidence::Requirements required) {
+  if (options.audit_log.empty()) return required;
+  auto log = evidence::govern::intact_log_text(options.audit_log);
+  if (!log) return log.error().with_context("--audit-log");
+  required.audit_log = std::move(*log);
+  return required;
+}
+
 // How many cells have each status, and how many runs each verdict.
 json exploration_counts(const explore::Exploration& exploration) {
   std::map<std::string, std::size_t> cells, runs;
@@ -175,9 +192,6 @@ void print_exploration(const evidence::ExplorationVerification& found) {
       shares.push_back(one.value().dump() + " " + one.key());
     std::cout << what << ": " << (shares.empty() ? "none" : joined(shares, ", ")) << "\n";
   }
-  if (counts.at("runs").contains("error"))
-    std::cout << "a run with an error has no records here: only the signature says that it has no "
-                 "verdict\n";
   for (const std::string& what : found.caveats.not_covered)
     std::cout << "not covered: " << what << "\n";
   for (const std::string& what : found.caveats.not_checked)
@@ -194,15 +208,18 @@ void print_exploration(const evidence::ExplorationVerification& found) {
               << judge::verdict_name(found.verdict_today()) << " (the worse result counts)\n";
   for (const std::string& why : found.caveats.against_pass)
     std::cout << "PASS NOT CONFIRMED: explore.json says pass, but " << why << "\n";
+  print_left_out(found.caveats.left_out);
 }
 
 Result<int> verify_exploration(const VerifyOptions& options,
                                const evidence::UnpackedRecords& unpacked,
                                const evidence::Requirements& required) {
-  const auto found = evidence::verify_exploration_bundle(unpacked, required);
+  const auto with_log = with_audit_log(options, required);
+  if (!with_log) return with_log.error();
+  const auto found = evidence::verify_exploration_bundle(unpacked, *with_log);
   if (!found) return found.error().with_context(options.bundle);
   const evidence::Verification& bundle = found->bundle;
-  const bool is_unconfirmed = bundle.consistent() && !found->caveats.against_pass.empty();
+  const bool is_unconfirmed = bundle.consistent() && !found->is_confirmed();
   const int code = is_unconfirmed ? kExitInconclusive : verify_code(bundle);
   if (options.json) {
     json out = as_json(bundle);
@@ -213,6 +230,7 @@ Result<int> verify_exploration(const VerifyOptions& options,
       out["exploration"]["not_covered"] = found->caveats.not_covered;
       out["exploration"]["not_checked"] = found->caveats.not_checked;
       out["exploration"]["against_pass"] = found->caveats.against_pass;
+      out["exploration"]["left_out"] = found->caveats.left_out;
       out["exploration"]["skipped"] = found->skipped;
       out["verdict"] = judge::verdict_name(found->verdict());
       out["verdict_under_current_rules"] = judge::verdict_name(found->verdict_today());
@@ -231,21 +249,25 @@ Result<int> verify_of_kind(const VerifyOptions& options, const std::string& name
                            const evidence::UnpackedRecords& unpacked,
                            const evidence::Requirements& required) {
   const auto& kind = experiment::registry().at<evidence::BundleKind>(name);
-  const auto found = kind.verify(unpacked, required);
+  const auto with_log = with_audit_log(options, required);
+  if (!with_log) return with_log.error();
+  const auto found = kind.verify(unpacked, *with_log);
   if (!found) return found.error().with_context(options.bundle);
   const evidence::Verification& bundle = found->bundle;
+  const int code = found->left_out.empty() ? verify_code(bundle) : kExitInconclusive;
   if (options.json) {
     json out = as_json(bundle);
     out[name] = json::parse(found->json);
     std::cout << out.dump(2) << "\n";
-    return verify_code(bundle);
+    return code;
   }
   print_findings(bundle);
   if (bundle.consistent())
     std::cout << bundle.run << ": " << kind.noun << ", " << signer_words(bundle)
               << "\ntime stamp: " << time_stamp_words(bundle) << "\n"
               << found->lines;
-  return verify_code(bundle);
+  print_left_out(found->left_out);
+  return code;
 }
 
 Result<int> verify_segments(const VerifyOptions& options, const evidence::Requirements& required) {
@@ -315,7 +337,8 @@ const Registration kVerifyCommand(Task::Evidence, "verify", [](Command& c) {
   c.example = "roulette verify runs/RUN.tar --trust operator.pub.pem";
   c.exit_codes =
       "0: the bundle is intact, whatever its verdict. 1: it is not authentic. 2 also means "
-      "that only a part could be checked, or that an exploration's pass is not confirmed.";
+      "that only a part could be checked, that an exploration's pass is not confirmed, or that "
+      "something was left out.";
   auto& o = c.runs(verify_command);
   c.text("BUNDLE", o.bundle, "Bundle file, .tar or .tar.gz, or the folder of a canary").required();
   c.text("--head SHA256", o.head, "Require that a canary's chain has the link with this hash");
@@ -325,6 +348,11 @@ const Registration kVerifyCommand(Task::Evidence, "verify", [](Command& c) {
          "Require a time stamp by the authority with this PEM certificate");
   c.text("--governance FINGERPRINT", o.governance,
          "Require that this audit log allowed the run; `govern init` prints the fingerprint");
+  c.text(
+       "--audit-log FOLDER", o.audit_log,
+       "Report the explored runs and key renewals in this governance folder that the bundle lacks")
+      .or_environment(evidence::govern::kGovernVariable)
+      .by_default("only the copies in the bundle");
   c.number("--min-rules N", o.min_rules, "Refuse a verdict under an older version of the rules", 1,
            1'000'000);
   c.toggle("--json", o.json, "Print the result as JSON");

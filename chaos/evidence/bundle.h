@@ -52,6 +52,7 @@ struct Packing {
   std::function<std::string(std::string_view envelope)> time_stamp = {};
   // Gets report.json if the run has no current page. True if it has written RUN/report.html.
   std::function<bool(const std::string& model)> make_page = {};
+  std::string audit_log = {};  // as in Requirements
 };
 // make_bundle() for a run of any size. `file` is replaced only by a complete bundle.
 [[nodiscard]] Result<Bundle> write_bundle(const std::string& run_dir,
@@ -101,10 +102,13 @@ struct Verification {
     std::string_view archive, const std::string& trusted, const std::string& authority = {},
     const std::string& governance = {}, judge::RulesVersion min_rules = judge::kFirstRules);
 
-// What a bundle must meet; each member is the parameter of verify_bundle() with that name.
+// What a bundle must meet; verify_bundle() describes the members that it has as parameters.
 struct Requirements {
   std::string trusted = {}, authority = {}, governance = {};
   judge::RulesVersion min_rules = judge::kFirstRules;
+  // The text of an audit log from outside the bundle, or empty. It shows what was left out of an
+  // exploration or a key's history.
+  std::string audit_log = {};
 };
 // verify_bundle() for a file of any size, plain or compressed.
 [[nodiscard]] Result<Verification> verify_bundle_file(const std::filesystem::path& file,

@@ -7,6 +7,7 @@
 
 #include <filesystem>
 #include <string>
+#include <vector>
 
 #include "chaos/evidence/bundle.h"
 
@@ -17,6 +18,7 @@ struct CheckedBundle {
   // What its records prove. Both are set only if the bundle is consistent.
   std::string lines = {};
   std::string json = "null";
+  std::vector<std::string> left_out = {};  // what Requirements::audit_log has, and the bundle lacks
 };
 
 struct BundleKind {

@@ -8,6 +8,7 @@
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/explore_scope.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "chaos/record/exploration_tags.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 
@@ -61,7 +62,7 @@ Result<experiment::Experiment> trial_experiment(const experiment::Experiment& ex
   keys["description"] = trial.purpose == Purpose::Observe
                             ? "No fault is injected. The run records what one operation does."
                             : "The run tries " + counted(trial.cells.size(), "cell") + ".";
-  keys["tags"] = {"explore:" + exploration.id, "explore-run:" + std::to_string(number)};
+  keys["tags"] = record::exploration_tags(exploration.id, number);
   keys["seed"] = (exploration.seed + number) % kSeeds;
   if (trial.purpose == Purpose::Observe) {
     keys["observe"] = true;

@@ -70,6 +70,15 @@ class Checkout(unittest.TestCase):
         stated = int(re.search(r"about (\d+) lines", page)[1])
         self.assertAlmostEqual(sum(lines.values()), stated, delta=stated // 10)
 
+    def test_both_verifiers_know_the_same_harmless_doubts(self):
+        def codes(text, opening):
+            return {code for listed in re.findall(opening + r" = \{(.*?)\}", text, re.S)
+                    for code in re.findall(r'"([a-z0-9-]+)"', listed)}
+        sources = "".join(path.read_text() for path in (ROOT / "chaos").rglob("*.cpp"))
+        python = codes((ROOT / "tools/verifier/lasting_doubts.py").read_text(), "HARMLESS_DOUBTS")
+        self.assertIn("fault-not-fired", python)
+        self.assertEqual(python, codes(sources, r"(?:kHarmlessDoubts\[\]|harmless_doubts)"))
+
     def test_each_stub_matches_its_module(self):
         stubs = sorted(PACKAGE.glob("*.pyi"))
         self.assertTrue(stubs)

@@ -1,5 +1,5 @@
 # An exploration: its observing run, plan, search and record. And the loop of every series of runs.
 roulette_test(NAME test_explore TIER unit
   SOURCES observe_test.cpp explore_record_test.cpp explore_coverage_test.cpp explore_search_test.cpp
-    explore_outcome_test.cpp strategy_test.cpp
+    explore_logged_runs_test.cpp explore_outcome_test.cpp strategy_test.cpp
   LINK roulette_chaos)

@@ -199,6 +199,8 @@ class DoctoredExploration(ResealedExploration):
         folder, key = self.path.with_name("exploration"), self.path.with_name("key.pem")
         files = {name: self.doctored().files[name] for name in ("explore.json", "experiment.yaml")}
         for number, run in enumerate(self.stated["runs"], 1):
+            if run["verdict"] == "error":
+                continue
             records = self.opened(self.forger.files["bundles/%05d.tar" % number]).files
             files.update({run["folder"] + "/" + name: text for name, text in records.items()})
         write_folder(folder, files)
@@ -213,7 +215,7 @@ class DoctoredExploration(ResealedExploration):
         printed = self.call(exit_code, "verify", self.path)
         self.assertIn("derived again from the records: " + verdict, printed)
         code, said = verified(self.path)
-        self.assertEqual(code, 0, said)
+        self.assertEqual(code, exit_code, said)
         self.assertIn("not checked here: that each cell's id, point, fault and target", said)
         return printed.splitlines()
 
@@ -358,6 +360,9 @@ class DoctoredRuns(DoctoredExploration):
         doubt = "says pass, but run 3 left a doubt that no other run can remove: run-problem"
         self.add_inconclusive_run(problems=["a part did not stop"])
         self.assertIn(doubt, self.bundle(NOT_BUNDLED))
+        self.path.write_bytes(self.sealed(self.doctored(), auditor.VIEWS_NUMBER).tar())
+        code, said = verified(self.path)
+        self.assertEqual((code, doubt in said), (NOT_AUTHENTIC, True), said)
         self.claim_version_1("software")
         self.assertIn("PASS NOT CONFIRMED: explore.json " + doubt,
                       self.accepted("inconclusive", NOT_CONFIRMED))
@@ -375,6 +380,12 @@ class DoctoredRuns(DoctoredExploration):
         self.add_inconclusive_run(interrupted=True, interruption="interrupted by a signal")
         self.assertIn("not covered: the end of run 3, which was stopped: interrupted by a signal",
                       self.accepted("pass"))
+
+    def test_a_pass_with_a_run_that_has_no_records(self) -> None:
+        self.stated["runs"].append({**self.stated["runs"][1], "folder": "", "verdict": "error"})
+        self.assertIn("PASS NOT CONFIRMED: explore.json says pass, but run 3 has no records, and "
+                      "no audit log confirms that it ended with an error",
+                      self.accepted("inconclusive", NOT_CONFIRMED))
 
     def test_a_run_with_a_floor_of_its_own(self) -> None:
         self.change_run(2, lambda run: run.json(

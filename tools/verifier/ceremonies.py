@@ -10,6 +10,7 @@ from .curves import (G, N, SECP256K1, Affine, Jacobian, decompress, jacobian_add
 from .findings import MISREAD, Unreadable
 from .formats import CEREMONIES
 from .hashes import tagged_hash
+from .left_out import logged_renewals
 from .manifest import ENVELOPE, MANIFEST, PUBLIC_KEY, TIME_STAMP, check_manifest
 from .record_fields import canonical, is_whole
 from .record_types import Record, Results, StatedInvariant
@@ -225,6 +226,11 @@ def verify_ceremonies(archive: Archive, trusted: Optional[str], report: Report,
         report.unchecked += ["that the newest ceremonies and all restores are listed",
                              "who held the host keys, and that old shares were erased",
                              "the dates and numbers of the ceremonies, and the times of restores"]
+        logged = logged_renewals(report.audit_log, archive.run)
+        renewals = sum(one["share_epoch"] > 1 for one in stated["ceremonies"])
+        if logged > renewals:
+            report.unconfirmed.append("LEFT OUT: in the audit log, %d renewals of %s succeeded, "
+                                      "and the bundle has %d" % (logged, archive.run, renewals))
         check_time_stamp(archive, report)
         return check_envelope(archive, report, history.results, trusted)
     except Unreadable as error:

@@ -8,8 +8,10 @@ import traceback
 from .archive import no_archive
 from .bundle_kinds import verify
 from .canary import Canary
-from .findings import FirstFinding
+from .findings import FirstFinding, Unreadable
 from .formats import FIRST_RULES
+from .left_out import LogText
+from .manifest import AUDIT
 from .output import USAGE, VisibleText, say
 from .report import LaterRules, Report, TooLarge
 from .scratch import ScratchError
@@ -18,7 +20,7 @@ from .trusted_key import trusted_of
 
 def main(arguments):
     words, trust, governance, first = [], None, None, False
-    arguments, min_rules, head = list(arguments), FIRST_RULES, None
+    arguments, min_rules, head, log_folder = list(arguments), FIRST_RULES, None, None
     while arguments:
         word = arguments.pop(0)
         if word == "--trust" and arguments:
@@ -30,6 +32,8 @@ def main(arguments):
             min_rules = int(arguments.pop(0))
         elif word == "--head" and arguments and re.match(r"[0-9a-f]{64}\Z", arguments[0]):
             head = arguments.pop(0)
+        elif word == "--audit-log" and arguments:
+            log_folder = arguments.pop(0)
         elif word == "--first":
             first = True
         elif word.startswith("-"):
@@ -47,6 +51,13 @@ def main(arguments):
     except (OSError, ValueError) as error:
         print("--trust %s: %s" % (trust, error), file=sys.stderr)
         return 64
+    try:
+        if log_folder is not None:
+            with open(os.path.join(log_folder, AUDIT), "rb") as file:
+                report.audit_log = LogText(file.read()).entries()
+    except (OSError, Unreadable) as error:
+        print("--audit-log %s: %s" % (log_folder, error), file=sys.stderr)
+        return 2
     verdict = signer = None
     try:
         if is_canary:
@@ -77,7 +88,8 @@ def main(arguments):
     except OSError as error:
         print("%s: %s" % (error.filename or words[0], error.strerror), file=sys.stderr)
         return 2
-    code = 1 if report.findings else 2 if report.other_views or report.unverified else 0
+    code = 1 if report.findings else \
+        2 if report.other_views or report.unverified or report.unconfirmed else 0
     try:
         if sys.stdout is None:
             raise OSError(errno.EBADF, "it is closed")

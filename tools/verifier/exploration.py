@@ -7,7 +7,9 @@ from .archive import Archive
 from .findings import MISREAD, Unreadable
 from .formats import EXPLORATION, VIEWS_NUMBER
 from .known_faults import require_known_faults
-from .manifest import ENVELOPE, MANIFEST, PUBLIC_KEY, TIME_STAMP, check_manifest
+from .lasting_doubts import lasting_doubt, stopped_by_operator
+from .left_out import LogText, logged_trials, trials_left_out
+from .manifest import AUDIT, ENVELOPE, MANIFEST, PUBLIC_KEY, TIME_STAMP, check_manifest
 from .record_fields import integer, text
 from .record_types import Record, Results, Verdict
 from .report import LaterRules, Report
@@ -99,6 +101,8 @@ class Exploration:
     cells: Dict[str, ListedCell]
     explored: Optional[List[object]]
     allowed: Set[str]
+    journals: Dict[int, str]  # their SHA-256, by the run's number
+    logs: Dict[bytes, bytes]  # the longest bundled copy of each audit log, by its first entry
 
     def __init__(self, archive: Archive, report: Report) -> None:
         self.archive, self.report = archive, report
@@ -110,6 +114,7 @@ class Exploration:
         if stated["version"] > 3:
             raise LaterRules("its explore.json is of a later release: use that release's verifier")
         self.runs, self.explored, self.allowed = stated["runs"], None, set()
+        self.journals, self.logs = {}, {}
         self.cells = by_name(stated["cells"], "id")
         self.by_folder = by_name([run for run in self.runs if run["folder"]], "folder")
         self.bundles = {"bundles/%05d.tar" % number: (number, run)
@@ -175,8 +180,7 @@ class Exploration:
             "that each recovery has its second faults, and that the version is the true one",
             "that the skipped kinds are those of experiment.yaml",
             "that each cell's id, point, fault and target are those of its faults",
-            "that no inconclusive run left a doubt which prevents a pass",
-            "that no run was removed from the end of the list",
+            "that each inconclusive run lists all its doubts",
             "the sentences in explore.json, and what these files say: " + ", ".join(sorted(views))]
 
     def check_bundle(self, name: str, signer: Optional[str], governance: Optional[str],
@@ -199,6 +203,51 @@ class Exploration:
         self.allowed.add(inner.allowed)
         for what in self.false_claims(*self.bundles[name], archive, cast(Verdict, verdict), inner):
             report.find("%s and %s: %s" % (EXPLORATION, name, what))
+        number = self.bundles[name][0]
+        self.check_doubts(number, cast(Verdict, verdict), archive.json("journal.json"), inner)
+        self.journals[number] = archive.sha256("journal.json")
+        if AUDIT in archive.files:
+            log = archive.read(AUDIT)
+            first = log.split(b"\n", 2)[1]
+            self.logs[first] = max(log, self.logs.get(first, b""), key=len)
+
+    def withhold_pass(self, why: str) -> None:
+        if self.stated["verdict"] == "pass":
+            self.report.unconfirmed.append("PASS NOT CONFIRMED: explore.json says pass, but " + why)
+
+    def check_doubts(self, number: int, verdict: Verdict, journal: Record, inner: Report) -> None:
+        if verdict["verdict"] != "inconclusive":
+            return
+        if journal["interrupted"] is True:  # later runs make up for one that the operator stopped
+            if not stopped_by_operator(journal):
+                self.withhold_pass("run %d was stopped for what the system did: %s" %
+                                   (number, journal["interruption"]))
+            return
+        doubt = lasting_doubt(verdict, journal, inner.kind_of_rules == "money")
+        what = "run %d left a doubt that no other run can remove: %s" % (number, doubt)
+        if doubt and self.stated["version"] > 1 and self.stated["verdict"] == "pass":
+            self.find("it says pass, but " + what)
+        elif doubt:  # version 1 let later runs make up for most doubts
+            self.withhold_pass(what)
+
+    def check_logs(self) -> None:
+        """The bundled copies end with the last run, and only --audit-log has what followed."""
+        report = self.report
+        listed = {"explore-run:%d" % number: (run["folder"], self.journals.get(number, ""))
+                  for number, run in enumerate(self.runs, 1)}
+        logs = [LogText(log).entries() for log in self.logs.values()] + [report.audit_log]
+        trials = [logged_trials(entries, self.stated["id"]) for entries in logs]
+        for number, run in enumerate(self.runs, 1):
+            if run["verdict"] == "error" and {"error"} != {
+                    one.verdict for logged in trials for one in logged
+                    if one.tag == "explore-run:%d" % number}:
+                self.withhold_pass("run %d has no records, and no audit log confirms that it ended "
+                                   "with an error" % number)
+        report.unconfirmed += sorted({"LEFT OUT: in the audit log, " + what for logged in trials
+                                      for what in trials_left_out(logged, listed)})
+        if not trials[-1]:
+            report.unchecked.append("that no run was removed from the end of the list: --audit-log "
+                                    "names no log with its runs")
 
     def false_claims(self, number: int, run: ListedRun, archive: Archive, verdict: Verdict,
                      inner: Report) -> Iterator[str]:
@@ -254,9 +303,7 @@ def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
         report.allowed = "; ".join(sorted(exploration.allowed)) or "no run has records"
         report.count("cells", len(exploration.cells))
         report.strength = exploration.strength()
-        if len(exploration.bundles) < len(exploration.runs):
-            report.unchecked.append("that the runs with an error had no verdict: %d" %
-                                    (len(exploration.runs) - len(exploration.bundles)))
+        exploration.check_logs()
     except LaterRules:
         if not report.findings:
             raise

@@ -27,7 +27,7 @@ def say(report: Report, verdict: Stated, signer: Optional[str], trusted: Optiona
     signed = "signed by the trusted key" if trusted else \
         "consistent, signer not pinned: " + cast(str, signer)
     if report.key_history:
-        print(signed, *report.key_history, sep="\n")
+        print(signed, *report.key_history, *report.unconfirmed, sep="\n")
         return
     if report.segments:
         print(signed, *report.segments, sep="\n")
@@ -35,6 +35,8 @@ def say(report: Report, verdict: Stated, signer: Optional[str], trusted: Optiona
         say_verdict(report, cast("Union[Verdict, Explored]", verdict), signed)
     for run in report.changed_today[:MOST_LISTED]:
         print("under today's rules %d: %s (the worse result counts)" % (CURRENT_RULES, run))
+    for line in report.unconfirmed:
+        print(line)
     for why in report.unverified:
         print("CHECKED IN PART: " + why)
     if report.other_views is not None:
@@ -64,7 +66,7 @@ def say_verdict(report: Report, verdict: Union[Verdict, Explored], signed: str) 
 
 
 USAGE = ("usage: verify_bundle.py BUNDLE.tar [--trust SHA256:...|PUBLIC-KEY.pem] "
-         "[--governance SHA256:...] [--min-rules N] [--first]\n"
+         "[--governance SHA256:...] [--audit-log FOLDER] [--min-rules N] [--first]\n"
          "       verify_bundle.py CANARY-FOLDER [--head SHA256] [the same options]")
 
 

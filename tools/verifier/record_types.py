@@ -101,6 +101,7 @@ class StatedFinding(TypedDict, total=False):
     code: str
     invariant: str
     arguments: Record  # by the code
+    causes: List[Any]  # findings again
 
 
 class StatedFaults(TypedDict):

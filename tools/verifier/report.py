@@ -4,6 +4,7 @@ from typing import Dict, List, Optional, Set, Tuple
 
 from .findings import FirstFinding
 from .formats import CURRENT_RULES
+from .record_types import Record
 
 
 class LaterRules(Exception):
@@ -36,6 +37,8 @@ class Report:
         self.claims: Dict[str, str] = {}
         self.waived: List[str] = []  # the verdict's claims, with their keys
         self.strength = ""  # of a pass, in words
+        self.audit_log: List[Record] = []  # the entries of --audit-log
+        self.unconfirmed: List[str] = []  # why an authentic bundle does not show what it states
         self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
         self.segments: List[str] = []  # the lines to print for a canary's folder
         self.unverified: List[str] = []  # its bundles that could not be verified, and why

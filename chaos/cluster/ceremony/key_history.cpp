@@ -62,6 +62,7 @@ class HistoryProver {
     const Result<crypto::chilldkg::Params> members = check_ceremony(epoch, proof->second);
     if (!members) return members.error();
     const auto& keys = members->host_keys;
+    if (epoch > 1) ++out_.renewals;
     out_.results.passed.push_back(name);
     out_.lines.push_back(name + (epoch == 1 ? ": generation, " : ": renewal, ") +
                          std::to_string(members->t) + " of " + std::to_string(keys.size()));

@@ -37,6 +37,7 @@ struct KeyHistory {
 struct ProvenHistory {
   evidence::TestResults results;   // inconclusive if a share epoch has no ceremony
   std::vector<std::string> lines;  // for people: the key, then each event
+  std::size_t renewals = 0;        // that have a ceremony
 };
 // Checks every signature. Corrupt, with the first ceremony or receipt that does not verify.
 [[nodiscard]] Result<ProvenHistory> prove_history(const KeyHistory& history);

@@ -10,6 +10,7 @@
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/explore/doubts.h"
 #include "chaos/explore/record/cell_labels.h"
+#include "chaos/record/exploration_tags.h"
 #include "chaos/record/interruption.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
@@ -100,7 +101,6 @@ Claims::Claims(const Exploration& exploration, const experiment::Experiment& exp
       scope_(experiment::scope_of_version(scope, explored, exploration.version)) {
   caveats_.not_checked = {
       "that no untried cell was removed, apart from those that every exploration must have",
-      "that no run was removed from the end of the list",
       "that `explore` in experiment.yaml is what the exploration began with: no run records it",
       "that faults other than pauses and late retries have the lengths that the planner gives",
       "the sentences, times and observed victims in explore.json, which its views repeat"};
@@ -203,6 +203,14 @@ Sentences Claims::check_doubts(std::size_t index, const judge::Verdict& verdict)
   return {};
 }
 
+void Claims::weigh_errors(const std::vector<LoggedTrial>& logged) {
+  for (std::size_t i = 0; i < exploration_.runs.size(); ++i) {
+    if (has_verdict(exploration_.runs[i]) || confirms_error(exploration_, logged, i)) continue;
+    withhold_pass("run " + std::to_string(i + 1) +
+                  " has no records, and no audit log confirms that it ended with an error");
+  }
+}
+
 void Claims::take_recovery(const Cell& first, const std::vector<explore::Step>& recovery) {
   if (Sentences lacking = required_.lacking_in(recovery, first); !lacking.empty())
     lacking_after_[first.result.id] = std::move(lacking);
@@ -250,7 +258,7 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
   Sentences out = check_doubts(index, *run.verdict);
   if (!has_explored_load(explored_, file, entry.cells.empty()))
     out.emplace_back("the run has another `workload` than the explored file");
-  const Sentences tags{"explore:" + exploration_.id, "explore-run:" + std::to_string(index + 1)};
+  const Sentences tags = record::exploration_tags(exploration_.id, index + 1);
   if (experiment->tags != tags)
     out.push_back("the run does not have the tags " + tags[0] + " and " + tags[1]);
   if (const std::string verdict = judge::verdict_name(run.verdict->verdict);

@@ -14,6 +14,7 @@
 
 #include "chaos/evidence/bundle.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
+#include "chaos/evidence/exploration/logged_runs.h"
 #include "chaos/evidence/exploration/required_cells.h"
 
 namespace roulette::chaos::evidence {
@@ -42,6 +43,8 @@ class Claims {
   void take_recovery(const explore::Cell& first, const std::vector<explore::Step>& recovery);
   // After all runs: each recovery must have its second faults.
   [[nodiscard]] std::vector<std::string> check_recoveries();
+  // After all runs: a run without records could have failed, unless `logged` says otherwise.
+  void weigh_errors(const std::vector<LoggedTrial>& logged);
 
   // Of the checks so far.
   [[nodiscard]] const Caveats& caveats() const { return caveats_; }

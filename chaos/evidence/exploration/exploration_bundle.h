@@ -23,6 +23,7 @@ struct Caveats {
   std::vector<std::string> not_checked;  // what only the signature vouches for
   // Why a stated pass is not confirmed. An earlier release wrote such a pass, but so can a forger.
   std::vector<std::string> against_pass;
+  std::vector<std::string> left_out;  // runs that an audit log has, and the exploration does not
 };
 
 struct ExplorationVerification {
@@ -36,10 +37,14 @@ struct ExplorationVerification {
   // The worst result that today's rules give a run which its own rules judged more mildly.
   std::optional<judge::VerdictKind> worse_today;
 
+  [[nodiscard]] bool is_confirmed() const {
+    return caveats.against_pass.empty() && caveats.left_out.empty();
+  }
   // That of `exploration`, or inconclusive in place of a pass that is not confirmed.
   [[nodiscard]] judge::VerdictKind verdict() const {
-    return caveats.against_pass.empty() ? explore::verdict_of(exploration.value())
-                                        : judge::VerdictKind::Inconclusive;
+    const judge::VerdictKind stated = explore::verdict_of(exploration.value());
+    return is_confirmed() || stated == judge::VerdictKind::Fail ? stated
+                                                                : judge::VerdictKind::Inconclusive;
   }
   [[nodiscard]] judge::VerdictKind verdict_today() const {
     return worse_today && judge::is_worse(*worse_today, verdict()) ? *worse_today : verdict();
@@ -53,7 +58,7 @@ struct ExplorationVerification {
 [[nodiscard]] Result<ExplorationVerification> verify_exploration_bundle(
     const UnpackedRecords& bundle, const Requirements& required, const OnVerifiedRun& on_run = {});
 
-// Writes `file` only if the result verifies; otherwise Preflight.
+// Writes `file` only if the result verifies and leaves out no logged run; otherwise Preflight.
 [[nodiscard]] Result<ExplorationVerification> make_exploration_bundle(
     const std::filesystem::path& folder, const std::filesystem::path& file, const OperatorKey& key,
     const Packing& packing);

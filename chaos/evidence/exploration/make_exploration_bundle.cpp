@@ -89,10 +89,14 @@ Result<ExplorationVerification> make_exploration_bundle(const fs::path& folder,
   const auto verify_draft = [&](const fs::path& draft) -> Status {
     scratch->reset();
     const auto unpacked = UnpackedRecords::of_file(draft);
-    auto found = unpacked ? verify_exploration_bundle(*unpacked, {}) : unpacked.error();
+    const Requirements required{.audit_log = packing.audit_log};
+    auto found = unpacked ? verify_exploration_bundle(*unpacked, required) : unpacked.error();
     if (!found) return found.error();
     out = std::move(*found);
-    return out.bundle.consistent() ? Status() : refusal(folder, out.bundle.findings.front());
+    if (!out.bundle.consistent()) return refusal(folder, out.bundle.findings.front());
+    if (out.caveats.left_out.empty()) return {};
+    return refusal(folder, "in the audit log, " + out.caveats.left_out.front() +
+                               ". Restore its folder, or explore again with --fresh");
   };
   Status done = add_runs(*files, folder, *exploration, key, (*scratch)->path());
   if (done) done = add_seal(*files, cell_results(*exploration), key, packing);

@@ -1,5 +1,6 @@
 // Checking the bundle of an exploration: see exploration_bundle.h.
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -119,7 +120,7 @@ class ExplorationVerifier {
         return looked.error().with_context(run_bundle_name(i));
     }
     for (const std::string& what : claims.check_recoveries()) out_.find("explore.json: " + what);
-    result_.caveats = claims.caveats();
+    check_logs(exploration, claims);
     for (const std::string& name : runs_)
       out_.find(name + ": explore.json lists no such run with a verdict");
     if (!required_.governance.empty() && result_.allowed_by.empty())
@@ -184,12 +185,41 @@ class ExplorationVerifier {
       out_.find("explore.json: it claims version " + std::to_string(exploration.version) +
                 ", which is older than " + name);
     take_verdict(*run->verdict);
+    journals_[index] = records->files().listed("journal.json").sha256;
+    if (run->audit)
+      keep_longer(logs_[run->audit->fingerprint], records->files().text(govern::kLogFile));
     for (const std::string& file : run->unchecked) out_.unchecked.push_back(name + ":" + file);
     if (!run->older_text.empty()) out_.older_text.push_back(name);
     result_.allowed_by.insert(audit_words(*run));
     for (const std::string& what : claims.check_run(index, *run, records->path()))
       out_.find("explore.json and " + name + ": " + what);
     return {};
+  }
+
+  static void keep_longer(std::string& kept, std::string_view log) {
+    if (log.size() > kept.size()) kept = log;
+  }
+
+  // The log from outside is read beside the bundled copies, which may be of a fork.
+  void check_logs(const explore::Exploration& exploration, Claims& claims) {
+    std::vector<govern::Reading> logs;
+    for (const auto& [fingerprint, text] : logs_) logs.push_back(govern::read_log(text));
+    if (!required_.audit_log.empty()) logs.push_back(govern::read_log(required_.audit_log));
+    std::vector<LoggedTrial> logged, last;
+    std::vector<std::string> left_out;
+    for (const govern::Reading& log : logs) {
+      last = log.findings.empty() ? logged_trials(log, exploration.id) : std::vector<LoggedTrial>();
+      logged.insert(logged.end(), last.begin(), last.end());
+      for (const std::string& what : trials_left_out(exploration, last, journals_))
+        record::note_once(left_out, what);
+    }
+    claims.weigh_errors(logged);
+    result_.caveats = claims.caveats();
+    result_.caveats.left_out = std::move(left_out);
+    if (required_.audit_log.empty() || last.empty())
+      result_.caveats.not_checked.emplace_back(
+          "that no run was removed from the end of the list: --audit-log names no log with its "
+          "runs");
   }
 
   void take_verdict(const judge::Verdict& verdict) {
@@ -206,7 +236,9 @@ class ExplorationVerifier {
   const Requirements& required_;
   const OnVerifiedRun& on_run_;
   const RunFiles* files_ = &bundle_.files();
-  std::set<std::string> runs_;  // that are still to be checked
+  std::set<std::string> runs_;                   // that are still to be checked
+  std::map<std::size_t, std::string> journals_;  // their SHA-256, by the run's index
+  std::map<std::string, std::string> logs_;      // the longest bundled copy, by fingerprint
   ExplorationVerification result_;
   Verification& out_ = result_.bundle;
 };

@@ -389,6 +389,14 @@ Result<Written> write_entry(const Actor& actor, std::string_view act, const Make
   return Written{std::move(draft->entry), log + *line + "\n", std::move(draft->state)};
 }
 
+Result<std::string> intact_log_text(const std::filesystem::path& folder) {
+  Result<std::string> text = log_text(folder);
+  if (!text) return text;
+  const Reading log = read_log(*text);
+  if (log.findings.empty()) return text;
+  return Error{ErrorKind::Preflight, folder.string() + "/" + log.findings.front()};
+}
+
 Status create_log(const Actor& actor, const People& people) {
   const fs::path path = actor.folder / kLogFile;
   std::error_code error;

@@ -77,6 +77,8 @@ using MakeFacts = std::function<Result<json>(const GovernanceState& state)>;
 
 // As write_entry() leaves it. Preflight for a folder that is none.
 [[nodiscard]] Result<std::string> log_text(const std::filesystem::path& folder);
+// The same, and Preflight for a log that has a finding.
+[[nodiscard]] Result<std::string> intact_log_text(const std::filesystem::path& folder);
 // Begins one in a folder without any; its first entry holds the people.
 [[nodiscard]] Status create_log(const Actor& actor, const People& people);
 

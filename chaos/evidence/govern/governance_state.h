@@ -22,6 +22,9 @@ namespace roulette::chaos::evidence::govern {
 inline constexpr char kOrder[] = "order", kWithdrawn[] = "withdrawn";
 // Of the facts of `ran`: a `judged` entry will follow. Earlier releases wrote neither.
 inline constexpr char kLogsVerdict[] = "logs_verdict";
+// Of the facts of `ran`, for a run of an exploration: its tags, with the exploration's id and the
+// run's number. Releases up to 0.2.0 did not write them.
+inline constexpr char kTags[] = "tags";
 // In place of a verdict, for a run that ended without one.
 inline constexpr char kNoVerdict[] = "error";
 

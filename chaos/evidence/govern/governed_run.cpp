@@ -10,6 +10,7 @@
 #include "chaos/evidence/govern/lever.h"
 #include "chaos/evidence/govern/log_stamps.h"
 #include "chaos/evidence/govern/plan_facts.h"
+#include "chaos/record/exploration_tags.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::evidence::govern {
@@ -69,6 +70,7 @@ Result<std::unique_ptr<GovernedRun>> GovernedRun::begin(const Actor& actor,
                                                         const experiment::Schedule& schedule) {
   json deed = run_facts(experiment, schedule);
   deed[kLogsVerdict] = true;
+  if (record::is_explored(experiment.tags)) deed[kTags] = experiment.tags;
   if (const Status free = held_back(actor, deed); !free) return free.error();
   const auto entry = write_entry(actor, acts::kRan, facts_of(actor, deed));
   if (!entry) return refuse(actor, deed, entry.error().message);
