@@ -275,9 +275,11 @@ Result<int> verify_segments(const VerifyOptions& options, const evidence::Requir
     const auto found = evidence::verify_bundle_file(file, required);
     if (!found) return found.error();
     evidence::canary::BundleFacts facts{found->findings, found->run, found->signer, "", 0,
-                                        found->whole()};
+                                        found->whole(), ""};
     if (const auto& verdict = found->verdict) {
       facts.verdict = judge::verdict_name(verdict->verdict);
+      facts.verdict_today =
+          judge::verdict_name(verdict->other ? verdict->other->verdict : verdict->verdict);
       facts.seed = verdict->seed;
     }
     return facts;

@@ -51,6 +51,7 @@ class ChainCheck {
                    {"segments", last_.segment},
                    {"results", results_},
                    {"not_passed", not_passed_},
+                   {"under_current_rules", changed_today_},
                    {"changes", changes_},
                    {"pruned", pruned_},
                    {"longest_pause_s", longest_pause_s_},
@@ -72,6 +73,7 @@ class ChainCheck {
     print("", changes_);
     print("", not_passed_);
     for (const auto& [result, count] : results_) std::cout << result << ": " << count << "\n";
+    print("under today's rules, where the worse result counts: ", changed_today_);
     print("CHECKED IN PART: ", unchecked_);
   }
 
@@ -126,6 +128,8 @@ class ChainCheck {
     const bool states_verdict = link.result != "error" && link.result != "interrupted";
     if (states_verdict ? bundle->verdict != link.result : bundle->verdict == "fail")
       find(link.segment, "its link says " + link.result + ", its records " + bundle->verdict);
+    if (bundle->verdict_today != bundle->verdict)
+      changed_today_.push_back(about(link.segment, bundle->verdict_today));
     if (!bundle->complete)
       unchecked_.push_back(about(link.segment, "verify " + file.string() + " for the details"));
   }
@@ -136,7 +140,7 @@ class ChainCheck {
   bool has_head_ = false;
   std::uint64_t newest_absent_ = 0, pruned_ = 0, longest_pause_s_ = 0;
   std::map<std::string, std::uint64_t> results_;
-  std::vector<std::string> findings_, unchecked_, not_passed_, changes_;
+  std::vector<std::string> findings_, unchecked_, not_passed_, changes_, changed_today_;
 };
 
 }  // namespace

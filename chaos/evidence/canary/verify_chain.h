@@ -17,6 +17,7 @@ struct BundleFacts {
   std::string run, signer, verdict;
   std::uint64_t seed = 0;
   bool complete = true;  // false: only a part could be checked
+  std::string verdict_today;
 };
 
 struct ChainRequest {
