@@ -44,6 +44,7 @@ import mmap
 import operator
 import os
 import pickle
+import posixpath
 import re
 import stat
 import sys
@@ -282,6 +283,7 @@ class StatedFinding(TypedDict, total=False):
     code: str
     invariant: str
     arguments: Record  # by the code
+    causes: List[Any]  # findings again
 
 
 class StatedFaults(TypedDict):
@@ -294,6 +296,14 @@ class StatedFaults(TypedDict):
 class StatedCoverage(TypedDict):
     points_tested: Dict[str, int]
     limits: List[StatedFinding]
+
+
+class StatedClaim(TypedDict, total=False):
+    id: str
+    state: str
+    waived_by: str
+    checked: int
+    findings: List[StatedFinding]
 
 
 class Results(TypedDict):
@@ -310,6 +320,8 @@ class Verdict(Results, total=False):
     schedule_hash: str
     reasons: List[str]
     findings: List[StatedFinding]
+    claims: List[StatedClaim]
+    strength: Record
     violation_counts: Dict[str, int]
     coverage: StatedCoverage
     faults: StatedFaults
@@ -327,6 +339,7 @@ RECORDED_UNDER = {2: 1, 3: 2, 4: 4}  # version of journal.json -> the oldest rul
 VIEWS_NUMBER = 6  # those are the names of this number and of all before it
 SINCE_RULES_2 = {"rules", "wording", "findings", "violation_counts", "coverage", "outages",
                  "unanswered"}
+SINCE_CLAIM_RULES = {"claims", "strength"}
 EXPLORATION = "explore.json"
 CEREMONIES = "ceremonies.json"
 
@@ -354,11 +367,18 @@ class Report:
         self.older_wording = False
         # (result, why) under today's rules, where that is another
         self.today: Optional[Tuple[str, List[str]]] = None
+        self.changed_today: List[str] = []  # the same of the runs in it, by name
         self.kind_of_rules = "money"  # that the last line counts violations of
         self.own_system = False  # its user's, which has other invariants
         self.allowed = ""  # by whose rules
         # Of an own system's `faults`, by index: each fault is proven.
         self.proven_rules: Set[int] = set()
+        # The states of claims other than invariants, as a workload's module derived them.
+        self.claims: Dict[str, str] = {}
+        self.waived: List[str] = []  # the verdict's claims, with their keys
+        self.strength = ""  # of a pass, in words
+        self.audit_log: List[Record] = []  # the entries of --audit-log
+        self.unconfirmed: List[str] = []  # why an authentic bundle does not show what it states
         self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
         self.segments: List[str] = []  # the lines to print for a canary's folder
         self.unverified: List[str] = []  # its bundles that could not be verified, and why
@@ -380,6 +400,9 @@ class Report:
             self.count(what, count)
         self.other_views = self.other_views or inner.other_views
         self.kind_of_rules = inner.kind_of_rules
+        self.rules = min(self.rules, inner.rules)
+        if inner.today:
+            self.changed_today += ["%s: %s" % (name, inner.today[0])]
 
 
 # ---- verifier/scratch.py -------------------------------------------------------------------------
@@ -4156,7 +4179,9 @@ def check_rules(archive: Archive, report: Report, verdict: Verdict, least: int) 
     if rules < recorded_under(archive):
         report.find("verdict.json names rules %d, but its records were written for rules %d or "
                     "later" % (rules, recorded_under(archive)))
-    if SINCE_RULES_2 & set(verdict) != (set() if rules == FIRST_RULES else SINCE_RULES_2):
+    due = (SINCE_RULES_2 if rules > FIRST_RULES else set()) | \
+        (SINCE_CLAIM_RULES if rules >= CLAIM_RULES else set())
+    if (SINCE_RULES_2 | SINCE_CLAIM_RULES) & set(verdict) != due:
         return report.find("verdict.json: its keys do not match rules %d" % rules)
     wording = verdict.get("wording", 1)
     if type(wording) is not int or wording < OLDEST_WORDING[rules]:
@@ -4193,6 +4218,122 @@ def admits_change(verdict: Verdict, rules: int, record: str) -> bool:
     if rules == FIRST_RULES:  # which had sentences only, and those releases no longer change
         return any(reason.startswith(record + " ") for reason in verdict["reasons"])
     return any(one["arguments"].get("file") == record for one in verdict["findings"])
+
+
+# ---- verifier/claims.py --------------------------------------------------------------------------
+# From rules 4 on: the claims of a verdict, and the result that follows from them alone.
+# Every verdict has these, besides one for each invariant.
+RUN_CLAIMS = ("operations-explained", "run-completed", "schedule-followed", "faults-proven",
+              "floors-reached", "expectations-met", "records-complete", "records-unchanged")
+STATES_OF_STATUS = {"fail": ["violated"], "inconclusive": ["open"], "pass": ["shown"],
+                    "not-exercised": ["waived", "open"]}
+
+
+def state_of(claim: StatedClaim) -> str:
+    kinds = {one["kind"] for one in claim["findings"]}
+    if "violation" in kinds:
+        return "violated"
+    if "doubt" in kinds:
+        return "open"
+    if "waiver" in kinds:
+        return "waived" if claim.get("waived_by") else "open"
+    return "shown" if claim["checked"] > 0 else "open"
+
+
+def claim_defects(report: Report, verdict: Verdict, states: Dict[str, str]) -> Iterator[str]:
+    if len(states) != len(verdict["claims"]):
+        yield "a claim is listed twice"
+    for claim in verdict["claims"]:
+        if claim["state"] != state_of(claim):
+            yield "the claim %s is %s, but its findings give %s" % (claim["id"], claim["state"],
+                                                                    state_of(claim))
+    for name in RUN_CLAIMS:
+        if states.get(name) in (None, "waived"):
+            yield "the claim %s is missing or waived" % name
+    # The workload's module has compared these statuses with the records.
+    for invariant in verdict["invariants"]:
+        if states.get(invariant["id"]) not in STATES_OF_STATUS[invariant["status"]]:
+            yield "the claim %s does not match its status %s" % (invariant["id"],
+                                                                 invariant["status"])
+    for name, state in sorted(report.claims.items()):
+        if states.get(name) != state:
+            yield "the claim %s is %s, but the records give %s" % (
+                name, states.get(name, "missing"), state)
+
+
+def check_claims(report: Report, verdict: Verdict) -> None:
+    states = {claim["id"]: claim["state"] for claim in verdict["claims"]}
+    for defect in claim_defects(report, verdict, states):
+        report.find("verdict.json: " + defect)
+    found = set(states.values())
+    due = "fail" if "violated" in found else "inconclusive" if "open" in found else "pass"
+    if verdict["verdict"] != due:
+        report.find("verdict.json: %s, though its claims give %s" % (verdict["verdict"], due))
+    report.count("claims", len(states))
+    report.waived = ["%s (by `%s`)" % (claim["id"], claim.get("waived_by"))
+                     for claim in verdict["claims"] if claim["state"] == "waived"]
+
+
+# ---- verifier/strength.py ------------------------------------------------------------------------
+# What a pass rests on: the parts, points and kinds of its faults, and the build.
+CLUSTER_ROLES = ("signer", "coordinator", "ledger", "etcd", "bitcoind")
+FAULT_CLASSES = (("crash", ("SIGKILL", "power-loss")), ("power-loss", ("power-loss",)),
+                 ("graceful-stop", ("SIGTERM", *POD_REMOVALS)), ("pause", ("SIGSTOP",)),
+                 ("network-cut", CUTS), ("message", ("lose-request", "lose-answer", "delay")))
+
+
+def build_of(environment: Record) -> Optional[str]:
+    """SHA-256 of the sorted lines "PART KIND VALUE" of the tested software."""
+    lines = {"%s executable sha256:%s" % (name, program["sha256"])
+             for name, program in environment.get("programs", {}).items()
+             if name != "roulette" and program and program.get("sha256")}
+    lines |= {"%s %s %s" % (part, item["kind"], item["value"])
+              for part, items in environment.get("software", {}).items()
+              for item in items if item.get("value")}
+    return sha256("".join(line + "\n" for line in sorted(lines)).encode()).hex() if lines else None
+
+
+def derived_strength(archive: Archive, own_system: bool, involved: Set[str]) -> Record:
+    """Only of a pass, in which every fault that fired is proven."""
+    environment = archive.json("environment.json")
+    parts = environment["parts"] if own_system else CLUSTER_ROLES
+    hit: Set[str] = set()
+    points: Set[str] = set()
+    kinds: Dict[str, int] = collections.Counter()
+    for _, fault in archive.records("faults.ndjson", "roulette-faults"):
+        if fault["fired"] is not True:
+            continue
+        part = fault["victim" if own_system else "role"]
+        if part in parts:
+            hit.add(part)
+        if part in parts and part not in involved:
+            continue
+        kinds[fault["signal"]] += 1
+        if not fault["point"].endswith(".at_time"):
+            points.add(fault["point"])
+    return {"parts_hit": sorted(hit & involved), "other_parts_hit": sorted(hit - involved),
+            "faults": dict(kinds), "points_tested": len(points), "build": build_of(environment),
+            "not_tried": [name for name, members in FAULT_CLASSES
+                          if not set(members) & set(kinds) and (own_system or name != "message")]}
+
+
+def check_strength(archive: Archive, report: Report, verdict: Verdict) -> None:
+    stated = verdict["strength"]
+    involved = set(cast("List[str]", stated["parts"]))
+    due = derived_strength(archive, report.own_system, involved)
+    for name, value in due.items():
+        if stated[name] != value:
+            report.find("verdict.json: its strength has other `%s` than the records" % name)
+    report.strength = "hit %d of %d parts, at %d points; " % (
+        len(due["parts_hit"]), len(involved), due["points_tested"]) + "; ".join(
+            "%s: %s" % (label, ", ".join(names)) for label, names in (
+                ("hit, but not shown to take part", due["other_parts_hit"]),
+                ("faults", ["%d %s" % (n, kind) for kind, n in sorted(due["faults"].items())] or
+                 ["none"]),
+                ("not tried", due["not_tried"]),
+                ("build", [due["build"] or "not identified"])) if names)
+    report.unchecked.append("which parts take part in an operation, and the objectives in its "
+                            "strength")
 
 
 # ---- verifier/own_system.py ----------------------------------------------------------------------
@@ -4234,6 +4375,16 @@ class OwnSystem(Run):
         self.phases, self.pauses = {}, []  # when each began; when the machine did not run
         self.end, self.last_fault, self.last_return = 0, -1, 0
         self.overdue, self.not_back = [], []  # parts
+        self.claims: Dict[str, str] = {}  # see Report.claims
+        self.unread_broadcasts = 0
+
+    def claim(self, name: str, state: str) -> None:
+        """The state that verdict.json must give a claim. Rules before 4 have none."""
+        if self.rules < CLAIM_RULES:
+            return
+        self.claims[name] = state
+        if state == "open":
+            self.doubts.append("the claim %s is open" % name)
 
     def load_all(self, *of_workload: Tuple[str, Callable[[], None]]) -> None:
         self.load(*of_workload, ("faults", self.load_faults), ("events", self.load_events),
@@ -4280,6 +4431,7 @@ class OwnSystem(Run):
                 self.messages.append((record["tap"], record["answer"],
                                       text(record, "method").split(","), integer(record, "t_us")))
             self.broadcasts += record.get("transactions") or []
+            self.unread_broadcasts += record.get("transactions_omitted") is True
             if record["fate"] == "lost":
                 self.losses.add((record["tap"], integer(record, "t_us")))
 
@@ -4545,6 +4697,10 @@ def check_counts(system: OwnSystem, report: Report, verdict: Verdict, operations
 def check_result(system: OwnSystem, report: Report, verdict: Verdict,
                  violations: List[str]) -> None:
     """A failure needs a violation, and a pass needs records without a doubt."""
+    report.claims.update(system.claims)
+    violations = violations + ["the claim %s is violated" % name
+                               for name, state in sorted(system.claims.items())
+                               if state == "violated"]
     if (verdict["verdict"] == "fail") != bool(violations):
         report.find("verdict.json says %s; violations found here: %d" %
                     (verdict["verdict"], len(violations)))
@@ -4681,7 +4837,9 @@ class System(OwnSystem):
             try:
                 self.take_signatures(parse_transaction(raw))
             except MISREAD:
-                continue  # not a transaction; the verdict lists it as a limit
+                self.unread_broadcasts += 1
+        if self.unread_broadcasts:
+            self.claim("broadcasts-read", "open")
         first: Table[int, int] = Table()
         self.found |= {("transaction-nonce-reused", "%064x" % r) for r, s, _ in self.signatures
                        if first.setdefault(r, s) != s}
@@ -4769,6 +4927,11 @@ class System(OwnSystem):
                 self.doubts.append("the run watched for less than paid_within_s")
         for fault in fired:
             self.weigh_return(fault)
+        if not self.terms["status"]:
+            self.claim("open-orders-observed", "waived")
+        if self.recorded_under == FIRST_RULES and any(
+                fault.get("hit") and not takes_nothing_down(fault) for fault in fired):
+            self.claim("sender-known", "open" if len(self.parts) > 1 else "waived")
 
     @remembered
     def next_acceptance(self) -> Callable[[float], float]:
@@ -4902,8 +5065,10 @@ def stated_violations(verdict: Verdict, rules: int) -> Set[Tuple[str, Any]]:
 
 def result_of(system: System) -> Tuple[str, List[str]]:
     """(result, why) by the rules that this file checks."""
-    if system.found:
-        return "fail", ["%s: %s" % one for one in sorted(system.found)]
+    violated = ["%s: %s" % one for one in sorted(system.found)] + \
+        sorted(name for name, state in system.claims.items() if state == "violated")
+    if violated:
+        return "fail", violated
     return "inconclusive" if system.doubts else "pass", list(system.doubts[:MOST_LISTED])
 
 
@@ -6413,6 +6578,126 @@ def check_governance(archive, report, asked):
                     "%s" % (AUDIT, log.fingerprint(), asked))
 
 
+# ---- verifier/left_out.py ------------------------------------------------------------------------
+# What an audit log has, and the bundle of an exploration or of ceremonies leaves out.
+
+class LoggedTrial(NamedTuple):
+    entry: int
+    tag: str  # "explore-run:3"
+    folder: str  # empty if it never ended
+    verdict: str  # this and the next are empty if it was not judged
+    journal: str
+
+
+class LogText:
+    """An audit log outside an archive, for Governance to read."""
+
+    def __init__(self, text: bytes) -> None:
+        self.text = text[:text.rfind(b"\n") + 1]  # a crash can leave half an entry
+
+    def read(self, name: str) -> bytes:
+        return self.text
+
+    def entries(self) -> List[Record]:
+        log = Governance(self)
+        if log.findings:
+            raise Unreadable(log.findings[0])
+        return log.entries
+
+
+def logged_trials(entries: List[Record], exploration_id: str) -> List[LoggedTrial]:
+    closing: Dict[Tuple[str, int], Record] = {
+        (one["act"], one["facts"]["run"]): one["facts"] for one in entries
+        if one["act"] in ("ended", "judged")}
+    out = []
+    for one in entries:
+        tags = one["facts"].get("tags") if one["act"] == "ran" else None
+        if isinstance(tags, list) and len(tags) == 2 and tags[0] == "explore:" + exploration_id:
+            ended, judged = (closing.get((act, one["number"]), {}) for act in ("ended", "judged"))
+            out.append(LoggedTrial(one["number"], str(tags[1]), ended.get("folder", ""),
+                                   judged.get("verdict", ""), judged.get("journal", "")))
+    return out
+
+
+def trials_left_out(logged: List[LoggedTrial],
+                    listed: Dict[str, Tuple[str, str]]) -> Iterator[str]:
+    """`listed`: by tag, a run's folder and the SHA-256 of its journal.json; that is empty for an
+    error."""
+    matched: Set[str] = set()  # a later run with that tag is somebody's repetition of its file
+    for trial in logged:
+        label = "entry %d (%s, %s)" % (trial.entry, trial.tag, trial.verdict or "no verdict")
+        folder, journal = listed.get(trial.tag, ("", ""))
+        if trial.tag not in listed:
+            yield label + " is not among its runs"
+        elif not journal:
+            if trial.verdict == "fail":
+                yield label + " is listed as an error"
+        elif trial.tag in matched:
+            continue
+        elif trial.folder != posixpath.basename(folder):
+            yield label + " was replaced by another run"
+        else:
+            matched.add(trial.tag)
+            if trial.journal not in ("", journal):
+                yield label + " had other records"
+
+
+def logged_renewals(entries: List[Record], folder: str) -> int:
+    """The successful `roulette renew` commands on a folder of this name."""
+    renewals = [one for one in entries
+                if one["act"] == "provisioned" and one["facts"].get("command") == "renew"]
+    begun = [one["number"] for one in renewals
+             if posixpath.basename(posixpath.normpath(one["facts"].get("folder", ""))) == folder]
+    return sum(one["facts"].get("begun") in begun and one["facts"].get("exit_code") == 0
+               for one in renewals)
+
+
+# ---- verifier/lasting_doubts.py ------------------------------------------------------------------
+# The doubts about one run of an exploration that later runs cannot make up for.
+# These say that a run tested too little. chaos/explore/doubts.cpp and the workloads have the same.
+HARMLESS_DOUBTS = {
+    "fault-did-not-happen", "fault-not-fired", "fault-not-proven", "floor-completed",
+    "floor-faults", "floor-points", "hit-other-instance", "interrupted", "no-fault-injected",
+    "no-fault-tested", "point-never-occurred", "point-too-rare", "required-not-exercised",
+    "sender-unknown",
+    # Payments:
+    "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
+    # Signing:
+    "floor-signed", "load-fell-behind", "no-conflict-across-kill", "no-conflict-refused",
+    "no-returned-member-needed", "nothing-fresh-reached-signer", "p99-unmeasured",
+    "slow-while-observed"}
+# Journals before version 4 have only these sentences.
+OPERATORS_STOPS = ("interrupted by a signal", "the plan has expired",
+                   "the approved minutes of the exploration are used up")
+
+
+def first_lasting(doubts: Iterable[StatedFinding]) -> Optional[str]:
+    for doubt in doubts:
+        causes: List[StatedFinding] = doubt.get("causes", [])
+        if doubt["code"] == "required-inconclusive" and causes:
+            code = first_lasting(causes)
+        else:
+            code = None if doubt["code"] in HARMLESS_DOUBTS else doubt["code"]
+        if code:
+            return code
+    return None
+
+
+def lasting_doubt(verdict: Verdict, journal: Record, pays: bool) -> Optional[str]:
+    """Also those that its journal and its verified counts show, should the verdict omit them."""
+    if journal["problems"] or journal["unasked_exits"]:
+        return "run-problem"
+    listed = first_lasting(one for one in verdict["findings"] if one["kind"] == "doubt")
+    return listed or ("an unpaid order" if pays and verdict["load"]["indeterminate"] else None)
+
+
+def stopped_by_operator(journal: Record) -> bool:
+    if journal["version"] >= 4:
+        return journal["stopped_by"] in ("signal", "lever", "approval")
+    why: str = journal["interruption"]
+    return why in OPERATORS_STOPS or why.startswith("the lever was engaged: ")
+
+
 # ---- verifier/run_bundle.py ----------------------------------------------------------------------
 # Verifies the bundle of one run, and lists what is not checked.
 TERMS_UNCHECKED = "that the objectives and keys in environment.json are those of experiment.yaml"
@@ -6433,6 +6718,10 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
         check_run(archive, report, verdict)
         if report.rules > FIRST_RULES:
             check_findings(report, verdict)
+        if report.rules >= CLAIM_RULES:
+            check_claims(report, verdict)
+            if verdict["verdict"] == "pass" and not report.findings:
+                check_strength(archive, report, verdict)
     except LaterRules:
         if not report.findings:
             raise
@@ -6507,6 +6796,7 @@ class Explored(TypedDict):
     runs: List[ListedRun]
     cells: List[ListedCell]
     findings: List[ListedFinding]
+    skipped: List[str]  # from version 3 on
 
 
 class Inside:
@@ -6549,6 +6839,8 @@ class Exploration:
     cells: Dict[str, ListedCell]
     explored: Optional[List[object]]
     allowed: Set[str]
+    journals: Dict[int, str]  # their SHA-256, by the run's number
+    logs: Dict[bytes, bytes]  # the longest bundled copy of each audit log, by its first entry
 
     def __init__(self, archive: Archive, report: Report) -> None:
         self.archive, self.report = archive, report
@@ -6556,10 +6848,11 @@ class Exploration:
             raise Unreadable(EXPLORATION + " is larger than 32 MiB")
         self.stated = stated = archive.json(EXPLORATION)
         if stated["format"] != "roulette-exploration" or integer(stated, "version") < 1:
-            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 or 2")
-        if stated["version"] > 2:
+            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 3")
+        if stated["version"] > 3:
             raise LaterRules("its explore.json is of a later release: use that release's verifier")
         self.runs, self.explored, self.allowed = stated["runs"], None, set()
+        self.journals, self.logs = {}, {}
         self.cells = by_name(stated["cells"], "id")
         self.by_folder = by_name([run for run in self.runs if run["folder"]], "folder")
         self.bundles = {"bundles/%05d.tar" % number: (number, run)
@@ -6594,6 +6887,16 @@ class Exploration:
         if self.stated["verdict"] != due:
             self.find("it says %s, but its runs and cells give %s" % (self.stated["verdict"], due))
 
+    def strength(self) -> str:
+        """The kinds of its held cells, whose faults check_bundle() has seen proven."""
+        kinds = sorted({str(rule[key]) for cell in self.cells.values() if cell["status"] == "held"
+                        for rule in cell["faults"] for key in ("signal", "do", "probe")
+                        if key in rule})
+        skipped = self.stated.get("skipped")
+        return "faults: " + (", ".join(kinds) or "none") + (
+            "; %d kinds of fault SKIPPED: %s" % (len(skipped), ", ".join(skipped)) if skipped
+            else "")
+
     def check_names(self) -> None:
         archive, report = self.archive, self.report
         own = {EXPLORATION, "experiment.yaml", MANIFEST, ENVELOPE, PUBLIC_KEY, TIME_STAMP}
@@ -6613,9 +6916,9 @@ class Exploration:
             "that the runs have the workload of experiment.yaml, and no floors of their own",
             "that the cells are all that the observing run calls for",
             "that each recovery has its second faults, and that the version is the true one",
+            "that the skipped kinds are those of experiment.yaml",
             "that each cell's id, point, fault and target are those of its faults",
-            "that no inconclusive run left a doubt which prevents a pass",
-            "that no run was removed from the end of the list",
+            "that each inconclusive run lists all its doubts",
             "the sentences in explore.json, and what these files say: " + ", ".join(sorted(views))]
 
     def check_bundle(self, name: str, signer: Optional[str], governance: Optional[str],
@@ -6638,6 +6941,51 @@ class Exploration:
         self.allowed.add(inner.allowed)
         for what in self.false_claims(*self.bundles[name], archive, cast(Verdict, verdict), inner):
             report.find("%s and %s: %s" % (EXPLORATION, name, what))
+        number = self.bundles[name][0]
+        self.check_doubts(number, cast(Verdict, verdict), archive.json("journal.json"), inner)
+        self.journals[number] = archive.sha256("journal.json")
+        if AUDIT in archive.files:
+            log = archive.read(AUDIT)
+            first = log.split(b"\n", 2)[1]
+            self.logs[first] = max(log, self.logs.get(first, b""), key=len)
+
+    def withhold_pass(self, why: str) -> None:
+        if self.stated["verdict"] == "pass":
+            self.report.unconfirmed.append("PASS NOT CONFIRMED: explore.json says pass, but " + why)
+
+    def check_doubts(self, number: int, verdict: Verdict, journal: Record, inner: Report) -> None:
+        if verdict["verdict"] != "inconclusive":
+            return
+        if journal["interrupted"] is True:  # later runs make up for one that the operator stopped
+            if not stopped_by_operator(journal):
+                self.withhold_pass("run %d was stopped for what the system did: %s" %
+                                   (number, journal["interruption"]))
+            return
+        doubt = lasting_doubt(verdict, journal, inner.kind_of_rules == "money")
+        what = "run %d left a doubt that no other run can remove: %s" % (number, doubt)
+        if doubt and self.stated["version"] > 1 and self.stated["verdict"] == "pass":
+            self.find("it says pass, but " + what)
+        elif doubt:  # version 1 let later runs make up for most doubts
+            self.withhold_pass(what)
+
+    def check_logs(self) -> None:
+        """The bundled copies end with the last run, and only --audit-log has what followed."""
+        report = self.report
+        listed = {"explore-run:%d" % number: (run["folder"], self.journals.get(number, ""))
+                  for number, run in enumerate(self.runs, 1)}
+        logs = [LogText(log).entries() for log in self.logs.values()] + [report.audit_log]
+        trials = [logged_trials(entries, self.stated["id"]) for entries in logs]
+        for number, run in enumerate(self.runs, 1):
+            if run["verdict"] == "error" and {"error"} != {
+                    one.verdict for logged in trials for one in logged
+                    if one.tag == "explore-run:%d" % number}:
+                self.withhold_pass("run %d has no records, and no audit log confirms that it ended "
+                                   "with an error" % number)
+        report.unconfirmed += sorted({"LEFT OUT: in the audit log, " + what for logged in trials
+                                      for what in trials_left_out(logged, listed)})
+        if not trials[-1]:
+            report.unchecked.append("that no run was removed from the end of the list: --audit-log "
+                                    "names no log with its runs")
 
     def false_claims(self, number: int, run: ListedRun, archive: Archive, verdict: Verdict,
                      inner: Report) -> Iterator[str]:
@@ -6692,9 +7040,8 @@ def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
             report.find("no run shows that the exploration was under governance")
         report.allowed = "; ".join(sorted(exploration.allowed)) or "no run has records"
         report.count("cells", len(exploration.cells))
-        if len(exploration.bundles) < len(exploration.runs):
-            report.unchecked.append("that the runs with an error had no verdict: %d" %
-                                    (len(exploration.runs) - len(exploration.bundles)))
+        report.strength = exploration.strength()
+        exploration.check_logs()
     except LaterRules:
         if not report.findings:
             raise
@@ -6916,6 +7263,11 @@ def verify_ceremonies(archive: Archive, trusted: Optional[str], report: Report,
         report.unchecked += ["that the newest ceremonies and all restores are listed",
                              "who held the host keys, and that old shares were erased",
                              "the dates and numbers of the ceremonies, and the times of restores"]
+        logged = logged_renewals(report.audit_log, archive.run)
+        renewals = sum(one["share_epoch"] > 1 for one in stated["ceremonies"])
+        if logged > renewals:
+            report.unconfirmed.append("LEFT OUT: in the audit log, %d renewals of %s succeeded, "
+                                      "and the bundle has %d" % (logged, archive.run, renewals))
         check_time_stamp(archive, report)
         return check_envelope(archive, report, history.results, trusted)
     except Unreadable as error:
@@ -7152,12 +7504,16 @@ def say(report: Report, verdict: Stated, signer: Optional[str], trusted: Optiona
     signed = "signed by the trusted key" if trusted else \
         "consistent, signer not pinned: " + cast(str, signer)
     if report.key_history:
-        print(signed, *report.key_history, sep="\n")
+        print(signed, *report.key_history, *report.unconfirmed, sep="\n")
         return
     if report.segments:
         print(signed, *report.segments, sep="\n")
     else:
         say_verdict(report, cast("Union[Verdict, Explored]", verdict), signed)
+    for run in report.changed_today[:MOST_LISTED]:
+        print("under today's rules %d: %s (the worse result counts)" % (CURRENT_RULES, run))
+    for line in report.unconfirmed:
+        print(line)
     for why in report.unverified:
         print("CHECKED IN PART: " + why)
     if report.other_views is not None:
@@ -7171,6 +7527,10 @@ def say_verdict(report: Report, verdict: Union[Verdict, Explored], signed: str) 
     if report.rules < CURRENT_RULES or report.older_wording:
         print("written by an earlier release: its wording and its views are covered by the "
               "signature only")
+    if report.strength:
+        print("strength: " + report.strength)
+    for claim in report.waived:
+        print("waived: " + claim)
     print("allowed by: " + report.allowed)
     print(signed)
     print("verdict stated: %s; %s rules violated: %d" %
@@ -7183,7 +7543,7 @@ def say_verdict(report: Report, verdict: Union[Verdict, Explored], signed: str) 
 
 
 USAGE = ("usage: verify_bundle.py BUNDLE.tar [--trust SHA256:...|PUBLIC-KEY.pem] "
-         "[--governance SHA256:...] [--min-rules N] [--first]\n"
+         "[--governance SHA256:...] [--audit-log FOLDER] [--min-rules N] [--first]\n"
          "       verify_bundle.py CANARY-FOLDER [--head SHA256] [the same options]")
 
 
@@ -7205,7 +7565,7 @@ class VisibleText:
 
 def main(arguments):
     words, trust, governance, first = [], None, None, False
-    arguments, min_rules, head = list(arguments), FIRST_RULES, None
+    arguments, min_rules, head, log_folder = list(arguments), FIRST_RULES, None, None
     while arguments:
         word = arguments.pop(0)
         if word == "--trust" and arguments:
@@ -7217,6 +7577,8 @@ def main(arguments):
             min_rules = int(arguments.pop(0))
         elif word == "--head" and arguments and re.match(r"[0-9a-f]{64}\Z", arguments[0]):
             head = arguments.pop(0)
+        elif word == "--audit-log" and arguments:
+            log_folder = arguments.pop(0)
         elif word == "--first":
             first = True
         elif word.startswith("-"):
@@ -7234,6 +7596,13 @@ def main(arguments):
     except (OSError, ValueError) as error:
         print("--trust %s: %s" % (trust, error), file=sys.stderr)
         return 64
+    try:
+        if log_folder is not None:
+            with open(os.path.join(log_folder, AUDIT), "rb") as file:
+                report.audit_log = LogText(file.read()).entries()
+    except (OSError, Unreadable) as error:
+        print("--audit-log %s: %s" % (log_folder, error), file=sys.stderr)
+        return 2
     verdict = signer = None
     try:
         if is_canary:
@@ -7264,7 +7633,8 @@ def main(arguments):
     except OSError as error:
         print("%s: %s" % (error.filename or words[0], error.strerror), file=sys.stderr)
         return 2
-    code = 1 if report.findings else 2 if report.other_views or report.unverified else 0
+    code = 1 if report.findings else \
+        2 if report.other_views or report.unverified or report.unconfirmed else 0
     try:
         if sys.stdout is None:
             raise OSError(errno.EBADF, "it is closed")

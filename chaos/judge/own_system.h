@@ -59,7 +59,7 @@ void check_returns(const RunRecords& records, std::int64_t end_us,
                    const FirstSuccess& first_success,
                    const std::function<void(const Absence&, const Finding&)>& on_late,
                    Findings& findings);
-// An invariant that need not be exercised still prevents a pass if it is inconclusive.
+// For rules before `kClaimRules`, under which only a required invariant was a doubt by itself.
 void doubt_if_inconclusive(const InvariantResult& result, Assessment& out);
 
 [[nodiscard]] std::map<std::string, std::uint64_t> observed_points(const RunRecords& records);
@@ -77,7 +77,8 @@ inline constexpr const char* kOwnSystemFaultProof =
     "A kill is proven when the signal was sent through the descriptor of the process and the "
     "process was seen to be gone. A fault at a message also needs the tap's record that it held "
     "this message.";
-// Components, record folders, and `identity` with the names of parts and taps added.
+// Components with their bounds, record folders, and `identity` with the names of parts and taps
+// added.
 [[nodiscard]] Labels own_system_labels(const experiment::SystemPlan& plan, ordered_json identity);
 struct ReportWords {
   std::string description;

@@ -14,8 +14,10 @@
 
 #include "chaos/experiment/experiment.h"
 #include "chaos/experiment/schedule.h"
+#include "chaos/judge/claim.h"
 #include "chaos/judge/finding.h"
 #include "chaos/judge/rules.h"
+#include "chaos/judge/strength.h"
 #include "chaos/judge/verdict_coverage.h"
 #include "chaos/judge/violation_timeline.h"
 #include "chaos/record/interruption.h"
@@ -37,9 +39,10 @@ struct InvariantResult {
   // What `violations` and `note` display (Findings in checker.h fills all of them).
   std::vector<Finding> findings = {}, notes = {};
   std::uint64_t violation_count = 0;  // also those beyond the cap
+  std::string waived_by = {};         // of NotExercised: the key of the file that allows that
 };
 
-// What speaks against a pass. A violation of an invariant is also in its InvariantResult.
+// The violations and doubts of a verdict's claims, as it lists them for people.
 struct Reasons {
   std::vector<Finding> fail;
   std::vector<Finding> inconclusive;
@@ -94,6 +97,7 @@ struct Labels {
   std::string plan_json;       // an object: what a report's plan says about the system
   std::string report_json;     // an object: the sentences and tables of a report (web/page.js)
   std::string identity_json;   // runs are comparable only where this is equal
+  std::vector<Bound> bounds;   // of its parts and its workload
 };
 [[nodiscard]] Labels labels_of(const experiment::Experiment& experiment);
 
@@ -106,6 +110,7 @@ struct Objective {
 struct Verdict {
   VerdictKind verdict = VerdictKind::Inconclusive;
   RulesVersion rules = kCurrentRules;
+  std::vector<Claim> claims;  // in verdict.json from `kClaimRules` on
   Reasons findings;
   std::vector<std::string> reasons;  // the text of each of `findings`, the gravest first
   std::uint64_t seed = 0;
@@ -123,6 +128,8 @@ struct Verdict {
   std::map<std::string, double>
       steady_state;  // metric of the file's hypothesis -> what was measured
   Coverage coverage;
+  Strength strength;  // in verdict.json from `kClaimRules` on
+  std::vector<Finding> older_limits;  // what rules before `kClaimRules` only printed
   std::vector<Outage> outages;
   // Where a workload measures them; otherwise empty, and not in verdict.json.
   std::map<std::string, SignalFigures> by_signal;
@@ -141,8 +148,18 @@ struct Verdict {
   std::vector<Objective> objectives;
   Labels labels;
 };
-// Sets `verdict`, `findings`, `reasons` and `summary`.
-void conclude(Verdict& verdict, Reasons reasons);
+// Fail if any claim is violated, else inconclusive if any is open or there is none.
+[[nodiscard]] VerdictKind result_of(const std::vector<Claim>& claims);
+// Sets `verdict` from the claims, and `findings`, `reasons` and `summary` from `listed`.
+void set_result(Verdict& verdict, Reasons listed);
+
+// An entry of `coverage.limits` in verdict.json: a waiver or a note of a claim.
+struct ClaimLimit {
+  Finding finding;
+  std::string claim = {};      // empty under older rules
+  std::string waived_by = {};  // empty for a note
+};
+[[nodiscard]] std::vector<ClaimLimit> limits_of(const Verdict& verdict);
 // Invariants that neither hold nor fail here, since nothing in the run could try them, and were not
 // required: one that was stands among the reasons instead.
 [[nodiscard]] std::vector<std::string> not_applicable(const Verdict& verdict);
@@ -170,5 +187,7 @@ struct RunFacts {
                                     const experiment::Experiment& experiment,
                                     const RunFacts& facts);
 [[nodiscard]] std::string verdict_json(const Verdict& verdict);  // verdict.json of docs/RECORDS.md
+// `strength` of verdict.json, whatever the rules.
+[[nodiscard]] std::string strength_json(const Strength& strength, const std::string& operation);
 
 }  // namespace roulette::chaos::judge

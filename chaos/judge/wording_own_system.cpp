@@ -62,12 +62,16 @@ std::span<const Wording> own_system_wording() {
       {"part-not-described", "{file} does not identify the process of {part}"},
       {"tap-not-described", "{file} lacks the addresses of the tap {tap}"},
 
-      // ---- limits of a verdict
+      // ---- what was not tested
       {"faults-not-injected", "these optional faults were not injected: {faults}",
        "`why_not` in faults.ndjson has the reason for each."},
       {"connections-not-affected",
        "a network fault did not affect its victims' connections with {addresses}, because no "
        "part runs there"},
+      {"only-bystanders-hit",
+       "no fault hit a part that is shown to take part in an operation, only {parts}",
+       "Give each part that serves requests its `ready` address, inject the fault at a message "
+       "with `target: sender`, or use `roulette explore`."},
       {"crash-not-tested",
        "the pods of {parts} were stopped gracefully and never crashed: use `signal: SIGKILL` to "
        "test a crash"},

@@ -7,6 +7,7 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/experiment/schedule.h"
+#include "chaos/judge/run_journal.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "common/json/json.h"
 #include "tests/unit/expected_finding.h"
@@ -44,7 +45,7 @@ TEST_CASE("a system whose payments were each made once over a kill passes") {
   CHECK(verdict.faults_by_point.at("node-rpc.sendrawtransaction.answer.before") == 1);
   CHECK(verdict.headline ==
         "1 kill, 3 payments: none was lost, none was paid twice; later retries were not observed "
-        "(the file has no `status`)");
+        "(the file has no `status`); hit 1 of 1 part, at 1 of 1 point, with 1 kind of fault");
   CHECK(verdict.withdrawal_undisturbed.n == 1);
   CHECK(verdict.withdrawal_disturbed.max == Approx(2'099));
   CHECK(verdict.recovery_ms.at("payout").max == Approx(1'855));
@@ -54,6 +55,18 @@ TEST_CASE("a system whose payments were each made once over a kill passes") {
                                 ? chaos::judge::InvariantStatus::NotExercised
                                 : chaos::judge::InvariantStatus::Pass));
   }
+}
+
+TEST_CASE("a broadcast that cannot be read leaves a claim open, where older rules passed") {
+  SystemRun run;
+  const json unread =
+      GENERATE(json{{"transactions", json::array({"00"})}}, json{{"transactions_omitted", true}});
+  run.edit("state/taps.ndjson", {{"fate", "passed"}}, unread);
+  doubted(run.judged(), {"transactions-unread", {{"count", 1}}});
+  run.facts.rules = run.facts.recorded_under = chaos::judge::kNonceRules;
+  const chaos::judge::Verdict older = run.judged();
+  CHECK(older.verdict == VerdictKind::Pass);
+  CHECK(chaos::judge::test::has_finding(older.older_limits, {"transactions-unread"}));
 }
 
 TEST_CASE("the journal records who stopped a run as a code, whatever its sentence says") {

@@ -27,12 +27,16 @@ def say(report: Report, verdict: Stated, signer: Optional[str], trusted: Optiona
     signed = "signed by the trusted key" if trusted else \
         "consistent, signer not pinned: " + cast(str, signer)
     if report.key_history:
-        print(signed, *report.key_history, sep="\n")
+        print(signed, *report.key_history, *report.unconfirmed, sep="\n")
         return
     if report.segments:
         print(signed, *report.segments, sep="\n")
     else:
         say_verdict(report, cast("Union[Verdict, Explored]", verdict), signed)
+    for run in report.changed_today[:MOST_LISTED]:
+        print("under today's rules %d: %s (the worse result counts)" % (CURRENT_RULES, run))
+    for line in report.unconfirmed:
+        print(line)
     for why in report.unverified:
         print("CHECKED IN PART: " + why)
     if report.other_views is not None:
@@ -46,6 +50,10 @@ def say_verdict(report: Report, verdict: Union[Verdict, Explored], signed: str) 
     if report.rules < CURRENT_RULES or report.older_wording:
         print("written by an earlier release: its wording and its views are covered by the "
               "signature only")
+    if report.strength:
+        print("strength: " + report.strength)
+    for claim in report.waived:
+        print("waived: " + claim)
     print("allowed by: " + report.allowed)
     print(signed)
     print("verdict stated: %s; %s rules violated: %d" %
@@ -58,7 +66,7 @@ def say_verdict(report: Report, verdict: Union[Verdict, Explored], signed: str) 
 
 
 USAGE = ("usage: verify_bundle.py BUNDLE.tar [--trust SHA256:...|PUBLIC-KEY.pem] "
-         "[--governance SHA256:...] [--min-rules N] [--first]\n"
+         "[--governance SHA256:...] [--audit-log FOLDER] [--min-rules N] [--first]\n"
          "       verify_bundle.py CANARY-FOLDER [--head SHA256] [the same options]")
 
 

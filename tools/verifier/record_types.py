@@ -101,6 +101,7 @@ class StatedFinding(TypedDict, total=False):
     code: str
     invariant: str
     arguments: Record  # by the code
+    causes: List[Any]  # findings again
 
 
 class StatedFaults(TypedDict):
@@ -113,6 +114,14 @@ class StatedFaults(TypedDict):
 class StatedCoverage(TypedDict):
     points_tested: Dict[str, int]
     limits: List[StatedFinding]
+
+
+class StatedClaim(TypedDict, total=False):
+    id: str
+    state: str
+    waived_by: str
+    checked: int
+    findings: List[StatedFinding]
 
 
 class Results(TypedDict):
@@ -129,6 +138,8 @@ class Verdict(Results, total=False):
     schedule_hash: str
     reasons: List[str]
     findings: List[StatedFinding]
+    claims: List[StatedClaim]
+    strength: Record
     violation_counts: Dict[str, int]
     coverage: StatedCoverage
     faults: StatedFaults

@@ -4,6 +4,7 @@ from typing import Dict, List, Optional, Set, Tuple
 
 from .findings import FirstFinding
 from .formats import CURRENT_RULES
+from .record_types import Record
 
 
 class LaterRules(Exception):
@@ -26,11 +27,18 @@ class Report:
         self.older_wording = False
         # (result, why) under today's rules, where that is another
         self.today: Optional[Tuple[str, List[str]]] = None
+        self.changed_today: List[str] = []  # the same of the runs in it, by name
         self.kind_of_rules = "money"  # that the last line counts violations of
         self.own_system = False  # its user's, which has other invariants
         self.allowed = ""  # by whose rules
         # Of an own system's `faults`, by index: each fault is proven.
         self.proven_rules: Set[int] = set()
+        # The states of claims other than invariants, as a workload's module derived them.
+        self.claims: Dict[str, str] = {}
+        self.waived: List[str] = []  # the verdict's claims, with their keys
+        self.strength = ""  # of a pass, in words
+        self.audit_log: List[Record] = []  # the entries of --audit-log
+        self.unconfirmed: List[str] = []  # why an authentic bundle does not show what it states
         self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
         self.segments: List[str] = []  # the lines to print for a canary's folder
         self.unverified: List[str] = []  # its bundles that could not be verified, and why
@@ -52,3 +60,6 @@ class Report:
             self.count(what, count)
         self.other_views = self.other_views or inner.other_views
         self.kind_of_rules = inner.kind_of_rules
+        self.rules = min(self.rules, inner.rules)
+        if inner.today:
+            self.changed_today += ["%s: %s" % (name, inner.today[0])]

@@ -2,8 +2,9 @@
 from typing import Optional, Tuple
 
 from .archive import Archive
+from .claims import check_claims
 from .findings import MISREAD, Unreadable
-from .formats import FIRST_RULES, VIEWS_NUMBER
+from .formats import CLAIM_RULES, FIRST_RULES, VIEWS_NUMBER
 from .governance import check_governance
 from .known_faults import check_faults_are_known
 from .manifest import (AUDIT, ENVELOPE, IDENTITY, MANIFEST, PUBLIC_KEY, TIME_STAMP, TOP_RECORDS,
@@ -12,6 +13,7 @@ from .record_types import Verdict
 from .report import LaterRules, Report
 from .run_verdict import ELSEWHERE, check_run
 from .statement import check_envelope, check_time_stamp
+from .strength import check_strength
 from .verdict_rules import check_findings, check_rules
 
 TERMS_UNCHECKED = "that the objectives and keys in environment.json are those of experiment.yaml"
@@ -32,6 +34,10 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
         check_run(archive, report, verdict)
         if report.rules > FIRST_RULES:
             check_findings(report, verdict)
+        if report.rules >= CLAIM_RULES:
+            check_claims(report, verdict)
+            if verdict["verdict"] == "pass" and not report.findings:
+                check_strength(archive, report, verdict)
     except LaterRules:
         if not report.findings:
             raise

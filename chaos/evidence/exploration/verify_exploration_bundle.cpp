@@ -1,5 +1,6 @@
 // Checking the bundle of an exploration: see exploration_bundle.h.
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -22,8 +23,10 @@ constexpr judge::RulesVersion kFirstExplorationRules = 3;
 constexpr std::int64_t kFirstExplorationViews = 4;
 constexpr std::int64_t kLastWordingOfVersion1 = 4;
 
-// Whether the run has something that no program with version 1 of explore.json wrote.
-bool is_newer_than_version_1(const RunFiles& run) {
+// Whether the run has something that no program with this version of explore.json wrote.
+bool is_newer_than(std::uint64_t version, const RunFiles& run, const judge::Verdict& verdict) {
+  if (version >= explore::kSkippedKindsVersion) return false;
+  if (version > 1) return verdict.rules >= judge::kClaimRules;
   return judge::stated_wording(run.text("verdict.json")) > kLastWordingOfVersion1 ||
          parse_shallow<json>(run.text("environment.json")).contains("software");
 }
@@ -104,6 +107,10 @@ class ExplorationVerifier {
       return {};
     }
     check_views(exploration, *explored);
+    result_.skipped = scope->skipped;
+    if (exploration.version >= explore::kSkippedKindsVersion && !exploration.cells.empty() &&
+        exploration.skipped != scope->skipped)
+      out_.find("explore.json: it lists other skipped kinds than experiment.yaml");
     Claims claims(exploration, *explored, *scope);
     for (const std::string& what : claims.check_references()) out_.find("explore.json: " + what);
     for (const std::string& what : claims.check_cells()) out_.find("explore.json: " + what);
@@ -113,7 +120,7 @@ class ExplorationVerifier {
         return looked.error().with_context(run_bundle_name(i));
     }
     for (const std::string& what : claims.check_recoveries()) out_.find("explore.json: " + what);
-    result_.caveats = claims.caveats();
+    check_logs(exploration, claims);
     for (const std::string& name : runs_)
       out_.find(name + ": explore.json lists no such run with a verdict");
     if (!required_.governance.empty() && result_.allowed_by.empty())
@@ -172,10 +179,15 @@ class ExplorationVerifier {
     if (!run->consistent()) return {};
     if (out_.views < run->views)
       out_.find("manifest.json: it claims views that are older than those of " + name);
-    // Less is required of version 1, so a later exploration must not pass for one.
-    if (exploration.version == 1 && exploration.runs[index].purpose == explore::Purpose::Observe &&
-        is_newer_than_version_1(records->files()))
-      out_.find("explore.json: it claims version 1, which is older than " + name);
+    // Less is required of older versions, so a later exploration must not pass for one.
+    if (exploration.runs[index].purpose == explore::Purpose::Observe &&
+        is_newer_than(exploration.version, records->files(), *run->verdict))
+      out_.find("explore.json: it claims version " + std::to_string(exploration.version) +
+                ", which is older than " + name);
+    take_verdict(*run->verdict);
+    journals_[index] = records->files().listed("journal.json").sha256;
+    if (run->audit)
+      keep_longer(logs_[run->audit->fingerprint], records->files().text(govern::kLogFile));
     for (const std::string& file : run->unchecked) out_.unchecked.push_back(name + ":" + file);
     if (!run->older_text.empty()) out_.older_text.push_back(name);
     result_.allowed_by.insert(audit_words(*run));
@@ -184,11 +196,49 @@ class ExplorationVerifier {
     return {};
   }
 
+  static void keep_longer(std::string& kept, std::string_view log) {
+    if (log.size() > kept.size()) kept = log;
+  }
+
+  // The log from outside is read beside the bundled copies, which may be of a fork.
+  void check_logs(const explore::Exploration& exploration, Claims& claims) {
+    std::vector<govern::Reading> logs;
+    for (const auto& [fingerprint, text] : logs_) logs.push_back(govern::read_log(text));
+    if (!required_.audit_log.empty()) logs.push_back(govern::read_log(required_.audit_log));
+    std::vector<LoggedTrial> logged, last;
+    std::vector<std::string> left_out;
+    for (const govern::Reading& log : logs) {
+      last = log.findings.empty() ? logged_trials(log, exploration.id) : std::vector<LoggedTrial>();
+      logged.insert(logged.end(), last.begin(), last.end());
+      for (const std::string& what : trials_left_out(exploration, last, journals_))
+        record::note_once(left_out, what);
+    }
+    claims.weigh_errors(logged);
+    result_.caveats = claims.caveats();
+    result_.caveats.left_out = std::move(left_out);
+    if (required_.audit_log.empty() || last.empty())
+      result_.caveats.not_checked.emplace_back(
+          "that no run was removed from the end of the list: --audit-log names no log with its "
+          "runs");
+  }
+
+  void take_verdict(const judge::Verdict& verdict) {
+    const bool is_first = result_.operation.empty();
+    result_.strength =
+        is_first ? verdict.strength : combined(std::move(result_.strength), verdict.strength);
+    result_.operation = verdict.labels.operation;
+    if (!verdict.other || !judge::is_worse(verdict.other->verdict, verdict.verdict)) return;
+    if (result_.worse_today != judge::VerdictKind::Fail)
+      result_.worse_today = verdict.other->verdict;
+  }
+
   const UnpackedRecords& bundle_;
   const Requirements& required_;
   const OnVerifiedRun& on_run_;
   const RunFiles* files_ = &bundle_.files();
-  std::set<std::string> runs_;  // that are still to be checked
+  std::set<std::string> runs_;                   // that are still to be checked
+  std::map<std::size_t, std::string> journals_;  // their SHA-256, by the run's index
+  std::map<std::string, std::string> logs_;      // the longest bundled copy, by fingerprint
   ExplorationVerification result_;
   Verification& out_ = result_.bundle;
 };

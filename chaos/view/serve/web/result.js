@@ -38,6 +38,11 @@ function resultElements(run, verdict, explained) {
   ];
 }
 
+// Verdicts of older rules have no claims.
+function limitLine({text, claim, waived_by}) {
+  return `${waived_by ? `Waived by ${waived_by}` : claim ?? "Limitation"}: ${text}`;
+}
+
 function coverageLines({points_tested, points_observed, chain, limits, ...coverage}) {
   const watched = coverage.watched_after_last_fault_ms;
   return [
@@ -47,15 +52,16 @@ function coverageLines({points_tested, points_observed, chain, limits, ...covera
     // A signing run has no chain.
     chain?.block_interval_ms > 0 && `One block every ${span(chain.block_interval_ms)}`,
     chain?.holds > 0 && `Mining paused ${plural(chain.holds, "time")}, for ${span(chain.held_ms)}`,
-    ...limits.map((limit) => `Limitation: ${limit.text}`)
+    ...limits.map(limitLine)
   ].filter(Boolean);
 }
 
-// A verdict of the first releases has no coverage.
-function detailElements({invariants, reasons, coverage, rules}) {
+// A verdict of the first releases has no coverage, and one before rules 4 no strength.
+function detailElements({invariants, reasons, coverage, rules, strength}) {
   const rows = invariants.filter((one) => !["pass", "not-exercised"].includes(one.status))
                    .map((one) => [one.id, one.status, shortHashes(one.note ?? "")]);
   return [
+    ...section("Strength", strength ? [`The run ${strength.text}`] : []),
     ...section(`Coverage (rules version ${rules})`, coverage ? coverageLines(coverage) : []),
     rows.length > 0 ? table("Invariants not passed", ["Invariant", "Status", "Note"], rows) : "",
     ...section("Findings", reasons)

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "chaos/judge/client_proof.h"
+#include "chaos/judge/involved_parts.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "common/base/strings.h"
@@ -46,9 +47,9 @@ judge::InvariantResult result_of(const SystemHistory& history, std::string_view 
   }
   if (!out.failed() && !judged.doubts.empty()) out.inconclusive(judged.doubts.front());
   if (checked == 0 && (id != "parts-return" || history.faults.empty()))
-    out.not_exercised({"no-fault-injected"});
+    out.not_exercised({"no-fault-injected"}, "faults");
   else if (checked == 0)
-    out.not_exercised({"no-part-restarted"});
+    out.not_exercised({"no-part-restarted"}, "faults");
   return out.result();
 }
 
@@ -106,7 +107,7 @@ void note_results(const SystemHistory& history, const Judgement& judged, judge::
 
 void check_nonces(const SystemHistory& history, judge::Assessment& out) {
   judge::Verdict& verdict = out.verdict;
-  const judge::InvariantResult result = transaction_nonces(history, verdict.coverage);
+  const judge::InvariantResult result = transaction_nonces(history, out);
   verdict.invariants.insert(verdict.invariants.end() - 1, result);  // before parts-return
   const std::uint64_t reused = result.violation_count;
   if (reused == 0) return;
@@ -141,7 +142,7 @@ void check_payments(SystemHistory& history, judge::Assessment& out) {
   if (why) out.doubt(judge::Topic::Invariants, *why);
   for (const judge::Finding& doubt : judged.doubts) out.doubt(judge::Topic::Invariants, doubt);
   judge::measure_payments(history, progress, verdict);
-  describe_coverage(history, verdict);
+  describe_coverage(history, out);
   verdict.stories = payment_timelines(history, judged);
   note_results(history, judged, verdict);
   out.outcome = outcome_text(history, judged);
@@ -161,6 +162,7 @@ judge::CheckerList system_checkers(const experiment::Experiment& experiment) {
        [history](judge::Details& details) { describe_system(*history, details); }},
       {"chain"});
   judge::prove_client_faults(list, history->operations);
+  judge::involve_parts_by(list, history->operations);
   list.format = {.floor_code = "floor-paid", .every_violation = true, .own_fault_doubts = true};
   list.labels = system_labels(*experiment.system);
   return list;

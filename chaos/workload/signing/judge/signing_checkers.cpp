@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "chaos/judge/client_proof.h"
+#include "chaos/judge/involved_parts.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
 #include "common/base/strings.h"
@@ -94,7 +95,8 @@ void count_digests(const SigningJudgement& judged) {
                        std::to_string(verdict.load_settled) + " signed and verified";
   if (left > 0) {
     judged.out.outcome += ", " + std::to_string(left) + " not signed";
-    judged.limit(
+    judged.note(
+        "quorum-continuity",
         judge::Finding("digests-unsigned", {{"count", left}, {"of", verdict.load_requested}}));
   }
   if (verdict.load_settled == 0)
@@ -107,7 +109,8 @@ void note_unwatched_return(const SigningJudgement& judged) {
   for (const judge::FaultRecord& fault : history.faults) {
     if (!takes_part_down(fault) || !fault.ready_us || history.next_signature_us(*fault.ready_us))
       continue;
-    return judged.limit(
+    return judged.waive(
+        "last-return-watched", "workload.duration_s",
         judge::Finding("return-not-watched", {{"part", fault.victim}, {"fault", fault.fault_id}}));
   }
 }
@@ -162,6 +165,7 @@ judge::CheckerList signing_checkers(const experiment::Experiment& experiment) {
                 [history](judge::Assessment& out) { check_signing(*history, out); },
                 [history](judge::Details& details) { describe_signing(*history, details); }});
   judge::prove_client_faults(list, history->requests);
+  judge::involve_parts_by(list, history->requests);
   list.required = required_invariants(experiment);
   list.format = {.floor_code = "floor-signed"};
   list.labels = signing_labels(*experiment.system);
