@@ -13,6 +13,7 @@ using RulesVersion = std::uint32_t;
 
 inline constexpr RulesVersion kFirstRules = 1;  // its verdict.json names no version
 inline constexpr RulesVersion kNonceRules = 3;  // `nonce-unique` for payments by a user's system
-inline constexpr RulesVersion kCurrentRules = 3;
+inline constexpr RulesVersion kClaimRules = 4;
+inline constexpr RulesVersion kCurrentRules = 4;
 
 }  // namespace roulette::chaos::judge
