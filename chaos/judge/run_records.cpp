@@ -157,6 +157,8 @@ class EventReader {
     out_.phases.push_back(Phase{head, std::string(line.name)});
     line.fields(f);
     for (const MachinePause& pause : line.machine_paused) out_.machine_pauses.push_back(pause);
+    out_.stalls.insert(out_.stalls.end(), line.stalls.begin(), line.stalls.end());
+    out_.holds.insert(out_.holds.end(), line.holds.begin(), line.holds.end());
   }
 
   Events& out_;

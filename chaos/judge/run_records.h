@@ -114,6 +114,7 @@ struct Events {
   std::vector<Traffic> traffic;
   std::vector<Phase> phases;
   std::vector<MachinePause> machine_pauses;
+  std::vector<record::OwnDelay> stalls, holds;  // see own_delays.h
   std::vector<FaultMoment> moments;
   std::set<std::string> processes;  // who wrote any event
 };

@@ -62,6 +62,8 @@ void PhaseEvent::fields(FieldVisitor& field) {
   field("duration_s", &duration_s, kUncheckedIfSet);
   field("name", &name);
   field.nested_list("machine_paused", machine_paused, kIfSet);
+  field.nested_list("stalls", stalls, kIfSet);
+  field.nested_list("holds", holds, kIfSet);
 }
 
 void FaultEvent::fields(FieldVisitor& field) {

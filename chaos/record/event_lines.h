@@ -11,6 +11,7 @@
 
 #include "chaos/base/power/power_loss.h"
 #include "chaos/record/fields.h"
+#include "chaos/record/own_delay.h"
 
 namespace roulette::runtime {
 class EventLog;
@@ -74,7 +75,8 @@ struct PhaseEvent {
   static constexpr std::string_view kEvent = "phase";
   std::optional<std::uint64_t> seed = {}, duration_s = {};  // of `setup`
   std::string_view name = {};
-  std::vector<MachinePause> machine_paused = {};  // since the last phase
+  std::vector<MachinePause> machine_paused = {};  // since the last phase, like the next two
+  std::vector<OwnDelay> stalls = {}, holds = {};
   void fields(FieldVisitor& field);
 };
 

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "chaos/engine/folder/machine_pressure.h"
+
 namespace roulette::chaos::engine {
 namespace {
 
@@ -32,11 +34,13 @@ MachineWatch::~MachineWatch() {
 }
 
 void MachineWatch::watch() {
+  MachinePressure pressure(own_pressure_sources(), Instant{us(Clock::now())});
   std::unique_lock lock(mutex_);
   while (!over_) {
     const Clock::time_point due = Clock::now() + kNap;
     changed_.wait_until(lock, due, [this] { return over_; });
     const Clock::time_point woke = Clock::now();
+    for (const record::OwnDelay& stall : pressure.sample(Instant{us(woke)})) stalls_.add(stall);
     if (woke - due < kShortestPause || pauses_.size() >= kMostPauses) continue;
     pauses_.push_back({us(due), us(woke)});
     paused_ = paused_ + microseconds(us(woke) - us(due));
@@ -46,6 +50,11 @@ void MachineWatch::watch() {
 std::vector<MachinePause> MachineWatch::take() {
   const std::lock_guard lock(mutex_);
   return std::exchange(pauses_, {});
+}
+
+std::vector<record::OwnDelay> MachineWatch::take_stalls() {
+  const std::lock_guard lock(mutex_);
+  return stalls_.take();
 }
 
 Duration MachineWatch::paused() {

@@ -1,4 +1,5 @@
-// When the machine itself stood still: a thread that only sleeps, and wakes late.
+// When the machine itself stood still or was starved: a thread that sleeps, notices when it wakes
+// late, and reads the pressure of the machine (machine_pressure.h).
 //
 // Invariant: a pause is told when this process was not run for so long. It waits for no disk, no
 // lock that others hold and no socket, so a slow tool or cluster is no pause.
@@ -26,7 +27,9 @@ class MachineWatch {
 
   // Those since the last call.
   [[nodiscard]] std::vector<MachinePause> take();
-  // Of all so far.
+  // The stalls by pressure since the last call.
+  [[nodiscard]] std::vector<record::OwnDelay> take_stalls();
+  // Of all pauses so far.
   [[nodiscard]] Duration paused();
 
  private:
@@ -36,6 +39,7 @@ class MachineWatch {
   bool over_ = false;
   std::vector<MachinePause> pauses_;
   Duration paused_{};
+  record::OwnDelayLog stalls_;
   std::thread thread_;  // last: it uses the others
 };
 

@@ -71,6 +71,8 @@ void RunFolder::phase(const std::string& name, record::PhaseEvent event) {
   if (std::exchange(phase_, name) == name) return;
   event.name = name;
   event.machine_paused = machine_.take();
+  event.stalls = machine_.take_stalls();
+  for (record::OwnDelay& stall : loop_watch_.take()) event.stalls.push_back(std::move(stall));
   record::write_event(*log_, record::PhaseEvent::kEvent, event);
 }
 

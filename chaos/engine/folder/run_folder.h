@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "chaos/engine/folder/loop_watch.h"
 #include "chaos/engine/folder/machine_watch.h"
 #include "chaos/record/event_lines.h"
 #include "common/runtime/event_log.h"
@@ -30,8 +31,8 @@ class RunFolder {
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] runtime::EventLoop& loop() { return loop_; }
   [[nodiscard]] runtime::EventLog& log() { return *log_; }
-  // Logs its begin with `event`'s settings and the machine's pauses so far, unless it has begun
-  // already.
+  // Logs its begin with `event`'s settings and with the pauses and stalls so far, unless it has
+  // begun already.
   void phase(const std::string& name, record::PhaseEvent event = {});
   // How long the machine has stood still so far.
   [[nodiscard]] Duration paused() { return machine_.paused(); }
@@ -49,6 +50,7 @@ class RunFolder {
   runtime::EventLoop loop_;
   std::unique_ptr<runtime::EventLog> log_;
   MachineWatch machine_;
+  LoopWatch loop_watch_{loop_};
 };
 
 }  // namespace roulette::chaos::engine
