@@ -9,3 +9,9 @@ tool_test(NAME "a part that is paused at a send serves again when the tool is ki
   COMMAND power_parts_test.py Group.test_tool_dies)
 tool_test(NAME "a disk fault is refused without a disposable folder or without seccomp" TIMEOUT 120
   COMMAND power_parts_test.py Group.test_refused)
+tool_test(NAME "a signer that truncates its nonces without a sync fails a power loss" TIMEOUT 120
+  COMMAND nonce_pool_test.py PowerLoss.test_truncates)
+tool_test(NAME "a signer that rewrites its nonces without a sync fails a power loss" TIMEOUT 120
+  SLOW COMMAND nonce_pool_test.py PowerLoss.test_rewrites)
+tool_test(NAME "a signer that syncs the truncation of its nonces passes a power loss" TIMEOUT 120
+  COMMAND nonce_pool_test.py PowerLoss.test_syncs)

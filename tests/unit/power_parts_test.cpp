@@ -308,6 +308,18 @@ TEST_CASE("a power loss at an fsync keeps that write only if it comes after the 
   CHECK_THAT(rig.read("run/state/parts.ndjson"), Contains("a/x.log"));
 }
 
+TEST_CASE("a power loss at the sync of a rewrite leaves the file empty, and undoes several") {
+  const bool once = GENERATE(false, true);
+  Rig rig;
+  rig.add("a", {.power_loss = true, .file_points = true},
+          std::string(once ? "" : "put('state', 'newer', flags=os.O_TRUNC)\n") +
+              "put('state', 'newest', True, os.O_TRUNC)");
+  std::ofstream(rig.folder / "a/state") << "old";
+  rig.at("a.fsync(state).before", 1, [&] { CHECK(rig.victims().cut_power(rig.a) == 0); });
+  rig.await_end();
+  CHECK(rig.read("a/state") == (once ? "" : "old"));
+}
+
 TEST_CASE("a kill at a rename leaves the old name before it and the new name after it") {
   const bool after = GENERATE(false, true);
   Rig rig;

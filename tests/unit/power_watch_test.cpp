@@ -270,7 +270,7 @@ TEST_CASE("large writes, gathered ones and copies within the kernel are all foll
   CHECK(lost.doubt.empty());
 }
 
-TEST_CASE("room that was reserved and never synced is gone, a file that was cut stays cut") {
+TEST_CASE("room that was reserved and never synced is gone, and so is a cut") {
   Disk disk;
   disk.lose_power_after([&] {
     const int log = made(disk / "log");
@@ -284,11 +284,40 @@ TEST_CASE("room that was reserved and never synced is gone, a file that was cut 
     put(cut, "0123456789");
     MUST(fsync(cut) == 0);
     MUST(ftruncate(cut, 4) == 0);
-    put_at(cut, "456789", 4);
+    put_at(cut, "new", 4);
   });
   CHECK(content(disk / "log").empty());
   CHECK(content(disk / "synced") == std::string(64, '\0'));
-  CHECK(content(disk / "cut") == "0123");
+  CHECK(content(disk / "cut") == "0123456789");
+}
+
+TEST_CASE("a change of size is undone unless it was synced, whichever call made it") {
+  const bool synced = GENERATE(false, true);
+  Disk disk;
+  for (const char* name : {"by-descriptor", "by-path", "opened", "created", "linked", "grown"})
+    std::ofstream(disk / name) << "0123456789";
+  std::filesystem::create_symlink("linked", disk / "link");
+  const PowerLoss lost = disk.lose_power_after([&] {
+    MUST(ftruncate(made(disk / "by-descriptor"), 4) == 0);
+    MUST(truncate((disk / "by-path").c_str(), 4) == 0);
+    put(made(disk / "opened", O_TRUNC), "new");
+    MUST(creat((disk / "created").c_str(), 0600) >= 0);
+    MUST(chdir(disk.folder.path().c_str()) == 0);
+    made("link", O_TRUNC);
+    MUST(truncate("grown", 12) == 0);
+    made("absent", O_TRUNC);
+    MUST(open("no/folder", O_WRONLY | O_TRUNC) < 0);
+    for (const char* name : {"by-descriptor", "by-path", "opened", "created", "linked", "grown"})
+      MUST(!synced || fsync(made(name)) == 0);
+  });
+  CHECK(lost.doubt.empty());
+  CHECK(lost.files == (synced ? 0 : 5));
+  for (const char* name : {"by-descriptor", "by-path"})
+    CHECK(content(disk / name) == (synced ? "0123" : "0123456789"));
+  for (const char* name : {"created", "linked"})
+    CHECK(content(disk / name) == (synced ? "" : "0123456789"));
+  CHECK(content(disk / "opened") == (synced ? "new" : "0123456789"));
+  CHECK(content(disk / "grown").size() == (synced ? 12 : 10));
 }
 
 TEST_CASE("the run's own records and what lies elsewhere keep everything") {
@@ -510,8 +539,8 @@ TEST_CASE("what the watch costs a signer's commit", "[.][measure]") {
 }
 
 // Any mix of writes, cuts and syncs, beside the plain rule: what stays of a file is its content at
-// its last sync, as far as it was not cut since.
-TEST_CASE("after any history a file is what it was at its last sync, as far as it was not cut") {
+// its last sync.
+TEST_CASE("after any history a file is what it was at its last sync") {
   for (unsigned seed = 1; seed <= 8; ++seed) {
     Disk disk;
     constexpr int kFiles = 3;
@@ -532,7 +561,6 @@ TEST_CASE("after any history a file is what it was at its last sync, as far as i
         } else if (what == 1) {
           if (real) MUST(ftruncate(fds[f], at) == 0);
           now[f].resize(at);
-          durable[f].resize(std::min<std::size_t>(durable[f].size(), at));
         } else {
           const std::string text(size + 1, static_cast<char>('a' + i % 26));
           if (real) put_at(fds[f], text, at);

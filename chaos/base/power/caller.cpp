@@ -67,6 +67,25 @@ bool is_plain_rename([[maybe_unused]] int call) {
 #endif
 }
 
+struct CutArguments {
+  int folder = AT_FDCWD;
+  std::uint64_t path = 0, flags = O_TRUNC, length = 0;
+};
+
+std::optional<CutArguments> read_cut_arguments(pid_t thread, const seccomp_data& call) {
+  const auto& a = call.args;
+  if (call.nr == SYS_truncate) return CutArguments{.path = a[0], .length = a[1]};
+#ifdef SYS_open
+  if (call.nr == SYS_creat) return CutArguments{.path = a[0]};
+  if (call.nr == SYS_open) return CutArguments{.path = a[0], .flags = a[1]};
+#endif
+  CutArguments out{.folder = static_cast<int>(a[0]), .path = a[1], .flags = a[2]};
+  // The flags are the first member of struct open_how.
+  if (call.nr == SYS_openat2 && !read_memory(thread, a[2], &out.flags, sizeof out.flags))
+    return std::nullopt;
+  return out;
+}
+
 }  // namespace
 
 pid_t process_of_thread(pid_t thread) {
@@ -114,6 +133,13 @@ bool is_rename(int call) {
   return is_plain_rename(call) || call == SYS_renameat || call == SYS_renameat2;
 }
 
+bool cuts_by_path(int call) {
+#ifdef SYS_open
+  if (call == SYS_open || call == SYS_creat) return true;
+#endif
+  return call == SYS_truncate || call == SYS_openat || call == SYS_openat2;
+}
+
 int written_descriptor(const seccomp_data& call) {
   const bool third = call.nr == SYS_copy_file_range || call.nr == SYS_splice;
   return static_cast<int>(call.args[third ? 2 : 0]);
@@ -128,6 +154,24 @@ std::optional<Renaming> read_renaming(pid_t thread, const seccomp_data& call) {
   if (!to) return std::nullopt;
   return Renaming{std::move(*from), std::move(*to),
                   call.nr == SYS_renameat2 ? static_cast<unsigned>(a[4]) : 0};
+}
+
+std::optional<Truncation> read_truncation(pid_t thread, const seccomp_data& call) {
+  const std::optional<CutArguments> cut = read_cut_arguments(thread, call);
+  if (!cut) return std::nullopt;
+  if ((cut->flags & (O_TRUNC | O_EXCL | O_PATH)) != O_TRUNC) {
+    errno = EFAULT;
+    return std::nullopt;
+  }
+  if (const std::optional<Renaming::Name> name = read_name(thread, cut->folder, cut->path)) {
+    const int flags = O_PATH | O_CLOEXEC | static_cast<int>(cut->flags & O_NOFOLLOW);
+    Descriptor file(openat(name->folder.get(), name->name.c_str(), flags));
+    if (file) return Truncation{std::move(file), cut->length};
+  }
+  if (errno == ENOENT || errno == EACCES || errno == ELOOP || errno == ENAMETOOLONG ||
+      errno == ENOTDIR)
+    errno = EFAULT;  // the call creates the file, or fails too
+  return std::nullopt;
 }
 
 }  // namespace roulette::chaos::inline base::power

@@ -51,6 +51,8 @@ template <class T>
 
 [[nodiscard]] bool is_sync(int call);
 [[nodiscard]] bool is_rename(int call);
+// It names a file by its path, and may truncate it.
+[[nodiscard]] bool cuts_by_path(int call);
 // The descriptor that a write, a send or a copy between descriptors writes to.
 [[nodiscard]] int written_descriptor(const seccomp_data& call);
 
@@ -65,5 +67,12 @@ struct Renaming {
   unsigned flags = 0;
 };
 [[nodiscard]] std::optional<Renaming> read_renaming(pid_t thread, const seccomp_data& call);
+
+struct Truncation {
+  Descriptor file;  // opened with O_PATH
+  std::uint64_t length = 0;
+};
+// Of a call that cuts_by_path(). EFAULT also means that it truncates no existing file.
+[[nodiscard]] std::optional<Truncation> read_truncation(pid_t thread, const seccomp_data& call);
 
 }  // namespace roulette::chaos::inline base::power

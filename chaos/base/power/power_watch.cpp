@@ -33,7 +33,6 @@ namespace {
 
 using power::Descriptor;
 
-constexpr std::uint64_t kMostKeptBytes = 512ULL << 20;
 constexpr int kChildrenEndMs = 2000;        // what the process forked was killed with it
 constexpr std::size_t kMostPieces = 1024;   // IOV_MAX
 constexpr std::size_t kFirstPruning = 256;  // entries about deleted files and ended threads
@@ -49,7 +48,7 @@ struct Target {
 struct Change {
   std::uint64_t offset = 0, length = 0;
   bool sequential = false;  // from the descriptor's position, which it moves
-  bool resizes = false;     // changes the length, no bytes
+  bool resizes = false;     // the file then ends at `offset`, or grows if that is UINT64_MAX
 };
 
 }  // namespace
@@ -205,9 +204,10 @@ struct PowerWatch::State {
       case SYS_splice:
         return at_pointer(thread, a[3], a[4]);
       case SYS_ftruncate:
-        return Change{.resizes = true};
+        return Change{.offset = a[1], .resizes = true};
       case SYS_fallocate: {
-        if ((a[1] & ~std::uint64_t{FALLOC_FL_KEEP_SIZE}) == 0) return Change{.resizes = true};
+        if ((a[1] & ~std::uint64_t{FALLOC_FL_KEEP_SIZE}) == 0)
+          return Change{.offset = UINT64_MAX, .resizes = true};
         return Change{.offset = a[2], .length = UINT64_MAX};  // moves or clears what is behind
       }
       default:
@@ -244,6 +244,22 @@ struct PowerWatch::State {
       doubt("the folder " + from + " was moved to " + to + ", and its syncs were not followed");
   }
 
+  void follow_truncation(pid_t thread, const seccomp_data& call) {
+    std::optional<Truncation> cut = read_truncation(thread, call);
+    if (!cut) return could_not_follow("a truncation");
+    Target target;
+    target.fd = std::move(cut->file);
+    if (fstat(target.fd.get(), &target.facts) != 0 || !S_ISREG(target.facts.st_mode) ||
+        target.size() == cut->length)
+      return;
+    UnsyncedFile* file = followed(target);
+    if (file == nullptr) return;
+    ++seen.writes_seen;
+    const Change change{.offset = cut->length, .resizes = true};
+    if (const Status kept = keep(*file, target, change, thread, false); !kept)
+      doubt(path_of(target.fd) + ": " + kept.error().message);
+  }
+
   // A file that was moved or linked out of the folder is not ours to change.
   void spare_files_named_outside() {
     std::map<FileId, nlink_t> inside;
@@ -271,6 +287,8 @@ struct PowerWatch::State {
       return std::nullopt;
     if (is_rename(call.nr)) {
       follow_rename(thread, call);
+    } else if (cuts_by_path(call.nr)) {
+      follow_truncation(thread, call);
     } else if (call.nr == SYS_mprotect || call.nr == SYS_pkey_mprotect) {
       follow_protection(thread, call.args[0], call.args[1]);
     } else if (call.nr == SYS_mmap) {
@@ -310,7 +328,16 @@ struct PowerWatch::State {
 
   Status keep(UnsyncedFile& file, const Target& target, const Change& change, pid_t thread,
               bool appends) {
-    if (change.resizes) return file.before_resize(turn);
+    Status kept = change.resizes ? file.before_resize(turn, change.offset)
+                                 : keep_overwritten(file, target, change, thread, appends);
+    if (!kept) return kept;
+    std::uint64_t sum = 0;
+    for (const auto& [id, each] : files) sum += each.kept_bytes();
+    return sum <= kMostKeptBytes ? Status{} : Error{ErrorKind::Refused, kTooMuchToKeep};
+  }
+
+  Status keep_overwritten(UnsyncedFile& file, const Target& target, const Change& change,
+                          pid_t thread, bool appends) {
     std::uint64_t offset = appends ? target.size() : change.offset;
     std::uint64_t length = change.length;
     if (change.sequential && !appends) {
@@ -323,11 +350,7 @@ struct PowerWatch::State {
     }
     Status kept = file.before_write(turn, offset, length);
     file.count(change.length);
-    if (!kept) return kept;
-    std::uint64_t sum = 0;
-    for (const auto& [id, each] : files) sum += each.kept_bytes();
-    if (sum <= kMostKeptBytes) return {};
-    return Error{ErrorKind::Refused, "more than 512 MiB were overwritten without a sync"};
+    return kept;
   }
 
   // The process' own memory is the file: nobody sees what it writes there.
@@ -410,6 +433,15 @@ struct PowerWatch::State {
   }
 
   // ---- syncs ----
+
+  void expect(const SystemCall& call) {
+    const seccomp_data& data = call.data();
+    if (data.nr != SYS_fsync && data.nr != SYS_fdatasync) return;
+    const std::lock_guard lock(mutex);
+    const std::optional<Target> target = target_of(call.thread(), static_cast<int>(data.args[0]));
+    if (const auto file = target ? files.find(target->id()) : files.end(); file != files.end())
+      file->second.sync_is_asked();
+  }
 
   // Its result, as the process shall see it: 0 or -errno. Nothing: let it try itself.
   std::optional<int> sync(const SystemCall& waiting) {
@@ -556,6 +588,9 @@ void PowerWatch::begin(int listener) {
 }
 CallAnswer PowerWatch::answer(SystemCall& call) {
   return state_->answer(call);
+}
+void PowerWatch::expect(const SystemCall& call) {
+  state_->expect(call);
 }
 void PowerWatch::end() {
   state_->end();

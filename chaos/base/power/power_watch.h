@@ -52,6 +52,8 @@ class PowerWatch {
   void begin(int listener);
   // Instead of begin(): the handler for a listener that the caller keeps.
   [[nodiscard]] CallAnswer answer(SystemCall& call);
+  // Before a call that may be held, and then never reaches answer().
+  void expect(const SystemCall& call);
   // Its process ended and was reaped, the power stayed: unsynced data lives on, unsynced.
   void end();
   // Its process ended and was reaped, and the power went.

@@ -33,18 +33,27 @@ bool whole(Call call, int fd, std::uint8_t* bytes, std::size_t size, std::uint64
 
 }  // namespace
 
-// Also notices that the file was cut since the last look, whoever did it.
+// Also notices a cut by a program that is not watched. That one stays, because its bytes are gone.
 Result<std::uint64_t> UnsyncedFile::length_now() {
   struct stat facts {};
   if (fstat(fd_.get(), &facts) != 0) return io("fstat");
   const auto length = static_cast<std::uint64_t>(facts.st_size);
-  for (Changes& changes : changes_) changes.length = std::min(changes.length, length);
+  std::uint64_t restorable = length;
+  for (auto changes = changes_.rbegin(); changes != changes_.rend(); ++changes) {
+    if (restorable < changes->length) {
+      for (const auto& [offset, bytes] : changes->before) {
+        if (offset <= restorable) restorable = std::max(restorable, offset + bytes.size());
+      }
+    }
+    restorable = changes->length = std::min(changes->length, restorable);
+  }
   return length;
 }
 
 Result<UnsyncedFile::Changes*> UnsyncedFile::current(DiskTurn now) {
   const Result<std::uint64_t> length = length_now();
   if (!length) return length.error();
+  syncing_ = false;
   if (changes_.empty() || changes_end_) {
     changes_.emplace_back();
     changes_.back().since = now;
@@ -55,6 +64,7 @@ Result<UnsyncedFile::Changes*> UnsyncedFile::current(DiskTurn now) {
 }
 
 Status UnsyncedFile::keep(Changes& changes, std::uint64_t from, std::uint64_t to) {
+  if (to - from > kMostKeptBytes) return Error{ErrorKind::Refused, kTooMuchToKeep};
   Bytes old(to - from);
   if (!whole(pread, fd_.get(), old.data(), old.size(), from))
     return io("reading what is overwritten");
@@ -93,12 +103,18 @@ void UnsyncedFile::count(std::uint64_t bytes) {
   changes_.back().written.bytes += bytes;
 }
 
-Status UnsyncedFile::before_resize(DiskTurn now) {
-  const Result<Changes*> found = current(now);
-  return found ? Status{} : Status(found.error());
+Status UnsyncedFile::before_resize(DiskTurn now, std::uint64_t length) {
+  const Result<std::uint64_t> old_length = length_now();
+  if (!old_length) return old_length.error();
+  if (Status kept = before_write(now, length, UINT64_MAX); !kept) return kept;
+  if (length >= *old_length) return {};
+  ++changes_.back().cuts;
+  changes_.back().emptied = length == 0;
+  return {};
 }
 
 void UnsyncedFile::synced(DiskTurn turn) {
+  syncing_ = false;
   std::erase_if(changes_, [&](const Changes& changes) { return changes.since < turn; });
 }
 
@@ -112,8 +128,17 @@ std::uint64_t UnsyncedFile::kept_bytes() const {
   return sum;
 }
 
+// The program has emptied the file once, written it again, and is waiting for its sync. It has
+// promised nothing yet, so the old content would show no bug. An empty file does.
+bool UnsyncedFile::is_in_rewrite() const {
+  if (!syncing_ || changes_.size() != 1) return false;
+  const Changes& changes = changes_.front();
+  return changes.cuts == 1 && changes.emptied && changes.written.writes > 0;
+}
+
 Result<UnsyncedFile::Lost> UnsyncedFile::take_back() {
   if (const Result<std::uint64_t> length = length_now(); !length) return length.error();
+  if (is_in_rewrite()) changes_.front().length = 0;
   Lost lost;
   struct stat facts {};
   if (fstat(fd_.get(), &facts) != 0) return io("fstat");
@@ -124,7 +149,7 @@ Result<UnsyncedFile::Lost> UnsyncedFile::take_back() {
         return io("putting old bytes back");
     }
     if (ftruncate(fd_.get(), static_cast<off_t>(changes->length)) != 0) return io("ftruncate");
-    lost.writes += changes->written.writes;
+    lost.writes += changes->written.writes + changes->cuts;
     lost.bytes += changes->written.bytes;
   }
   changes_.clear();

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <span>
 
+#include <fcntl.h>
 #include <linux/audit.h>
 #include <linux/filter.h>
 #include <linux/fs.h>
@@ -92,6 +93,21 @@ constexpr sock_filter kSends[] = {
     answer(SECCOMP_RET_ALLOW),
     answer(SECCOMP_RET_USER_NOTIF),
 };
+
+#define WATCH_WITH_O_TRUNC(call, argument)                                    \
+  if_equal(SYS_##call, 4), load(low_half_of_argument(argument)),              \
+      BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, O_TRUNC, 0, 1),                    \
+      answer(SECCOMP_RET_USER_NOTIF), answer(SECCOMP_RET_ALLOW)
+constexpr sock_filter kTruncations[] = {
+#ifdef SYS_open
+    WATCH(creat),
+    WATCH_WITH_O_TRUNC(open, 1),
+#endif
+    WATCH(truncate),
+    WATCH(openat2),  // a filter cannot read its flags
+    WATCH_WITH_O_TRUNC(openat, 2),
+};
+#undef WATCH_WITH_O_TRUNC
 #undef WATCH
 
 constexpr sock_filter kMappings[] = {
@@ -142,7 +158,7 @@ constexpr sock_filter kEnd[] = {
 int install_write_filter(WatchedCalls calls) {
   if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return -1;
   static_assert(sizeof kStart + sizeof kWrites + sizeof kRenames + sizeof kSends +
-                    sizeof kMappings + sizeof kEnd <=
+                    sizeof kTruncations + sizeof kMappings + sizeof kEnd <=
                 kMaxInstructions * sizeof(sock_filter));
   std::array<sock_filter, kMaxInstructions> instructions{};
   sock_filter* end = instructions.data();
@@ -153,6 +169,7 @@ int install_write_filter(WatchedCalls calls) {
   if (calls.writes) add(kWrites);
   if (calls.renames) add(kRenames);
   if (calls.sends) add(kSends);
+  if (calls.truncations) add(kTruncations);
   if (calls.mappings) add(kMappings);
   add(kEnd);
   const sock_fprog program{static_cast<unsigned short>(end - instructions.data()),

@@ -17,6 +17,7 @@ struct WatchedCalls {
   bool mappings = true;  // through which a file can be changed
   bool renames = false;
   bool sends = false;
+  bool truncations = true;  // by a path: truncate(2), and opening with O_TRUNC
 };
 
 // In the child, between fork and exec: async-signal-safe. Returns the listener, which is closed on

@@ -76,7 +76,8 @@ power::WatchedCalls CallWatch::watched_calls() const {
   return {.writes = needs_.power_loss || sends,
           .mappings = needs_.power_loss,
           .renames = true,
-          .sends = sends};
+          .sends = sends,
+          .truncations = needs_.power_loss};
 }
 
 bool CallWatch::give_up(const std::string& why) {
@@ -124,8 +125,10 @@ Result<pid_t> CallWatch::start(std::vector<std::string> words, const std::string
   power::CallListener::Handler follow;
   if (power_) follow = [this](power::SystemCall& call) { return power_->answer(call); };
   auto listener = std::make_unique<power::CallListener>(
-      child->listener,
-      [this, follow](power::SystemCall& call) { return traps_.answer(call, follow); });
+      child->listener, [this, follow](power::SystemCall& call) {
+        if (follow && needs_.file_points) power_->expect(call);
+        return traps_.answer(call, follow);
+      });
   auto standby = Standby::start({listener->fd()}, [&listener] { listener->pass_calls_through(); });
   if (!standby) {
     kill_and_reap(child->pid);
