@@ -16,6 +16,8 @@
 
 namespace roulette::chaos::engine {
 
+inline constexpr char kWasNotDue[] = "its time did not come before the load ended";
+
 // What became of one victim.
 struct TrackedInjection : fault::Injection {
   using fault::Injection::Injection;
@@ -34,7 +36,7 @@ struct TrackedFault {
   bool in_sequence = false;
   std::optional<Instant> due, passed;  // then: its turn, and the success that ended its cell
   std::vector<std::unique_ptr<TrackedInjection>> injections;
-  std::string why_not = "its time did not come before the load ended";
+  std::string why_not = kWasNotDue;
   [[nodiscard]] bool timed() const { return !plan.trigger_process.has_value(); }
 };
 

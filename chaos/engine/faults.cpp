@@ -23,6 +23,9 @@ constexpr Duration kDeferral = milliseconds(100);  // timed faults try again the
 // Messages of an unknown sender that a fault lets pass. Then it is injected: it proves nothing, but
 // it may still bring out a double payment.
 constexpr std::uint32_t kMaxUnknownSenders = 30;
+// The load waits so long for a first success, besides its own duration.
+constexpr Duration kLongestPostponement = seconds(30);
+constexpr char kNoFirstSuccess[] = "it waited for a first operation to succeed, and none did";
 
 enum class Phase : std::uint8_t { Waiting, Armed, Over };  // over: injected, or given up
 
@@ -81,6 +84,10 @@ struct FaultEngine::State {
   bool ended = false, has_probes = false;
   std::size_t retired_fired = 0;  // by the faults that have left `active`
   std::uint64_t successes = 0;
+  Instant began{};
+  std::optional<Instant> postponed_since = {};  // while the schedule waits for a first success
+  Duration postponed{};                         // after that
+  runtime::Timer first_success{loop, [this] { await_first_success(); }};
   const experiment::MemberLimit member_limit = experiment::member_limit(experiment);
   const targets::Senders* senders =
       dynamic_cast<const targets::Senders*>(&points);  // none: points are no messages
@@ -136,8 +143,38 @@ struct FaultEngine::State {
     instance.timer->arm(at);
   }
 
+  void schedule_waiting() {
+    for (Instance& instance : instances) {
+      if (instance.in_sequence || instance.phase != Phase::Waiting) continue;
+      instance.why_not = kWasNotDue;
+      schedule(instance, began + postponed + milliseconds(instance.plan.at_ms.value_or(0)));
+    }
+  }
+
+  // The later faults wait too, so that all keep their order and their distances.
+  void postpone(Instance& early) {
+    early.why_not = kNoFirstSuccess;
+    if (early.in_sequence) return schedule(early, loop.now() + kDeferral);
+    for (Instance& instance : instances) {
+      if (instance.phase != Phase::Waiting) continue;
+      instance.why_not = kNoFirstSuccess;
+      instance.timer->cancel();
+    }
+    postponed_since = loop.now();
+    first_success.arm(loop.now() + kDeferral);
+  }
+
+  void await_first_success() {
+    if (ended || !postponed_since) return;
+    if (!victims.admits_faults()) return first_success.arm(loop.now() + kDeferral);
+    postponed = loop.now() - *postponed_since;
+    postponed_since.reset();
+    schedule_waiting();
+  }
+
   void due(Instance& instance) {
     if (ended || instance.phase != Phase::Waiting) return;
+    if (instance.timed() && !victims.admits_faults()) return postpone(instance);
     if (waits_for_turn(instance)) return schedule(instance, loop.now() + kDeferral);
     if (instance.timed()) {
       if (aim(instance, std::nullopt)) return inject_all(instance);
@@ -166,6 +203,7 @@ struct FaultEngine::State {
     if (instance.phase == Phase::Armed) {
       const targets::Victim by = armed_at(instance);
       points.disarm(by, instance.plan.id);
+      if (!victims.admits_faults()) instance.why_not = kNoFirstSuccess;
       const std::string unseen = senders != nullptr ? senders->blind_spots(by.name) : "";
       if (!unseen.empty()) instance.why_not += "; " + unseen;
     }
@@ -492,10 +530,13 @@ void FaultEngine::reach(const fault::WorkloadTargets& targets) {
 
 void FaultEngine::begin(Instant began) {
   state_->keep_old_records();
-  for (Instance& instance : state_->instances) {
-    if (!instance.in_sequence)
-      state_->schedule(instance, began + milliseconds(instance.plan.at_ms.value_or(0)));
-  }
+  state_->began = began;
+  state_->schedule_waiting();
+}
+
+Duration FaultEngine::postponed() const {
+  if (!state_->postponed_since) return state_->postponed;
+  return std::min(state_->loop.now() - *state_->postponed_since, kLongestPostponement);
 }
 
 FaultEngine::Stage FaultEngine::stage(std::size_t index) const {

@@ -36,6 +36,9 @@ class FaultEngine final : public targets::VictimWatcher, public targets::PointWa
   void reach(const fault::WorkloadTargets& targets);
   // The load began: everything scheduled is relative to `began`.
   void begin(Instant began);
+  // How long the schedule has waited, because a fault was due before the first success. The load
+  // lasts that much longer.
+  [[nodiscard]] Duration postponed() const;
 
   [[nodiscard]] bool explains(const targets::Victim& victim,
                               const targets::End& end) const override;

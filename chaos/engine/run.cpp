@@ -287,7 +287,7 @@ void Run::tick() {
 // A suspended workload admits few new operations, so that time is not taken from the load.
 Duration Run::load_time(Instant now) const {
   if (sequence_) return now - began_;
-  return (now - began_) - workload_->suspended_since(began_);
+  return (now - began_) - workload_->suspended_since(began_) - faults_->postponed();
 }
 
 void Run::stop_if_hopeless() {

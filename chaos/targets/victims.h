@@ -56,6 +56,8 @@ class Victims {
   [[nodiscard]] virtual std::vector<Victim> all() const = 0;
   [[nodiscard]] virtual std::optional<pid_t> pid(const Victim& victim) const = 0;
   [[nodiscard]] virtual bool serving(const Victim& victim) const = 0;
+  // False until an operation has verifiably succeeded, where that is required. Then true for good.
+  [[nodiscard]] virtual bool admits_faults() const { return true; }
   // Asks the system which of them leads now. Blocks for at most a second or two.
   [[nodiscard]] virtual Result<Victim> leader() {
     return Error{ErrorKind::Refused, "this system has no leader"};

@@ -32,6 +32,7 @@ class System final : public Victims, public Points, public Senders {
   explicit System(runtime::EventLoop& loop) : loop_(loop) {}
   chaos::engine::FaultEngine* engine = nullptr;
   bool shows_ends = true;
+  bool has_succeeded = true;
   bool ready_when_resumed = true;
   std::set<Victim> down;
   std::vector<std::string> done;  // in order
@@ -40,6 +41,7 @@ class System final : public Victims, public Points, public Senders {
   Result<Victim> leads = Error{ErrorKind::Preflight, "an election is under way"};
 
   std::vector<Victim> all() const override { return parts; }
+  bool admits_faults() const override { return has_succeeded; }
   Result<Victim> leader() override { return leads; }
   std::optional<pid_t> pid(const Victim&) const override { return 4711; }
   bool serving(const Victim& victim) const override { return !down.contains(victim); }
@@ -129,6 +131,16 @@ FaultInstance kill_at_message(std::uint32_t occurrence) {
   fault.point = "node-rpc.sendrawtransaction.answer.before";
   fault.trigger_process = kTap;
   fault.occurrence = occurrence;
+  fault.recover.after_ms = 1;
+  return fault;
+}
+
+FaultInstance kill_at_time(std::uint32_t id, const Victim& victim, std::uint32_t at_ms) {
+  FaultInstance fault;
+  fault.id = id;
+  fault.victims = {victim};
+  fault.at_ms = at_ms;
+  fault.over_budget = true;
   fault.recover.after_ms = 1;
   return fault;
 }
@@ -309,6 +321,31 @@ TEST_CASE("a fault that waits for a message when the load ends is disarmed and s
   CHECK(run.system.done.back() == "disarm node-rpc");
   CHECK(run.record()["fired"] == false);
   CHECK(run.record()["why_not"] == "the point was not passed often enough before the load ended");
+}
+
+TEST_CASE("faults that are due before the first success wait for it, and keep their distance") {
+  Faults run({kill_at_time(1, kPayout, 0), kill_at_time(2, kBooks, 200)});
+  run.system.has_succeeded = false;
+  REQUIRE(run.loop.run_until([&] { return run.engine.postponed() > milliseconds(300); },
+                             kFaultTimeout));
+  CHECK(run.system.done.empty());
+  run.system.has_succeeded = true;
+  const Instant success = run.loop.now();
+  REQUIRE(run.settled());
+  CHECK((run.engine.proven(1) && run.engine.proven(2)));
+  CHECK(run.engine.postponed() > milliseconds(300));
+  CHECK(run.record(2)["proof"]["sent_us"].get<std::int64_t>() > (success + milliseconds(100)).us);
+}
+
+TEST_CASE("a fault says so if no operation ever succeeded, whatever its trigger") {
+  Faults run({kill_at_message(1), kill_at_time(2, kBooks, 20)});
+  run.system.has_succeeded = false;
+  REQUIRE(run.loop.run_until([&] { return run.engine.postponed() > Duration{}; }, kFaultTimeout));
+  run.engine.end();
+  for (const std::size_t line : {1, 2}) {
+    CHECK(run.record(line)["fired"] == false);
+    CHECK_THAT(run.record(line)["why_not"], Catch::Contains("first operation"));
+  }
 }
 
 TEST_CASE("a step of a process cannot be lost as a message can") {

@@ -81,6 +81,7 @@ class PartVictims final : public Victims {
   [[nodiscard]] std::vector<Victim> all() const override;
   [[nodiscard]] std::optional<pid_t> pid(const Victim& victim) const override;
   [[nodiscard]] bool serving(const Victim& victim) const override;
+  [[nodiscard]] bool admits_faults() const override { return system_.faults_allowed; }
   [[nodiscard]] Result<Victim> leader() override;
   [[nodiscard]] int signal(const Victim& victim, int number) override;
   [[nodiscard]] Status bring_back(const Victim& victim) override;

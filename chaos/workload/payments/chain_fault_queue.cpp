@@ -50,7 +50,6 @@ void ChainFaultQueue::look() {
   timer_.arm(now + kTurnLook);
   Turn& turn = turns_.front();
   if (!turn.at_node) {
-    if (!view_.faults_allowed()) return;
     turn.at_node = chain_.begin_fault(turn.fault);
     turn.began = now;
     turn.next_order = now + kSearchOrderSpacing;

@@ -24,7 +24,6 @@ class ChainFaultQueue final : public ChainControl {
     std::function<const std::vector<Order>&()> asked;
     std::function<Duration(Instant since)> held_since;
     std::function<bool()> is_disturbed;    // by another fault
-    std::function<bool()> faults_allowed;  // a first payment is in a block
     std::function<void()> allow_order;     // one more, if blocks are held
   };
   ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain, const PayoutPlan& plan, View view);

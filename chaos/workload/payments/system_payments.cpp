@@ -147,7 +147,6 @@ Status SystemPayments::start(const targets::Say& say) {
       ChainFaultQueue::View{[this]() -> const std::vector<Order>& { return payer_->asked(); },
                             [this](Instant since) { return hold_->held_since(since); },
                             [this] { return system_.is_disturbed(); },
-                            [this] { return faults_allowed_; },
                             [this] { hold_->allow_orders(1); }});
   return {};
 }
