@@ -652,6 +652,14 @@ void FaultEngine::end() {
   for (Instance& instance : state_->instances) state_->cancel(instance);
 }
 
+void FaultEngine::withdraw_waiting() {
+  for (const std::size_t position : state_->active) {
+    for (const auto& one : state_->instances[position].injections) {
+      if (one->facts.send_result != 0) one->run_is_ending = true;
+    }
+  }
+}
+
 void FaultEngine::undo_all() {
   for (const std::size_t position : state_->active) {
     for (const auto& one : state_->instances[position].injections) {

@@ -78,6 +78,8 @@ class FaultEngine final : public targets::VictimWatcher, public targets::PointWa
 
   // Disarms and cancels what has not fired. Recoveries under way go on.
   void end();
+  // After end(): a fault that still waits for its moment, such as one of the chain, never begins.
+  void withdraw_waiting();
   // After end(): resumes what is paused, restores tokens and releases delayed messages now. Killed
   // victims and the network are left to Subject::finish(), and the chain to the workload.
   void undo_all();

@@ -36,6 +36,7 @@ void Run::heal() {
   tick_->cancel();
   if (stopped_) return;
   if (!drained) {
+    faults_->withdraw_waiting();  // nothing below would wait for its end
     facts_.problems.push_back("after " + std::to_string(limit.us / 1000000) +
                               " s a target had not recovered or a request had no response");
   }

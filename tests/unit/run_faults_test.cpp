@@ -11,6 +11,7 @@
 #include "chaos/engine/faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/targets/senders.h"
+#include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/signing/signing_plan.h"
 #include "common/json/json.h"
 
@@ -346,6 +347,27 @@ TEST_CASE("a fault says so if no operation ever succeeded, whatever its trigger"
     CHECK(run.record(line)["fired"] == false);
     CHECK_THAT(run.record(line)["why_not"], Catch::Contains("first operation"));
   }
+}
+
+TEST_CASE("a fault of the chain that finds its payment after it was withdrawn does not begin") {
+  struct SearchingChain final : chaos::workload::payments::ChainControl {
+    chaos::fault::Injection* waiting = nullptr;
+    void inject(const chaos::workload::payments::ChainFault& /*fault*/,
+                chaos::fault::Injection& run) override {
+      waiting = &run;
+    }
+  } chain;
+  const bool withdrawn = GENERATE(false, true);
+  FaultInstance fault = kill_at_time(1, {"(chain)", "(chain)"}, 0);
+  fault.fault = chaos::fault::Fault("evict");
+  fault.fault.parameters["for_ms"] = 1;
+  Faults run({fault});
+  run.engine.reach({&chain, nullptr, nullptr});
+  REQUIRE(run.loop.run_until([&] { return chain.waiting != nullptr; }, kFaultTimeout));
+  run.engine.end();
+  if (withdrawn) run.engine.withdraw_waiting();
+  CHECK(chain.waiting->take_effect() == !withdrawn);
+  CHECK(run.record()["fired"] == !withdrawn);
 }
 
 TEST_CASE("a step of a process cannot be lost as a message can") {

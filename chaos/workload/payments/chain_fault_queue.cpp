@@ -49,6 +49,7 @@ void ChainFaultQueue::look() {
   const Instant now = loop_.now();
   timer_.arm(now + kTurnLook);
   Turn& turn = turns_.front();
+  if (turn.run->run_is_ending && !turn.injected) return withdraw(turn);
   if (!turn.at_node) {
     turn.at_node = chain_.begin_fault(turn.fault);
     turn.began = now;
@@ -109,6 +110,14 @@ void ChainFaultQueue::begin_when_due(Turn& turn) {
   turn.run->doubt("");
   turn.injected = turn.run->take_effect();
   turn.at_node->advance(Stage::Aimed, turn.injected ? Stage::Injecting : Stage::Over);
+}
+
+// Until it is over, it would go on mining for its payment, or keep others from being mined.
+void ChainFaultQueue::withdraw(Turn& turn) {
+  if (turn.at_node && !turn.at_node->advance(Stage::Searching, Stage::Over))
+    turn.at_node->advance(Stage::Aimed, Stage::Over);
+  turn.run->over = true;
+  end_turn();
 }
 
 void ChainFaultQueue::end_turn() {

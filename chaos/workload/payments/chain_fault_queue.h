@@ -47,6 +47,7 @@ class ChainFaultQueue final : public ChainControl {
   void look();
   void search(Turn& turn);
   void begin_when_due(Turn& turn);
+  void withdraw(Turn& turn);
   void end_turn();
 
   runtime::EventLoop& loop_;
