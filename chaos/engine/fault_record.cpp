@@ -46,6 +46,7 @@ record::FaultLine line_of(const TrackedFault& fault, const targets::Victim& vict
   line.recover = targets::recover_name(plan.recover.how);
   line.over_budget = plan.over_budget;
   line.why_not = fault.why_not;
+  if (fault.injections.empty()) line.let_pass = fault.let_pass;
   line.probe = fault.probe;
   line.anchor_us = microseconds_of(fault.anchor);
   if (fault.in_sequence) {

@@ -36,6 +36,7 @@ struct TrackedFault {
   bool in_sequence = false;
   std::optional<Instant> due, passed;  // then: its turn, and the success that ended its cell
   std::vector<std::unique_ptr<TrackedInjection>> injections;
+  std::optional<std::uint64_t> let_pass;  // passes of its point, since it waits for that
   std::string why_not = kWasNotDue;
   [[nodiscard]] bool timed() const { return !plan.trigger_process.has_value(); }
 };

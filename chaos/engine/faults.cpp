@@ -11,9 +11,11 @@
 #include "chaos/engine/fault_record.h"
 #include "chaos/experiment/fault_rules.h"
 #include "chaos/experiment/system_faults.h"
+#include "chaos/experiment/tap_plan.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/record/event_lines.h"
 #include "chaos/record/run_files.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos::engine {
 namespace {
@@ -41,6 +43,8 @@ struct Instance : TrackedFault {
     return static_cast<std::size_t>(std::ranges::count_if(
         injections, [](const auto& one) { return one->facts.send_result == 0; }));
   }
+  // Its occurrence has come, and it waits for another pass.
+  void decline() { let_pass = std::max<std::uint64_t>(let_pass.value_or(0) + 1, plan.occurrence); }
   [[nodiscard]] bool is_over() const {
     return phase == Phase::Over &&
            std::ranges::all_of(injections, [](const auto& one) { return one->over; });
@@ -204,6 +208,10 @@ struct FaultEngine::State {
       const targets::Victim by = armed_at(instance);
       points.disarm(by, instance.plan.id);
       if (!victims.admits_faults()) instance.why_not = kNoFirstSuccess;
+      if (const std::uint64_t passes = instance.let_pass.value_or(0); passes > 0) {
+        const bool at_tap = experiment::parse_tap_point(instance.plan.point).has_value();
+        instance.why_not += "; it let " + counted(passes, at_tap ? "message" : "step") + " pass";
+      }
       const std::string unseen = senders != nullptr ? senders->blind_spots(by.name) : "";
       if (!unseen.empty()) instance.why_not += "; " + unseen;
     }
@@ -299,7 +307,8 @@ struct FaultEngine::State {
            hit + down <= (instance.probe.empty() ? member_limit.faults : member_limit.most);
   }
 
-  void arm(const Instance& instance, std::uint64_t passes) {
+  void arm(Instance& instance, std::uint64_t passes) {
+    instance.let_pass = instance.let_pass.value_or(0);
     points.arm(*instance.plan.trigger_process, {instance.plan.id, instance.plan.point, passes});
   }
 
@@ -369,14 +378,13 @@ struct FaultEngine::State {
   }
 
   void on_hit(const targets::Victim& by, const targets::Hit& hit) {
-    Instance* instance = by_id(hit.arm_id);
-    if (instance != nullptr && instance->phase == Phase::Armed && !ended) {
-      if (!instance->awaited.empty())
-        pass_anchor(*instance, hit);
-      else if (takes_hit(*instance, by))
-        return inject_at(*instance, by, hit);
-      else if (++instance->deferrals < kMaxDeferrals)
-        arm(*instance, 1);
+    Instance* instance = armed_by_id(hit.arm_id);
+    if (instance != nullptr && !instance->awaited.empty()) {
+      pass_anchor(*instance, hit);
+    } else if (instance != nullptr) {
+      if (takes_hit(*instance, by)) return inject_at(*instance, by, hit);
+      instance->decline();
+      if (++instance->deferrals < kMaxDeferrals) arm(*instance, 1);
     }
     points.release(by, hit);
   }
@@ -489,6 +497,11 @@ struct FaultEngine::State {
     const auto found = std::find_if(instances.begin(), instances.end(),
                                     [&](const Instance& i) { return i.plan.id == id; });
     return found == instances.end() ? nullptr : &*found;
+  }
+
+  Instance* armed_by_id(std::uint32_t id) {
+    Instance* instance = by_id(id);
+    return instance != nullptr && instance->phase == Phase::Armed ? instance : nullptr;
   }
 
   // Null for a fault outside the schedule.
@@ -619,6 +632,16 @@ void FaultEngine::stays_away(const targets::Victim& victim, const std::string& w
 }
 void FaultEngine::hit(const targets::Victim& by, const targets::Hit& hit) {
   state_->on_hit(by, hit);
+}
+void FaultEngine::passed(const targets::Victim& /*by*/, std::uint32_t arm_id) {
+  Instance* instance = state_->armed_by_id(arm_id);
+  if (instance != nullptr && instance->let_pass) ++*instance->let_pass;
+}
+void FaultEngine::declined(std::uint32_t arm_id, const std::string& why) {
+  Instance* instance = state_->armed_by_id(arm_id);
+  if (instance == nullptr) return;
+  instance->why_not = why;
+  if (instance->awaited.empty()) instance->decline();
 }
 
 void FaultEngine::inject(const experiment::FaultInstance& plan,

@@ -49,6 +49,8 @@ class FaultEngine final : public targets::VictimWatcher, public targets::PointWa
   void serves(const targets::Victim& victim) override;
   void stays_away(const targets::Victim& victim, const std::string& why) override;
   void hit(const targets::Victim& by, const targets::Hit& hit) override;
+  void passed(const targets::Victim& by, std::uint32_t arm_id) override;
+  void declined(std::uint32_t arm_id, const std::string& why) override;
 
   // One more instance, outside the schedule, that strikes now, whatever the blast radius: at the
   // hit of a point that the caller armed (who passed it is released here, or dies), or untimed.

@@ -84,6 +84,7 @@ void FaultLine::fields(FieldVisitor& field) {
   field("signal", &signal);
   field("recover", &recover);
   field("why_not", &why_not, kOptional);
+  field("let_pass", &let_pass, kIfSet);
   field("stays_away", &stays_away, kIfSet);
   field("sender", &sender, sender_relation.empty() ? kIfSet : kOptional);  // empty: not known
   field("sender_relation", &sender_relation, kIfSet);

@@ -33,6 +33,8 @@ class PointWatcher {
  public:
   virtual void hit(const Victim& by, const Hit& hit) = 0;
   virtual void passed(const Victim& /*by*/, std::uint32_t /*arm_id*/) {}  // not yet the hit
+  // In place of hit(): a fault at this pass would test nothing, so the point is armed for the next.
+  virtual void declined(std::uint32_t /*arm_id*/, const std::string& /*why*/) {}
 
  protected:
   ~PointWatcher() = default;

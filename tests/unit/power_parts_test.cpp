@@ -150,7 +150,6 @@ class Rig final : FaultObserver, VictimWatcher, PointWatcher {
   void record(const record::TapMessage&) override {}
   void delivered(const record::TapMessage&) override {}
   void while_held(const record::TapMessage&, const std::function<void()>&) override {}
-  bool is_worth_a_fault(const record::TapMessage&) override { return true; }
 };
 
 TEST_CASE("a part's power loss keeps what ordinary programs have synced, and nothing else") {

@@ -322,6 +322,21 @@ TEST_CASE("a fault that waits for a message when the load ends is disarmed and s
   CHECK(run.system.done.back() == "disarm node-rpc");
   CHECK(run.record()["fired"] == false);
   CHECK(run.record()["why_not"] == "the point was not passed often enough before the load ended");
+  CHECK(run.record()["let_pass"] == 0);
+}
+
+TEST_CASE("a fault that did not fire counts the messages that it let pass, and says why it did") {
+  Faults run({kill_at_message(3)});
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
+  run.engine.passed(kTap, 1);
+  CHECK(run.record()["let_pass"] == 1);
+  run.system.down = {kBooks};
+  run.system.message(3);  // the second was not reported
+  run.engine.declined(1, "it was in a block");
+  run.engine.end();
+  CHECK(run.record()["let_pass"] == 4);
+  CHECK_THAT(run.record()["why_not"],
+             Catch::StartsWith("it was in a block") && Catch::Contains("4 messages"));
 }
 
 TEST_CASE("faults that are due before the first success wait for it, and keep their distance") {

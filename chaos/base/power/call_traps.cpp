@@ -27,9 +27,10 @@ void CallTraps::arm(std::uint32_t id, CallTrap trap) {
   traps_[id] = std::move(trap);
 }
 
-void CallTraps::disarm(std::uint32_t id) {
+std::uint64_t CallTraps::disarm(std::uint32_t id) {
   const std::lock_guard lock(mutex_);
-  traps_.erase(id);
+  const auto trap = traps_.extract(id);
+  return trap ? trap.mapped().passes : 1;
 }
 
 void CallTraps::set_enabled(bool enabled) {

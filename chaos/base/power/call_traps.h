@@ -41,7 +41,8 @@ class CallTraps {
 
   // A trap is used up when it holds a call.
   void arm(std::uint32_t id, CallTrap trap);
-  void disarm(std::uint32_t id);
+  // Returns how many passes it still waited for, the held one included.
+  std::uint64_t disarm(std::uint32_t id);
   // Calls are counted and held only while this is on. It is off at first.
   void set_enabled(bool enabled);
 

@@ -45,9 +45,9 @@ class FaultObserver {
                           const std::function<void()>& handle) {
     handle();
   }
-  // From within `handle`. False: a fault here would test nothing, so the point is armed again.
-  [[nodiscard]] virtual bool is_worth_a_fault(const record::TapMessage& /*message*/) {
-    return true;
+  // From within `handle`. Why a fault here would test nothing, if so. The point is then armed again.
+  [[nodiscard]] virtual std::string why_no_fault_at(const record::TapMessage& /*message*/) {
+    return "";
   }
 
  protected:

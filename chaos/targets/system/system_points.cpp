@@ -56,8 +56,10 @@ void SystemPoints::arm(const Victim& by, const Arm& arm) {
 }
 
 void SystemPoints::disarm(const Victim& by, std::uint32_t arm_id) {
-  if (armed_.erase(arm_id) == 0) return taps_.disarm(by, arm_id);
-  traps_.at(by.name)->disarm(arm_id);
+  const auto armed = armed_.extract(arm_id);
+  if (!armed) return taps_.disarm(by, arm_id);
+  for (auto left = traps_.at(by.name)->disarm(arm_id); left < armed.mapped().passes; ++left)
+    system_.hits->passed(by, arm_id);
 }
 
 void SystemPoints::take(const Victim& by, const Hit& hit) {
@@ -89,7 +91,8 @@ void SystemPoints::on_held(const std::string& part) {
       deciding_ = Held{part, held->call};
       system_.hits->hit(victim_named(part), hit);
       deciding_.reset();
-    } else {  // another fault came first
+    } else {
+      system_.hits->declined(point.id, "another fault had taken " + part + " down at its point");
       arm(victim_named(part), {point.id, point.point, 1});
     }
   }

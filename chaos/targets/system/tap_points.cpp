@@ -10,11 +10,14 @@
 #include <netinet/tcp.h>
 
 #include "chaos/base/process/proc_files.h"
+#include "chaos/base/text/words.h"
+#include "chaos/tap/message_names.h"
 #include "chaos/tap/running_taps.h"
 #include "chaos/tap/tap_address.h"
 #include "chaos/targets/system/beside/tap_group.h"
 #include "chaos/targets/system/system_check.h"
 #include "common/base/assert.h"
+#include "common/base/strings.h"
 #include "common/runtime/ports.h"
 
 namespace roulette::chaos::targets {
@@ -22,6 +25,10 @@ namespace {
 
 bool is_being_killed(const PartVictims::Member& member) {
   return member.dying && member.killed && member.paused == 0;
+}
+
+bool has_point_name(const record::TapMessage& message, const std::string& written) {
+  return tap::any_name_matches(written, split_at(message.method, ','));
 }
 
 // Read twice, because the kernel may skip a socket in its table while others come and go.
@@ -56,6 +63,7 @@ void with_leases(const std::map<std::string, std::unique_ptr<tap::TapHolder>>& t
 tap::TapHolder::Hooks TapPoints::hooks() {
   const auto trouble = [this](const std::string& what) { system_.trouble(what); };
   return {[this](const record::TapMessage& message) {
+            count_pass(message);
             system_.observer->delivered(message);
             system_.observer->record(message);
           },
@@ -183,6 +191,18 @@ void TapPoints::disarm(const Victim& by, std::uint32_t arm_id) {
   });
 }
 
+// The tap has the exact count. This one misses the messages that a busy tap does not report.
+void TapPoints::count_pass(const record::TapMessage& message) {
+  if (!system_.faults_allowed || message.failed) return;
+  for (auto& [number, armed] : armed_) {
+    if (armed.passed + 1 >= armed.arm.passes || armed.tap != message.tap ||
+        armed.point.answer != message.answer || !has_point_name(message, armed.point.method))
+      continue;
+    ++armed.passed;
+    system_.hits->passed(victim_named(armed.tap), armed.arm.id);
+  }
+}
+
 void TapPoints::on_hit(std::int64_t number, record::TapMessage message) {
   if (const tap::TapRoute& route = taps_.at(message.tap)->route(); route.location.empty())
     trace_ = trace_of(route);
@@ -192,11 +212,14 @@ void TapPoints::on_hit(std::int64_t number, record::TapMessage message) {
   system_.observer->record(message);
   const Victim tap = victim_named(message.tap);
   const auto armed = armed_.extract(number);
+  count_pass(message);
   if (armed) {
     const Arm& point = armed.mapped().arm;
-    if (system_.observer->is_worth_a_fault(message))
+    const std::string why_not = system_.observer->why_no_fault_at(message);
+    if (why_not.empty())
       return system_.hits->hit(tap, {point.id, point.point, point.passes,
                                      static_cast<std::uint64_t>(number), system_.loop.now()});
+    system_.hits->declined(point.id, why_not);
     arm(tap, {point.id, point.point, 1});
   }
   taps_.at(message.tap)->release(number);

@@ -79,6 +79,7 @@ class TapPoints final : public Points, public Senders {
     std::string tap;
     Arm arm;
     experiment::TapPoint point;
+    std::uint64_t passed = 0;  // fewer than `arm.passes`
   };
   struct Released {
     std::string tap;
@@ -90,6 +91,7 @@ class TapPoints final : public Points, public Senders {
   [[nodiscard]] Status start_remote(const experiment::TapPlan& tap, const Say& say);
   [[nodiscard]] Status start_guard(const std::string& program);
   void send(std::int64_t number);
+  void count_pass(const record::TapMessage& message);
   void on_hit(std::int64_t number, record::TapMessage message);
   [[nodiscard]] std::unique_ptr<SenderTrace> trace_of(const tap::TapRoute& route);
   [[nodiscard]] bool kills_server_of(const std::string& tap) const;

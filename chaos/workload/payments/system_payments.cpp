@@ -95,7 +95,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   void record(const record::TapMessage& message) override { recorder_->message(message); }
   void delivered(const record::TapMessage& message) override { delivered_.insert(message.txid); }
   void while_held(const record::TapMessage& message, const std::function<void()>& handle) override;
-  bool is_worth_a_fault(const record::TapMessage& message) override;
+  std::string why_no_fault_at(const record::TapMessage& message) override;
 
  private:
   bool is_in_block(const Order& order) const { return chain_->arrived(order.address) > 0; }
@@ -253,18 +253,22 @@ void SystemPayments::while_held(const record::TapMessage& message,
 
 // A fault at the node's answer to a broadcast is meant for a payment of this run that the node has
 // and the service has not heard of. At any other it would pass a service that it never tested.
-bool SystemPayments::is_worth_a_fault(const record::TapMessage& message) {
+std::string SystemPayments::why_no_fault_at(const record::TapMessage& message) {
   const std::string& txid = message.txid;
-  if (txid.empty()) return true;
-  if (delivered_.contains(txid) || (hold_->enabled() && chain_->in_block(txid))) return false;
+  if (txid.empty()) return "";
+  const std::string why = "the last message at its point was about a transaction that ";
+  if (delivered_.contains(txid)) return why + "the service had already heard of";
+  if (hold_->enabled() && chain_->in_block(txid))
+    return why + "was already in a block: raise chain.mine_every_ms, and let nothing else mine";
   const std::vector<Bytes> scripts = chain_->scripts_paid_by(txid, kTransactionLimit, renew_taps_);
   // The node does not have it yet where the tap stands before a signer or a queue.
-  if (scripts.empty()) return true;
+  if (scripts.empty()) return "";
   const std::vector<Order>& orders = payer_->asked();
-  return std::any_of(orders.rbegin(), orders.rend(), [&](const Order& order) {
+  const bool pays_order = std::any_of(orders.rbegin(), orders.rend(), [&](const Order& order) {
     const Result<Bytes> script = bitcoin::script_from_address(order.address);
     return script && std::ranges::find(scripts, *script) != scripts.end();
   });
+  return pays_order ? "" : why + "pays no order of this run";
 }
 
 // A service may report an order as failed for a while after a crash, and pay it all the same.
