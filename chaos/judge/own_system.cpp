@@ -316,7 +316,8 @@ std::vector<Finding> point_doubts(const RunRecords& records) {
     if (found == observed.end()) {
       const std::vector<std::string> names = points_to_name(observed, point->tap, records.rules);
       out.push_back(Finding("point-never-occurred", {{"point", fault.point}, {"observed", names}}));
-    } else if (!fault.has_hit && !records.experiment.sequence) {
+    } else if (!fault.has_hit && !records.experiment.sequence &&
+               (records.rules < kClaimRules || fault.let_pass.value_or(0) < fault.occurrence)) {
       out.push_back(Finding("point-too-rare", {{"point", fault.point},
                                                {"count", found->second},
                                                {"fault", fault.fault_id},

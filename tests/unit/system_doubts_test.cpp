@@ -142,6 +142,14 @@ TEST_CASE("a description of a run that has the wrong shape is a doubt, and no in
   doubted(run, "file-reformatted");
 }
 
+TEST_CASE("a point is not called too rare if its fault let its occurrence pass") {
+  const SystemRun run;
+  edit(run, kFaults, R"({"fault_id": 1})", kNotFired);
+  edit(run, kFaults, R"({"fault_id": 1})", R"({"let_pass": 4})");
+  CHECK(run.judged().verdict == VerdictKind::Inconclusive);
+  CHECK_FALSE(has_reason(run.judged(), "point-too-rare"));
+}
+
 TEST_CASE("a fault that was not injected is explained by how often its point occurred") {
   const SystemRun run;
   edit(run, kFaults, R"({"fault_id": 1})", kNotFired);
