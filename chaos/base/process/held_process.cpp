@@ -4,11 +4,13 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <set>
+#include <thread>
 #include <utility>
 
 #include <poll.h>
@@ -28,6 +30,7 @@ namespace fs = std::filesystem;
 constexpr std::uint64_t kKernelThread = 0x00200000;  // PF_KTHREAD of the kernel's sched.h
 constexpr int kMaxAncestors = 1024;
 constexpr std::size_t kMaxTree = 4096;
+constexpr std::int64_t kTimeToStopUs = 20'000;
 constexpr std::size_t kPidFileHeadBytes = 4096;
 constexpr double kClockSlackS = 0.1;  // a file's time is that of the kernel's last tick
 
@@ -59,14 +62,28 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(0, text.find_last_not_of(kBlank) + 1);
 }
 
+void add_if_alive(pid_t pid, std::vector<ProcessFacts>& out) {
+  const std::optional<ProcStat> stat = proc_stat(pid);
+  if (pid > 1 && stat && stat->state != 'Z')
+    out.push_back({pid, stat->parent, stat->start_ticks, 0, {}, {}});
+}
+
+// A fork that has begun is completed first. A thread that waits in the kernel may never stop.
+void give_time_to_stop(const std::vector<HeldProcess>& tree) {
+  const std::int64_t until_us = runtime::monotonic_us() + kTimeToStopUs;
+  while (!is_tree_stopped(tree) && runtime::monotonic_us() < until_us)
+    std::this_thread::sleep_for(std::chrono::microseconds(200));
+}
+
 // Adds the descendants of tree[0], and signals each when it is found.
 Status signal_descendants(std::vector<HeldProcess>& tree, int signal) {
   std::set<pid_t> in_tree{tree.front().facts().pid};
   Status first;
   // A stop takes a moment to arrive, so the last look is a second one that finds nobody new.
   for (int quiet = 0; quiet < 2; ++quiet) {
-    for (const ProcessFacts& one : list_processes()) {
-      if (!in_tree.contains(one.parent) || in_tree.contains(one.pid)) continue;
+    if (quiet == 1 && signal == SIGSTOP) give_time_to_stop(tree);
+    for (const ProcessFacts& one : list_children(in_tree)) {
+      if (in_tree.contains(one.pid)) continue;
       if (tree.size() >= kMaxTree)
         return refused("it has more than " + std::to_string(kMaxTree) + " processes");
       Result<HeldProcess> child = HeldProcess::hold_unread(one.pid);
@@ -181,11 +198,24 @@ Result<pid_t> parse_pid(std::string_view text) {
 
 std::vector<ProcessFacts> list_processes() {
   std::vector<ProcessFacts> out;
-  for (const pid_t pid : proc_pids()) {
-    const std::optional<ProcStat> stat = proc_stat(pid);
-    if (pid > 1 && stat && stat->state != 'Z')
-      out.push_back({pid, stat->parent, stat->start_ticks, 0, {}, {}});
+  for (const pid_t pid : proc_pids()) add_if_alive(pid, out);
+  return out;
+}
+
+std::vector<ProcessFacts> list_children(const std::set<pid_t>& parents) {
+  std::vector<ProcessFacts> out;
+  if (::access("/proc/thread-self/children", R_OK) != 0) {  // needs CONFIG_PROC_CHILDREN
+    out = list_processes();
+  } else {
+    for (const pid_t parent : parents) {
+      const fs::path threads = proc_folder(parent) / "task";
+      for (const pid_t thread : proc_pids(threads)) {
+        std::ifstream children(threads / std::to_string(thread) / "children");
+        for (pid_t child = 0; children >> child;) add_if_alive(child, out);
+      }
+    }
   }
+  std::erase_if(out, [&](const ProcessFacts& one) { return !parents.contains(one.parent); });
   return out;
 }
 

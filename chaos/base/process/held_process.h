@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -53,6 +54,8 @@ class HeldProcess {
 
 // Pid, parent and start time of every living process, as /proc lists them now.
 [[nodiscard]] std::vector<ProcessFacts> list_processes();
+// Those whose parent is one of these. It reads no other process where the kernel lists children.
+[[nodiscard]] std::vector<ProcessFacts> list_children(const std::set<pid_t>& parents);
 
 // The number alone, with or without one line end.
 [[nodiscard]] Result<pid_t> parse_pid(std::string_view text);

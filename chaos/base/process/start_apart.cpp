@@ -70,12 +70,16 @@ std::vector<HeldProcess> roots_of(Lineage lineage) {
   std::vector<HeldProcess> out;
   if (lineage == Lineage::None) return out;
   std::set<pid_t> members;
-  const std::vector<ProcessFacts> all = list_processes();
-  for (const ProcessFacts& process : all) {
-    if (is_of(lineage, process.pid)) members.insert(process.pid);
+  std::vector<ProcessFacts> found;
+  for (const pid_t pid : proc_pids()) {
+    const std::optional<ProcStat> stat = is_of(lineage, pid) ? proc_stat(pid) : std::nullopt;
+    // Asked again, because the pid may have become another process's before its start was read.
+    if (!stat || stat->state == 'Z' || !is_of(lineage, pid)) continue;
+    members.insert(pid);
+    found.push_back({pid, stat->parent, stat->start_ticks, 0, {}, {}});
   }
-  for (const ProcessFacts& process : all) {
-    if (!members.contains(process.pid) || members.contains(process.parent)) continue;
+  for (const ProcessFacts& process : found) {
+    if (members.contains(process.parent)) continue;
     Result<HeldProcess> held = HeldProcess::hold_unread(process.pid);
     if (held && held->facts().same_as(process)) out.push_back(std::move(held).value());
   }

@@ -16,6 +16,9 @@
 namespace roulette::chaos::targets {
 namespace {
 
+// A larger tree is never signalled (held_process.cpp).
+constexpr std::size_t kMostProcessesRead = 4096;
+
 using Words = std::vector<std::string>;
 using Names = std::initializer_list<std::string_view>;
 
@@ -160,32 +163,26 @@ Hazards hazards_of_command(const Words& words, const std::string& source, bool i
 
 Hazards hazards_of_tree(pid_t root) {
   Hazards out;
-  const std::vector<ProcessFacts> all = list_processes();
   // A client that the service itself calls is not the part; one behind a start script is.
   std::vector<std::pair<pid_t, bool>> tree{{root, true}};
-  for (std::size_t i = 0; i < tree.size() && i <= all.size(); ++i) {
+  for (std::size_t i = 0; i < tree.size() && i < kMostProcessesRead; ++i) {
     const auto [pid, is_the_part] = tree[i];
     const Words words = command_line_of(pid);
     append(out, hazards_of_command(words, "its process " + std::to_string(pid), is_the_part));
     const bool wraps = is_the_part && !words.empty() &&
                        is_among(file_name(words.front()),
                                 {"sh", "bash", "dash", "zsh", "sudo", "timeout", "make", "flock"});
-    for (const ProcessFacts& child : all) {
-      if (child.parent == pid) tree.emplace_back(child.pid, wraps);
-    }
+    for (const ProcessFacts& child : list_children({pid})) tree.emplace_back(child.pid, wraps);
   }
   return out;
 }
 
 Hazards hazards_around(pid_t pid, const std::string& engine) {
   Hazards out;
-  const std::vector<ProcessFacts> all = list_processes();
   bool monitored = false;
   pid_t at = pid;
-  for (std::size_t step = 0; step < all.size() && at > 1 && !monitored; ++step) {
-    const auto found = std::find_if(all.begin(), all.end(),
-                                    [at](const ProcessFacts& one) { return one.pid == at; });
-    at = found == all.end() ? 0 : found->parent;
+  for (std::size_t step = 0; step < kMostProcessesRead && at > 1 && !monitored; ++step) {
+    at = proc_stat(at).value_or(ProcStat{}).parent;
     monitored = is_among(program_name_of(at), {"conmon", "systemd-nspawn"});
     if (monitored)
       append(out, hazards_of_command(command_line_of(at), "the monitor of its container", false));
