@@ -14,11 +14,12 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "chaos/base/process/file_digest.h"
 #include "chaos/base/process/held_process.h"
 #include "chaos/base/process/proc_files.h"
 #include "chaos/base/process/program_identity.h"
 #include "chaos/base/text/secret_text.h"
-#include "common/crypto/hash.h"
+#include "common/base/bytes.h"
 #include "common/json/json.h"
 #include "common/runtime/clock.h"
 
@@ -30,7 +31,6 @@ namespace fs = std::filesystem;
 constexpr off_t kMaxSoftwareBytes = off_t{2} << 30;
 constexpr std::size_t kMaxSoftwareItems = 64;
 constexpr std::size_t kDigestDigits = 64;
-constexpr std::size_t kHashBlockBytes = 256 * 1024;
 
 Error errno_problem() {
   return {ErrorKind::Io, std::generic_category().message(errno)};
@@ -47,15 +47,9 @@ class FileDigests {
     if (facts.st_size > kMaxSoftwareBytes) return Error{ErrorKind::Io, "it is larger than 2 GiB"};
     std::string& digest = known_[{facts.st_dev, facts.st_ino}];
     if (!digest.empty()) return digest;
-    crypto::Sha256 hash;
-    Bytes block(kHashBlockBytes);
-    for (off_t left = facts.st_size; left > 0;) {
-      const ssize_t got = ::read(file.get(), block.data(), block.size());
-      if (got <= 0) return Error{ErrorKind::Io, "it cannot be read to its end"};
-      hash.update(ByteSpan(block).first(static_cast<std::size_t>(got)));
-      left -= got;
-    }
-    return digest = "sha256:" + to_hex(hash.finish());
+    Result<std::string> read = remembered_digest(file, facts);
+    if (read) digest = *read;
+    return read;
   }
 
  private:
