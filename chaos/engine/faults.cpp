@@ -180,11 +180,9 @@ struct FaultEngine::State {
     if (ended || instance.phase != Phase::Waiting) return;
     if (instance.timed() && !victims.admits_faults()) return postpone(instance);
     if (waits_for_turn(instance)) return schedule(instance, loop.now() + kDeferral);
-    if (instance.timed()) {
-      if (aim(instance, std::nullopt)) return inject_all(instance);
-      if (++instance.deferrals < kMaxDeferrals) schedule(instance, loop.now() + kDeferral);
-      return;
-    }
+    if (instance.timed() && instance.late_target == experiment::kLeader)
+      return victims.with_leader([this, &instance] { inject_or_defer(instance); });
+    if (instance.timed()) return inject_or_defer(instance);
     instance.phase = Phase::Armed;
     instance.why_not = "the point was not passed often enough before the load ended";
     if (instance.in_sequence) instance.why_not = "the point was not passed often enough";
@@ -195,6 +193,12 @@ struct FaultEngine::State {
     if (instance.awaited.empty()) return arm(instance, instance.plan.occurrence);
     instance.why_not = instance.awaited + ", the point of `after`, was not passed";
     points.arm(armed_at(instance), {instance.plan.id, instance.awaited, 1});
+  }
+
+  void inject_or_defer(Instance& instance) {
+    if (instance.phase != Phase::Waiting) return;  // it was given up meanwhile
+    if (aim(instance, std::nullopt)) return inject_all(instance);
+    if (++instance.deferrals < kMaxDeferrals) schedule(instance, loop.now() + kDeferral);
   }
 
   // Who passes the point that the fault waits for now.
@@ -309,7 +313,10 @@ struct FaultEngine::State {
 
   void arm(Instance& instance, std::uint64_t passes) {
     instance.let_pass = instance.let_pass.value_or(0);
-    points.arm(*instance.plan.trigger_process, {instance.plan.id, instance.plan.point, passes});
+    const experiment::FaultInstance& plan = instance.plan;
+    const std::string& victim =
+        instance.late_target.empty() ? plan.victims.front().name : instance.late_target;
+    points.arm(*plan.trigger_process, {plan.id, plan.point, passes, victim});
   }
 
   // Those of the group that are down, paused or standing still, plus those this fault would take.

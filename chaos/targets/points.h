@@ -19,6 +19,13 @@ struct Arm {
   std::uint32_t id = 0;  // the fault's
   std::string point;
   std::uint64_t passes = 1;  // the last of so many from now on is the hit
+  std::string victim = {};   // whom the fault will ask about: a name, kSender or the like
+
+  [[nodiscard]] Arm for_next_pass() const {
+    Arm next = *this;
+    next.passes = 1;
+    return next;
+  }
 };
 
 struct Hit {

@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -62,6 +63,8 @@ class Victims {
   [[nodiscard]] virtual Result<Victim> leader() {
     return Error{ErrorKind::Refused, "this system has no leader"};
   }
+  // Asks while the loop goes on. Within `then`, leader() has that answer at once.
+  virtual void with_leader(const std::function<void()>& then) { then(); }
 
   // Whether an End has the exit code or signal (rule fault-proof).
   [[nodiscard]] virtual bool reports_exit_status() const { return false; }

@@ -40,6 +40,11 @@ class FaultObserver {
   virtual void record(const record::TapMessage& message) = 0;
   // Before record(), of a message that passed.
   virtual void delivered(const record::TapMessage& /*message*/) {}
+  // A tap has begun to hold this message. What is returned may be empty. It is called on another
+  // thread before while_held(), and waits for whatever that would have to wait for.
+  [[nodiscard]] virtual std::function<void()> prepare_hold(const record::TapMessage& /*message*/) {
+    return {};
+  }
   // A tap holds this message. Calls `handle` once, which may inject a fault.
   virtual void while_held(const record::TapMessage& /*message*/,
                           const std::function<void()>& handle) {

@@ -95,9 +95,19 @@ bool PartVictims::serving(const Victim& victim) const {
   return member.up && member.part.is_steady();
 }
 
+void PartVictims::with_leader(const std::function<void()>& then) {
+  const auto found = std::make_shared<std::optional<Result<std::string>>>();
+  system_.off_loop.run([found, &plan = system_.plan] { found->emplace(find_leader(plan)); },
+                       [this, found, then] {
+                         found_leader_ = *found;
+                         then();
+                         found_leader_.reset();
+                       });
+}
+
 Result<Victim> PartVictims::leader() {
   taps_.renew();
-  const Result<std::string> part = find_leader(system_.plan);
+  const Result<std::string> part = found_leader_ ? *found_leader_ : find_leader(system_.plan);
   taps_.renew();
   if (!part) return part.error();
   const Part& named = members_.at(*part).part;

@@ -16,6 +16,7 @@
 #include "chaos/record/record_writer.h"
 #include "chaos/targets/subject.h"
 #include "chaos/targets/system/fault_observer.h"
+#include "chaos/targets/system/off_loop.h"
 #include "chaos/targets/system/part.h"
 #include "chaos/targets/system/part_disk.h"
 
@@ -44,6 +45,7 @@ struct SystemState {
   // A held system call, or a change to a part's data.
   void record(record::PartLine line);
   Places places{loop, plan, [this](const std::string& what) { trouble(what); }};
+  OffLoop off_loop{loop};
   // Where a part or a tap that the run starts writes its output.
   [[nodiscard]] std::string log_of(const std::string& name) const {
     return run_dir + "/work/" + name + ".log";
@@ -83,6 +85,7 @@ class PartVictims final : public Victims {
   [[nodiscard]] bool serving(const Victim& victim) const override;
   [[nodiscard]] bool admits_faults() const override { return system_.faults_allowed; }
   [[nodiscard]] Result<Victim> leader() override;
+  void with_leader(const std::function<void()>& then) override;
   [[nodiscard]] int signal(const Victim& victim, int number) override;
   [[nodiscard]] Status bring_back(const Victim& victim) override;
   [[nodiscard]] Status resume(const Victim& victim) override;
@@ -131,6 +134,7 @@ class PartVictims final : public Victims {
   std::map<std::string, Member> members_;
   std::function<void()> changed_ = [] {};
   std::uint32_t workload_faults_ = 0;  // in progress
+  std::optional<Result<std::string>> found_leader_;  // within the `then` of with_leader()
 };
 
 }  // namespace roulette::chaos::targets

@@ -93,7 +93,7 @@ void SystemPoints::on_held(const std::string& part) {
       deciding_.reset();
     } else {
       system_.hits->declined(point.id, "another fault had taken " + part + " down at its point");
-      arm(victim_named(part), {point.id, point.point, 1});
+      arm(victim_named(part), point.for_next_pass());
     }
   }
   waiting_.insert(part);

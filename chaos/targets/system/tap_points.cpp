@@ -41,6 +41,12 @@ bool reaches_server(const tap::TapRoute& route) {
          std::ranges::any_of(tcp_sockets("/proc"), is_open);
 }
 
+// A trace remembers what it has read, so the same questions cost the loop nothing afterwards.
+void ask_in_advance(SenderTrace& trace, const std::string& victim) {
+  const std::string receiver = trace.relative_to(victim).receiver;
+  if (!receiver.empty()) static_cast<void>(trace.relative_to(receiver));
+}
+
 // One read of /proc can block for seconds on a busy machine, so a thread renews the leases while
 // `work` runs. It gives up after a while, so that a run that hangs holds no traffic.
 void with_leases(const std::map<std::string, std::unique_ptr<tap::TapHolder>>& taps,
@@ -68,10 +74,7 @@ tap::TapHolder::Hooks TapPoints::hooks() {
             system_.observer->record(message);
           },
           [this](std::int64_t number, const record::TapMessage& message) {
-            with_leases(taps_, [&] {
-              system_.observer->while_held(message, [&] { on_hit(number, message); });
-              remote_.reset();
-            });
+            on_hit(number, message);
           },
           [this](std::int64_t number, const record::TapMessage& message) {
             taken_.erase(number);
@@ -203,12 +206,37 @@ void TapPoints::count_pass(const record::TapMessage& message) {
   }
 }
 
-void TapPoints::on_hit(std::int64_t number, record::TapMessage message) {
-  if (const tap::TapRoute& route = taps_.at(message.tap)->route(); route.location.empty())
-    trace_ = trace_of(route);
-  else
-    remote_.emplace(system_, parts_, route);
-  message.sender = remote_ ? remote_->part() : trace_->part();
+// Reading /proc takes long on a busy machine, so the load goes on meanwhile.
+void TapPoints::on_hit(std::int64_t number, const record::TapMessage& message) {
+  const std::string victim = armed_.contains(number) ? armed_.at(number).arm.victim : "";
+  const tap::TapRoute& route = taps_.at(message.tap)->route();
+  const auto trace = std::make_shared<std::optional<SenderTrace>>();
+  examined_[number] = {message, route, trace};
+  const std::function<void()> prepare = system_.observer->prepare_hold(message);
+  const bool is_local = route.location.empty();
+  const auto examine = [=, parts = is_local ? running_parts() : std::vector<RunningPart>{}] {
+    if (is_local) ask_in_advance(trace->emplace(route, parts), victim);
+    if (prepare) prepare();
+  };
+  system_.off_loop.run(examine, [this, number, victim] {
+    if (victim != experiment::kLeader) return on_examined(number);
+    parts_.with_leader([this, number] { on_examined(number); });
+  });
+}
+
+void TapPoints::on_examined(std::int64_t number) {
+  const Examined held = std::move(examined_.extract(number).mapped());
+  route_ = held.route;
+  trace_ = held.trace;
+  with_leases(taps_, [&] {
+    system_.observer->while_held(held.message, [&] { decide(number, held.message); });
+    remote_.reset();
+  });
+}
+
+void TapPoints::decide(std::int64_t number, record::TapMessage message) {
+  if (!route_.location.empty()) remote_.emplace(system_, parts_, route_);
+  message.sender = remote_ ? remote_->part() : trace_->value().part();
   system_.observer->record(message);
   const Victim tap = victim_named(message.tap);
   const auto armed = armed_.extract(number);
@@ -220,13 +248,12 @@ void TapPoints::on_hit(std::int64_t number, record::TapMessage message) {
       return system_.hits->hit(tap, {point.id, point.point, point.passes,
                                      static_cast<std::uint64_t>(number), system_.loop.now()});
     system_.hits->declined(point.id, why_not);
-    arm(tap, {point.id, point.point, 1});
+    arm(tap, point.for_next_pass());
   }
   taps_.at(message.tap)->release(number);
 }
 
-// Reading /proc keeps the loop from running, for long on a busy machine.
-std::unique_ptr<SenderTrace> TapPoints::trace_of(const tap::TapRoute& route) {
+std::vector<RunningPart> TapPoints::running_parts() {
   renew();
   std::vector<RunningPart> running;
   for (const auto& [name, member] : parts_.members()) {
@@ -242,24 +269,22 @@ std::unique_ptr<SenderTrace> TapPoints::trace_of(const tap::TapRoute& route) {
     else
       untraceable_.insert(name);
   }
-  auto found = std::make_unique<SenderTrace>(route, std::move(running), [this] { renew(); });
-  renew();
-  return found;
+  return running;
 }
 
 TapPoints::Ends TapPoints::trace(const tap::TapRoute& route) {
   if (!route.location.empty()) return {RemoteSender(system_, parts_, route).part(), ""};
   Ends ends;
   with_leases(taps_, [&] {
-    const std::unique_ptr<SenderTrace> found = trace_of(route);
-    ends = {found->part(), found->receiver(), found->is_from_client()};
+    SenderTrace found(route, running_parts(), [this] { renew(); });
+    ends = {found.part(), found.receiver(), found.is_from_client()};
   });
   return ends;
 }
 
 Sender TapPoints::sender(const std::string& victim) const {
   if (remote_) return remote_->relative_to(victim);
-  Sender found = trace_->relative_to(victim);
+  Sender found = trace_->value().relative_to(victim);
   if (untraceable_.contains(victim)) found.relation = SenderRelation::Unknown;
   // A sender that is no local part may be a replica of the victim on another host.
   const auto member = parts_.members().find(victim);
@@ -284,9 +309,9 @@ bool TapPoints::kills_server_of(const std::string& tap) const {
   });
 }
 
-void TapPoints::take(const Victim& by, const Hit& hit) {
+void TapPoints::take(const Victim& /*by*/, const Hit& hit) {
   system_.observer->before_fault();
-  taken_[static_cast<std::int64_t>(hit.sequence)] = taps_.at(by.name)->route();
+  taken_[static_cast<std::int64_t>(hit.sequence)] = route_;
 }
 
 void TapPoints::release(const Victim& by, const Hit& hit) {
@@ -330,6 +355,14 @@ void TapPoints::report_blind_spots(const Say& say) const {
     if (!guard_.empty() && name == guarding_) continue;
     if (const std::string unseen = tap->blind_spots(); !unseen.empty()) say(unseen);
   }
+}
+
+void TapPoints::end_leases() {
+  taps_.clear();
+  guarding_.clear();
+  system_.off_loop.drop();
+  for (const auto& [number, held] : std::exchange(examined_, {}))
+    system_.observer->record(held.message);
 }
 
 // Other taps stay: one of the user's programs may talk through them.

@@ -66,10 +66,7 @@ class TapPoints final : public Points, public Senders {
   }
 
   void report_blind_spots(const Say& say) const;
-  void end_leases() {
-    taps_.clear();
-    guarding_.clear();
-  }
+  void end_leases();
   // Stops the taps that this run started in front of parts that it started.
   void stop_own();
 
@@ -80,6 +77,12 @@ class TapPoints final : public Points, public Senders {
     Arm arm;
     experiment::TapPoint point;
     std::uint64_t passed = 0;  // fewer than `arm.passes`
+  };
+  // A held message whose sender is being looked for. The search writes only to `*trace`.
+  struct Examined {
+    record::TapMessage message;
+    tap::TapRoute route;
+    std::shared_ptr<std::optional<SenderTrace>> trace;  // stays empty at a tap beside a part
   };
   struct Released {
     std::string tap;
@@ -92,8 +95,10 @@ class TapPoints final : public Points, public Senders {
   [[nodiscard]] Status start_guard(const std::string& program);
   void send(std::int64_t number);
   void count_pass(const record::TapMessage& message);
-  void on_hit(std::int64_t number, record::TapMessage message);
-  [[nodiscard]] std::unique_ptr<SenderTrace> trace_of(const tap::TapRoute& route);
+  void on_hit(std::int64_t number, const record::TapMessage& message);
+  void on_examined(std::int64_t number);
+  void decide(std::int64_t number, record::TapMessage message);
+  [[nodiscard]] std::vector<RunningPart> running_parts();
   [[nodiscard]] bool kills_server_of(const std::string& tap) const;
 
   SystemState& system_;
@@ -101,8 +106,10 @@ class TapPoints final : public Points, public Senders {
   TapHolders taps_;
   TapFaults faults_{system_.loop, taps_};
   Instant next_renewal_{};
-  std::unique_ptr<SenderTrace> trace_;  // of the message that was held last
-  std::optional<RemoteSender> remote_;  // in its place, within the hit at a tap beside a part
+  std::map<std::int64_t, Examined> examined_;
+  tap::TapRoute route_;                                // of the message that is being decided on,
+  std::shared_ptr<std::optional<SenderTrace>> trace_;  // like its sender,
+  std::optional<RemoteSender> remote_;                 // or this at a tap beside a part
   std::map<std::int64_t, tap::TapRoute> taken_;  // held messages that a fault acts on
   std::set<std::string> untraceable_;            // parts without a local process
   std::set<std::string> started_;                // addresses of taps that no earlier run left

@@ -135,7 +135,7 @@ struct RegtestChain::State {
     if (before_kill || !take_turn_to_mine()) return {};
     mine_at = loop.now() + milliseconds(plan.mine_every_ms);
     const Status made = mine(1);
-    return made ? follow() : made;  // hold() returns with the new block known
+    return made ? follow() : made;  // await_miner() returns with the new block known
   }
 
   // `mining` stays set until this look is over.
@@ -246,10 +246,14 @@ bool RegtestChain::in_block(const std::string& txid) const {
   return state_->kept->in_block(txid);
 }
 
-std::vector<Bytes> RegtestChain::scripts_paid_by(const std::string& txid, Duration limit,
-                                                 const std::function<void()>& meanwhile) {
-  state_->wait([&] { return !state_->kept->scripts_of(txid).empty(); }, limit, meanwhile);
+std::vector<Bytes> RegtestChain::scripts_paid_by(const std::string& txid) const {
   return state_->kept->scripts_of(txid);
+}
+
+void RegtestChain::await_transaction(const std::string& txid, Duration limit) {
+  const std::uint64_t wish = ++state_->wishes;
+  state_->wait([&] { return state_->seen >= wish || !scripts_paid_by(txid).empty(); }, limit,
+               [] {});
 }
 
 std::shared_ptr<NodeFault> RegtestChain::begin_fault(const ChainFault& fault) {
@@ -259,11 +263,12 @@ std::shared_ptr<NodeFault> RegtestChain::begin_fault(const ChainFault& fault) {
   return out;
 }
 
-void RegtestChain::hold(Duration limit, const std::function<void()>& meanwhile) {
-  {
-    const std::lock_guard lock(state_->shared);
-    state_->held = true;
-  }
+void RegtestChain::hold() {
+  const std::lock_guard lock(state_->shared);
+  state_->held = true;
+}
+
+void RegtestChain::await_miner(Duration limit, const std::function<void()>& meanwhile) {
   // A block that comes later than this shows in the hold's record.
   state_->wait([&] { return !state_->mining; }, limit, meanwhile);
 }

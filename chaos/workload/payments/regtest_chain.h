@@ -44,16 +44,18 @@ class RegtestChain {
   // The newest block that was seen, and whether any has this transaction. Any thread.
   [[nodiscard]] std::int64_t height() const;
   [[nodiscard]] bool in_block(const std::string& txid) const;
-  // The output scripts of a transaction. Waits up to `limit` for the node to show it, calling
-  // `meanwhile` ten times a second; empty if it does not.
-  [[nodiscard]] std::vector<Bytes> scripts_paid_by(const std::string& txid, Duration limit,
-                                                   const std::function<void()>& meanwhile);
+  // The output scripts of a transaction; empty if the node has not shown it. Any thread.
+  [[nodiscard]] std::vector<Bytes> scripts_paid_by(const std::string& txid) const;
+  // Waits up to `limit` until the node has shown it, or was seen not to have it. Any thread.
+  void await_transaction(const std::string& txid, Duration limit);
   // Hands a chain fault to the chain's thread. The one before it must be over. finish() and the
   // destructor restore the node from one that is not.
   [[nodiscard]] std::shared_ptr<NodeFault> begin_fault(const ChainFault& fault);
-  // No block is mined until resume(). Waits up to `limit` for one that is being mined, calling
-  // `meanwhile` ten times a second.
-  void hold(Duration limit, const std::function<void()>& meanwhile);
+  // No further block is begun until resume().
+  void hold();
+  // Waits up to `limit` for a block that is being mined, calling `meanwhile` ten times a second.
+  // Any thread.
+  void await_miner(Duration limit, const std::function<void()>& meanwhile);
   // The next block is mined at once, whatever the interval is.
   void resume();
   // Before the node is killed: what it holds now is kept, it writes its blocks down, and none is

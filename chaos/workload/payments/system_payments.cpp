@@ -31,7 +31,7 @@ constexpr Duration kSequenceLook = milliseconds(30);   // at the node; each cell
 constexpr Duration kAskAgain = seconds(1);             // about orders that are still open
 constexpr Duration kLongestPause = milliseconds(250);  // the resolution of a measured outage
 constexpr Duration kSeenLimit = seconds(8);            // for the node to report what it holds
-constexpr Duration kTransactionLimit = seconds(2);
+constexpr Duration kTransactionLimit = milliseconds(1500);
 
 class SystemPayments final : public Workload, public targets::FaultObserver {
  public:
@@ -94,12 +94,14 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   void recovered() override;
   void record(const record::TapMessage& message) override { recorder_->message(message); }
   void delivered(const record::TapMessage& message) override { delivered_.insert(message.txid); }
+  std::function<void()> prepare_hold(const record::TapMessage& message) override;
   void while_held(const record::TapMessage& message, const std::function<void()>& handle) override;
   std::string why_no_fault_at(const record::TapMessage& message) override;
 
  private:
   bool is_in_block(const Order& order) const { return chain_->arrived(order.address) > 0; }
   void watch_orders();
+  void stop_mining();
   void look_for_payment();
   void follow_recent_orders();
   bool ask_open(const std::vector<Order>& open);
@@ -121,6 +123,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   std::optional<ChainFaultQueue> chain_faults_;
   std::set<std::string> delivered_;  // transactions that the service has heard of
   std::uint64_t faults_ = 0;
+  std::size_t undecided_messages_ = 0;  // between prepare_hold() and the end of while_held()
   runtime::Timer gate_{loop_, [this] { look_for_payment(); }};
   runtime::Timer recent_{loop_, [this] { follow_recent_orders(); }};
   Instant next_question_, no_questions_until_;
@@ -157,7 +160,7 @@ void SystemPayments::watch_orders() {
     recovery_delay = std::max(recovery_delay, milliseconds(rule.recover.after_ms));
   hold_.emplace(loop_, seconds(plan_.chain.hold_blocks_s),
                 recovery_delay + system_.return_limit() + targets::kPartEndLimit,
-                BlockHold::Hooks{[this] { chain_->hold(kSeenLimit, renew_taps_); },
+                BlockHold::Hooks{[this] { stop_mining(); },
                                  [this] { chain_->resume(); }, [this] { return chain_->height(); },
                                  [this] { return system_.is_disturbed(); }});
   orders_.emplace(
@@ -180,6 +183,11 @@ void SystemPayments::watch_orders() {
       plan_, OrderOutcomes::View{[this] { return loop_.now(); },
                                  [this]() -> const std::vector<Order>& { return payer_->asked(); },
                                  state_of, fault_free_since});
+}
+
+void SystemPayments::stop_mining() {
+  chain_->hold();
+  chain_->await_miner(kSeenLimit, renew_taps_);
 }
 
 // The orders that a hold has room for are left to a sequence.
@@ -241,14 +249,24 @@ void SystemPayments::before_witness_ends(const std::string& part) {
                   (why.empty() ? "" : ": " + why));
 }
 
+std::function<void()> SystemPayments::prepare_hold(const record::TapMessage& message) {
+  ++undecided_messages_;
+  const bool stops_mining = hold_->enabled();
+  if (stops_mining) chain_->hold();
+  return [&chain = *chain_, stops_mining, txid = message.txid] {
+    if (stops_mining) chain.await_miner(kSeenLimit, [] {});
+    if (!txid.empty()) chain.await_transaction(txid, kTransactionLimit);
+  };
+}
+
 void SystemPayments::while_held(const record::TapMessage& message,
                                 const std::function<void()>& handle) {
-  const bool stops_mining = hold_->enabled() && !hold_->active();
-  if (stops_mining) chain_->hold(kSeenLimit, renew_taps_);
+  if (hold_->enabled() && !hold_->active()) stop_mining();  // a hold may have ended meanwhile
   const std::uint64_t faults_before = faults_;
   handle();
   if (faults_ == faults_before) delivered(message);
-  if (stops_mining && !hold_->active()) chain_->resume();  // no fault was injected
+  // Without a fault there is no hold.
+  if (--undecided_messages_ == 0 && hold_->enabled() && !hold_->active()) chain_->resume();
 }
 
 // A fault at the node's answer to a broadcast is meant for a payment of this run that the node has
@@ -260,7 +278,7 @@ std::string SystemPayments::why_no_fault_at(const record::TapMessage& message) {
   if (delivered_.contains(txid)) return why + "the service had already heard of";
   if (hold_->enabled() && chain_->in_block(txid))
     return why + "was already in a block: raise chain.mine_every_ms, and let nothing else mine";
-  const std::vector<Bytes> scripts = chain_->scripts_paid_by(txid, kTransactionLimit, renew_taps_);
+  const std::vector<Bytes> scripts = chain_->scripts_paid_by(txid);
   // The node does not have it yet where the tap stands before a signer or a queue.
   if (scripts.empty()) return "";
   const std::vector<Order>& orders = payer_->asked();

@@ -36,6 +36,7 @@ struct Kept {
 class Restarter {
  public:
   virtual ~Restarter() = default;
+  // May be called on another thread, while only start_by_hand() is called on the loop.
   [[nodiscard]] virtual Result<Kept> look() = 0;
   // Asks for a start, also of one that was given up; does not wait for it.
   [[nodiscard]] virtual Status start() = 0;

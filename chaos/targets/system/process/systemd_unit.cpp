@@ -1,6 +1,7 @@
 // Parts that systemd keeps, asked by `systemctl`: see restarter.h.
 //
 // Invariant: the process of a unit is its main one, and stands in the unit's own control group.
+#include <atomic>
 #include <map>
 #include <sstream>
 
@@ -125,7 +126,7 @@ class SystemdUnit final : public Restarter {
   }
 
   std::string unit_;
-  bool transient_ = false;
+  std::atomic<bool> transient_ = false;
 };
 
 }  // namespace
