@@ -58,6 +58,7 @@ record::FaultLine line_of(const TrackedFault& fault, const targets::Victim& vict
     line.has_hit = true;
     line.hit_us = fault.hit->at.us;
     line.hit_sequence = static_cast<std::int64_t>(fault.hit->sequence);
+    line.reached_us = microseconds_of(fault.hit->reached);
     line.hit_occurrence = fault.hit->occurrence;
   }
   if (fault.sender) {
@@ -74,10 +75,16 @@ bool misses_sender(const targets::Sender& sender) {
          sender.relation == targets::SenderRelation::Unknown;
 }
 
+bool came_late(const TrackedFault& fault, const TrackedInjection& injection) {
+  return fault.hit && fault.hit->reached && !fault.plan.fault->takes_nothing_down() &&
+         Instant{injection.facts.sent_us} - *fault.hit->reached > fault::kLatestAfterPoint;
+}
+
 bool proven(const TrackedFault& fault, const TrackedInjection& injection) {
   const targets::RecoverHow recover = fault.plan.recover.how;
   if (injection.facts.send_result != 0) return false;
   if (!fault.timed() && !fault.hit) return false;
+  if (came_late(fault, injection)) return false;
   if (fault.sender && misses_sender(*fault.sender)) return false;
   if (targets::takes_records(recover) && !injection.records_taken) return false;
   return !fault.plan.fault->defect(injection.facts,

@@ -43,6 +43,8 @@ struct TrackedFault {
 
 // The victim is, or may be, an instance that had nothing to do with the message.
 [[nodiscard]] bool misses_sender(const targets::Sender& sender);
+// It was sent too long after its point to count as a fault at that point.
+[[nodiscard]] bool came_late(const TrackedFault& fault, const TrackedInjection& injection);
 // The proof of its kind is there (rule fault-proof).
 [[nodiscard]] bool proven(const TrackedFault& fault, const TrackedInjection& injection);
 // Its lines, one a victim. `trigger`: the kind of the rule's trigger, as the file names it.

@@ -27,6 +27,8 @@ constexpr Duration kDeferral = milliseconds(100);  // timed faults try again the
 constexpr std::uint32_t kMaxUnknownSenders = 30;
 // The load waits so long for a first success, besides its own duration.
 constexpr Duration kLongestPostponement = seconds(30);
+// The other half of fault::kLatestAfterPoint is for the injection itself.
+constexpr Duration kLatestDecision{fault::kLatestAfterPoint.us / 2};
 constexpr char kNoFirstSuccess[] = "it waited for a first operation to succeed, and none did";
 
 enum class Phase : std::uint8_t { Waiting, Armed, Over };  // over: injected, or given up
@@ -57,6 +59,10 @@ bool has_victim(const experiment::FaultInstance& plan, const targets::Victim& vi
 
 void undo_once(TrackedInjection& injection) {
   if (const auto undo = std::exchange(injection.undo, nullptr)) undo();
+}
+
+std::string lateness_text(const targets::Hit& hit, Instant at) {
+  return std::to_string((at - hit.reached.value_or(at)).us / 1000) + " ms after its point";
 }
 
 std::string why_sender_is_missed(const targets::Sender& sender, const std::string& victim) {
@@ -389,7 +395,7 @@ struct FaultEngine::State {
     if (instance != nullptr && !instance->awaited.empty()) {
       pass_anchor(*instance, hit);
     } else if (instance != nullptr) {
-      if (takes_hit(*instance, by)) return inject_at(*instance, by, hit);
+      if (takes_hit(*instance, by, hit)) return inject_at(*instance, by, hit);
       instance->decline();
       if (++instance->deferrals < kMaxDeferrals) arm(*instance, 1);
     }
@@ -404,9 +410,20 @@ struct FaultEngine::State {
     arm(instance, instance.plan.occurrence);
   }
 
+  // Whether a fault now would still meet what was there when the point was reached.
+  bool is_in_time(Instance& instance, const targets::Hit& hit) {
+    if (!hit.reached || instance.plan.fault->takes_nothing_down()) return true;
+    if (loop.now() - *hit.reached > kLatestDecision) {
+      instance.why_not =
+          "the run was ready only " + lateness_text(hit, loop.now()) + ": use a less busy machine";
+      return false;
+    }
+    return true;
+  }
+
   // If not, `why_not` has the reason, and the fault waits for the next pass.
-  bool takes_hit(Instance& instance, const targets::Victim& by) {
-    if (!aim(instance, by)) return false;
+  bool takes_hit(Instance& instance, const targets::Victim& by, const targets::Hit& hit) {
+    if (!aim(instance, by) || !is_in_time(instance, hit)) return false;
     if (senders == nullptr) return true;
     const std::string& victim = instance.plan.victims.front().name;
     targets::Sender sender = senders->sender(victim);
@@ -433,6 +450,8 @@ struct FaultEngine::State {
     if (effect == fault::FaultEffect::Message) points.take(by, hit);
     inject_all(instance);
     if (effect == fault::FaultEffect::Message) return;  // the fault decides what becomes of it
+    if (const TrackedInjection& first = *instance.injections.front(); came_late(instance, first))
+      instance.why_not = "it was sent " + lateness_text(hit, Instant{first.facts.sent_us});
     if (instance.sender && misses_sender(*instance.sender) && instance.why_not.empty())
       instance.why_not = why_sender_is_missed(*instance.sender, instance.plan.victims.front().name);
     if (has_victim(instance.plan, by) && effect == fault::FaultEffect::Kills)

@@ -13,6 +13,10 @@ namespace roulette::chaos::fault {
 using record::FaultFacts;
 using record::Seen;
 
+// While a message or a call is held, the timers of its sender run on. A fault that comes later than
+// this after its point has met another state: many clients give up after 5 s.
+inline constexpr Duration kLatestAfterPoint = seconds(4);
+
 struct ProofTerms {
   // Whether the target reports how a process ended. Before Linux 6.15 only its parent can.
   bool exit_status = false;

@@ -46,13 +46,18 @@ bool confirmed_by_tap(const RunRecords& records, const FaultRecord& fault, const
          });
 }
 
+bool was_held_before(const TapSeen& seen, const experiment::TapPoint& point,
+                     const FaultRecord& fault) {
+  return seen.fate == "held" && seen.tap == point.tap && seen.answer == point.answer &&
+         names_method(seen.method, point.method) && seen.t_us <= fault.sent_us;
+}
+
 // A message is held for one fault: as many of them as faults that were struck at this point so far.
 bool held_for(const RunRecords& records, const FaultRecord& fault) {
   const auto point = experiment::parse_tap_point(fault.point);
   if (!point) return false;
   const auto held = std::ranges::count_if(records.intercepted, [&](const TapSeen& seen) {
-    return seen.fate == "held" && seen.tap == point->tap && seen.answer == point->answer &&
-           names_method(seen.method, point->method) && seen.t_us <= fault.sent_us;
+    return was_held_before(seen, *point, fault);
   });
   const auto injected =
       std::count_if(records.faults.begin(), records.faults.end(), [&](const FaultRecord& other) {
@@ -61,11 +66,30 @@ bool held_for(const RunRecords& records, const FaultRecord& fault) {
   return held >= injected;
 }
 
-bool call_was_held(const RunRecords& records, const FaultRecord& fault) {
-  return std::ranges::any_of(records.part_events, [&](const PartEvent& seen) {
+// Null if none is recorded.
+const PartEvent* held_call(const RunRecords& records, const FaultRecord& fault) {
+  const auto found = std::ranges::find_if(records.part_events, [&](const PartEvent& seen) {
     return seen.event == "call" && seen.fault_id == fault.fault_id && seen.point == fault.point &&
            seen.sequence == fault.hit_sequence && seen.t_us <= fault.sent_us;
   });
+  return found == records.part_events.end() ? nullptr : &*found;
+}
+
+// Older records do not say which message was held for the fault. It was not later than the last.
+std::optional<Finding> lateness_defect(const RunRecords& records, const FaultRecord& fault) {
+  if (records.rules < kClaimRules || takes_nothing_down(fault)) return std::nullopt;
+  std::int64_t held_us = 0;
+  if (const PartEvent* call = held_call(records, fault)) {
+    held_us = call->t_us;
+  } else if (const auto point = experiment::parse_tap_point(fault.point)) {
+    for (const TapSeen& seen : records.intercepted) {
+      if (was_held_before(seen, *point, fault)) held_us = std::max(held_us, seen.t_us);
+    }
+  }
+  const std::int64_t late_us = fault.sent_us - std::min(held_us, fault.reached_us.value_or(held_us));
+  if (late_us <= fault::kLatestAfterPoint.us) return std::nullopt;
+  return Finding("fault-too-late",
+                 {{"late_ms", late_us / 1000}, {"limit_ms", fault::kLatestAfterPoint.us / 1000}});
 }
 
 // A wipe or a rollback must have changed files while the part was dead.
@@ -153,10 +177,11 @@ std::optional<Finding> observed_defect(const RunRecords& records, const FaultRec
   if (!fault.point.ends_with(".at_time")) {
     if (!fault.has_hit) return Finding("point-not-hit");
     if (experiment::parse_call_point(fault.point)) {
-      if (!call_was_held(records, fault)) return Finding("call-not-recorded");
+      if (held_call(records, fault) == nullptr) return Finding("call-not-recorded");
     } else if (!held_for(records, fault)) {
       return Finding("message-not-recorded");
     }
+    if (auto late = lateness_defect(records, fault)) return late;
     if (auto missed = sender_defect(records, fault)) return missed;
   }
   if (auto defect = disk_defect(records, fault)) return defect;

@@ -36,8 +36,8 @@ namespace roulette::chaos::judge {
 // For a child of the tool, whose exit status the kernel reported.
 [[nodiscard]] std::optional<Finding> proof_defect(const FaultRecord& fault);
 // For any other process. Only its parent learns how it died, so the proof is that it was there, was
-// signalled and is gone. A fault at a message needs the tap's record of that message, and must not
-// have missed the instance that sent it.
+// signalled and is gone. A fault at a message needs the tap's record of that message, and must
+// neither have missed the instance that sent it nor have come long after it.
 [[nodiscard]] std::optional<Finding> observed_defect(const RunRecords& records,
                                                      const FaultRecord& fault);
 

@@ -28,6 +28,8 @@ std::span<const Wording> own_system_wording() {
       {"moment-not-logged", "the tool's log does not show that it was {moment} at that time"},
       {"loss-not-recorded", "its tap has no record of the loss"},
       {"message-not-recorded", "no tap recorded the message that triggered it"},
+      {"fault-too-late", "it was sent {late_ms} ms after its point, and {limit_ms} ms are allowed",
+       "Use a less busy machine."},
       {"hit-other-instance",
        "the message came from another instance of the same program[, {sender}], which was not hit",
        "Write `target: sender`, or `other_instance: true` if this is intended."},

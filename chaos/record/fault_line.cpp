@@ -94,6 +94,7 @@ void FaultLine::fields(FieldVisitor& field) {
   field("over_budget", &over_budget, kOptional);
   field.nested("hit", has_hit, kOptional, [&](FieldVisitor& inner) {
     inner("t_us", &hit_us, kUnchecked);
+    inner("reached_us", &reached_us, kIfSet.not_negative());
     inner("sequence", &hit_sequence, kOptional);
     inner("occurrence", &hit_occurrence, kUnchecked);
   });

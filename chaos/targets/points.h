@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "chaos/targets/victim.h"
@@ -34,6 +35,8 @@ struct Hit {
   std::uint64_t occurrence = 0;  // passes since it was armed
   std::uint64_t sequence = 0;    // names this hit to who stands still
   Instant at{};
+  // When the point was reached, where only a message or a call waits and not its whole process.
+  std::optional<Instant> reached = {};
 };
 
 class PointWatcher {

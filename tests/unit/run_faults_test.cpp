@@ -93,8 +93,8 @@ class System final : public Victims, public Points, public Senders {
   Sender sent_by{"payout", SenderRelation::Victim};
   Sender sender(const std::string&) const override { return sent_by; }
   std::string blind_spots(const std::string&) const override { return ""; }
-  void message(std::uint64_t sequence) {
-    engine->hit(kTap, {armed->id, armed->point, 1, sequence, loop_.now()});
+  void message(std::uint64_t sequence, Duration held_for = {}) {
+    engine->hit(kTap, {armed->id, armed->point, 1, sequence, loop_.now(), loop_.now() - held_for});
   }
   std::optional<Arm> armed;
 
@@ -383,6 +383,19 @@ TEST_CASE("a fault of the chain that finds its payment after it was withdrawn do
   if (withdrawn) run.engine.withdraw_waiting();
   CHECK(chain.waiting->take_effect() == !withdrawn);
   CHECK(run.record()["fired"] == !withdrawn);
+}
+
+TEST_CASE("a message that was held too long before the run was ready is not used for a kill") {
+  Faults run({kill_at_message(1)});
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
+  run.system.message(1, seconds(11));
+  CHECK(run.system.done.back() == "release 1");
+  CHECK(run.engine.fired() == 0);
+  run.system.message(2, milliseconds(100));
+  REQUIRE(run.settled());
+  CHECK(run.record()["hit"]["sequence"] == 2);
+  CHECK(run.record()["hit"].contains("reached_us"));
+  CHECK(run.engine.proven(1));
 }
 
 TEST_CASE("a step of a process cannot be lost as a message can") {

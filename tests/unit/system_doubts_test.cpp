@@ -142,6 +142,22 @@ TEST_CASE("a description of a run that has the wrong shape is a doubt, and no in
   doubted(run, "file-reformatted");
 }
 
+TEST_CASE("a kill that came long after its point is not proven there, from rules 4 on") {
+  SystemRun run;  // the kill is sent at 7,045 ms
+  edit(run, kFaults, R"({"fault_id": 1})", R"({"hit": {"reached_us": 3045000}})");
+  passes(run);
+  SECTION("by its own record") {
+    edit(run, kFaults, R"({"fault_id": 1})", R"({"hit": {"reached_us": 2045000}})");
+  }
+  SECTION("by the record of its tap") {
+    edit(run, kFaults, R"({"fault_id": 1})", R"({"hit": {"reached_us": null}})");
+    edit(run, kTaps, R"({"fate": "held"})", R"({"t_us": 2045000})");
+  }
+  doubted(run, {"fault-too-late", {{"late_ms", 5000}}});
+  run.facts.rules = run.facts.recorded_under = chaos::judge::kNonceRules;
+  passes(run);
+}
+
 TEST_CASE("a point is not called too rare if its fault let its occurrence pass") {
   const SystemRun run;
   edit(run, kFaults, R"({"fault_id": 1})", kNotFired);

@@ -1,13 +1,13 @@
 // See call_traps.h.
 #include "chaos/base/power/call_traps.h"
 
-#include <chrono>
 #include <csignal>
 #include <utility>
 
 #include <sys/eventfd.h>
 
 #include "common/base/assert.h"
+#include "common/runtime/clock.h"
 
 namespace roulette::chaos::inline base::power {
 namespace {
@@ -49,12 +49,11 @@ std::vector<NotedCall> CallTraps::take_noted() {
 }
 
 void CallTraps::note(const SystemCall& call, const NamedCall& named) {
-  const auto now = std::chrono::duration_cast<std::chrono::microseconds>(
-      std::chrono::steady_clock::now().time_since_epoch());
+  const std::int64_t now_us = runtime::monotonic_us();
   const std::lock_guard lock(mutex_);
   if (notes_left_ == 0) return;
   --notes_left_;
-  noted_.push_back({named, call.thread(), now.count()});
+  noted_.push_back({named, call.thread(), now_us});
 }
 
 std::optional<HeldCall> CallTraps::take_held() {
@@ -126,7 +125,7 @@ bool CallTraps::hold(SystemCall& call, const HeldCall& held) {
     sprung_ = std::move(traps_.extract(held.trap).mapped());
     stage_ = Stage::Held;
     held_ = &call;
-    untaken_ = held;
+    untaken_ = HeldCall{held.trap, held.call, runtime::monotonic_us()};
     eventfd_write(announced_.get(), 1);
     released_.wait(lock, [this] { return stage_ != Stage::Held; });
     held_ = nullptr;

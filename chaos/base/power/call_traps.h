@@ -27,6 +27,7 @@ struct CallTrap {
 struct HeldCall {
   std::uint32_t trap = 0;
   NamedCall call;
+  std::int64_t at_us = 0;  // since when it is held, on the monotonic clock
 };
 
 struct NotedCall {

@@ -246,7 +246,8 @@ void TapPoints::decide(std::int64_t number, record::TapMessage message) {
     const std::string why_not = system_.observer->why_no_fault_at(message);
     if (why_not.empty())
       return system_.hits->hit(tap, {point.id, point.point, point.passes,
-                                     static_cast<std::uint64_t>(number), system_.loop.now()});
+                                     static_cast<std::uint64_t>(number), system_.loop.now(),
+                                     Instant{message.at_us}});
     system_.hits->declined(point.id, why_not);
     arm(tap, point.for_next_pass());
   }
