@@ -322,7 +322,8 @@ struct FaultEngine::State {
     const experiment::FaultInstance& plan = instance.plan;
     const std::string& victim =
         instance.late_target.empty() ? plan.victims.front().name : instance.late_target;
-    points.arm(*plan.trigger_process, {plan.id, plan.point, passes, victim});
+    points.arm(*plan.trigger_process,
+               {plan.id, plan.point, passes, victim, plan.fault->watches_writes});
   }
 
   // Those of the group that are down, paused or standing still, plus those this fault would take.
@@ -418,7 +419,11 @@ struct FaultEngine::State {
           "the run was ready only " + lateness_text(hit, loop.now()) + ": use a less busy machine";
       return false;
     }
-    return true;
+    const targets::Victim& victim = instance.plan.victims.front();
+    if (!instance.plan.fault->watches_writes || !victims.has_outrun_power_loss(victim, *hit.reached))
+      return true;
+    instance.why_not = victim.name + " had synced since its point before the run could hold it";
+    return false;
   }
 
   // If not, `why_not` has the reason, and the fault waits for the next pass.

@@ -21,6 +21,7 @@ struct Arm {
   std::string point;
   std::uint64_t passes = 1;  // the last of so many from now on is the hit
   std::string victim = {};   // whom the fault will ask about: a name, kSender or the like
+  bool cuts_power = false;   // then no sync should end between the hit and the fault
 
   [[nodiscard]] Arm for_next_pass() const {
     Arm next = *this;

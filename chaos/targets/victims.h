@@ -73,6 +73,11 @@ class Victims {
   // SIGKILL, SIGTERM or SIGSTOP.
   [[nodiscard]] virtual int signal(const Victim& victim, int number) = 0;
   [[nodiscard]] virtual int cut_power(const Victim&) { return -EOPNOTSUPP; }
+  // Whether a power loss now would keep data that was not on its disk at that time. If so, it may
+  // act to make that less likely at the next point.
+  [[nodiscard]] virtual bool has_outrun_power_loss(const Victim&, Instant /*since*/) {
+    return false;
+  }
   [[nodiscard]] virtual int remove_pod(const Victim&, PodRemoval) { return -EOPNOTSUPP; }
   // Why remove_pod() has to wait, such as a disruption budget; empty if it need not.
   [[nodiscard]] virtual std::string removal_obstacle(const Victim&, PodRemoval) { return ""; }

@@ -319,6 +319,30 @@ TEST_CASE("a power loss at the sync of a rewrite leaves the file empty, and undo
   CHECK(rig.read("a/state") == (once ? "" : "old"));
 }
 
+TEST_CASE("a sync that comes after the point of a power loss does not count, and one before does") {
+  Rig rig;
+  rig.add("a", {.power_loss = true}, R"(
+put('log', 'before', True); put('../synced', '')
+while not os.path.exists('../at-point'): time.sleep(0.01)
+put('log', ' after'); put('../syncs', ''); sync('log')
+)");
+  rig.start();
+  rig.subject->allow_faults();
+  const Instant began = rig.loop.now();
+  rig.go();
+  rig.wait_for([&] { return rig.has("synced"); });
+  const Instant point = rig.loop.now();
+  const auto held =
+      dynamic_cast<PartVictims&>(rig.victims()).hold_syncs({1, "", 1, "a", true});
+  std::ofstream(rig.folder / "at-point") << "";
+  rig.wait_for([&] { return rig.has("syncs"); });
+  CHECK_FALSE(rig.loop.run_until([&] { return rig.has("done-a"); }, milliseconds(300)));
+  CHECK(rig.victims().has_outrun_power_loss(rig.a, began));
+  CHECK_FALSE(rig.victims().has_outrun_power_loss(rig.a, point));
+  CHECK(rig.cut_power().doubt.empty());
+  CHECK(rig.read("a/log") == "before");
+}
+
 TEST_CASE("a kill at a rename leaves the old name before it and the new name after it") {
   const bool after = GENERATE(false, true);
   Rig rig;

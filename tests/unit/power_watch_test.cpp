@@ -159,7 +159,7 @@ TEST_CASE("a sync that failed made nothing durable, and its caller hears of it")
   runtime::test::TemporaryFolder folder;
   int calls = 0;
   PowerWatch watch({folder.path().string(), {}}, [&](long call, int fd) {
-    return ++calls == 2 ? -EIO : PowerWatch::system_sync(call, fd);
+    return ++calls == 2 ? -EIO : system_sync(call, fd);
   });
   live(watch, [&] {
     const int fd = made(folder / "journal");

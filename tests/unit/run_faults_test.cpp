@@ -43,6 +43,9 @@ class System final : public Victims, public Points, public Senders {
 
   std::vector<Victim> all() const override { return parts; }
   bool admits_faults() const override { return has_succeeded; }
+  std::optional<Instant> synced;
+  int cut_power(const Victim& victim) override { return signal(victim, SIGKILL); }
+  bool has_outrun_power_loss(const Victim&, Instant since) override { return synced > since; }
   Result<Victim> leader() override { return leads; }
   std::optional<pid_t> pid(const Victim&) const override { return 4711; }
   bool serving(const Victim& victim) const override { return !down.contains(victim); }
@@ -396,6 +399,19 @@ TEST_CASE("a message that was held too long before the run was ready is not used
   CHECK(run.record()["hit"]["sequence"] == 2);
   CHECK(run.record()["hit"].contains("reached_us"));
   CHECK(run.engine.proven(1));
+}
+
+TEST_CASE("a power loss waits for another message if its victim has synced since its point") {
+  FaultInstance fault = kill_at_message(1);
+  fault.fault = chaos::fault::Fault("power-loss");
+  Faults run({fault});
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
+  CHECK(run.system.armed->cuts_power);
+  run.system.synced = run.loop.now() - microseconds(1);
+  run.system.message(1, milliseconds(500));
+  CHECK(run.engine.fired() == 0);
+  run.system.message(2);
+  CHECK(run.engine.fired() == 1);
 }
 
 TEST_CASE("a step of a process cannot be lost as a message can") {

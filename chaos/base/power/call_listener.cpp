@@ -10,6 +10,8 @@
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include "common/base/assert.h"
 
@@ -139,6 +141,12 @@ void CallListener::pass_calls_through() const {
     Slot next;
     if (ioctl(fd(), SECCOMP_IOCTL_NOTIF_RECV, &next.note) == 0) respond(fd(), next.note, {});
   }
+}
+
+int system_sync(long call, int fd) {
+  if (call != SYS_sync) return syscall(call, fd) == 0 ? 0 : -errno;
+  ::sync();
+  return 0;
 }
 
 }  // namespace roulette::chaos::inline base::power

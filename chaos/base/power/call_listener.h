@@ -91,4 +91,7 @@ class CallListener {
   std::vector<std::thread> threads_;
 };
 
+// Makes one of the calls fsync, fdatasync, syncfs and sync: 0 or -errno.
+[[nodiscard]] int system_sync(long call, int fd);
+
 }  // namespace roulette::chaos::inline base::power

@@ -17,8 +17,6 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 
-#include "chaos/base/power/power_watch.h"
-
 namespace roulette::chaos::inline base::power {
 namespace {
 
@@ -186,7 +184,7 @@ CallAnswer carry_out_sync(SystemCall& call, Callers& callers) {
     if (!file) return std::nullopt;
   }
   call.may_block();
-  return PowerWatch::system_sync(call.data().nr, file.get());
+  return system_sync(call.data().nr, file.get());
 }
 
 // With the caller's user and group, because the part may have dropped privileges that we have.

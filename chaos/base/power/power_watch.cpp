@@ -25,6 +25,7 @@
 
 #include "chaos/base/power/caller.h"
 #include "chaos/base/power/durable_names.h"
+#include "chaos/base/power/sync_gate.h"
 #include "chaos/base/power/unsynced_file.h"
 #include "common/base/assert.h"
 
@@ -69,6 +70,7 @@ struct PowerWatch::State {
   DiskScope scope;
   Sync make_sync;
   Callers callers;
+  SyncGate gate;
 
   std::mutex mutex;  // of everything below
   DiskTurn turn = 1;
@@ -426,6 +428,7 @@ struct PowerWatch::State {
 
   // What the folder holds now is what the disk holds.
   void start_over() {
+    gate.reopen();
     files.clear();
     others.clear();
     names.forget();
@@ -433,6 +436,10 @@ struct PowerWatch::State {
   }
 
   // ---- syncs ----
+
+  bool passes_gate(const SystemCall& call) {
+    return gate.pass([&call] { return call.is_waiting(); });
+  }
 
   void expect(const SystemCall& call) {
     const seccomp_data& data = call.data();
@@ -454,6 +461,7 @@ struct PowerWatch::State {
       return call == SYS_sync || (call == SYS_syncfs ? file.first == id.first : file == id);
     };
     DiskTurn began = 0;
+    bool covers_changes = false;
     DurableNames::Listings listings;
     {
       const std::lock_guard lock(mutex);
@@ -469,8 +477,10 @@ struct PowerWatch::State {
         id = {facts.st_dev, facts.st_ino};
       }
       began = ++turn;
-      for (auto& [each, file] : files)
+      for (auto& [each, file] : files) {
         if (covers(each)) file.sync_begins();
+        covers_changes = covers_changes || covers(each);
+      }
       if (call == SYS_sync || call == SYS_syncfs)
         listings = list_names(scope.folder, true);
       else if (S_ISDIR(facts.st_mode) || scope.journaled)
@@ -481,6 +491,7 @@ struct PowerWatch::State {
     // A program that responds without waiting for its sync may lose the data, though we finished
     // it.
     waiting.await_holds();
+    if (result == 0 && (covers_changes || !listings.empty()) && !passes_gate(waiting)) return result;
     if (scope.journaled && !waiting.is_waiting()) return result;
     const std::lock_guard lock(mutex);
     seen.syncs_seen += is_counted(fd) ? 1 : 0;
@@ -496,9 +507,10 @@ struct PowerWatch::State {
   }
 
   // Nothing: the process makes the write itself.
-  std::optional<int> write_synchronously(const Target& file) {
+  std::optional<int> write_synchronously(const SystemCall& call, const Target& file) {
     if (const int refused = scope.before_sync ? scope.before_sync() : 0; refused != 0)
       return refused;
+    if (!passes_gate(call)) return -EIO;  // to a caller that has been killed
     const std::lock_guard lock(mutex);
     files.erase(file.id());
     if (scope.journaled) names.synced(list_names(path_of(file.fd), false));
@@ -515,7 +527,7 @@ struct PowerWatch::State {
     const std::optional<Target> synchronous = follow(call.thread(), call.data());
     if (!synchronous) return std::nullopt;
     call.may_block();
-    return write_synchronously(*synchronous);
+    return write_synchronously(call, *synchronous);
   }
 
   void begin(int listener) {
@@ -565,12 +577,6 @@ struct PowerWatch::State {
   }
 };
 
-int PowerWatch::system_sync(long call, int fd) {
-  if (call != SYS_sync) return syscall(call, fd) == 0 ? 0 : -errno;
-  ::sync();
-  return 0;
-}
-
 PowerWatch::PowerWatch(DiskScope scope, Sync sync) : state_(std::make_unique<State>()) {
   // As the kernel names a descriptor's file: without symbolic links.
   std::error_code missing;
@@ -591,6 +597,9 @@ CallAnswer PowerWatch::answer(SystemCall& call) {
 }
 void PowerWatch::expect(const SystemCall& call) {
   state_->expect(call);
+}
+SyncGate& PowerWatch::gate() {
+  return state_->gate;
 }
 void PowerWatch::end() {
   state_->end();

@@ -19,6 +19,8 @@
 
 namespace roulette::chaos::inline base::power {
 
+class SyncGate;
+
 // The disk of a process: everything in its folder but what is spared.
 struct DiskScope {
   std::string folder;               // absolute
@@ -39,9 +41,8 @@ struct DiskScope {
 
 class PowerWatch {
  public:
-  // Makes one of the calls fsync, fdatasync, syncfs and sync: 0 or -errno.
+  // Like system_sync().
   using Sync = std::function<int(long call, int fd)>;
-  [[nodiscard]] static int system_sync(long call, int fd);
 
   explicit PowerWatch(DiskScope scope, Sync sync = system_sync);
   ~PowerWatch();
@@ -54,6 +55,8 @@ class PowerWatch {
   [[nodiscard]] CallAnswer answer(SystemCall& call);
   // Before a call that may be held, and then never reaches answer().
   void expect(const SystemCall& call);
+  // lose() and settle() open it again.
+  [[nodiscard]] SyncGate& gate();
   // Its process ended and was reaped, the power stayed: unsynced data lives on, unsynced.
   void end();
   // Its process ended and was reaped, and the power went.

@@ -37,6 +37,8 @@ class CallWatch {
   // From the next start on. False: a fault needs the interception, or it has ended already.
   [[nodiscard]] bool give_up(const std::string& why);
 
+  // Of a part that can lose power, once it has been started.
+  [[nodiscard]] power::SyncGate& sync_gate() { return power_->gate(); }
   // The part has ended. Drops what it had not synced.
   [[nodiscard]] power::PowerLoss lose_power();
   // The part has ended. What its data directory holds now counts as synced.

@@ -6,6 +6,7 @@
 #include <csignal>
 #include <utility>
 
+#include "chaos/targets/system/call_watch.h"
 #include "chaos/targets/system/leader.h"
 #include "chaos/targets/system/tap_points.h"
 
@@ -50,6 +51,8 @@ Status PartVictims::start(const Say& say, const std::function<bool()>& cancelled
   if (Status up = start_all(system_.loop, parts, kSystemStartLimit, cancelled); !up) return up;
   for (auto& [name, member] : members_) {
     member.up = true;
+    if (member.part.plan().needs.power_loss)
+      member.is_witness = system_.observer->is_witness(member.part);
     const Result<std::string> found = member.part.description();
     if (!found) return found.error();
     say("part " + name + ": " + *found);
@@ -159,8 +162,33 @@ int PartVictims::cut_power(const Victim& victim) {
   Member& member = members_.at(victim.name);
   if (!member.part.plan().needs.power_loss) return -EOPNOTSUPP;
   const int sent = signal(victim, SIGKILL);
-  if (sent == 0) member.without_power = true;
-  return sent;
+  if (sent != 0) return sent;
+  member.without_power = true;
+  member.part.call_watch()->sync_gate().close();
+  return 0;
+}
+
+// The run itself makes the witness sync before it ends: see FaultObserver::before_witness_ends().
+power::SyncGate* PartVictims::gate_at_points(const Member& member) {
+  if (!member.part.plan().needs.power_loss || member.is_witness) return nullptr;
+  return &member.part.call_watch()->sync_gate();
+}
+
+PartVictims::HeldSyncs PartVictims::hold_syncs(const Arm& fault) {
+  HeldSyncs out;
+  for (const auto& [name, member] : members_) {
+    power::SyncGate* gate = fault.cuts_power ? gate_at_points(member) : nullptr;
+    if (gate != nullptr && (name == fault.victim || !members_.contains(fault.victim)))
+      out.push_back(gate->hold());
+  }
+  return out;
+}
+
+bool PartVictims::has_outrun_power_loss(const Victim& victim, Instant since) {
+  power::SyncGate* gate = gate_at_points(members_.at(victim.name));
+  if (gate == nullptr || !gate->passed_since(since.us)) return false;
+  gate->slow_down();
+  return true;
 }
 
 int PartVictims::begin_workload_fault() {

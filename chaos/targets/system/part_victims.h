@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/base/power/sync_gate.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/record/record_writer.h"
 #include "chaos/targets/subject.h"
@@ -91,6 +92,7 @@ class PartVictims final : public Victims {
   [[nodiscard]] Status resume(const Victim& victim) override;
   void leave_down(const Victim& victim) override;
   [[nodiscard]] int cut_power(const Victim& victim) override;
+  [[nodiscard]] bool has_outrun_power_loss(const Victim& victim, Instant since) override;
   [[nodiscard]] int remove_pod(const Victim& victim, PodRemoval how) override;
   [[nodiscard]] std::string removal_obstacle(const Victim& victim, PodRemoval how) override;
   [[nodiscard]] int begin_workload_fault() override;
@@ -109,6 +111,10 @@ class PartVictims final : public Victims {
   [[nodiscard]] bool is_recovering() const;
   // `changed` is called when a part has gone down or come up, or a fault has taken effect.
   void on_change(std::function<void()> changed) { changed_ = std::move(changed); }
+  // A point of this fault was reached. If it is a power loss, no sync of a possible victim ends
+  // until the result is destroyed.
+  using HeldSyncs = std::vector<power::SyncGate::Hold>;
+  [[nodiscard]] HeldSyncs hold_syncs(const Arm& fault);
   // A tap will resume this process if the run dies, so it may be paused now.
   void on_guarded(pid_t pid);
   // Resumes or starts every part that is expected back. Runs the loop.
@@ -119,6 +125,7 @@ class PartVictims final : public Victims {
   void end_all();
 
  private:
+  [[nodiscard]] static power::SyncGate* gate_at_points(const Member& member);
   void restore(const std::string& name);
   // `send` ends the part, and calls its argument when it is gone.
   int end_part(const std::string& name, bool killed,

@@ -80,6 +80,7 @@ void SystemPoints::on_held(const std::string& part) {
   if (const auto found = armed_.find(held->trap); found != armed_.end()) {
     const Arm point = found->second;
     if (parts_.runs(part)) {
+      const PartVictims::HeldSyncs syncs = parts_.hold_syncs(point);
       const Hit hit{point.id, point.point, point.passes, ++last_sequence_, system_.loop.now(),
                     Instant{held->at_us}};
       system_.record({.kind = record::PartLine::kCall,

@@ -208,10 +208,11 @@ void TapPoints::count_pass(const record::TapMessage& message) {
 
 // Reading /proc takes long on a busy machine, so the load goes on meanwhile.
 void TapPoints::on_hit(std::int64_t number, const record::TapMessage& message) {
-  const std::string victim = armed_.contains(number) ? armed_.at(number).arm.victim : "";
+  const Arm fault = armed_.contains(number) ? armed_.at(number).arm : Arm{};
+  const std::string victim = fault.victim;
   const tap::TapRoute& route = taps_.at(message.tap)->route();
   const auto trace = std::make_shared<std::optional<SenderTrace>>();
-  examined_[number] = {message, route, trace};
+  examined_[number] = {message, route, trace, parts_.hold_syncs(fault)};
   const std::function<void()> prepare = system_.observer->prepare_hold(message);
   const bool is_local = route.location.empty();
   const auto examine = [=, parts = is_local ? running_parts() : std::vector<RunningPart>{}] {

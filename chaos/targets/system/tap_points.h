@@ -83,6 +83,7 @@ class TapPoints final : public Points, public Senders {
     record::TapMessage message;
     tap::TapRoute route;
     std::shared_ptr<std::optional<SenderTrace>> trace;  // stays empty at a tap beside a part
+    PartVictims::HeldSyncs syncs;
   };
   struct Released {
     std::string tap;
