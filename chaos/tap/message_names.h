@@ -35,6 +35,11 @@ void list_name(std::string& list, std::string_view name);
 [[nodiscard]] bool name_matches(std::string_view written, std::string_view name);
 [[nodiscard]] bool any_name_matches(std::string_view written, std::span<const std::string> names);
 
+// Whether the answer to this JSON-RPC method may name a transaction that it has sent.
+[[nodiscard]] inline bool may_send_transaction(std::string_view method) {
+  return method.starts_with("send");
+}
+
 // Whether `text` looks like an identifier that a programmer chose, rather than an id or a token.
 [[nodiscard]] bool is_plain_word(std::string_view text);
 

@@ -212,7 +212,7 @@ std::string read_calls(const HttpSeen& request, RpcRequest& out) {
 
 // sendrawtransaction answers with a txid, `send` with an object that has one.
 bool sends(const RpcCall& call) {
-  return call.method.starts_with("send");
+  return may_send_transaction(call.method);
 }
 
 // The calls and the answers of a batch that have one id, by their positions.

@@ -37,7 +37,7 @@ class Service(system_test.Payout):
         shutil.copy(HERE / "wallet_services.py", self.folder)
         return [PYTHON, "wallet_services.py", kind, "--books", "books.sqlite"]
 
-    def prepare(self, kind, changes=(), faults=None):
+    def prepare(self, kind, changes=(), faults=None, behind_tap=None):
         place = f"127.0.0.1:{self.tap_port}"
         words = [*self.words(kind), "--port", str(self.port), "--node", place,
                  "--cookie", "node/regtest/.cookie", "--pid-file", "payout.pid"]
@@ -50,7 +50,8 @@ class Service(system_test.Payout):
             text = text.replace(old, new)
         path.write_text(text)
         with open(self.folder / "tap.log", "w") as log:
-            subprocess.Popen([TOOL, "tap", "serve", place, f"127.0.0.1:{self.rpc_port}"],
+            subprocess.Popen([TOOL, "tap", "serve", place,
+                              f"127.0.0.1:{behind_tap or self.rpc_port}"],
                              stdout=log, stderr=log, start_new_session=True)
         wait_for(lambda: connects(self.tap_port), 20, "the tap stands")
         self.launch(words)

@@ -35,3 +35,9 @@ tool_test(NAME "a delay without a time, a tap or a message is refused" TIMEOUT 6
   COMMAND delay_test.py Delay.test_refusals)
 tool_test(NAME "a delayed request whose server has hung up is no pass" TIMEOUT 150
   COMMAND delay_test.py ClosingNode.test_request_never_arrives)
+tool_test(NAME "a kill at the answer of a slow node finds a recovery that pays twice" TIMEOUT 150
+  COMMAND slow_node_test.py SlowNode.test_pays_twice)
+tool_test(NAME "a correct service passes a kill at the answer of a slow node" TIMEOUT 150
+  SLOW COMMAND slow_node_test.py SlowNode.test_passes)
+tool_test(NAME "a kill that is due before the first payment waits for it" TIMEOUT 150
+  SLOW COMMAND slow_node_test.py SlowNode.test_early_fault)

@@ -46,6 +46,11 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   [[nodiscard]] const experiment::SystemPlan& plan() const { return system_.plan; }
   void allow_faults();
   void renew_taps() { taps_.renew(); }
+  // See TapPoints.
+  [[nodiscard]] std::optional<std::uint64_t> answers_until_fault(
+      const record::TapMessage& request) const {
+    return taps_.answers_until_fault(request);
+  }
   // The run cannot pass any more.
   void trouble(const std::string& what) { system_.trouble(what); }
 

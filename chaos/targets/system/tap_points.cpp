@@ -206,6 +206,23 @@ void TapPoints::count_pass(const record::TapMessage& message) {
   }
 }
 
+std::optional<std::uint64_t> TapPoints::answers_until_fault(
+    const record::TapMessage& request) const {
+  const auto plan = std::ranges::find(system_.plan.taps, request.tap, &experiment::TapPlan::name);
+  std::optional<std::uint64_t> out;
+  for (const auto& [number, armed] : armed_) {
+    if (!system_.faults_allowed || armed.tap != request.tap || !armed.point.answer) continue;
+    // The file's own point tests the answer, so only its `of` applies to the request.
+    const auto own = std::ranges::find(plan->points, lower_case(armed.point.method),
+                                       &experiment::OwnPoint::name);
+    const std::string& name = own == plan->points.end() ? armed.point.method : own->of;
+    if (!name.empty() && !has_point_name(request, name)) continue;
+    const std::uint64_t left = armed.arm.passes - armed.passed;
+    out = std::min(out.value_or(left), left);
+  }
+  return out;
+}
+
 // Reading /proc takes long on a busy machine, so the load goes on meanwhile.
 void TapPoints::on_hit(std::int64_t number, const record::TapMessage& message) {
   const Arm fault = armed_.contains(number) ? armed_.at(number).arm : Arm{};

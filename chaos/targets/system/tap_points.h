@@ -49,6 +49,10 @@ class TapPoints final : public Points, public Senders {
   void renew();
   // Lets released messages go on, unless a part is still being killed or paused.
   void release_waiting();
+  // How many more answers like that to `request` it takes until one is held for a fault, that one
+  // included. Nothing: no fault waits for them.
+  [[nodiscard]] std::optional<std::uint64_t> answers_until_fault(
+      const record::TapMessage& request) const;
   [[nodiscard]] bool holds_for_fault() const { return !taken_.empty(); }
   // A tap resumes a guarded process when its lease ends.
   [[nodiscard]] bool can_guard() const { return !guarding_.empty(); }

@@ -44,7 +44,7 @@ struct RegtestChain::State {
   mutable std::mutex shared;
   std::string trouble;
   std::shared_ptr<NodeFault> fault;  // the newest one
-  bool held = false, mining = false, mine_at_once = false;
+  bool held = false, deferred = false, mining = false, mine_at_once = false;
   std::uint64_t seen = 0;  // the newest wish that a whole look came behind
   std::condition_variable looked_again;
   std::atomic<std::uint64_t> wishes = 0;
@@ -141,13 +141,13 @@ struct RegtestChain::State {
   // `mining` stays set until this look is over.
   bool take_turn_to_mine() {
     const std::lock_guard lock(shared);
-    mining = !held && (std::exchange(mine_at_once, false) || loop.now() >= mine_at);
+    mining = !held && !deferred && (std::exchange(mine_at_once, false) || loop.now() >= mine_at);
     return mining;
   }
 
   bool block_is_due() const {
     const std::lock_guard lock(shared);
-    return !held && loop.now() >= mine_at;
+    return !held && !deferred && loop.now() >= mine_at;
   }
 
   void go_on(Duration between_looks) {
@@ -277,6 +277,11 @@ void RegtestChain::resume() {
   const std::lock_guard lock(state_->shared);
   state_->held = false;
   state_->mine_at_once = true;
+}
+
+void RegtestChain::defer_blocks(bool on) {
+  const std::lock_guard lock(state_->shared);
+  state_->deferred = on;
 }
 
 bool RegtestChain::see_all(Duration limit, const std::function<void()>& meanwhile) {

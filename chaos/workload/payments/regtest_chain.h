@@ -58,6 +58,8 @@ class RegtestChain {
   void await_miner(Duration limit, const std::function<void()>& meanwhile);
   // The next block is mined at once, whatever the interval is.
   void resume();
+  // While this is on, no block is begun either, whatever hold() and resume() say.
+  void defer_blocks(bool on);
   // Before the node is killed: what it holds now is kept, it writes its blocks down, and none is
   // mined until mine_on(). Its wallet may pay until the very kill, and offers such a payment again
   // once, at its start: a node that is back at a lower height refuses it by its lock time, and it

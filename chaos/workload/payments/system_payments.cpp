@@ -11,6 +11,7 @@
 #include "chaos/base/text/secret_text.h"
 #include "chaos/record/system_files.h"
 #include "chaos/targets/system/system_subject.h"
+#include "chaos/workload/payments/answer_hold.h"
 #include "chaos/workload/payments/block_hold.h"
 #include "chaos/workload/payments/chain_fault_queue.h"
 #include "chaos/workload/payments/open_orders.h"
@@ -92,7 +93,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   void before_witness_ends(const std::string& part) override;
   void after_signal() override { chain_->mine_on(); }
   void recovered() override;
-  void record(const record::TapMessage& message) override { recorder_->message(message); }
+  void record(const record::TapMessage& message) override;
   void delivered(const record::TapMessage& message) override { delivered_.insert(message.txid); }
   std::function<void()> prepare_hold(const record::TapMessage& message) override;
   void while_held(const record::TapMessage& message, const std::function<void()>& handle) override;
@@ -121,6 +122,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   std::optional<OpenOrders> orders_;
   std::optional<OrderOutcomes> outcomes_;
   std::optional<ChainFaultQueue> chain_faults_;
+  std::optional<AnswerHold> answer_hold_;  // then, if blocks are held around faults
   std::set<std::string> delivered_;  // transactions that the service has heard of
   std::uint64_t faults_ = 0;
   std::size_t undecided_messages_ = 0;  // between prepare_hold() and the end of while_held()
@@ -145,6 +147,13 @@ Status SystemPayments::start(const targets::Say& say) {
   generator_.emplace(experiment_.workload, seed_,
                      std::vector<std::string>{record::kServiceEndpoint});
   watch_orders();
+  const auto until_fault = [this](const record::TapMessage& request) {
+    return system_.answers_until_fault(request);
+  };
+  if (hold_->enabled()) {
+    answer_hold_.emplace(loop_, AnswerHold::Hooks{until_fault, [this] { return chain_->height(); },
+                                                  [this](bool on) { chain_->defer_blocks(on); }});
+  }
   chain_faults_.emplace(
       loop_, *chain_, plan_,
       ChainFaultQueue::View{[this]() -> const std::vector<Order>& { return payer_->asked(); },
@@ -213,7 +222,13 @@ Outcomes SystemPayments::outcomes() {
   return out;
 }
 
+void SystemPayments::record(const record::TapMessage& message) {
+  recorder_->message(message);
+  if (answer_hold_) answer_hold_->note(message);
+}
+
 void SystemPayments::recovered() {
+  if (answer_hold_) answer_hold_->forget_requests();
   orders_->recovered();
   // The next fault may come before the next round of questions.
   if (experiment_.sequence && recent_.armed()) {
