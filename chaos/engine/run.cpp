@@ -133,8 +133,10 @@ void Run::watch_rules() {
   rules_->arm(folder_->loop().now());
 }
 
-void Run::phase(const std::string& name, const record::PhaseEvent& event) {
-  folder_->phase(name, event);
+void Run::phase(const std::string& name, record::PhaseEvent event) {
+  event.holds = subject_->take_holds();
+  for (record::OwnDelay& hold : workload_->take_holds()) event.holds.push_back(std::move(hold));
+  folder_->phase(name, std::move(event));
   watcher_.phase(name, subject_->victims());
 }
 

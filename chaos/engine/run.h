@@ -106,7 +106,7 @@ class Run {
   [[nodiscard]] Result<RunEnd> carry_out(const MakeUnderTest& make);
   [[nodiscard]] Status set_up(const MakeUnderTest& make);
   void watch_rules();
-  void phase(const std::string& name, const record::PhaseEvent& event = {});
+  void phase(const std::string& name, record::PhaseEvent event = {});
   void interrupt(const std::string& why);
   [[nodiscard]] Status start();
   [[nodiscard]] Status look_at_kpis();

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/record/own_delay.h"
 #include "chaos/targets/points.h"
 #include "chaos/targets/victims.h"
 #include "common/base/result.h"
@@ -76,6 +77,8 @@ class Subject {
   // The end of a run that never was one: no records.
   virtual void abandon() = 0;
 
+  // The messages and calls that were held at points and released since the last call.
+  [[nodiscard]] virtual std::vector<record::OwnDelay> take_holds() { return {}; }
   [[nodiscard]] virtual SubjectFacts facts() const { return {}; }
   [[nodiscard]] virtual std::string environment_json() const = 0;
   // Its own signature over the run's journal and verdict, where it has a key for that: the text of

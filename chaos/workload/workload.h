@@ -95,6 +95,8 @@ class Workload {
   // How long the workload itself has kept operations from completing since then. That time counts
   // towards no limit of the run.
   [[nodiscard]] virtual Duration suspended_since(Instant /*since*/) const { return {}; }
+  // What it has kept back on purpose since the last call, for the records.
+  [[nodiscard]] virtual std::vector<record::OwnDelay> take_holds() { return {}; }
   // Why going on is pointless, if it is. `rejecting`: the last answer was an error that will not
   // pass by itself, or the load is over.
   [[nodiscard]] virtual std::optional<std::string> hopeless(bool /*rejecting*/) {

@@ -51,6 +51,12 @@ class SlowNode(Service):
     def test_passes(self):
         done, verdict = self.verdict_behind_slow_node("reads-mempool")
         self.assertEqual(verdict["verdict"], "pass", done.stderr)
+        (fault,) = records(self.run_dir / "faults.ndjson")
+        around_kill = {hold["cause"] for event in records(self.run_dir / "events.ndjson")
+                       for hold in event.get("holds", [])
+                       if hold["from_us"] <= fault["proof"]["reaped_us"] + 500_000 and
+                       hold["to_us"] >= fault["proof"]["sent_us"]}
+        self.assertEqual(around_kill, {"blocks", "message"})
 
     def test_early_fault(self):
         done, verdict = self.verdict_behind_slow_node(

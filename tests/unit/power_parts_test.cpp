@@ -305,6 +305,9 @@ TEST_CASE("a power loss at an fsync keeps that write only if it comes after the 
   CHECK(rig.read("a/x.log") == (after ? "12" : "1"));
   CHECK(rig.read("went-on") == "1");
   CHECK_THAT(rig.read("run/state/parts.ndjson"), Contains("a/x.log"));
+  const std::vector<record::OwnDelay> holds = rig.subject->take_holds();
+  REQUIRE(holds.size() == 1);
+  CHECK(holds[0].cause == record::OwnDelay::kCall);
 }
 
 TEST_CASE("a power loss at the sync of a rewrite leaves the file empty, and undoes several") {

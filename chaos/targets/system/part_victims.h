@@ -38,6 +38,7 @@ struct SystemState {
   bool faults_allowed = false;
   std::string troubles = {};  // in order; any of them keeps the run from passing
   std::optional<record::RecordWriter> part_records = {};  // from the first of them on
+  record::OwnDelayLog holds = {};
 
   void trouble(const std::string& what) { troubles += (troubles.empty() ? "" : "; ") + what; }
   void check(const Status& status) {

@@ -98,7 +98,7 @@ void SystemPoints::on_held(const std::string& part) {
       arm(victim_named(part), point.for_next_pass());
     }
   }
-  waiting_.insert(part);
+  waiting_.emplace(part, Instant{held->at_us});
   on_parts_changed();
 }
 
@@ -109,13 +109,13 @@ void SystemPoints::on_parts_changed() {
     traps->set_enabled(system_.faults_allowed && parts_.runs(part));
   const bool in_progress = std::ranges::any_of(
       members, [](const auto& one) { return one.second.dying && one.second.killed; });
-  std::erase_if(waiting_, [&](const std::string& part) {
+  std::erase_if(waiting_, [&](const auto& held) {
+    const std::string& part = held.first;
     const bool paused = members.at(part).paused != 0;
-    if (paused)
-      traps_.at(part)->release_into_pause();
-    else if (!in_progress)
-      traps_.at(part)->release();
-    return paused || !in_progress;
+    if (!paused && in_progress) return false;
+    paused ? traps_.at(part)->release_into_pause() : traps_.at(part)->release();
+    system_.holds.add(record::OwnDelay::kCall, held.second, system_.loop.now());
+    return true;
   });
 }
 

@@ -10,7 +10,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -55,7 +54,7 @@ class SystemPoints final : public Points, public Senders {
   std::vector<std::unique_ptr<runtime::ReadWatch>> watches_;
   std::map<std::uint32_t, Arm> armed_;  // at system calls
   std::optional<Held> deciding_;        // within PointWatcher::hit()
-  std::set<std::string> waiting_;       // parts whose held call waits for a fault's effect
+  std::map<std::string, Instant> waiting_;  // by part: since when a call waits for a fault's effect
   std::uint64_t last_sequence_ = 0;
 };
 

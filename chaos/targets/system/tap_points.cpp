@@ -189,6 +189,7 @@ void TapPoints::send(std::int64_t number) {
 void TapPoints::disarm(const Victim& by, std::uint32_t arm_id) {
   std::erase_if(armed_, [&](const auto& one) {
     if (one.second.arm.id != arm_id) return false;
+    end_hold(one.first);
     taps_.at(by.name)->release(one.first);
     return true;
   });
@@ -227,6 +228,7 @@ std::optional<std::uint64_t> TapPoints::answers_until_fault(
 void TapPoints::on_hit(std::int64_t number, const record::TapMessage& message) {
   const Arm fault = armed_.contains(number) ? armed_.at(number).arm : Arm{};
   const std::string victim = fault.victim;
+  if (armed_.contains(number)) held_since_[number] = Instant{message.at_us};  // else it has left
   const tap::TapRoute& route = taps_.at(message.tap)->route();
   const auto trace = std::make_shared<std::optional<SenderTrace>>();
   examined_[number] = {message, route, trace, parts_.hold_syncs(fault)};
@@ -269,7 +271,13 @@ void TapPoints::decide(std::int64_t number, record::TapMessage message) {
     system_.hits->declined(point.id, why_not);
     arm(tap, point.for_next_pass());
   }
+  end_hold(number);
   taps_.at(message.tap)->release(number);
+}
+
+void TapPoints::end_hold(std::int64_t number) {
+  if (const auto since = held_since_.extract(number))
+    system_.holds.add(record::OwnDelay::kMessage, since.mapped(), system_.loop.now());
 }
 
 std::vector<RunningPart> TapPoints::running_parts() {
@@ -343,6 +351,7 @@ void TapPoints::release(const Victim& by, const Hit& hit) {
     if (asks && is_local && !reaches_server(taken.mapped()))
       system_.trouble("tap " + by.name + ": " + tap::kServerClosedEarly);
     system_.observer->recovered();
+    end_hold(taken.key());
     if (asks && !is_local) return taps_.at(by.name)->release_to_server(taken.key());
     return taps_.at(by.name)->release(taken.key());  // whatever another fault does meanwhile
   }
@@ -358,6 +367,7 @@ void TapPoints::release_waiting() {
   if (std::ranges::any_of(parts_.members(), is_dying)) return;
   for (const auto& [tap, number, lost, killed] : std::exchange(released_, {})) {
     tap::TapHolder& holder = *taps_.at(tap);
+    end_hold(number);
     lost     ? holder.lose(number)
     : killed ? holder.release_after_kill(number)
              : holder.release(number);
@@ -365,6 +375,7 @@ void TapPoints::release_waiting() {
 }
 
 Status TapPoints::lose(const Victim& by, const Hit& hit) {
+  end_hold(static_cast<std::int64_t>(hit.sequence));
   taps_.at(by.name)->lose(static_cast<std::int64_t>(hit.sequence));
   return {};
 }

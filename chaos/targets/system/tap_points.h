@@ -103,6 +103,7 @@ class TapPoints final : public Points, public Senders {
   void on_hit(std::int64_t number, const record::TapMessage& message);
   void on_examined(std::int64_t number);
   void decide(std::int64_t number, record::TapMessage message);
+  void end_hold(std::int64_t number);
   [[nodiscard]] std::vector<RunningPart> running_parts();
   [[nodiscard]] bool kills_server_of(const std::string& tap) const;
 
@@ -111,6 +112,7 @@ class TapPoints final : public Points, public Senders {
   TapHolders taps_;
   TapFaults faults_{system_.loop, taps_};
   Instant next_renewal_{};
+  std::map<std::int64_t, Instant> held_since_;  // of each message that a tap holds
   std::map<std::int64_t, Examined> examined_;
   tap::TapRoute route_;                                // of the message that is being decided on,
   std::shared_ptr<std::optional<SenderTrace>> trace_;  // like its sender,

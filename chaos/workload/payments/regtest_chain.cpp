@@ -5,6 +5,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <utility>
 
@@ -45,6 +46,8 @@ struct RegtestChain::State {
   std::string trouble;
   std::shared_ptr<NodeFault> fault;  // the newest one
   bool held = false, deferred = false, mining = false, mine_at_once = false;
+  record::OwnDelayLog holds;
+  std::optional<Instant> holding_since;
   std::uint64_t seen = 0;  // the newest wish that a whole look came behind
   std::condition_variable looked_again;
   std::atomic<std::uint64_t> wishes = 0;
@@ -150,8 +153,19 @@ struct RegtestChain::State {
     return !held && !deferred && loop.now() >= mine_at;
   }
 
+  void follow_holds() {
+    const std::lock_guard lock(shared);
+    const FaultStage stage = fault ? fault->stage() : FaultStage::Over;
+    const bool holding = held || deferred || before_kill ||
+                         (stage != FaultStage::Searching && stage != FaultStage::Over);
+    if (holding == holding_since.has_value()) return;
+    if (holding_since) holds.add(record::OwnDelay::kBlocks, *holding_since, loop.now());
+    holding_since = holding ? std::optional(loop.now()) : std::nullopt;
+  }
+
   void go_on(Duration between_looks) {
     while (!ending) {
+      follow_holds();
       const std::uint64_t wished = wishes;
       const Status looked = look(wished > seen && before_kill);
       {
@@ -292,6 +306,14 @@ bool RegtestChain::see_all(Duration limit, const std::function<void()>& meanwhil
 
 void RegtestChain::mine_on() {
   state_->before_kill = false;
+}
+
+std::vector<record::OwnDelay> RegtestChain::take_holds() {
+  const std::lock_guard lock(state_->shared);
+  const Instant now = state_->loop.now();
+  if (std::optional<Instant>& since = state_->holding_since)
+    state_->holds.add(record::OwnDelay::kBlocks, std::exchange(*since, now), now);
+  return state_->holds.take();
 }
 
 bool RegtestChain::lost_blocks() const {

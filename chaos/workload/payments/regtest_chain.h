@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/record/own_delay.h"
 #include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
 #include "chaos/workload/payments/payment_plan.h"
@@ -67,6 +68,8 @@ class RegtestChain {
   // Waits for that, with `meanwhile` ten times a second; false after `limit`.
   [[nodiscard]] bool see_all(Duration limit, const std::function<void()>& meanwhile);
   void mine_on();
+  // When no block could be mined for any of these reasons or a fault, since the last call.
+  [[nodiscard]] std::vector<record::OwnDelay> take_holds();
   // The node was found without a block that it had before, see see_all(). Any thread.
   [[nodiscard]] bool lost_blocks() const;
   // Why the chain cannot be followed; a node that is down is waited for. Any thread.

@@ -60,6 +60,9 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   Duration longest_retry() const override { return kLongestPause; }
   bool admit() override;
   Duration suspended_since(Instant since) const override { return hold_->held_since(since); }
+  std::vector<record::OwnDelay> take_holds() override {
+    return chain_ ? chain_->take_holds() : std::vector<record::OwnDelay>{};
+  }
   std::optional<std::string> hopeless(bool rejecting) override {
     if (payer_->service().broken()) return payer_->service().problem();
     return orders_->hopeless(rejecting);
