@@ -67,5 +67,19 @@ class PowerLoss(NoncePool):
                          self.errors)
 
 
+class SlowSigner(NoncePool):
+    def test_has_enough_nonces(self):
+        """It is asked for about 10 signatures, and has 40 nonces."""
+        verdict = self.verdict_of(
+            ["overwrite", "synced", "0.6"],
+            [{"target": {"part": "signer"}, "trigger": {"at_ms": 4000}, "signal": "SIGKILL"}],
+            {"rate_per_s": 1, "duration_s": 10, "undisturbed_s": 2}, nonces=40)
+        self.assertEqual(verdict["verdict"], "pass", self.errors)
+        history = records(self.run_dir / "history.ndjson")
+        keys = [one for one in history if one.get("type") == "key"]
+        heartbeats = [one for one in keys if one.get("purpose") == "heartbeat"]
+        self.assertLessEqual(len(heartbeats), len(keys) - len(heartbeats))
+
+
 if __name__ == "__main__":
     main()

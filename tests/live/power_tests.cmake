@@ -15,3 +15,5 @@ tool_test(NAME "a signer that rewrites its nonces without a sync fails a power l
   SLOW COMMAND nonce_pool_test.py PowerLoss.test_rewrites)
 tool_test(NAME "a signer that syncs the truncation of its nonces passes a power loss" TIMEOUT 120
   COMMAND nonce_pool_test.py PowerLoss.test_syncs)
+tool_test(NAME "the run's own heartbeats do not use up the nonces of a slow signer" TIMEOUT 120
+  SLOW COMMAND nonce_pool_test.py SlowSigner.test_has_enough_nonces)

@@ -146,6 +146,10 @@ class SigningRun final : public signing::SigningWorkload {
   void finish() {
     load->stop();
     until([this] { return load->drained(); });
+    await_completion();
+    load->close();
+  }
+  void await_completion() {
     for (bool complete = false; !complete;) {
       std::optional<bool> answer;
       ask_complete([&answer](const Result<bool>& all) { answer = *all; });
@@ -153,7 +157,6 @@ class SigningRun final : public signing::SigningWorkload {
       complete = answer.value_or(false);
       static_cast<void>(loop_.run_until([&complete] { return complete; }, milliseconds(20)));
     }
-    load->close();
   }
   // The lines of this type, and with this field if one is named.
   [[nodiscard]] std::vector<json> history(const char* type, const json& having = {}) const {
@@ -268,6 +271,27 @@ TEST_CASE("a signer that hangs gets fresh digests despite a closed loop, and the
   run.finish();
   CHECK(run.history("key", {{"purpose", "heartbeat"}}).size() >= 2);
   CHECK(run.history("no_answer").size() == run.service->held.size());
+}
+
+TEST_CASE("the run does not end while a signer is still working off its requests") {
+  runtime::EventLoop loop;
+  SigningRun run(loop, {.rate_per_s = 200});
+  run.begin_load();
+  run.service->state = Signer::State::Holding;
+  run.until([&] { return run.service->held.size() >= 6; });
+  run.service->state = Signer::State::Up;
+  run.until_more_signed(1);
+  run.load->stop();
+  runtime::Timer next(loop, [&] {
+    loop.post(run.service->held.back());
+    run.service->held.pop_back();
+    if (!run.service->held.empty()) next.arm(loop.now() + milliseconds(100));
+  });
+  next.arm(loop.now() + milliseconds(100));
+  run.await_completion();
+  CHECK(run.service->held.empty());
+  run.load->close();
+  CHECK(run.history("no_answer").empty());
 }
 
 TEST_CASE("turns wait while too many requests are in flight, and the history says so") {

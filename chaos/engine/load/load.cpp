@@ -71,7 +71,6 @@ struct Load::State {
   workload::Generator& generator = workload.generator();
   workload::Client& service = workload.client();
   const std::size_t endpoints = service.endpoints().size();
-  const Duration longest_retry = workload.longest_retry();
   const bool immediate = workload.lifetime() == workload::Lifetime::Immediate;
   experiment::Prng prng{workload.seed() ^ 0x6c6f6164ULL};
   HistoryWriter history;
@@ -269,7 +268,7 @@ struct Load::State {
 
   Duration pause_before_retry(const Tracked& w) const {
     const Duration share = kRetryShare * static_cast<std::int64_t>(counts.open);
-    const Duration longest = std::max(longest_retry, share);
+    const Duration longest = std::max(workload.longest_retry(), share);
     Duration delay = kFirstRetry;
     for (std::uint32_t i = 1; i < w.attempts && delay < longest; ++i)
       delay = delay * 2;
@@ -286,8 +285,9 @@ struct Load::State {
 
   void retry_later(Tracked& w) {
     if (w.in_flight > 0 || closed) return;   // its duplicate may still be answered
-    if (!immediate && longest_retry * w.attempts >= workload::kLongestRetry * kMaxAttempts +
-                                                        workload.suspended_since(w.intended))
+    const Duration retried = workload.longest_retry() * w.attempts;
+    if (!immediate &&
+        retried >= workload::kLongestRetry * kMaxAttempts + workload.suspended_since(w.intended))
       return;  // stays open, so it stays indeterminate
     w.retry = std::make_unique<runtime::Timer>(loop, [this, &w] {
       end_pause(w);

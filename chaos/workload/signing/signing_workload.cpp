@@ -13,7 +13,7 @@ namespace {
 
 constexpr Duration kFirstSignatureLimit = seconds(30);
 constexpr Duration kTick = milliseconds(50);
-constexpr Duration kHeartbeat = milliseconds(250);  // the resolution of a measured outage
+constexpr Duration kLongestBacklog = seconds(120);  // that a signer may work off after the load
 constexpr std::size_t kMostHeartbeatsInFlight = 128;
 
 }  // namespace
@@ -30,7 +30,6 @@ Status SigningWorkload::first_operation(ExtraOperations& extra, const targets::S
   if (!took) return took.error();
   say(formatted("signing: the first signature verifies under the test key (%s, %.0f ms)",
                 setup_.plan.scheme.c_str(), static_cast<double>(took->us) / 1000));
-  fastest_ = *took;
   extra_ = &extra;
   if (setup_.plan.conflicting_slots)
     conflicts_.emplace(loop_, digests_, extra, count, setup_.conflict_share);
@@ -49,7 +48,7 @@ Duration SigningWorkload::answer_limit() const {
 }
 
 Duration SigningWorkload::longest_retry() const {
-  return kHeartbeat;
+  return std::max(kHeartbeat, pace_.usual_time());
 }
 
 WorkloadLabels SigningWorkload::labels() const {
@@ -71,10 +70,12 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
   const Instant sent = loop_.now();
   if (!unsigned_since_) unsigned_since_ = sent;
   if (conflicts_ && request.slot) conflicts_->note_sent(*request.slot);
+  ++requests_in_flight_;
   if (setup_.in_sequence) first_sent_.emplace(request.digest, sent);
   signer().submit(endpoint, operation,
                   [this, endpoint, sent, slot = request.slot, digest = request.digest,
                    done = std::move(done)](const Result<Answer>& answer) {
+                    --requests_in_flight_;
                     const bool is_signed = answer.ok() && answer->outcome == ReplyOutcome::Accepted;
                     if (is_signed && slot) digests_.note_signed(*slot);
                     if (conflicts_ && slot) conflicts_->note_answer(endpoint, *slot, sent, answer);
@@ -91,7 +92,8 @@ void SigningWorkload::query(std::size_t endpoint, const std::string& key, const 
 
 void SigningWorkload::note_signature(Instant sent) {
   unsigned_since_.reset();
-  fastest_ = std::min(fastest_, loop_.now() - sent);
+  last_signature_ = loop_.now();
+  if (!changed_at_ && sent > last_change_) pace_.note_signature_time(loop_.now() - sent);
   if (!changed_at_ || sent <= *changed_at_) return;
   changed_at_.reset();
   if (conflicts_) conflicts_->note_resumed(!is_disturbed());
@@ -125,12 +127,13 @@ void SigningWorkload::note_fault() {
 }
 
 void SigningWorkload::note_change() {
-  changed_at_ = loop_.now();
+  changed_at_ = last_change_ = loop_.now();
   if (conflicts_) conflicts_->note_change();
 }
 
 void SigningWorkload::tick() {
-  if (digests_seen_ != digests_.fresh_count()) last_fresh_ = loop_.now() - kTick;
+  if (const std::uint64_t fresh = digests_.fresh_count() - digests_seen_; fresh > 0)
+    pace_.note_requests(fresh, loop_.now() - kTick);
   digests_seen_ = digests_.fresh_count();
   if (needs_heartbeat()) send_heartbeat(0);
   if (conflicts_) conflicts_->send_queued();
@@ -138,24 +141,22 @@ void SigningWorkload::tick() {
 }
 
 bool SigningWorkload::needs_heartbeat() const {
-  const Instant now = loop_.now();
-  // A slow signer gets fewer of them, so that they do not cause an outage themselves.
-  if (now < last_fresh_ + std::max(kHeartbeat, fastest_ * 2)) return false;
-  if (heartbeats_in_flight_ >= kMostHeartbeatsInFlight) return false;
-  const Duration stall = std::min(milliseconds(setup_.plan.objectives.outage_ms / 2),
-                                  std::max(seconds(1), fastest_ * 4));
-  return changed_at_ || is_disturbed() || (unsigned_since_ && now > *unsigned_since_ + stall);
+  return heartbeats_in_flight_ < kMostHeartbeatsInFlight &&
+         pace_.is_due({unsigned_since_, last_change_, changed_at_ || is_disturbed(), has_quorum()},
+                      loop_.now());
 }
 
 // A failure is followed at once by a heartbeat at the next endpoint, as a client would fail over.
 void SigningWorkload::send_heartbeat(std::size_t tried) {
-  last_fresh_ = loop_.now();
+  pace_.note_heartbeat(loop_.now());
   ++heartbeats_in_flight_;
   before_requests([this, tried] {
     const std::size_t count = endpoints().size();
+    ++digests_seen_;
     extra_->send_once(next_endpoint_++ % count, {"", digests_.extra("heartbeat")},
                       [this, tried, count](const Result<Answer>& answer) {
                         --heartbeats_in_flight_;
+                        if (!answer.ok() && answer.error().not_sent) pace_.note_not_sent();
                         const bool failed =
                             !answer.ok() || answer->outcome != ReplyOutcome::Accepted;
                         if (failed && tried + 1 < count) send_heartbeat(tried + 1);
@@ -165,21 +166,24 @@ void SigningWorkload::send_heartbeat(std::size_t tried) {
 
 // ---- the end ----
 
+// A request that the run closed itself would be held against the signer. So it waits for all of
+// them, for as long as the signer keeps signing.
+bool SigningWorkload::is_complete(Instant ending_since) const {
+  const auto is_over = [this](Instant since) { return loop_.now() >= since + answer_limit(); };
+  if (is_over(std::clamp(last_signature_, ending_since, ending_since + kLongestBacklog)))
+    return true;
+  if ((changed_at_ && !is_over(*changed_at_)) || (conflicts_ && !conflicts_->idle())) return false;
+  return unsigned_since_ ? is_over(*unsigned_since_) : requests_in_flight_ == 0;
+}
+
 void SigningWorkload::ask_complete(std::function<void(Result<bool>)> done) {
-  const Instant now = loop_.now();
-  const Instant ending_since = ending_since_.value_or(now);
+  const Instant ending_since = ending_since_.value_or(loop_.now());
   ending_since_ = ending_since;
-  const auto is_over = [&](const std::optional<Instant>& since) {
-    return !since || now >= *since + answer_limit();
-  };
-  const bool conflicts_done = !conflicts_ || conflicts_->idle();
-  const bool complete =
-      is_over(ending_since) || (is_over(changed_at_) && is_over(unsigned_since_) && conflicts_done);
-  loop_.post([complete, done = std::move(done)] { done(complete); });
+  loop_.post([complete = is_complete(ending_since), done = std::move(done)] { done(complete); });
 }
 
 Duration SigningWorkload::completion_limit() const {
-  return answer_limit() + seconds(30);
+  return kLongestBacklog + answer_limit() + seconds(30);
 }
 
 }  // namespace roulette::chaos::workload::signing

@@ -1,7 +1,7 @@
 // The signing workload: what is sent to a signer besides the load, and when a run may end.
 //
 // Invariants: nothing but the first request is sent before a signature has verified under the test
-// key. Fresh digests keep being sent during faults and outages, whatever the load. The wait at the
+// key. Fresh digests keep being sent during faults and outages (heartbeat_pace.h). The wait at the
 // end is bounded and always ends with "complete", because missing signatures are the judge's to
 // report. It knows no parts or processes: see system_signing.h.
 #pragma once
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "chaos/workload/signing/digests.h"
+#include "chaos/workload/signing/heartbeat_pace.h"
 #include "chaos/workload/signing/signing_plan.h"
 #include "chaos/workload/signing/slot_conflicts.h"
 #include "chaos/workload/workload.h"
@@ -56,6 +57,8 @@ class SigningWorkload : public Workload, private Client {
   [[nodiscard]] virtual Client& signer() const = 0;
   // A part is down, or a fault holds a message.
   [[nodiscard]] virtual bool is_disturbed() const = 0;
+  // False while too few members are up to sign.
+  [[nodiscard]] virtual bool has_quorum() const { return true; }
   // Before every fault.
   void note_fault();
   // A fault has been injected, or is over.
@@ -71,6 +74,7 @@ class SigningWorkload : public Workload, private Client {
   void verify(const Hash32& digest, const Answer& answer);
   void tick();
   [[nodiscard]] bool needs_heartbeat() const;
+  [[nodiscard]] bool is_complete(Instant ending_since) const;
   void send_heartbeat(std::size_t tried);
 
   runtime::EventLoop& loop_;
@@ -83,10 +87,10 @@ class SigningWorkload : public Workload, private Client {
   std::optional<Instant> ending_since_;
   std::map<Hash32, Instant> first_sent_;  // in a sequence: of each digest, until it is signed
   Outcomes outcomes_;
-  Duration fastest_{};  // of all signatures
-  std::uint64_t digests_seen_ = 0;
-  Instant last_fresh_{};
-  std::size_t next_endpoint_ = 0, heartbeats_in_flight_ = 0;
+  HeartbeatPace pace_{milliseconds(setup_.plan.objectives.outage_ms)};
+  std::uint64_t digests_seen_ = 0;  // by `pace_`
+  Instant last_change_{}, last_signature_{};
+  std::size_t next_endpoint_ = 0, heartbeats_in_flight_ = 0, requests_in_flight_ = 0;
   runtime::Timer tick_{loop_, [this] { tick(); }};
 };
 
