@@ -124,8 +124,9 @@ void Coordinator::Machine::sign(Step& s, const WorkingSet::Item& item) {
     return;
   }
   // Where ours wait for the signers too, a live owner's line that moves is none of its failing, and
-  // help would have them sign everything twice.
-  const bool all_wait = signing_.has_line() && takeover_.presumed_alive(view.owner, s.now);
+  // help would have them sign everything twice. Sessions of several rounds cost too much to try.
+  const bool busy = signing_.has_line() || config_.group->scheme().facts().interactive;
+  const bool all_wait = busy && takeover_.presumed_alive(view.owner, s.now);
   const Instant since = all_wait ? working_.line_still_since(item) : item.since;
   if (!may_work(s, view, since, working_.owner_patience())) return;
   signing_.start(s, view);

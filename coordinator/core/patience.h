@@ -53,4 +53,21 @@ class Patience {
   Duration usual_;
 };
 
+// The longest time that something has taken lately. Each is remembered for four times its length.
+class RecentLongest {
+ public:
+  void took(Duration span, Instant now) {
+    if (span < at(now)) return;
+    longest_ = span;
+    until_ = now + span * kRemembered;
+  }
+  [[nodiscard]] Duration at(Instant now) const { return now <= until_ ? longest_ : Duration{}; }
+
+ private:
+  static constexpr std::int64_t kRemembered = 4;
+
+  Duration longest_;
+  Instant until_;
+};
+
 }  // namespace roulette::coordinator

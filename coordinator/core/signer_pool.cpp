@@ -220,6 +220,20 @@ std::pair<int, std::size_t> SignerPool::reluctance(SignerId id, Instant now) con
   return {last ? 1 : 0, signer.asked.size()};
 }
 
+void SignerPool::round_took(SignerId id, Duration span, Instant now) {
+  signers_[id.value()].rounds.took(span, now);
+}
+
+Duration SignerPool::longest_round(SignerId id, Instant now) const {
+  return signers_[id.value()].rounds.at(now);
+}
+
+Duration SignerPool::lag(SignerId id, Instant now) const {
+  const std::vector<Asked>& asked = signers_[id.value()].asked;
+  const Instant since = asked.empty() ? now : std::min(now, asked.front().at);
+  return std::max(longest_round(id, now), now - since);
+}
+
 wire::SessionSigner SignerPool::take(SignerId id, std::size_t inputs) {
   Signer& signer = signers_[id.value()];
   const std::size_t nonces = scheme_.nonces_for(inputs);

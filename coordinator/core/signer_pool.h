@@ -16,6 +16,7 @@
 
 #include "common/base/rest.h"
 #include "coordinator/core/cadence.h"
+#include "coordinator/core/patience.h"
 #include "coordinator/core/step.h"
 
 namespace roulette::coordinator {
@@ -51,6 +52,11 @@ class SignerPool {
   // The better a signer's chance to answer soon, the smaller: overdue or suspicious ones last, then
   // the least busy.
   [[nodiscard]] std::pair<int, std::size_t> reluctance(SignerId id, Instant now) const;
+  // Of an interactive scheme: it has completed a round of a live session.
+  void round_took(SignerId id, Duration span, Instant now);
+  [[nodiscard]] Duration longest_round(SignerId id, Instant now) const;  // of its recent ones
+  // The same, or how long it has been awaited now, if that is longer.
+  [[nodiscard]] Duration lag(SignerId id, Instant now) const;
 
   // Takes the nonces for `inputs` out; the signer must be usable().
   [[nodiscard]] wire::SessionSigner take(SignerId id, std::size_t inputs);
@@ -91,6 +97,7 @@ class SignerPool {
     bool check_answered = false;
     bool suspicious = false;
     Instant busy_until;
+    RecentLongest rounds;
     Instant silent_after;
     Instant next_ping;
     std::uint64_t pings = 0;

@@ -123,7 +123,7 @@ void Signing::want(Job& job) {
 }
 
 void Signing::open_wanted(Step& s) {
-  std::vector<WithdrawalId> passed_over;
+  std::vector<WithdrawalId> keep_place, go_last;
   while (!wanted_.empty()) {
     // With fewer than t signers that could answer at all, no job in the queue can be helped.
     std::size_t usable = 0;
@@ -138,10 +138,11 @@ void Signing::open_wanted(Step& s) {
     if (at->second.aggregated || at->second.given_up) continue;
     if (open(s, at->second)) continue;
     at->second.queued = true;
-    passed_over.push_back(id);
+    // A job that still has a live session must not overtake those that have none.
+    (interactive_ && !silence(at->second, s.now) ? keep_place : go_last).push_back(id);
   }
-  wanted_.insert(interactive_ ? wanted_.begin() : wanted_.end(), passed_over.begin(),
-                 passed_over.end());
+  wanted_.insert(wanted_.begin(), keep_place.begin(), keep_place.end());
+  wanted_.insert(wanted_.end(), go_last.begin(), go_last.end());
 }
 
 std::vector<SignerId> Signing::candidates(const Job& job, Instant now) const {
@@ -258,6 +259,7 @@ std::optional<wire::Signed> Signing::share(Step& s, SignerId from,
   } else if (session.alive && prepare(s, response.session_digest, session)) {
     // Only of those that the signature still waits for: others came late because of somebody else.
     patience_.took(s.now - session.round_began);
+    if (interactive_) signers_.round_took(from, s.now - session.round_began, s.now);
     session.heard = s.now;
     done = complete(s, response.session_digest, session);
   }

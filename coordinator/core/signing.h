@@ -129,6 +129,8 @@ class Signing {
   [[nodiscard]] std::optional<std::size_t> member_of(const Session& session, SignerId id) const;
 
   // signing_rounds.cpp
+  // For how long none of its live sessions has moved. Nothing if it has none.
+  [[nodiscard]] std::optional<Duration> silence(const Job& job, Instant now) const;
   [[nodiscard]] std::vector<SignerId> choose_linked(Job& job, Instant now) const;
   bool extend_set(const Job& job, std::span<const SignerId> preferred,
                   std::vector<SignerId>& chosen) const;
@@ -137,6 +139,8 @@ class Signing {
   static void avoid_set(const Step& s, Job& job, const Session& session);
   void cancel(Step& s, Session& session, std::string_view why);
   void cancel_all(Step& s, const Job& job);  // of a job that is forgotten
+  [[nodiscard]] Duration round_timeout(const Session& session, std::size_t doublings,
+                                       Instant now) const;
   void watch_overdue(Step& s, Session& session);
 
   const CoordinatorConfig& config_;

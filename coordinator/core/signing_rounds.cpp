@@ -4,7 +4,8 @@
 // that are behind, and the others can join another session of the same job. A session that cannot
 // complete is cancelled, so that its members erase it.
 //
-// Invariant: a job has at most n-t+1 live sessions. A wrong signature blames nobody (rule
+// Invariant: a job has at most n-t+1 live sessions, and gets a further one only from signers that
+// are much quicker than those that it waits for. A wrong signature blames nobody (rule
 // blame-by-proof): the job tries the other signer sets first.
 #include <algorithm>
 
@@ -17,6 +18,7 @@ namespace roulette::coordinator {
 namespace {
 
 constexpr std::size_t kRelayedRounds = 2;  // the third round's message is the share
+constexpr std::int64_t kMuchLonger = 2;    // a silence of so many rounds is more than overload
 
 }  // namespace
 
@@ -37,11 +39,27 @@ bool Signing::extend_set(const Job& job, std::span<const SignerId> preferred,
   return false;
 }
 
+std::optional<Duration> Signing::silence(const Job& job, Instant now) const {
+  std::optional<Duration> shortest;
+  for (const Hash32& digest : job.sessions) {
+    const Session& session = sessions_.at(digest);
+    const Duration silent = now - session.heard;
+    if (session.alive) shortest = std::min(shortest.value_or(silent), silent);
+  }
+  return shortest;
+}
+
 std::vector<SignerId> Signing::choose_linked(Job& job, Instant now) const {
   const auto live = std::ranges::count_if(
       job.sessions, [this](const Hash32& digest) { return sessions_.at(digest).alive; });
   if (live > config_.group->n() - config_.group->t()) return {};
-  const std::vector<SignerId> preferred = candidates(job, now);
+  const std::optional<Duration> silent = silence(job, now);
+  if (silent && *silent < patience_.now()) return {};
+  std::vector<SignerId> preferred = candidates(job, now);
+  // Where all signers are slow, a second session would only make them slower.
+  std::erase_if(preferred, [&](SignerId id) {
+    return silent && signers_.lag(id, now) * kMuchLonger > *silent;
+  });
   std::vector<SignerId> chosen;
   if (!extend_set(job, preferred, chosen) && now - job.failed_at >= limits::kFailedSetRetry)
     job.failed_sets.clear();  // no other set is left, so the next attempt starts over
@@ -93,6 +111,7 @@ void Signing::relay(Step& s, SignerId from, const wire::RoundMessage& message) {
   ++member.relayed;
   if (session.rounds_of(member) == rounds) return;
   patience_.took(s.now - session.round_began);
+  signers_.round_took(from, s.now - session.round_began, s.now);
   session.heard = s.now;
   signers_.awaited_since(from, at->first, std::nullopt);
   if (session.rounds_of_all() == all) return;
@@ -152,15 +171,23 @@ void Signing::cancel_all(Step& s, const Job& job) {
   }
 }
 
-// An overdue session may still complete, until it has been silent for its timeout. That doubles
-// each time, so that a job also completes where every round is slower than the first timeout.
+// It doubles each time, so that a job also completes where every round is slower than the first
+// timeout. Once the members are known to be that slow, their other sessions are not cut short.
+Duration Signing::round_timeout(const Session& session, std::size_t doublings, Instant now) const {
+  const Duration first = limits::kRoundTimeout + config_.cadence.round_trip;
+  Duration timeout = first * (std::int64_t{1} << doublings);
+  for (const wire::SessionSigner& signer : session.signers)
+    timeout = std::max(timeout, signers_.longest_round(signer.id, now) * kMuchLonger);
+  return std::min(timeout, first * (std::int64_t{1} << limits::kRoundTimeoutDoublings));
+}
+
+// An overdue session may still complete, until it has been silent for its timeout.
 void Signing::watch_overdue(Step& s, Session& session) {
   if (!session.alive || ROULETTE_MUTANT("dead-member-awaited")) return;
   const Hash32 digest = session.digest;
   const auto job = jobs_.find(session.job);
   const std::size_t doublings = job == jobs_.end() ? 0 : job->second.timed_out;
-  const Duration first = limits::kRoundTimeout + config_.cadence.round_trip;
-  const Instant end = session.heard + first * (std::int64_t{1} << doublings);
+  const Instant end = session.heard + round_timeout(session, doublings, s.now);
   if (end > s.now) return expect(digest, end);
   if (job != jobs_.end()) avoid_set(s, job->second, session);
   kill(s, session, "timeout");

@@ -86,6 +86,16 @@ TEST_CASE("a dkls session that lost a member starts again ahead of the withdrawa
   CHECK(begun_later > 0);
 }
 
+TEST_CASE("where all dkls signers are slow, a backlog does not multiply the sessions") {
+  StoryOptions options = dkls_scenario();
+  options.world.shape.coordinators = 1;
+  options.world.disk = {milliseconds(100), milliseconds(100)};
+  options.world.pace = 8;
+  options.payments = options.plants.extra_coins = 30;
+  options.think = {};
+  CHECK(facts_of_kind<coordinator::SessionOpened>(require_green(options)) <= options.payments + 6);
+}
+
 TEST_CASE("a dkls signer that cheats is caught by the check for it, and nobody is blamed") {
   const auto [lie, check] =
       GENERATE(table<SignerLie, std::string_view>({{SignerLie::WrongExtension, "extension"},

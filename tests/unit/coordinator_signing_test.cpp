@@ -306,6 +306,17 @@ TEST_CASE("patience follows the median of answers: not the latest ones, and not 
   CHECK(patience.now() == limits::kSignerOverdue);
 }
 
+TEST_CASE("a long round is remembered through quick ones, for four times its length") {
+  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
+  co::RecentLongest rounds;
+  rounds.took(milliseconds(500), at(1000));
+  rounds.took(milliseconds(1), at(2000));
+  CHECK(rounds.at(at(3000)) == milliseconds(500));
+  CHECK(rounds.at(at(3001)) == Duration{});
+  rounds.took(milliseconds(2), at(3001));
+  CHECK(rounds.at(at(3001)) == milliseconds(2));
+}
+
 TEST_CASE("one slow signer among quick ones does not make the others' sessions wait") {
   World w;
   w.start_all();
