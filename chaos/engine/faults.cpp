@@ -420,7 +420,8 @@ struct FaultEngine::State {
       return false;
     }
     const targets::Victim& victim = instance.plan.victims.front();
-    if (!instance.plan.fault->watches_writes || !victims.has_outrun_power_loss(victim, *hit.reached))
+    if (!instance.plan.fault->watches_writes ||
+        !victims.has_outrun_power_loss(victim, *hit.reached))
       return true;
     instance.why_not = victim.name + " had synced since its point before the run could hold it";
     return false;

@@ -86,7 +86,8 @@ std::optional<Finding> lateness_defect(const RunRecords& records, const FaultRec
       if (was_held_before(seen, *point, fault)) held_us = std::max(held_us, seen.t_us);
     }
   }
-  const std::int64_t late_us = fault.sent_us - std::min(held_us, fault.reached_us.value_or(held_us));
+  const std::int64_t late_us =
+      fault.sent_us - std::min(held_us, fault.reached_us.value_or(held_us));
   if (late_us <= fault::kLatestAfterPoint.us) return std::nullopt;
   return Finding("fault-too-late",
                  {{"late_ms", late_us / 1000}, {"limit_ms", fault::kLatestAfterPoint.us / 1000}});

@@ -27,7 +27,8 @@ std::int64_t delay_within_us(const OwnDelay& delay, const Interval& time) {
 OwnDelays::OwnDelays(const Events& events)
     : stalls_(delays_by_time(events.stalls)), holds_(delays_by_time(events.holds)) {}
 
-// Stalls of different causes may overlap. Together they last no longer than the time that they cover.
+// Stalls of different causes may overlap. Together they last no longer than the time that they
+// cover.
 std::int64_t OwnDelays::stalled_us(const Interval& time) const {
   std::int64_t lost_us = 0, covered_us = 0;
   Interval rest = time;

@@ -44,7 +44,7 @@ struct FaultLine : FaultFacts {
   std::string probe;  // the invariant that the fault was declared to exercise; usually empty
   std::optional<std::int64_t> hit_sequence;
   std::optional<std::int64_t> reached_us;  // since when a message or a call was held for it
-  std::optional<std::uint64_t> let_pass;  // of one that was armed in vain: passes of its point
+  std::optional<std::uint64_t> let_pass;   // of one that was armed in vain: passes of its point
   bool fired = false, proven = false, has_hit = false, has_proof = false, over_budget = false;
 
   // The judge does not check the rest.

@@ -335,8 +335,7 @@ put('log', ' after'); put('../syncs', ''); sync('log')
   rig.go();
   rig.wait_for([&] { return rig.has("synced"); });
   const Instant point = rig.loop.now();
-  const auto held =
-      dynamic_cast<PartVictims&>(rig.victims()).hold_syncs({1, "", 1, "a", true});
+  const auto held = dynamic_cast<PartVictims&>(rig.victims()).hold_syncs({1, "", 1, "a", true});
   std::ofstream(rig.folder / "at-point") << "";
   rig.wait_for([&] { return rig.has("syncs"); });
   CHECK_FALSE(rig.loop.run_until([&] { return rig.has("done-a"); }, milliseconds(300)));

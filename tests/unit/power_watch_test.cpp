@@ -158,9 +158,8 @@ TEST_CASE("an overwritten range has its old bytes again, from before the first o
 TEST_CASE("a sync that failed made nothing durable, and its caller hears of it") {
   runtime::test::TemporaryFolder folder;
   int calls = 0;
-  PowerWatch watch({folder.path().string(), {}}, [&](long call, int fd) {
-    return ++calls == 2 ? -EIO : system_sync(call, fd);
-  });
+  PowerWatch watch({folder.path().string(), {}},
+                   [&](long call, int fd) { return ++calls == 2 ? -EIO : system_sync(call, fd); });
   live(watch, [&] {
     const int fd = made(folder / "journal");
     put(fd, "kept");

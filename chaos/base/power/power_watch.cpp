@@ -491,7 +491,8 @@ struct PowerWatch::State {
     // A program that responds without waiting for its sync may lose the data, though we finished
     // it.
     waiting.await_holds();
-    if (result == 0 && (covers_changes || !listings.empty()) && !passes_gate(waiting)) return result;
+    if (result == 0 && (covers_changes || !listings.empty()) && !passes_gate(waiting))
+      return result;
     if (scope.journaled && !waiting.is_waiting()) return result;
     const std::lock_guard lock(mutex);
     seen.syncs_seen += is_counted(fd) ? 1 : 0;

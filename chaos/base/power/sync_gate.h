@@ -24,7 +24,8 @@ class SyncGate {
   [[nodiscard]] Hold hold();
   // Whether a sync has counted since then, on the monotonic clock.
   [[nodiscard]] bool passed_since(std::int64_t t_us);
-  // A sync was quicker than hold(). For some seconds each takes a little longer, as on a slower disk.
+  // A sync was quicker than hold(). For some seconds each takes a little longer, as on a slower
+  // disk.
   void slow_down();
   // The process has been sent SIGKILL for a power loss.
   void close();

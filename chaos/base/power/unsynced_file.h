@@ -1,9 +1,9 @@
 // One file as a power cut would leave it: what was written since the last sync can be taken back.
 //
 // Invariant: take_back() leaves a state that a disk may legally hold, the one that keeps least: of
-// what no sync covered nothing stays, not even a change of size, and of what one covered everything.
-// It keeps old bytes in memory, for a file that grows only its old length. Nothing here knows
-// processes.
+// what no sync covered nothing stays, not even a change of size, and of what one covered
+// everything. It keeps old bytes in memory, for a file that grows only its old length. Nothing here
+// knows processes.
 #pragma once
 
 #include <cstdint>

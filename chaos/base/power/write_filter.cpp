@@ -94,10 +94,10 @@ constexpr sock_filter kSends[] = {
     answer(SECCOMP_RET_USER_NOTIF),
 };
 
-#define WATCH_WITH_O_TRUNC(call, argument)                                    \
-  if_equal(SYS_##call, 4), load(low_half_of_argument(argument)),              \
-      BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, O_TRUNC, 0, 1),                    \
-      answer(SECCOMP_RET_USER_NOTIF), answer(SECCOMP_RET_ALLOW)
+#define WATCH_WITH_O_TRUNC(call, argument)                                                 \
+  if_equal(SYS_##call, 4), load(low_half_of_argument(argument)),                           \
+      BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, O_TRUNC, 0, 1), answer(SECCOMP_RET_USER_NOTIF), \
+      answer(SECCOMP_RET_ALLOW)
 constexpr sock_filter kTruncations[] = {
 #ifdef SYS_open
     WATCH(creat),

@@ -26,12 +26,12 @@ struct RememberedDigest {
 };
 
 std::shared_ptr<RememberedDigest> digest_entry(const struct stat& facts) {
-  using Key = std::tuple<dev_t, ino_t, off_t, std::int64_t, std::int64_t>;
+  using Stamp = std::tuple<dev_t, ino_t, off_t, std::int64_t, std::int64_t>;
   static std::mutex mutex;
-  static std::map<Key, std::shared_ptr<RememberedDigest>> all;
+  static std::map<Stamp, std::shared_ptr<RememberedDigest>> all;
   const std::lock_guard lock(mutex);
   if (all.size() >= kMaxRememberedDigests) all.clear();
-  std::shared_ptr<RememberedDigest>& entry = all[Key{
+  std::shared_ptr<RememberedDigest>& entry = all[Stamp{
       facts.st_dev, facts.st_ino, facts.st_size, facts.st_ctim.tv_sec, facts.st_ctim.tv_nsec}];
   if (!entry) entry = std::make_shared<RememberedDigest>();
   return entry;

@@ -124,11 +124,12 @@ Result<pid_t> CallWatch::start(std::vector<std::string> words, const std::string
   if (!child) return child.error();
   power::CallListener::Handler follow;
   if (power_) follow = [this](power::SystemCall& call) { return power_->answer(call); };
-  auto listener = std::make_unique<power::CallListener>(
-      child->listener, [this, follow](power::SystemCall& call) {
-        if (follow && needs_.file_points) power_->expect(call);
-        return traps_.answer(call, follow);
-      });
+  auto listener = std::make_unique<power::CallListener>(child->listener,
+                                                        [this, follow](power::SystemCall& call) {
+                                                          if (follow && needs_.file_points)
+                                                            power_->expect(call);
+                                                          return traps_.answer(call, follow);
+                                                        });
   auto standby = Standby::start({listener->fd()}, [&listener] { listener->pass_calls_through(); });
   if (!standby) {
     kill_and_reap(child->pid);

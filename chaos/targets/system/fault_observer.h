@@ -50,7 +50,8 @@ class FaultObserver {
                           const std::function<void()>& handle) {
     handle();
   }
-  // From within `handle`. Why a fault here would test nothing, if so. The point is then armed again.
+  // From within `handle`. Why a fault here would test nothing, if so. The point is then armed
+  // again.
   [[nodiscard]] virtual std::string why_no_fault_at(const record::TapMessage& /*message*/) {
     return "";
   }

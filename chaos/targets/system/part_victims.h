@@ -141,7 +141,7 @@ class PartVictims final : public Victims {
   TapPoints& taps_;
   std::map<std::string, Member> members_;
   std::function<void()> changed_ = [] {};
-  std::uint32_t workload_faults_ = 0;  // in progress
+  std::uint32_t workload_faults_ = 0;                // in progress
   std::optional<Result<std::string>> found_leader_;  // within the `then` of with_leader()
 };
 

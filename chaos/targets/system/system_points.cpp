@@ -81,8 +81,8 @@ void SystemPoints::on_held(const std::string& part) {
     const Arm point = found->second;
     if (parts_.runs(part)) {
       const PartVictims::HeldSyncs syncs = parts_.hold_syncs(point);
-      const Hit hit{point.id, point.point, point.passes, ++last_sequence_, system_.loop.now(),
-                    Instant{held->at_us}};
+      const Hit hit{point.id,         point.point,        point.passes,
+                    ++last_sequence_, system_.loop.now(), Instant{held->at_us}};
       system_.record({.kind = record::PartLine::kCall,
                       .part = part,
                       .fault_id = point.id,

@@ -52,8 +52,8 @@ class SystemPoints final : public Points, public Senders {
   TapPoints& taps_;
   std::map<std::string, power::CallTraps*> traps_;  // of each part whose calls are intercepted
   std::vector<std::unique_ptr<runtime::ReadWatch>> watches_;
-  std::map<std::uint32_t, Arm> armed_;  // at system calls
-  std::optional<Held> deciding_;        // within PointWatcher::hit()
+  std::map<std::uint32_t, Arm> armed_;      // at system calls
+  std::optional<Held> deciding_;            // within PointWatcher::hit()
   std::map<std::string, Instant> waiting_;  // by part: since when a call waits for a fault's effect
   std::uint64_t last_sequence_ = 0;
 };

@@ -68,23 +68,22 @@ void with_leases(const std::map<std::string, std::unique_ptr<tap::TapHolder>>& t
 
 tap::TapHolder::Hooks TapPoints::hooks() {
   const auto trouble = [this](const std::string& what) { system_.trouble(what); };
-  return {[this](const record::TapMessage& message) {
-            count_pass(message);
-            system_.observer->delivered(message);
-            system_.observer->record(message);
-          },
-          [this](std::int64_t number, const record::TapMessage& message) {
-            on_hit(number, message);
-          },
-          [this](std::int64_t number, const record::TapMessage& message) {
-            taken_.erase(number);
-            system_.observer->record(message);
-            system_.observer->recovered();
-            system_.ends->ended(victim_named(message.tap), {Instant{message.at_us}, {}, {}, {}});
-          },
-          trouble,
-          [this](pid_t pid) { parts_.on_guarded(pid); },
-          trouble};
+  return {
+      [this](const record::TapMessage& message) {
+        count_pass(message);
+        system_.observer->delivered(message);
+        system_.observer->record(message);
+      },
+      [this](std::int64_t number, const record::TapMessage& message) { on_hit(number, message); },
+      [this](std::int64_t number, const record::TapMessage& message) {
+        taken_.erase(number);
+        system_.observer->record(message);
+        system_.observer->recovered();
+        system_.ends->ended(victim_named(message.tap), {Instant{message.at_us}, {}, {}, {}});
+      },
+      trouble,
+      [this](pid_t pid) { parts_.on_guarded(pid); },
+      trouble};
 }
 
 Status TapPoints::start(const std::string& program, const Say& say) {
@@ -265,9 +264,9 @@ void TapPoints::decide(std::int64_t number, record::TapMessage message) {
     const Arm& point = armed.mapped().arm;
     const std::string why_not = system_.observer->why_no_fault_at(message);
     if (why_not.empty())
-      return system_.hits->hit(tap, {point.id, point.point, point.passes,
-                                     static_cast<std::uint64_t>(number), system_.loop.now(),
-                                     Instant{message.at_us}});
+      return system_.hits->hit(
+          tap, {point.id, point.point, point.passes, static_cast<std::uint64_t>(number),
+                system_.loop.now(), Instant{message.at_us}});
     system_.hits->declined(point.id, why_not);
     arm(tap, point.for_next_pass());
   }

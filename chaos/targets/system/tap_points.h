@@ -117,11 +117,11 @@ class TapPoints final : public Points, public Senders {
   tap::TapRoute route_;                                // of the message that is being decided on,
   std::shared_ptr<std::optional<SenderTrace>> trace_;  // like its sender,
   std::optional<RemoteSender> remote_;                 // or this at a tap beside a part
-  std::map<std::int64_t, tap::TapRoute> taken_;  // held messages that a fault acts on
-  std::set<std::string> untraceable_;            // parts without a local process
-  std::set<std::string> started_;                // addresses of taps that no earlier run left
-  std::string guard_;                            // address of a tap that only guards paused parts
-  std::string guarding_;                         // name of the local tap that guards them
+  std::map<std::int64_t, tap::TapRoute> taken_;        // held messages that a fault acts on
+  std::set<std::string> untraceable_;                  // parts without a local process
+  std::set<std::string> started_;                      // addresses of taps that no earlier run left
+  std::string guard_;     // address of a tap that only guards paused parts
+  std::string guarding_;  // name of the local tap that guards them
   std::map<std::int64_t, Armed> armed_;
   std::int64_t last_number_ = 0;
   std::vector<Released> released_;  // for release_waiting()

@@ -1,7 +1,7 @@
 # The payment workload, on a user's own system. Its checkers, in judge/, are pure.
 chaos_embed(kPaymentSchema schema.json)
-chaos_module(block_hold.cpp chain_fault_queue.cpp chain_faults.cpp kept_chain.cpp late_payments.cpp
-  answer_hold.cpp node_controls.cpp node_fault.cpp node_rpc.cpp open_orders.cpp order_outcomes.cpp
+chaos_module(answer_hold.cpp block_hold.cpp chain_fault_queue.cpp chain_faults.cpp kept_chain.cpp
+  late_payments.cpp node_controls.cpp node_fault.cpp node_rpc.cpp open_orders.cpp order_outcomes.cpp
   payment_answer.cpp payment_plan.cpp plug_in.cpp recorder.cpp regtest_chain.cpp service_payer.cpp
   system_payments.cpp which_node.cpp explore/broadcasts.cpp explore/payment_cells.cpp
   explore/payment_follower.cpp judge/payment_timelines.cpp judge/system_checkers.cpp

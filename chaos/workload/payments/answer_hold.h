@@ -1,8 +1,8 @@
 // Keeps a transaction unconfirmed from its broadcast until the node's answer, if a fault waits for
 // that answer. The run's miner would otherwise be quicker than a slow node.
 //
-// Invariant: it defers one block for a bounded time and a bounded number of answers, so a fault that
-// lets every answer pass cannot stop the chain.
+// Invariant: it defers one block for a bounded time and a bounded number of answers, so a fault
+// that lets every answer pass cannot stop the chain.
 #pragma once
 
 #include <cstddef>

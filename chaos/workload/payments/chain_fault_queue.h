@@ -23,8 +23,8 @@ class ChainFaultQueue final : public ChainControl {
   struct View {
     std::function<const std::vector<Order>&()> asked;
     std::function<Duration(Instant since)> held_since;
-    std::function<bool()> is_disturbed;    // by another fault
-    std::function<void()> allow_order;     // one more, if blocks are held
+    std::function<bool()> is_disturbed;  // by another fault
+    std::function<void()> allow_order;   // one more, if blocks are held
   };
   ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain, const PayoutPlan& plan, View view);
 

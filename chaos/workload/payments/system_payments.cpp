@@ -126,7 +126,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   std::optional<OrderOutcomes> outcomes_;
   std::optional<ChainFaultQueue> chain_faults_;
   std::optional<AnswerHold> answer_hold_;  // then, if blocks are held around faults
-  std::set<std::string> delivered_;  // transactions that the service has heard of
+  std::set<std::string> delivered_;        // transactions that the service has heard of
   std::uint64_t faults_ = 0;
   std::size_t undecided_messages_ = 0;  // between prepare_hold() and the end of while_held()
   runtime::Timer gate_{loop_, [this] { look_for_payment(); }};
@@ -172,8 +172,8 @@ void SystemPayments::watch_orders() {
     recovery_delay = std::max(recovery_delay, milliseconds(rule.recover.after_ms));
   hold_.emplace(loop_, seconds(plan_.chain.hold_blocks_s),
                 recovery_delay + system_.return_limit() + targets::kPartEndLimit,
-                BlockHold::Hooks{[this] { stop_mining(); },
-                                 [this] { chain_->resume(); }, [this] { return chain_->height(); },
+                BlockHold::Hooks{[this] { stop_mining(); }, [this] { chain_->resume(); },
+                                 [this] { return chain_->height(); },
                                  [this] { return system_.is_disturbed(); }});
   orders_.emplace(
       plan_, OpenOrders::View{[this] { return loop_.now(); },

@@ -1,7 +1,7 @@
 // When a signer gets a heartbeat: a fresh digest outside the load, which shows when an outage ends.
 //
-// Invariant: heartbeats are never closer than twice the signer's usual time. Once it has received as
-// many of them as other requests, a fault or an outage adds only a number that grows with the
+// Invariant: heartbeats are never closer than twice the signer's usual time. Once it has received
+// as many of them as other requests, a fault or an outage adds only a number that grows with the
 // logarithm of its length. Has no clock: the caller passes the time.
 #pragma once
 

@@ -107,8 +107,8 @@ class RestartedControl final : public PausableProcessControl {
   bool ours_ = false;                 // to start, in place of its restarter
   std::optional<Instant> left_down_;  // since when, or when a start was requested
   Error why_missing_{ErrorKind::Preflight, "it does not run"};  // by the restarter's last answer
-  bool awaited_ = false;              // since a fault, until it is found
-  std::future<Result<Kept>> asking_;  // last: it uses `restarter_`
+  bool awaited_ = false;                                        // since a fault, until it is found
+  std::future<Result<Kept>> asking_;                            // last: it uses `restarter_`
 };
 
 }  // namespace
