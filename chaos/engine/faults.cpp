@@ -11,9 +11,11 @@
 #include "chaos/engine/fault_record.h"
 #include "chaos/experiment/fault_rules.h"
 #include "chaos/experiment/system_faults.h"
+#include "chaos/experiment/tap_plan.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/record/event_lines.h"
 #include "chaos/record/run_files.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos::engine {
 namespace {
@@ -23,6 +25,11 @@ constexpr Duration kDeferral = milliseconds(100);  // timed faults try again the
 // Messages of an unknown sender that a fault lets pass. Then it is injected: it proves nothing, but
 // it may still bring out a double payment.
 constexpr std::uint32_t kMaxUnknownSenders = 30;
+// The load waits so long for a first success, besides its own duration.
+constexpr Duration kLongestPostponement = seconds(30);
+// The other half of fault::kLatestAfterPoint is for the injection itself.
+constexpr Duration kLatestDecision{fault::kLatestAfterPoint.us / 2};
+constexpr char kNoFirstSuccess[] = "it waited for a first operation to succeed, and none did";
 
 enum class Phase : std::uint8_t { Waiting, Armed, Over };  // over: injected, or given up
 
@@ -38,6 +45,8 @@ struct Instance : TrackedFault {
     return static_cast<std::size_t>(std::ranges::count_if(
         injections, [](const auto& one) { return one->facts.send_result == 0; }));
   }
+  // Its occurrence has come, and it waits for another pass.
+  void decline() { let_pass = std::max<std::uint64_t>(let_pass.value_or(0) + 1, plan.occurrence); }
   [[nodiscard]] bool is_over() const {
     return phase == Phase::Over &&
            std::ranges::all_of(injections, [](const auto& one) { return one->over; });
@@ -50,6 +59,10 @@ bool has_victim(const experiment::FaultInstance& plan, const targets::Victim& vi
 
 void undo_once(TrackedInjection& injection) {
   if (const auto undo = std::exchange(injection.undo, nullptr)) undo();
+}
+
+std::string lateness_text(const targets::Hit& hit, Instant at) {
+  return std::to_string((at - hit.reached.value_or(at)).us / 1000) + " ms after its point";
 }
 
 std::string why_sender_is_missed(const targets::Sender& sender, const std::string& victim) {
@@ -81,6 +94,10 @@ struct FaultEngine::State {
   bool ended = false, has_probes = false;
   std::size_t retired_fired = 0;  // by the faults that have left `active`
   std::uint64_t successes = 0;
+  Instant began{};
+  std::optional<Instant> postponed_since = {};  // while the schedule waits for a first success
+  Duration postponed{};                         // after that
+  runtime::Timer first_success{loop, [this] { await_first_success(); }};
   const experiment::MemberLimit member_limit = experiment::member_limit(experiment);
   const targets::Senders* senders =
       dynamic_cast<const targets::Senders*>(&points);  // none: points are no messages
@@ -136,14 +153,42 @@ struct FaultEngine::State {
     instance.timer->arm(at);
   }
 
+  void schedule_waiting() {
+    for (Instance& instance : instances) {
+      if (instance.in_sequence || instance.phase != Phase::Waiting) continue;
+      instance.why_not = kWasNotDue;
+      schedule(instance, began + postponed + milliseconds(instance.plan.at_ms.value_or(0)));
+    }
+  }
+
+  // The later faults wait too, so that all keep their order and their distances.
+  void postpone(Instance& early) {
+    early.why_not = kNoFirstSuccess;
+    if (early.in_sequence) return schedule(early, loop.now() + kDeferral);
+    for (Instance& instance : instances) {
+      if (instance.phase != Phase::Waiting) continue;
+      instance.why_not = kNoFirstSuccess;
+      instance.timer->cancel();
+    }
+    postponed_since = loop.now();
+    first_success.arm(loop.now() + kDeferral);
+  }
+
+  void await_first_success() {
+    if (ended || !postponed_since) return;
+    if (!victims.admits_faults()) return first_success.arm(loop.now() + kDeferral);
+    postponed = loop.now() - *postponed_since;
+    postponed_since.reset();
+    schedule_waiting();
+  }
+
   void due(Instance& instance) {
     if (ended || instance.phase != Phase::Waiting) return;
+    if (instance.timed() && !victims.admits_faults()) return postpone(instance);
     if (waits_for_turn(instance)) return schedule(instance, loop.now() + kDeferral);
-    if (instance.timed()) {
-      if (aim(instance, std::nullopt)) return inject_all(instance);
-      if (++instance.deferrals < kMaxDeferrals) schedule(instance, loop.now() + kDeferral);
-      return;
-    }
+    if (instance.timed() && instance.late_target == experiment::kLeader)
+      return victims.with_leader([this, &instance] { inject_or_defer(instance); });
+    if (instance.timed()) return inject_or_defer(instance);
     instance.phase = Phase::Armed;
     instance.why_not = "the point was not passed often enough before the load ended";
     if (instance.in_sequence) instance.why_not = "the point was not passed often enough";
@@ -156,6 +201,12 @@ struct FaultEngine::State {
     points.arm(armed_at(instance), {instance.plan.id, instance.awaited, 1});
   }
 
+  void inject_or_defer(Instance& instance) {
+    if (instance.phase != Phase::Waiting) return;  // it was given up meanwhile
+    if (aim(instance, std::nullopt)) return inject_all(instance);
+    if (++instance.deferrals < kMaxDeferrals) schedule(instance, loop.now() + kDeferral);
+  }
+
   // Who passes the point that the fault waits for now.
   static targets::Victim armed_at(const Instance& instance) {
     const std::string tap = instance.awaited.substr(0, instance.awaited.find('.'));
@@ -166,6 +217,11 @@ struct FaultEngine::State {
     if (instance.phase == Phase::Armed) {
       const targets::Victim by = armed_at(instance);
       points.disarm(by, instance.plan.id);
+      if (!victims.admits_faults()) instance.why_not = kNoFirstSuccess;
+      if (const std::uint64_t passes = instance.let_pass.value_or(0); passes > 0) {
+        const bool at_tap = experiment::parse_tap_point(instance.plan.point).has_value();
+        instance.why_not += "; it let " + counted(passes, at_tap ? "message" : "step") + " pass";
+      }
       const std::string unseen = senders != nullptr ? senders->blind_spots(by.name) : "";
       if (!unseen.empty()) instance.why_not += "; " + unseen;
     }
@@ -261,8 +317,13 @@ struct FaultEngine::State {
            hit + down <= (instance.probe.empty() ? member_limit.faults : member_limit.most);
   }
 
-  void arm(const Instance& instance, std::uint64_t passes) {
-    points.arm(*instance.plan.trigger_process, {instance.plan.id, instance.plan.point, passes});
+  void arm(Instance& instance, std::uint64_t passes) {
+    instance.let_pass = instance.let_pass.value_or(0);
+    const experiment::FaultInstance& plan = instance.plan;
+    const std::string& victim =
+        instance.late_target.empty() ? plan.victims.front().name : instance.late_target;
+    points.arm(*plan.trigger_process,
+               {plan.id, plan.point, passes, victim, plan.fault->watches_writes});
   }
 
   // Those of the group that are down, paused or standing still, plus those this fault would take.
@@ -331,14 +392,13 @@ struct FaultEngine::State {
   }
 
   void on_hit(const targets::Victim& by, const targets::Hit& hit) {
-    Instance* instance = by_id(hit.arm_id);
-    if (instance != nullptr && instance->phase == Phase::Armed && !ended) {
-      if (!instance->awaited.empty())
-        pass_anchor(*instance, hit);
-      else if (takes_hit(*instance, by))
-        return inject_at(*instance, by, hit);
-      else if (++instance->deferrals < kMaxDeferrals)
-        arm(*instance, 1);
+    Instance* instance = armed_by_id(hit.arm_id);
+    if (instance != nullptr && !instance->awaited.empty()) {
+      pass_anchor(*instance, hit);
+    } else if (instance != nullptr) {
+      if (takes_hit(*instance, by, hit)) return inject_at(*instance, by, hit);
+      instance->decline();
+      if (++instance->deferrals < kMaxDeferrals) arm(*instance, 1);
     }
     points.release(by, hit);
   }
@@ -351,9 +411,25 @@ struct FaultEngine::State {
     arm(instance, instance.plan.occurrence);
   }
 
+  // Whether a fault now would still meet what was there when the point was reached.
+  bool is_in_time(Instance& instance, const targets::Hit& hit) {
+    if (!hit.reached || instance.plan.fault->takes_nothing_down()) return true;
+    if (loop.now() - *hit.reached > kLatestDecision) {
+      instance.why_not =
+          "the run was ready only " + lateness_text(hit, loop.now()) + ": use a less busy machine";
+      return false;
+    }
+    const targets::Victim& victim = instance.plan.victims.front();
+    if (!instance.plan.fault->watches_writes ||
+        !victims.has_outrun_power_loss(victim, *hit.reached))
+      return true;
+    instance.why_not = victim.name + " had synced since its point before the run could hold it";
+    return false;
+  }
+
   // If not, `why_not` has the reason, and the fault waits for the next pass.
-  bool takes_hit(Instance& instance, const targets::Victim& by) {
-    if (!aim(instance, by)) return false;
+  bool takes_hit(Instance& instance, const targets::Victim& by, const targets::Hit& hit) {
+    if (!aim(instance, by) || !is_in_time(instance, hit)) return false;
     if (senders == nullptr) return true;
     const std::string& victim = instance.plan.victims.front().name;
     targets::Sender sender = senders->sender(victim);
@@ -380,6 +456,8 @@ struct FaultEngine::State {
     if (effect == fault::FaultEffect::Message) points.take(by, hit);
     inject_all(instance);
     if (effect == fault::FaultEffect::Message) return;  // the fault decides what becomes of it
+    if (const TrackedInjection& first = *instance.injections.front(); came_late(instance, first))
+      instance.why_not = "it was sent " + lateness_text(hit, Instant{first.facts.sent_us});
     if (instance.sender && misses_sender(*instance.sender) && instance.why_not.empty())
       instance.why_not = why_sender_is_missed(*instance.sender, instance.plan.victims.front().name);
     if (has_victim(instance.plan, by) && effect == fault::FaultEffect::Kills)
@@ -453,6 +531,11 @@ struct FaultEngine::State {
     return found == instances.end() ? nullptr : &*found;
   }
 
+  Instance* armed_by_id(std::uint32_t id) {
+    Instance* instance = by_id(id);
+    return instance != nullptr && instance->phase == Phase::Armed ? instance : nullptr;
+  }
+
   // Null for a fault outside the schedule.
   [[nodiscard]] const experiment::FaultRule* rule_of(const Instance& instance) const {
     const std::size_t rule = instance.plan.rule;
@@ -492,10 +575,13 @@ void FaultEngine::reach(const fault::WorkloadTargets& targets) {
 
 void FaultEngine::begin(Instant began) {
   state_->keep_old_records();
-  for (Instance& instance : state_->instances) {
-    if (!instance.in_sequence)
-      state_->schedule(instance, began + milliseconds(instance.plan.at_ms.value_or(0)));
-  }
+  state_->began = began;
+  state_->schedule_waiting();
+}
+
+Duration FaultEngine::postponed() const {
+  if (!state_->postponed_since) return state_->postponed;
+  return std::min(state_->loop.now() - *state_->postponed_since, kLongestPostponement);
 }
 
 FaultEngine::Stage FaultEngine::stage(std::size_t index) const {
@@ -579,6 +665,16 @@ void FaultEngine::stays_away(const targets::Victim& victim, const std::string& w
 void FaultEngine::hit(const targets::Victim& by, const targets::Hit& hit) {
   state_->on_hit(by, hit);
 }
+void FaultEngine::passed(const targets::Victim& /*by*/, std::uint32_t arm_id) {
+  Instance* instance = state_->armed_by_id(arm_id);
+  if (instance != nullptr && instance->let_pass) ++*instance->let_pass;
+}
+void FaultEngine::declined(std::uint32_t arm_id, const std::string& why) {
+  Instance* instance = state_->armed_by_id(arm_id);
+  if (instance == nullptr) return;
+  instance->why_not = why;
+  if (instance->awaited.empty()) instance->decline();
+}
 
 void FaultEngine::inject(const experiment::FaultInstance& plan,
                          const std::optional<targets::Hit>& hit) {
@@ -609,6 +705,14 @@ bool FaultEngine::proven(std::uint32_t fault_id) const {
 void FaultEngine::end() {
   state_->ended = true;
   for (Instance& instance : state_->instances) state_->cancel(instance);
+}
+
+void FaultEngine::withdraw_waiting() {
+  for (const std::size_t position : state_->active) {
+    for (const auto& one : state_->instances[position].injections) {
+      if (one->facts.send_result != 0) one->run_is_ending = true;
+    }
+  }
 }
 
 void FaultEngine::undo_all() {

@@ -36,6 +36,9 @@ class FaultEngine final : public targets::VictimWatcher, public targets::PointWa
   void reach(const fault::WorkloadTargets& targets);
   // The load began: everything scheduled is relative to `began`.
   void begin(Instant began);
+  // How long the schedule has waited, because a fault was due before the first success. The load
+  // lasts that much longer.
+  [[nodiscard]] Duration postponed() const;
 
   [[nodiscard]] bool explains(const targets::Victim& victim,
                               const targets::End& end) const override;
@@ -46,6 +49,8 @@ class FaultEngine final : public targets::VictimWatcher, public targets::PointWa
   void serves(const targets::Victim& victim) override;
   void stays_away(const targets::Victim& victim, const std::string& why) override;
   void hit(const targets::Victim& by, const targets::Hit& hit) override;
+  void passed(const targets::Victim& by, std::uint32_t arm_id) override;
+  void declined(std::uint32_t arm_id, const std::string& why) override;
 
   // One more instance, outside the schedule, that strikes now, whatever the blast radius: at the
   // hit of a point that the caller armed (who passed it is released here, or dies), or untimed.
@@ -75,6 +80,8 @@ class FaultEngine final : public targets::VictimWatcher, public targets::PointWa
 
   // Disarms and cancels what has not fired. Recoveries under way go on.
   void end();
+  // After end(): a fault that still waits for its moment, such as one of the chain, never begins.
+  void withdraw_waiting();
   // After end(): resumes what is paused, restores tokens and releases delayed messages now. Killed
   // victims and the network are left to Subject::finish(), and the chain to the workload.
   void undo_all();

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "chaos/targets/victim.h"
@@ -19,6 +20,14 @@ struct Arm {
   std::uint32_t id = 0;  // the fault's
   std::string point;
   std::uint64_t passes = 1;  // the last of so many from now on is the hit
+  std::string victim = {};   // whom the fault will ask about: a name, kSender or the like
+  bool cuts_power = false;   // then no sync should end between the hit and the fault
+
+  [[nodiscard]] Arm for_next_pass() const {
+    Arm next = *this;
+    next.passes = 1;
+    return next;
+  }
 };
 
 struct Hit {
@@ -27,12 +36,16 @@ struct Hit {
   std::uint64_t occurrence = 0;  // passes since it was armed
   std::uint64_t sequence = 0;    // names this hit to who stands still
   Instant at{};
+  // When the point was reached, where only a message or a call waits and not its whole process.
+  std::optional<Instant> reached = {};
 };
 
 class PointWatcher {
  public:
   virtual void hit(const Victim& by, const Hit& hit) = 0;
   virtual void passed(const Victim& /*by*/, std::uint32_t /*arm_id*/) {}  // not yet the hit
+  // In place of hit(): a fault at this pass would test nothing, so the point is armed for the next.
+  virtual void declined(std::uint32_t /*arm_id*/, const std::string& /*why*/) {}
 
  protected:
   ~PointWatcher() = default;

@@ -11,6 +11,7 @@
 #include "chaos/engine/faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/targets/senders.h"
+#include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/signing/signing_plan.h"
 #include "common/json/json.h"
 
@@ -32,6 +33,7 @@ class System final : public Victims, public Points, public Senders {
   explicit System(runtime::EventLoop& loop) : loop_(loop) {}
   chaos::engine::FaultEngine* engine = nullptr;
   bool shows_ends = true;
+  bool has_succeeded = true;
   bool ready_when_resumed = true;
   std::set<Victim> down;
   std::vector<std::string> done;  // in order
@@ -40,6 +42,10 @@ class System final : public Victims, public Points, public Senders {
   Result<Victim> leads = Error{ErrorKind::Preflight, "an election is under way"};
 
   std::vector<Victim> all() const override { return parts; }
+  bool admits_faults() const override { return has_succeeded; }
+  std::optional<Instant> synced;
+  int cut_power(const Victim& victim) override { return signal(victim, SIGKILL); }
+  bool has_outrun_power_loss(const Victim&, Instant since) override { return synced > since; }
   Result<Victim> leader() override { return leads; }
   std::optional<pid_t> pid(const Victim&) const override { return 4711; }
   bool serving(const Victim& victim) const override { return !down.contains(victim); }
@@ -90,8 +96,8 @@ class System final : public Victims, public Points, public Senders {
   Sender sent_by{"payout", SenderRelation::Victim};
   Sender sender(const std::string&) const override { return sent_by; }
   std::string blind_spots(const std::string&) const override { return ""; }
-  void message(std::uint64_t sequence) {
-    engine->hit(kTap, {armed->id, armed->point, 1, sequence, loop_.now()});
+  void message(std::uint64_t sequence, Duration held_for = {}) {
+    engine->hit(kTap, {armed->id, armed->point, 1, sequence, loop_.now(), loop_.now() - held_for});
   }
   std::optional<Arm> armed;
 
@@ -129,6 +135,16 @@ FaultInstance kill_at_message(std::uint32_t occurrence) {
   fault.point = "node-rpc.sendrawtransaction.answer.before";
   fault.trigger_process = kTap;
   fault.occurrence = occurrence;
+  fault.recover.after_ms = 1;
+  return fault;
+}
+
+FaultInstance kill_at_time(std::uint32_t id, const Victim& victim, std::uint32_t at_ms) {
+  FaultInstance fault;
+  fault.id = id;
+  fault.victims = {victim};
+  fault.at_ms = at_ms;
+  fault.over_budget = true;
   fault.recover.after_ms = 1;
   return fault;
 }
@@ -309,6 +325,93 @@ TEST_CASE("a fault that waits for a message when the load ends is disarmed and s
   CHECK(run.system.done.back() == "disarm node-rpc");
   CHECK(run.record()["fired"] == false);
   CHECK(run.record()["why_not"] == "the point was not passed often enough before the load ended");
+  CHECK(run.record()["let_pass"] == 0);
+}
+
+TEST_CASE("a fault that did not fire counts the messages that it let pass, and says why it did") {
+  Faults run({kill_at_message(3)});
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
+  run.engine.passed(kTap, 1);
+  CHECK(run.record()["let_pass"] == 1);
+  run.system.down = {kBooks};
+  run.system.message(3);  // the second was not reported
+  run.engine.declined(1, "it was in a block");
+  run.engine.end();
+  CHECK(run.record()["let_pass"] == 4);
+  CHECK_THAT(run.record()["why_not"],
+             Catch::StartsWith("it was in a block") && Catch::Contains("4 messages"));
+}
+
+TEST_CASE("faults that are due before the first success wait for it, and keep their distance") {
+  Faults run({kill_at_time(1, kPayout, 0), kill_at_time(2, kBooks, 200)});
+  run.system.has_succeeded = false;
+  REQUIRE(run.loop.run_until([&] { return run.engine.postponed() > milliseconds(300); },
+                             kFaultTimeout));
+  CHECK(run.system.done.empty());
+  run.system.has_succeeded = true;
+  const Instant success = run.loop.now();
+  REQUIRE(run.settled());
+  CHECK((run.engine.proven(1) && run.engine.proven(2)));
+  CHECK(run.engine.postponed() > milliseconds(300));
+  CHECK(run.record(2)["proof"]["sent_us"].get<std::int64_t>() > (success + milliseconds(100)).us);
+}
+
+TEST_CASE("a fault says so if no operation ever succeeded, whatever its trigger") {
+  Faults run({kill_at_message(1), kill_at_time(2, kBooks, 20)});
+  run.system.has_succeeded = false;
+  REQUIRE(run.loop.run_until([&] { return run.engine.postponed() > Duration{}; }, kFaultTimeout));
+  run.engine.end();
+  for (const std::size_t line : {1, 2}) {
+    CHECK(run.record(line)["fired"] == false);
+    CHECK_THAT(run.record(line)["why_not"], Catch::Contains("first operation"));
+  }
+}
+
+TEST_CASE("a fault of the chain that finds its payment after it was withdrawn does not begin") {
+  struct SearchingChain final : chaos::workload::payments::ChainControl {
+    chaos::fault::Injection* waiting = nullptr;
+    void inject(const chaos::workload::payments::ChainFault& /*fault*/,
+                chaos::fault::Injection& run) override {
+      waiting = &run;
+    }
+  } chain;
+  const bool withdrawn = GENERATE(false, true);
+  FaultInstance fault = kill_at_time(1, {"(chain)", "(chain)"}, 0);
+  fault.fault = chaos::fault::Fault("evict");
+  fault.fault.parameters["for_ms"] = 1;
+  Faults run({fault});
+  run.engine.reach({&chain, nullptr, nullptr});
+  REQUIRE(run.loop.run_until([&] { return chain.waiting != nullptr; }, kFaultTimeout));
+  run.engine.end();
+  if (withdrawn) run.engine.withdraw_waiting();
+  CHECK(chain.waiting->take_effect() == !withdrawn);
+  CHECK(run.record()["fired"] == !withdrawn);
+}
+
+TEST_CASE("a message that was held too long before the run was ready is not used for a kill") {
+  Faults run({kill_at_message(1)});
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
+  run.system.message(1, seconds(11));
+  CHECK(run.system.done.back() == "release 1");
+  CHECK(run.engine.fired() == 0);
+  run.system.message(2, milliseconds(100));
+  REQUIRE(run.settled());
+  CHECK(run.record()["hit"]["sequence"] == 2);
+  CHECK(run.record()["hit"].contains("reached_us"));
+  CHECK(run.engine.proven(1));
+}
+
+TEST_CASE("a power loss waits for another message if its victim has synced since its point") {
+  FaultInstance fault = kill_at_message(1);
+  fault.fault = chaos::fault::Fault("power-loss");
+  Faults run({fault});
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
+  CHECK(run.system.armed->cuts_power);
+  run.system.synced = run.loop.now() - microseconds(1);
+  run.system.message(1, milliseconds(500));
+  CHECK(run.engine.fired() == 0);
+  run.system.message(2);
+  CHECK(run.engine.fired() == 1);
 }
 
 TEST_CASE("a step of a process cannot be lost as a message can") {

@@ -3,7 +3,7 @@ roulette_test(NAME test_system TIER unit
   SOURCES system_container_test.cpp system_kinds_test.cpp system_part_test.cpp
           system_request_test.cpp system_safety_test.cpp system_tap_test.cpp
           system_verdict_test.cpp system_coverage_test.cpp system_remote_part_test.cpp
-          system_waiting_test.cpp system_strength_test.cpp
+          system_waiting_test.cpp system_strength_test.cpp system_off_loop_test.cpp
   LINK roulette_test_runs)
 
 # The clients of the payment and signing workloads, and the judge of payments.
@@ -11,7 +11,7 @@ roulette_test(NAME test_workloads TIER unit
   SOURCES curl_client_test.cpp payment_answer_test.cpp payment_client_test.cpp
     service_client_test.cpp signature_test.cpp signing_workload_test.cpp client_proof_test.cpp
     system_clients_test.cpp system_doubts_test.cpp system_nonces_test.cpp system_paid_test.cpp
-    system_paid_property_test.cpp
+    system_paid_property_test.cpp system_answer_hold_test.cpp signing_heartbeat_test.cpp
   LINK roulette_test_runs)
 
 # The protocols of taps; and chaos/base: processes, power loss and scratch memory.
@@ -19,6 +19,6 @@ find_package(ZLIB REQUIRED)
 roulette_test(NAME test_taps TIER unit
   SOURCES process_spawn_test.cpp power_parts_test.cpp system_tap_points_test.cpp
     system_tap_protocol_test.cpp system_program_test.cpp system_rpc_test.cpp system_sender_test.cpp
-    scratch_test.cpp power_watch_test.cpp
+    scratch_test.cpp power_watch_test.cpp process_digest_test.cpp
   LINK roulette_tap_conversations roulette_chaos ZLIB::ZLIB)
 target_compile_definitions(test_taps PRIVATE ROULETTE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

@@ -27,6 +27,7 @@ struct CallTrap {
 struct HeldCall {
   std::uint32_t trap = 0;
   NamedCall call;
+  std::int64_t at_us = 0;  // since when it is held, on the monotonic clock
 };
 
 struct NotedCall {
@@ -41,7 +42,8 @@ class CallTraps {
 
   // A trap is used up when it holds a call.
   void arm(std::uint32_t id, CallTrap trap);
-  void disarm(std::uint32_t id);
+  // Returns how many passes it still waited for, the held one included.
+  std::uint64_t disarm(std::uint32_t id);
   // Calls are counted and held only while this is on. It is off at first.
   void set_enabled(bool enabled);
 

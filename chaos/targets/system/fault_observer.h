@@ -40,14 +40,20 @@ class FaultObserver {
   virtual void record(const record::TapMessage& message) = 0;
   // Before record(), of a message that passed.
   virtual void delivered(const record::TapMessage& /*message*/) {}
+  // A tap has begun to hold this message. What is returned may be empty. It is called on another
+  // thread before while_held(), and waits for whatever that would have to wait for.
+  [[nodiscard]] virtual std::function<void()> prepare_hold(const record::TapMessage& /*message*/) {
+    return {};
+  }
   // A tap holds this message. Calls `handle` once, which may inject a fault.
   virtual void while_held(const record::TapMessage& /*message*/,
                           const std::function<void()>& handle) {
     handle();
   }
-  // From within `handle`. False: a fault here would test nothing, so the point is armed again.
-  [[nodiscard]] virtual bool is_worth_a_fault(const record::TapMessage& /*message*/) {
-    return true;
+  // From within `handle`. Why a fault here would test nothing, if so. The point is then armed
+  // again.
+  [[nodiscard]] virtual std::string why_no_fault_at(const record::TapMessage& /*message*/) {
+    return "";
   }
 
  protected:

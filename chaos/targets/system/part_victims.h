@@ -12,10 +12,12 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/base/power/sync_gate.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/record/record_writer.h"
 #include "chaos/targets/subject.h"
 #include "chaos/targets/system/fault_observer.h"
+#include "chaos/targets/system/off_loop.h"
 #include "chaos/targets/system/part.h"
 #include "chaos/targets/system/part_disk.h"
 
@@ -36,6 +38,7 @@ struct SystemState {
   bool faults_allowed = false;
   std::string troubles = {};  // in order; any of them keeps the run from passing
   std::optional<record::RecordWriter> part_records = {};  // from the first of them on
+  record::OwnDelayLog holds = {};
 
   void trouble(const std::string& what) { troubles += (troubles.empty() ? "" : "; ") + what; }
   void check(const Status& status) {
@@ -44,6 +47,7 @@ struct SystemState {
   // A held system call, or a change to a part's data.
   void record(record::PartLine line);
   Places places{loop, plan, [this](const std::string& what) { trouble(what); }};
+  OffLoop off_loop{loop};
   // Where a part or a tap that the run starts writes its output.
   [[nodiscard]] std::string log_of(const std::string& name) const {
     return run_dir + "/work/" + name + ".log";
@@ -81,12 +85,15 @@ class PartVictims final : public Victims {
   [[nodiscard]] std::vector<Victim> all() const override;
   [[nodiscard]] std::optional<pid_t> pid(const Victim& victim) const override;
   [[nodiscard]] bool serving(const Victim& victim) const override;
+  [[nodiscard]] bool admits_faults() const override { return system_.faults_allowed; }
   [[nodiscard]] Result<Victim> leader() override;
+  void with_leader(const std::function<void()>& then) override;
   [[nodiscard]] int signal(const Victim& victim, int number) override;
   [[nodiscard]] Status bring_back(const Victim& victim) override;
   [[nodiscard]] Status resume(const Victim& victim) override;
   void leave_down(const Victim& victim) override;
   [[nodiscard]] int cut_power(const Victim& victim) override;
+  [[nodiscard]] bool has_outrun_power_loss(const Victim& victim, Instant since) override;
   [[nodiscard]] int remove_pod(const Victim& victim, PodRemoval how) override;
   [[nodiscard]] std::string removal_obstacle(const Victim& victim, PodRemoval how) override;
   [[nodiscard]] int begin_workload_fault() override;
@@ -105,6 +112,10 @@ class PartVictims final : public Victims {
   [[nodiscard]] bool is_recovering() const;
   // `changed` is called when a part has gone down or come up, or a fault has taken effect.
   void on_change(std::function<void()> changed) { changed_ = std::move(changed); }
+  // A point of this fault was reached. If it is a power loss, no sync of a possible victim ends
+  // until the result is destroyed.
+  using HeldSyncs = std::vector<power::SyncGate::Hold>;
+  [[nodiscard]] HeldSyncs hold_syncs(const Arm& fault);
   // A tap will resume this process if the run dies, so it may be paused now.
   void on_guarded(pid_t pid);
   // Resumes or starts every part that is expected back. Runs the loop.
@@ -115,6 +126,7 @@ class PartVictims final : public Victims {
   void end_all();
 
  private:
+  [[nodiscard]] static power::SyncGate* gate_at_points(const Member& member);
   void restore(const std::string& name);
   // `send` ends the part, and calls its argument when it is gone.
   int end_part(const std::string& name, bool killed,
@@ -129,7 +141,8 @@ class PartVictims final : public Victims {
   TapPoints& taps_;
   std::map<std::string, Member> members_;
   std::function<void()> changed_ = [] {};
-  std::uint32_t workload_faults_ = 0;  // in progress
+  std::uint32_t workload_faults_ = 0;                // in progress
+  std::optional<Result<std::string>> found_leader_;  // within the `then` of with_leader()
 };
 
 }  // namespace roulette::chaos::targets

@@ -56,8 +56,10 @@ void SystemPoints::arm(const Victim& by, const Arm& arm) {
 }
 
 void SystemPoints::disarm(const Victim& by, std::uint32_t arm_id) {
-  if (armed_.erase(arm_id) == 0) return taps_.disarm(by, arm_id);
-  traps_.at(by.name)->disarm(arm_id);
+  const auto armed = armed_.extract(arm_id);
+  if (!armed) return taps_.disarm(by, arm_id);
+  for (auto left = traps_.at(by.name)->disarm(arm_id); left < armed.mapped().passes; ++left)
+    system_.hits->passed(by, arm_id);
 }
 
 void SystemPoints::take(const Victim& by, const Hit& hit) {
@@ -78,7 +80,9 @@ void SystemPoints::on_held(const std::string& part) {
   if (const auto found = armed_.find(held->trap); found != armed_.end()) {
     const Arm point = found->second;
     if (parts_.runs(part)) {
-      const Hit hit{point.id, point.point, point.passes, ++last_sequence_, system_.loop.now()};
+      const PartVictims::HeldSyncs syncs = parts_.hold_syncs(point);
+      const Hit hit{point.id,         point.point,        point.passes,
+                    ++last_sequence_, system_.loop.now(), Instant{held->at_us}};
       system_.record({.kind = record::PartLine::kCall,
                       .part = part,
                       .fault_id = point.id,
@@ -89,11 +93,12 @@ void SystemPoints::on_held(const std::string& part) {
       deciding_ = Held{part, held->call};
       system_.hits->hit(victim_named(part), hit);
       deciding_.reset();
-    } else {  // another fault came first
-      arm(victim_named(part), {point.id, point.point, 1});
+    } else {
+      system_.hits->declined(point.id, "another fault had taken " + part + " down at its point");
+      arm(victim_named(part), point.for_next_pass());
     }
   }
-  waiting_.insert(part);
+  waiting_.emplace(part, Instant{held->at_us});
   on_parts_changed();
 }
 
@@ -104,13 +109,13 @@ void SystemPoints::on_parts_changed() {
     traps->set_enabled(system_.faults_allowed && parts_.runs(part));
   const bool in_progress = std::ranges::any_of(
       members, [](const auto& one) { return one.second.dying && one.second.killed; });
-  std::erase_if(waiting_, [&](const std::string& part) {
+  std::erase_if(waiting_, [&](const auto& held) {
+    const std::string& part = held.first;
     const bool paused = members.at(part).paused != 0;
-    if (paused)
-      traps_.at(part)->release_into_pause();
-    else if (!in_progress)
-      traps_.at(part)->release();
-    return paused || !in_progress;
+    if (!paused && in_progress) return false;
+    paused ? traps_.at(part)->release_into_pause() : traps_.at(part)->release();
+    system_.holds.add(record::OwnDelay::kCall, held.second, system_.loop.now());
+    return true;
   });
 }
 
