@@ -232,7 +232,7 @@ class Fault(TypedDict, total=False):
     stays_away: bool
 
 
-class SigningTerms(TypedDict):
+class SigningTerms(TypedDict, total=False):
     scheme: str
     protocol: str
     public_key: str
@@ -241,6 +241,7 @@ class SigningTerms(TypedDict):
     outage_ms: int
     p99_ms: Optional[float]
     conflicting_slots: bool
+    form: Dict[str, int]  # this and the following only where the file has them
 
 
 class SequenceTerms(TypedDict):
@@ -5147,6 +5148,7 @@ class SignRequest(Request):
             raise ValueError("the request has another digest or slot than its key")
         self.signature, self.undecodable, self.commitments, self.valid = b"", "", [], False
         self.next_sent = FOREVER  # when the next request of any digest was sent
+        self.recovery_id: Optional[int] = None
 
     def end(self, where: str, record: Record) -> None:
         super().end(where, record)
@@ -5158,6 +5160,8 @@ class SignRequest(Request):
             if not re.match(r"[0-9a-f]{128}\Z", record["signature"]):
                 raise ValueError("the signature is not 64 bytes of hex")
             self.signature = bytes.fromhex(record["signature"])
+        if record.get("recovery_id") is not None:
+            self.recovery_id = integer(record, "recovery_id")
         self.undecodable = record.get("undecodable") or ""
         self.commitments = [one for one in (record.get("commitments") or "").lower().split(",")
                             if one]
@@ -5166,6 +5170,34 @@ class SignRequest(Request):
 def is_own_answer(request: Request) -> bool:
     """A gateway's 502 or 504 and a driver's `unknown` may only mean that a member is dead."""
     return request.told == "refused" or request.status not in (None, 0, 502, 504)
+
+
+# ---- verifier/signature_form.py ------------------------------------------------------------------
+# Whether valid ECDSA signatures have the form that the experiment asks for.
+
+def nonce_point_parity(key: Curve, request: SignRequest) -> int:
+    """Of R = (z G + r Q) / s, on secp256k1. For a valid signature, that is not infinity."""
+    r, s = (int.from_bytes(request.signature[at:at + 32], "big") for at in (0, 32))
+    inverse = pow(s, -1, N)
+    point = key.sum(int(request.digest, 16) * inverse % N, r * inverse % N)
+    return to_affine([cast(Jacobian, point)])[0][1] % 2
+
+
+def state_of_form(signing: SigningTerms, valid: Iterable[SignRequest]) -> str:
+    """Of the claim `signature-form`."""
+    curve = P256 if signing["scheme"] == "ecdsa-p256" else SECP256K1
+    key = Curve(decompress(bytes.fromhex(signing["public_key"]), curve), curve)
+    lower_id, state = signing["form"].get("recovery_id"), "shown"
+    for one in valid:
+        if signing["form"]["low_s"] and int.from_bytes(one.signature[32:], "big") > curve.n // 2:
+            return "violated"
+        if lower_id is None:
+            continue
+        if one.recovery_id is None:
+            state = "open"
+        elif one.recovery_id != lower_id + nonce_point_parity(key, one):
+            return "violated"
+    return state
 
 
 # ---- verifier/signing.py -------------------------------------------------------------------------
@@ -5345,6 +5377,9 @@ class Signer(OwnSystem):
             if outcome.status == "inconclusive" or name in required and \
                     outcome.status == "not-exercised":
                 self.doubts.append("%s is %s" % (name, outcome.status))
+        if "form" in self.signing and any(one.valid for one in self.requests):
+            self.claim("signature-form",
+                       state_of_form(self.signing, (one for one in self.requests if one.valid)))
         self.weigh_latency()
         return self
 

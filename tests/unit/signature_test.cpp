@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "chaos/base/signature/containers.h"
+#include "chaos/base/signature/ecdsa_form.h"
 #include "chaos/base/signature/read_signature.h"
 #include "chaos/base/signature/signature_json.h"
 #include "chaos/base/signature/test_digest.h"
@@ -20,6 +21,7 @@
 #include "common/base/base64.h"
 #include "common/base/strings.h"
 #include "common/bitcoin/address.h"
+#include "common/crypto/ecdsa.h"
 #include "common/crypto/hash.h"
 
 using namespace roulette;
@@ -296,4 +298,40 @@ TEST_CASE("a histogram's quantile is never below the true one, and less than 1/1
   CHECK(in_buckets == values.size());
   CHECK(histogram.count() == values.size());
   CHECK(histogram.min() == 0);
+}
+
+TEST_CASE("negating s makes it low, and flips the nonce point") {
+  for (const EcdsaVector& vector : kEcdsa) {
+    const Signature high = array_from_hex<64>(vector.r + vector.s).value_or(Signature{});
+    CHECK(has_high_s(vector.scheme, high));
+    if (vector.scheme != Scheme::EcdsaSecp256k1) continue;
+    const Signature low = crypto::with_low_s(high).value_or(Signature{});
+    CHECK_FALSE(has_high_s(vector.scheme, low));
+    const VerifyingKey key = VerifyingKey::parse(vector.scheme, vector.point).value();
+    CHECK(has_odd_nonce_point(key, test_digest("run:1"), high));
+    CHECK_FALSE(has_odd_nonce_point(key, test_digest("run:1"), low));
+  }
+}
+
+TEST_CASE("a recovery id is found in each of its places and spellings") {
+  const std::string hex = kEcdsa.front().r + kEcdsa.front().s;
+  const Signature signature = array_from_hex<64>(hex).value_or(Signature{});
+  CHECK(recovery_id_beside(signature, "0x" + hex + "1c") == 28);
+  CHECK(recovery_id_beside(signature, "1f" + hex) == 31);
+  CHECK(recovery_id_beside(signature, hex + "0135") == 309);
+  CHECK_FALSE(recovery_id_beside(signature, hex));
+  CHECK_FALSE(recovery_id_beside(signature, kEcdsa.front().der + "01"));  // a sighash type
+  for (const char* text : {R"({"r": 1, "s": 2, "v": 27})", R"({"recovery_id": "0x1b"})",
+                           R"({"recId": "1b"})", R"([1, 2, "27"])"}) {
+    const json value = json::parse(text);
+    const json* const member = recovery_id_member(value);
+    REQUIRE(member != nullptr);
+    CHECK(recovery_id_of(*member) == 27);
+  }
+  CHECK_FALSE(recovery_id_of(json("none")));
+  for (const std::int64_t even : {0, 27, 31, 37}) {
+    CHECK((fits_nonce_point(even, false) && fits_nonce_point(even + 1, true)));
+    CHECK_FALSE((fits_nonce_point(even, true) || fits_nonce_point(even + 1, false)));
+  }
+  CHECK_FALSE(fits_nonce_point(4, false));
 }

@@ -50,7 +50,7 @@ class Fault(TypedDict, total=False):
     stays_away: bool
 
 
-class SigningTerms(TypedDict):
+class SigningTerms(TypedDict, total=False):
     scheme: str
     protocol: str
     public_key: str
@@ -59,6 +59,7 @@ class SigningTerms(TypedDict):
     outage_ms: int
     p99_ms: Optional[float]
     conflicting_slots: bool
+    form: Dict[str, int]  # this and the following only where the file has them
 
 
 class SequenceTerms(TypedDict):

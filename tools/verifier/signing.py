@@ -18,6 +18,7 @@ from .record_types import Fault, Record, Span
 from .scratch import (Groups, Sorted, Spool, Table, as_key, earliest_end, first_of, latest_end,
                       remembered)
 from .signature_batch import SignatureBatch
+from .signature_form import state_of_form
 from .signing_records import Digest, SignRequest, is_own_answer, signature_check
 
 SIGNING_INVARIANTS = ["signature-valid", "nonce-unique", "threshold-enforced", "member-rejoins",
@@ -195,6 +196,9 @@ class Signer(OwnSystem):
             if outcome.status == "inconclusive" or name in required and \
                     outcome.status == "not-exercised":
                 self.doubts.append("%s is %s" % (name, outcome.status))
+        if "form" in self.signing and any(one.valid for one in self.requests):
+            self.claim("signature-form",
+                       state_of_form(self.signing, (one for one in self.requests if one.valid)))
         self.weigh_latency()
         return self
 

@@ -65,6 +65,7 @@ class SignRequest(Request):
             raise ValueError("the request has another digest or slot than its key")
         self.signature, self.undecodable, self.commitments, self.valid = b"", "", [], False
         self.next_sent = FOREVER  # when the next request of any digest was sent
+        self.recovery_id: Optional[int] = None
 
     def end(self, where: str, record: Record) -> None:
         super().end(where, record)
@@ -76,6 +77,8 @@ class SignRequest(Request):
             if not re.match(r"[0-9a-f]{128}\Z", record["signature"]):
                 raise ValueError("the signature is not 64 bytes of hex")
             self.signature = bytes.fromhex(record["signature"])
+        if record.get("recovery_id") is not None:
+            self.recovery_id = integer(record, "recovery_id")
         self.undecodable = record.get("undecodable") or ""
         self.commitments = [one for one in (record.get("commitments") or "").lower().split(",")
                             if one]

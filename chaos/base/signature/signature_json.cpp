@@ -60,4 +60,9 @@ std::optional<std::pair<std::string, std::string>> texts_of_pair(const json& val
   return std::pair(text_of_number(*r), text_of_number(*s));
 }
 
+const json* recovery_id_member(const json& value) {
+  if (value.is_array()) return value.size() == 3 ? &value.at(std::size_t{2}) : nullptr;
+  return member_named(value, {"v", "recoveryid", "recid", "recovery", "recoveryparam", "yparity"});
+}
+
 }  // namespace roulette::chaos::inline base::signature

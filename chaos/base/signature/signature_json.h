@@ -17,5 +17,7 @@ namespace roulette::chaos::inline base::signature {
 [[nodiscard]] std::string text_of_number(const json& value);
 // r and s of an object with these members, or of a list [r, s] or [r, s, v].
 [[nodiscard]] std::optional<std::pair<std::string, std::string>> texts_of_pair(const json& value);
+// The third value of those, by any of its usual names. Null if there is none.
+[[nodiscard]] const json* recovery_id_member(const json& value);
 
 }  // namespace roulette::chaos::inline base::signature

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "chaos/base/signature/ecdsa_form.h"
 #include "chaos/base/signature/read_signature.h"
 #include "chaos/base/signature/signature_json.h"
 #include "chaos/base/signature/test_digest.h"
@@ -47,6 +48,16 @@ std::optional<signature::Signature> decode(const signature::VerifyingKey& key, c
   return raw && key.verifies(digest, *raw) ? raw : std::nullopt;
 }
 
+std::optional<std::int64_t> recovery_id_within(const json& value, const signature::Signature& found,
+                                               bool is_json) {
+  if (const json* member = signature::recovery_id_member(value))
+    return signature::recovery_id_of(*member);
+  const std::string text = signature::text_of_bytes(value);
+  const auto id = signature::recovery_id_beside(found, text);
+  if (id || is_json || text.size() > kMostSignatureBytes) return id;
+  return signature::recovery_id_beside(found, to_hex(as_bytes(text)));  // a binary body
+}
+
 std::optional<std::string> joined_commitments(const json& list) {
   if (!list.is_array() || list.size() > kMostCommitments) return std::nullopt;
   std::vector<std::string> texts;
@@ -81,6 +92,8 @@ SignerClient::SignerClient(std::unique_ptr<ServiceClient> service, const Signing
       key_(std::move(key)),
       has_driver_(plan.client.driver.has_value()) {
   for (const std::string& pointer : plan.signature_at) pointers_.emplace_back(pointer);
+  if (plan.form && !plan.form->recovery_id_at.empty())
+    recovery_id_at_.emplace(plan.form->recovery_id_at);
 }
 
 void SignerClient::submit(std::size_t endpoint, const Operation& operation, Answered done) {
@@ -119,6 +132,7 @@ SigningResult SignerClient::result_of(const Reply& reply, const Hash32& digest) 
   const std::optional<signature::Signature> found = decode(key_, digest, values, reply.is_json);
   if (found && (succeeded || key_.verifies(digest, *found))) {
     result.signature = to_hex(*found);
+    result.recovery_id = recovery_id_in(reply, *values.front(), *found);
     if (has_driver_) result.commitments = commitments_in(reply.result);
   } else if (succeeded) {
     const json& value = *values.front();
@@ -127,6 +141,14 @@ SigningResult SignerClient::result_of(const Reply& reply, const Hash32& digest) 
     result.undecodable = shown.substr(0, kMostQuoted);
   }
   return result;
+}
+
+std::optional<std::int64_t> SignerClient::recovery_id_in(const Reply& reply, const json& value,
+                                                         const signature::Signature& found) const {
+  if (key_.scheme() != signature::Scheme::EcdsaSecp256k1) return std::nullopt;
+  if (!recovery_id_at_) return recovery_id_within(value, found, reply.is_json);
+  const json* const apart = value_at(reply.result, *recovery_id_at_);
+  return apart == nullptr ? std::nullopt : signature::recovery_id_of(*apart);
 }
 
 std::optional<std::string> SignerClient::commitments_in(const json& result) {

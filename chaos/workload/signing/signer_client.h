@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -35,11 +36,14 @@ class SignerClient final : public Client {
  private:
   [[nodiscard]] Answer answer_of(const Reply& reply, const Hash32& digest);
   [[nodiscard]] SigningResult result_of(const Reply& reply, const Hash32& digest);
+  [[nodiscard]] std::optional<std::int64_t> recovery_id_in(const Reply& reply, const json& value,
+                                                           const signature::Signature& found) const;
   [[nodiscard]] std::optional<std::string> commitments_in(const json& result);
 
   std::unique_ptr<ServiceClient> service_;
   std::vector<std::string> endpoints_;
   std::vector<json::json_pointer> pointers_;  // the signature, or r and s
+  std::optional<json::json_pointer> recovery_id_at_;
   std::string pointers_text_;
   signature::VerifyingKey key_;
   bool has_driver_;

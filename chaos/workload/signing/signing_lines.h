@@ -26,12 +26,14 @@ struct SigningPayload {
 
 struct SigningResult {
   std::string signature = {};
-  std::optional<std::string> undecodable = {};  // what a success had instead of a signature
-  std::optional<std::string> commitments = {};  // hex strings with commas between them
+  std::optional<std::string> undecodable = {};   // what a success had instead of a signature
+  std::optional<std::string> commitments = {};   // hex strings with commas between them
+  std::optional<std::int64_t> recovery_id = {};  // as the signer gave it
   void fields(record::FieldVisitor& field) {
     field("signature", &signature, record::kIfSet.hex(64));
     field("undecodable", &undecodable, record::kIfSet);
     field("commitments", &commitments, record::kIfSet);
+    field("recovery_id", &recovery_id, record::kIfSet.not_negative());
   }
 };
 

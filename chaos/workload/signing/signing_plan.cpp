@@ -7,6 +7,7 @@
 #include <memory>
 #include <set>
 
+#include "chaos/base/signature/ecdsa_form.h"
 #include "chaos/base/signature/public_key.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/workload/signing/probes.h"
@@ -49,6 +50,22 @@ std::optional<PlanDefect> signing_request_defect(const SigningPlan& plan) {
   if (plan.uses_slots() || (!plan.conflicting_slots && !plan.first_slot)) return std::nullopt;
   return PlanDefect{plan.conflicting_slots ? "/signing/conflicting_slots" : "/signing/first_slot",
                     "the request has no slot: use {slot} in it, or remove this key"};
+}
+
+std::optional<PlanDefect> form_defect(const SigningPlan& plan, signature::Scheme scheme) {
+  if (!plan.form) return std::nullopt;
+  if (!signature::is_ecdsa(scheme))
+    return PlanDefect{"/signing/form", "only ECDSA signatures have several forms: remove `form`"};
+  const std::optional<std::int64_t>& id = plan.form->recovery_id;
+  if (id && scheme != signature::Scheme::EcdsaSecp256k1)
+    return PlanDefect{"/signing/form/recovery_id",
+                      "it is checked only for ecdsa-secp256k1: remove it"};
+  if (id && (!signature::fits_nonce_point(*id, false) || *id == 2))
+    return PlanDefect{"/signing/form/recovery_id",
+                      "write the lower of the two ids that the chain takes: 0, 27, 31, or 35 plus "
+                      "twice the chain's id"};
+  if (is_json_pointer(plan.form->recovery_id_at)) return std::nullopt;
+  return PlanDefect{"/signing/form/recovery_id_at", "write a JSON pointer such as /v"};
 }
 
 // The first request has a slot before anything shows that it reached the test signer. A signer that
@@ -98,6 +115,15 @@ json tap_members(const experiment::SystemPlan& plan) {
   return out;
 }
 
+NeededForm read_form(const json& object) {
+  NeededForm out;
+  experiment::read_key(object, "low_s", out.low_s);
+  experiment::read_key(object, "recovery_id_at", out.recovery_id_at);
+  if (object.contains("recovery_id"))
+    out.recovery_id = object.at("recovery_id").get<std::int64_t>();
+  return out;
+}
+
 std::shared_ptr<experiment::SystemWorkload> read_signing(const json& system) {
   const json& object = system.at(kSigningKey);
   SigningPlan out;
@@ -109,6 +135,7 @@ std::shared_ptr<experiment::SystemWorkload> read_signing(const json& system) {
   const json objectives = object.value("objectives", json::object());
   experiment::read_key(objectives, "outage_ms", out.objectives.outage_ms);
   experiment::read_key(objectives, "p99_ms", out.objectives.p99_ms);
+  if (object.contains("form")) out.form = read_form(object.at("form"));
   experiment::read_key(object, "conflicting_slots", out.conflicting_slots);
   if (object.contains("first_slot")) out.first_slot = object.at("first_slot").get<std::int64_t>();
   const Placeholders placeholders{
@@ -152,8 +179,9 @@ std::optional<PlanDefect> SigningPlan::plan_defect(const experiment::SystemPlan&
                       "`test_key` is missing. A run requests signatures and kills signers, so it "
                       "must never reach a production key. Add `test_key: PUBLIC_KEY` to declare "
                       "that this key guards nothing of value"};
-  if (const auto parsed = test_key_of(*this); !parsed)
-    return PlanDefect{"/signing/test_key", parsed.error().message};
+  const Result<signature::VerifyingKey> parsed = test_key_of(*this);
+  if (!parsed) return PlanDefect{"/signing/test_key", parsed.error().message};
+  if (auto defect = form_defect(*this, parsed->scheme())) return defect;
   if (auto defect = signing_request_defect(*this)) return defect;
   if (auto defect = first_slot_defect(system)) return defect;
   std::set<std::string> seen;
@@ -206,6 +234,8 @@ std::string signing_terms_json(const SigningPlan& plan) {
            {"conflicting_slots", plan.conflicting_slots}};
   if (const auto key = test_key_of(plan)) out["public_key"] = to_hex(key->bytes());
   if (plan.objectives.p99_ms) out["p99_ms"] = *plan.objectives.p99_ms;
+  if (plan.form) out["form"]["low_s"] = plan.form->low_s;
+  if (plan.form && plan.form->recovery_id) out["form"]["recovery_id"] = *plan.form->recovery_id;
   return out.dump();
 }
 

@@ -25,12 +25,20 @@ struct SigningObjectives {
   std::optional<std::uint32_t> p99_ms;
 };
 
+// What the chain demands of an ECDSA signature.
+struct NeededForm {
+  bool low_s = false;
+  std::optional<std::int64_t> recovery_id;  // for a nonce point with an even y; else it is one more
+  std::string recovery_id_at;               // a JSON pointer; empty: it is part of the signature
+};
+
 struct SigningPlan final : experiment::SystemWorkload {
   std::string scheme;    // "bip340", "ecdsa-secp256k1", "ecdsa-p256", "ed25519"
   std::string test_key;  // the public key, as the file has it
   std::string protocol;  // "single", "threshold-ecdsa", "frost", "musig2"; empty: not stated
   QuorumPlan quorum;
   SigningObjectives objectives;
+  std::optional<NeededForm> form;
   bool conflicting_slots = false;  // the file allows two different requests for one slot
   std::optional<std::int64_t> first_slot;
   experiment::ClientPlan client;

@@ -135,6 +135,7 @@ void check_signing(const SigningHistory& history, judge::Assessment& out) {
   SigningJudgement judged{history, out, quorum_timeline(history), signing_outages(history)};
   count_digests(judged);
   apply_rules(judged);
+  check_signature_form(judged);
   const auto signed_from = [&](std::int64_t t_us) { return history.next_signature_us(t_us); };
   judge::doubt_untested_faults(history, signed_from, out);
   check_latency_objective(judged);

@@ -81,6 +81,7 @@ class SigningReader final : public judge::ClientReader {
       fields.fail("the answer precedes its request");
     auto result = fields.read<SigningResult>();
     out.signature = std::move(result.signature);
+    out.recovery_id = result.recovery_id;
     out.undecodable = std::move(result.undecodable).value_or("");
     std::istringstream list(result.commitments ? lower_case(*result.commitments) : "");
     for (std::string one; std::getline(list, one, ',');) {

@@ -27,6 +27,7 @@ struct SignRequest : judge::ClientRequest {
   std::string signature;                 // 64 bytes in hex; empty where the answer has none
   std::string undecodable;               // what a success had instead
   std::vector<std::string> commitments;  // to the members' nonces, where a driver reports them
+  std::optional<std::int64_t> recovery_id;
   bool valid = false;
 };
 

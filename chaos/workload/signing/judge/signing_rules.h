@@ -45,6 +45,7 @@ struct SigningJudgement {
   // Includes every outage that ends after this time, and few others.
   [[nodiscard]] std::span<const SigningOutage> outages_after(std::int64_t t_us) const;
   void violated(judge::Findings& findings, SigningViolation incident);
+  [[nodiscard]] bool has_claims() const { return history.rules >= judge::kClaimRules; }
   // For the findings that older rules printed as limits. A new one goes to `out.state()`.
   void waive(const char* claim, const char* key, judge::Finding untested) const {
     out.state_former_limit(judge::Claim::waived(claim, key, std::move(untested)));
@@ -64,6 +65,10 @@ struct ProbeRun {
 void signature_valid(SigningJudgement& judged, judge::Findings& findings);
 void nonce_unique(SigningJudgement& judged, judge::Findings& findings);
 void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings);
+
+// ---- form_rule.cpp ----
+// The claim `signature-form`, for ECDSA.
+void check_signature_form(const SigningJudgement& judged);
 
 // ---- continuity_rule.cpp ----
 [[nodiscard]] std::vector<SigningOutage> signing_outages(const SigningHistory& history);

@@ -53,6 +53,12 @@ std::span<const judge::Wording> signing_wording() {
        "the 99th percentile of latency is {p99_ms} ms; the objective is {objective_ms} ms",
        "The report shows when requests were slow. A request that was never signed counts until the "
        "end of the run."},
+      {"signature-high-s", "the signature has a high s, and `form` asks for a low one",
+       "Replace s with its negative if it is above half of the curve's order, and flip the "
+       "recovery id with it."},
+      {"recovery-id-wrong", "the signature has the recovery id {given}, and its chain needs {due}",
+       "Derive the id from the nonce point, and flip it whenever s is negated. Check also that "
+       "`form.recovery_id` is the lower of the two ids that the chain takes."},
 
       // ---- doubts
       {"nothing-signed", "no request returned a valid signature[: {causes}]",
@@ -125,6 +131,17 @@ std::span<const judge::Wording> signing_wording() {
       {"no-conflict-across-kill",
        "no slot was requested before a member's kill and refused for another digest after it",
        "Use a longer load (`duration_s`, --duration), or inject the last fault earlier."},
+      {"recovery-id-missing",
+       "`form` asks for a recovery id, and none was found with {count#signature}",
+       "If the response has it apart from the signature, name its place with "
+       "`form.recovery_id_at`."},
+      {"recovery-ids-unfit",
+       "the recovery id of {count#signature} leads to another key than the test key",
+       "Fix the id, and set `form.recovery_id`. If the chain ignores that value, write `form` "
+       "without `recovery_id`."},
+      {"signature-form-changed", "the signer returned a high s after 20 or more low ones in a row",
+       "Normalise s in every member and on every path, and set `form.low_s`. If the chain takes "
+       "both, write `form: {low_s: false}`."},
 
       // ---- not exercised
       {"nonces-not-observable",
@@ -181,6 +198,11 @@ std::span<const judge::Wording> signing_wording() {
       {"load-too-sparse",
        "nothing was requested for up to {idle_ms} ms, so an outage longer than the objective could "
        "have gone unseen"},
+      {"signature-forms",
+       "signatures with a low s: {low}, with a high s: {high}; with a right recovery id: {right}, "
+       "with a wrong one: {wrong}, without one: {without}"},
+      {"signature-form-unstated",
+       "the file does not say whether its chain needs a low s or a recovery id"},
   };
   return kTable;
 }
