@@ -5094,6 +5094,68 @@ def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
     return None
 
 
+# ---- verifier/own_delays.py ----------------------------------------------------------------------
+# The time that the tool and its machine took from a run: `stalls` and `holds` of its phases.
+
+class OwnDelay(NamedTuple):
+    start: int
+    end: int
+    lost: int
+    cause: str
+
+
+def own_delays_in(phase: Record, name: str) -> List[OwnDelay]:
+    return [OwnDelay(integer(one, "from_us"), integer(one, "to_us"), integer(one, "lost_us"),
+                     text(one, "cause")) for one in phase.get(name) or []]
+
+
+class DelayLog:
+    def __init__(self, delays: Iterable[OwnDelay]) -> None:
+        self.delays = sorted(delays, key=first_of)
+        self.starts = [one.start for one in self.delays]
+        self.ends = list(itertools.accumulate((one.end for one in self.delays), max))
+
+    def touching(self, start: float, end: float) -> List[OwnDelay]:
+        return self.delays[bisect.bisect_left(self.ends, start):
+                           bisect.bisect_right(self.starts, end)]
+
+    def at_most(self, start: float, end: float) -> float:
+        """Stalls of different causes may overlap."""
+        lost, covered, rest = 0.0, 0.0, start
+        for one in self.touching(start, end):
+            covered += max(0, min(one.end, end) - max(one.start, rest))
+            rest = max(rest, one.end)
+            lost += min(one.lost, max(0, min(one.end, end) - max(one.start, start)), covered - lost)
+        return lost
+
+    def at_least(self, cause: str, start: float, end: float) -> float:
+        lost, rest = 0.0, start
+        for one in self.touching(start, end):
+            if one.cause == cause:
+                free = max(0, one.end - one.start - one.lost)
+                lost += max(0, min(one.end, end) - max(one.start, rest) - free)
+                rest = max(rest, one.end)
+        return lost
+
+
+class DisjointSpans:
+    """Spans of time, joined where they touch."""
+
+    def __init__(self, spans: Iterable[Span]) -> None:
+        self.spans: List[Tuple[float, float]] = []
+        for start, end in sorted(spans):
+            if self.spans and self.spans[-1][1] >= start:
+                start, earlier_end = self.spans.pop()
+                end = max(end, earlier_end)
+            self.spans.append((start, end))
+        self.starts, self.ends = [one[0] for one in self.spans], [one[1] for one in self.spans]
+
+    def within(self, start: float, end: float) -> List[Span]:
+        return [(max(since, start), min(until, end)) for since, until in
+                self.spans[bisect.bisect_left(self.ends, start):
+                           bisect.bisect_left(self.starts, end)]]
+
+
 # ---- verifier/signing_records.py -----------------------------------------------------------------
 # The digests and requests of a signing run, and the check of one signature.
 
@@ -5281,7 +5343,15 @@ class Signer(OwnSystem):
         self.late, self.skipped, self.timeline = [], Spool(), []
         self.requests, self.digests, self.wanted = Spool(), Spool(), Sorted(())  # once judged
         self.outcomes, self.p99_missed = {name: Outcome() for name in SIGNING_INVARIANTS}, False
+        self.stall_list: List[OwnDelay] = []
+        self.hold_list: List[OwnDelay] = []
         self.load_all(("history", self.load_requests))
+
+    def keep(self, where: str, kind: str, event: Record) -> None:
+        if kind == "phase" and self.rules >= CLAIM_RULES:
+            self.stall_list += own_delays_in(event, "stalls")
+            self.hold_list += own_delays_in(event, "holds")
+        super().keep(where, kind, event)
 
     def load_requests(self) -> None:
         used: Table[str, None] = Table()
@@ -5368,6 +5438,8 @@ class Signer(OwnSystem):
         self.weigh_sequence(self.next_signature)
         self.timeline = self.stretches()
         self.stretch_starts = [stretch.start for stretch in self.timeline]
+        self.stalls, self.holds = DelayLog(self.stall_list), DelayLog(self.hold_list)
+        self.kept_down = self.times_kept_down()
         for name, outcome in self.outcomes.items():
             getattr(self, name.replace("-", "_"))(outcome)
         required = {"signature-valid", "quorum-continuity"} | {
@@ -5392,6 +5464,44 @@ class Signer(OwnSystem):
 
     def paused(self, start: float, end: float) -> float:
         return sum(max(0, min(end, to) - max(start, since)) for since, to in self.pauses)
+
+    # ---- the tool's own time ----
+    @remembered
+    def times_of_faults(self) -> DisjointSpans:
+        return DisjointSpans((one["proof"]["sent_us"], max(one["proof"]["sent_us"], (
+            gone_at(one) if takes_nothing_down(one) and one.get("ready_us") is None
+            else ready_at(one)))) for one in self.fired())
+
+    def times_kept_down(self) -> DisjointSpans:
+        """When the run itself kept the quorum away. A part's own start is not its doing."""
+        kept = DisjointSpans(
+            (one["proof"]["sent_us"],
+             max(one["proof"]["sent_us"], one.get("restarted_us") or FOREVER))
+            for one in self.part_faults() if self.rules >= CLAIM_RULES and
+            (one.get("restarted_us") or stays_down(one)))
+        return DisjointSpans(piece for one in self.timeline
+                             if one.others or len(one.down) > self.spare
+                             for piece in kept.within(one.start, one.end))
+
+    def held(self, start: float, end: float) -> float:
+        """At a point. A hold during a fault is that fault."""
+        edges = [start, *itertools.chain(*self.times_of_faults().within(start, end)), end]
+        return sum(max(self.holds.at_least(cause, since, until) for cause in ("message", "call"))
+                   for since, until in zip(edges[::2], edges[1::2]))
+
+    def doubtful(self, start: float, end: float) -> float:
+        return self.stalls.at_most(start, end) + self.holds.at_least("requests", start, end)
+
+    @remembered
+    def never_worked(self) -> bool:
+        """The load asked before the first fault, and got no signature until then."""
+        fault = min((one["proof"]["sent_us"] for one in self.fired()), default=FOREVER)
+        failed = False
+        for digest in (one for one in self.fresh(0, fault) if one.purpose in ("", "heartbeat")):
+            if digest.signed is not None and digest.signed < fault:
+                return False
+            failed = failed or digest.requests[0].ended < fault or fault - digest.sent > self.limit
+        return failed and self.rules >= CLAIM_RULES
 
     # ---- who was up ----
     @remembered
@@ -5665,10 +5775,12 @@ class Signer(OwnSystem):
 
     def too_long(self, since: float, until: float, outcome: Outcome) -> bool:
         """Whether the signer itself is to blame for a time that is longer than the objective."""
-        if until - since - self.paused(since, until) <= self.limit:
+        length = until - since - max(self.paused(since, until), self.held(since, until))
+        if length <= self.limit:
             return False
-        if OBSERVED_RECORD in self.archive.files or \
-                until - since - self.own_delay(since, until) <= self.limit:
+        if OBSERVED_RECORD in self.archive.files or self.never_worked() or \
+                until - since - self.own_delay(since, until) <= self.limit or \
+                length - self.doubtful(since, until) <= self.limit:
             outcome.doubts.append("an outage may be the tool's own")
             return False
         return True
@@ -5851,13 +5963,26 @@ class Signer(OwnSystem):
         outcome.checked = sum(fault["fired"] is True and not stays_down(fault)
                               for fault in self.faults)
         outcome.exercised = outcome.checked > 0
-        outcome.violations += [part + " was not back in time" for part in self.overdue]
+        unclear = collections.Counter(one["victim"] for one in self.fired()
+                                      if self.is_late_by_stalls(one))
+        outcome.violations += [part + " was not back in time" for part in
+                               (collections.Counter(self.overdue) - unclear).elements()]
+        outcome.doubts += [part + " may have been late for a stall" for part in unclear]
         outcome.doubts += [part + " did not recover" for part in self.not_back]
         for fault in self.faults:
             within = self.unproven_return(fault)
             if within is not None and \
                     self.next_signature(gone_at(fault)) - fault["proof"]["sent_us"] > within:
                 outcome.doubts.append("nothing was signed within the objective of a part")
+
+    def is_late_by_stalls(self, fault: Fault) -> bool:
+        within, gone, back = self.return_allowance(fault), fault["proof"]["sent_us"], \
+            fault["ready_us"]
+        if within is None or keeps_running(fault) or stays_down(fault) or \
+                back is None and fault.get("stays_away"):
+            return False
+        until = self.end if back is None else back
+        return until - gone - self.doubtful(gone, until) <= within < until - gone
 
     # ---- latency ----
     def waits(self) -> Iterator[Tuple[int, int, bool]]:
@@ -5868,30 +5993,45 @@ class Signer(OwnSystem):
         return ((due, max(due, self.end) if signed is None else signed, signed is None)
                 for due, signed in load)
 
-    def by_phase(self, waits: Iterable[Tuple[int, int, bool]]) -> Dict[str, Sorted[float]]:
+    def by_phase(self, waits: Iterable[Tuple[int, int, bool]],
+                 counted: Callable[[int, int], float] = lambda start, end: end - start
+                 ) -> Dict[str, Sorted[float]]:
         out: Dict[str, Spool[float]] = {"undisturbed": Spool(), "disturbed": Spool()}
         for start, end, _ in waits:
             if self.phases.get("undisturbed", FOREVER) <= start < self.phases.get("drain", FOREVER):
                 disturbed = max(start, end) >= self.phases.get("disturbed", FOREVER)
-                out["disturbed" if disturbed else "undisturbed"].append((end - start) / 1000)
+                out["disturbed" if disturbed else "undisturbed"].append(counted(start, end) / 1000)
         return {phase: Sorted(values) for phase, values in out.items()}
+
+    def latency(self, start: int, end: int) -> float:
+        return end - start - self.held(start, end) - \
+            sum(until - since for since, until in self.kept_down.within(start, end))
+
+    def counted_p99(self, counted: Callable[[int, int], float]) -> Optional[float]:
+        """Of the worse phase, outside threshold probes. None without any request."""
+        probed_until = latest_end((since, self.next_signature(ready))
+                                  for _, since, ready in self.probes("threshold-enforced"))
+        phases = self.by_phase(((start, end, open_) for start, end, open_ in self.waits()
+                                if start >= probed_until(start if open_ else end)), counted)
+        return max((nearest_rank(values, 0.99) for values in phases.values() if values),
+                   default=None)
 
     def weigh_latency(self) -> None:
         own = max((late for _, late in self.late), default=0)
         if own > self.limit:
             self.doubts.append("the load generator fell behind")
-        objective, waits = self.signing["p99_ms"], self.waits()
+        objective = self.signing["p99_ms"]
         if objective is None:
             return
-        probed_until = latest_end((since, self.next_signature(ready))
-                                  for _, since, ready in self.probes("threshold-enforced"))
-        phases = self.by_phase((start, end, open_) for start, end, open_ in waits
-                               if start >= probed_until(start if open_ else end)).values()
-        p99 = max(nearest_rank(values, 0.99) for values in phases)
+        p99 = self.counted_p99(self.latency)
+        if p99 is not None and p99 <= objective:
+            return
+        unstalled = self.counted_p99(lambda start, end: self.latency(start, end) -
+                                     self.doubtful(start, end))
         own = max([own] + [to - since for since, to in self.pauses])
-        self.p99_missed = p99 - own / 1000 > objective and own <= self.limit and \
-            OBSERVED_RECORD not in self.archive.files
-        if not any(phases) or p99 > objective and not self.p99_missed:
+        self.p99_missed = (unstalled or 0) - own / 1000 > objective and own <= self.limit and \
+            OBSERVED_RECORD not in self.archive.files and not self.never_worked()
+        if not self.p99_missed:
             self.doubts.append("the objective p99_ms was not shown to be met")
 
     def violations(self) -> List[str]:

@@ -10,6 +10,10 @@
 
 namespace roulette::chaos::workload::signing {
 
+// The cause of a hold (record::OwnDelay): the client sent nothing but conflicts to a restarted
+// signer.
+inline constexpr std::string_view kHeldRequests = "requests";
+
 struct SigningPayload {
   std::string_view digest = {};
   std::string_view purpose = {};  // empty for the load; "first", "heartbeat" or "conflict"

@@ -47,7 +47,7 @@ std::vector<std::size_t> requests_around(const SigningHistory& history,
 void report_outage(SigningJudgement& judged, judge::Findings& findings, const SigningOutage& outage,
                    const judge::Interval& part, std::int64_t length_us) {
   const SigningHistory& history = judged.history;
-  if (const std::optional<judge::Finding> doubt = outage_doubt(history, part, length_us)) {
+  if (const std::optional<judge::Finding> doubt = outage_doubt(judged, part, length_us)) {
     if (findings.usable()) findings.inconclusive(*doubt);  // once is enough
     return;
   }
@@ -77,7 +77,7 @@ std::int64_t check_outages(SigningJudgement& judged, judge::Findings& findings,
     if (outage.time.from >= able.to) break;
     const auto part = counted_part(history, outage.time, able);
     if (!part) continue;
-    const std::int64_t length_us = part->to - part->from - paused_us(history.events, *part);
+    const std::int64_t length_us = judged.tool_time.counted_us(*part);
     longest_us = std::max(longest_us, length_us);
     if (length_us <= history.outage_limit_us() || part->from < reported_until_us) continue;
     report_outage(judged, findings, outage, *part, length_us);
@@ -312,8 +312,10 @@ void report_excused(const SigningJudgement& judged, std::int64_t counted_us) {
 
 // While the tool is too slow to send, it is also too slow to read answers. A line about late turns
 // is written after them, so the first one after this time belongs to it.
-std::optional<judge::Finding> outage_doubt(const SigningHistory& history,
+std::optional<judge::Finding> outage_doubt(const SigningJudgement& judged,
                                            const judge::Interval& time, std::int64_t length_us) {
+  const SigningHistory& history = judged.history;
+  if (std::optional<judge::Finding> doubt = never_worked(history)) return doubt;
   if (history.experiment.system->observed) return judge::Finding("slow-while-observed");
   std::int64_t own_us = 0;
   for (const RecordedLateTurns& late : history.late) {
@@ -321,9 +323,11 @@ std::optional<judge::Finding> outage_doubt(const SigningHistory& history,
     if (late.t_us >= time.from) own_us = std::max(own_us, late.longest_us);
     if (late.t_us >= time.to) break;
   }
-  if (time.to - time.from - own_us > history.outage_limit_us()) return std::nullopt;
-  return judge::Finding("outage-unclear",
-                        {{"outage_ms", length_us / 1000}, {"late_ms", own_us / 1000}});
+  const std::int64_t stalled_us = judged.tool_time.doubtful_us(time);
+  if (std::min(time.to - time.from - own_us, length_us - stalled_us) > history.outage_limit_us())
+    return std::nullopt;
+  return judge::Finding("outage-unclear", {{"outage_ms", length_us / 1000},
+                                           {"late_ms", std::max(own_us, stalled_us) / 1000}});
 }
 
 // Backwards in time, so that the first signature for any later digest is known. An outage ends with

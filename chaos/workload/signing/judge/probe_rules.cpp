@@ -151,7 +151,7 @@ bool blame(SigningJudgement& judged, judge::Findings& findings, Stretch& stretch
            const std::vector<const judge::FaultRecord*>& returned) {
   const SigningHistory& history = judged.history;
   const judge::Interval waited = waited_in(judged, stretch.time);
-  const std::int64_t waited_us = waited.to - waited.from - paused_us(history.events, waited);
+  const std::int64_t waited_us = waited.from < waited.to ? judged.tool_time.counted_us(waited) : 0;
   std::vector<std::string> suspects;
   std::int64_t since_us = judge::kForever;
   for (const judge::FaultRecord* fault : returned) {
@@ -161,7 +161,7 @@ bool blame(SigningJudgement& judged, judge::Findings& findings, Stretch& stretch
     since_us = std::min(since_us, fault->sent_us);
   }
   if (suspects.empty() || waited_us <= history.outage_limit_us()) return false;
-  if (const std::optional<judge::Finding> doubt = outage_doubt(history, waited, waited_us)) {
+  if (const std::optional<judge::Finding> doubt = outage_doubt(judged, waited, waited_us)) {
     findings.inconclusive(*doubt);
     return false;
   }

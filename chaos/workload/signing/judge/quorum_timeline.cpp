@@ -137,17 +137,48 @@ std::vector<Stretch> quorum_timeline(const SigningHistory& history) {
   return out;
 }
 
+bool has_quorum_in(const QuorumPlan& quorum, const Stretch& stretch) {
+  return stretch.others_down.empty() &&
+         quorum.parts.size() - stretch.down.size() >= quorum.threshold;
+}
+
 std::vector<judge::Interval> able_to_sign(const QuorumPlan& quorum,
                                           const std::vector<Stretch>& timeline) {
   std::vector<judge::Interval> out;
   for (const Stretch& stretch : timeline) {
-    if (!stretch.others_down.empty() ||
-        quorum.parts.size() - stretch.down.size() < quorum.threshold)
-      continue;
-    if (!out.empty() && out.back().to == stretch.time.from)
-      out.back().to = stretch.time.to;
+    if (has_quorum_in(quorum, stretch)) out.push_back(stretch.time);
+  }
+  return united(std::move(out));
+}
+
+std::vector<judge::Interval> fault_times(const SigningHistory& history) {
+  std::vector<judge::Interval> out;
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (!fault.fired) continue;
+    const std::int64_t unready_us = judge::takes_nothing_down(fault)
+                                        ? fault.reaped_us.value_or(fault.sent_us)
+                                        : judge::kForever;
+    out.push_back({fault.sent_us, std::max(fault.sent_us, fault.ready_us.value_or(unready_us))});
+  }
+  return united(std::move(out));
+}
+
+std::int64_t first_fault_us(const SigningHistory& history) {
+  std::int64_t out = judge::kForever;
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (fault.fired) out = std::min(out, fault.sent_us);
+  }
+  return out;
+}
+
+std::vector<judge::Interval> united(std::vector<judge::Interval> times) {
+  std::ranges::sort(times, {}, &judge::Interval::from);
+  std::vector<judge::Interval> out;
+  for (const judge::Interval& time : times) {
+    if (!out.empty() && out.back().to >= time.from)
+      out.back().to = std::max(out.back().to, time.to);
     else
-      out.push_back(stretch.time);
+      out.push_back(time);
   }
   return out;
 }

@@ -25,9 +25,17 @@ struct Stretch {
 
 // Without gaps, from 0 to the end of the run. Call it after the faults were proven.
 [[nodiscard]] std::vector<Stretch> quorum_timeline(const SigningHistory& history);
-// The longest intervals in which at least t members, and all other parts, were up.
+// The longest intervals in which has_quorum_in() holds.
 [[nodiscard]] std::vector<judge::Interval> able_to_sign(const QuorumPlan& quorum,
                                                         const std::vector<Stretch>& timeline);
+// When any fault lasted, in order and without overlaps.
+[[nodiscard]] std::vector<judge::Interval> fault_times(const SigningHistory& history);
+// kForever in a run without one.
+[[nodiscard]] std::int64_t first_fault_us(const SigningHistory& history);
+// Sorted, and joined where they touch.
+[[nodiscard]] std::vector<judge::Interval> united(std::vector<judge::Interval> times);
+// At least t members, and all other parts, were up.
+[[nodiscard]] bool has_quorum_in(const QuorumPlan& quorum, const Stretch& stretch);
 [[nodiscard]] bool is_member(const QuorumPlan& quorum, const std::string& part);
 // Whether it fired, and made a part unavailable.
 [[nodiscard]] bool takes_part_down(const judge::FaultRecord& fault);

@@ -19,6 +19,11 @@ void parts_return(SigningJudgement& judged, judge::Findings& findings) {
   const auto signed_from = [&](std::int64_t t_us) { return history.next_signature_us(t_us); };
   const auto on_late = [&](const judge::Absence& absence, const judge::Finding& late) {
     const judge::Interval away{absence.gone_us, absence.back_us.value_or(history.end_us)};
+    const std::int64_t stalled_us = judged.tool_time.doubtful_us(away);
+    if (absence.returns_within_us && (absence.back_us || absence.stays_away.empty()) &&
+        away.to - away.from - stalled_us <= *absence.returns_within_us)
+      return findings.inconclusive(
+          {"return-unclear", {{"part", absence.part}, {"late_ms", stalled_us / 1000}}});
     judged.violated(findings, {late, absence.part, "not back in time", {}, away});
   };
   judge::check_returns(history, history.end_us, signed_from, on_late, findings);
@@ -70,48 +75,23 @@ void apply_rules(SigningJudgement& judged) {
   if (!harms.empty()) verdict.harm = "The signer " + joined(harms, "; it ");
 }
 
-// Where nothing was ever signed, that is what to look at first.
-judge::Finding nothing_signed(const SigningHistory& history) {
-  std::vector<const judge::ClientRequest*> requests;
-  for (const SignRequest& request : history.requests) requests.push_back(&request);
-  judge::Finding out("nothing-signed");
-  out.causes = judge::answers_by_status(requests);
-  return out;
-}
-
-void count_digests(const SigningJudgement& judged) {
-  judge::Verdict& verdict = judged.out.verdict;
-  for (const Digest* digest : judged.history.wanted) {
-    if (digest->purpose == "conflict" || digest->replaced) continue;
-    ++verdict.load_requested;
-    if (digest->signed_by)
-      ++verdict.load_settled;
-    else
-      ++(digest->refused ? verdict.load_rejected : verdict.load_indeterminate);
-  }
-  verdict.load_acknowledged = verdict.load_settled;
-  const std::uint64_t left = verdict.load_requested - verdict.load_settled;
-  judged.out.outcome = counted(verdict.load_requested, "signing request") + ": " +
-                       std::to_string(verdict.load_settled) + " signed and verified";
-  if (left > 0) {
-    judged.out.outcome += ", " + std::to_string(left) + " not signed";
-    judged.note(
-        "quorum-continuity",
-        judge::Finding("digests-unsigned", {{"count", left}, {"of", verdict.load_requested}}));
-  }
-  if (verdict.load_settled == 0)
-    judged.out.doubt(judge::Topic::Invariants, nothing_signed(judged.history));
-}
-
 // A part that came back after the last fresh digest may have broken the group unseen.
-void note_unwatched_return(const SigningJudgement& judged) {
+void check_returns_watched(const SigningJudgement& judged) {
+  constexpr char kClaim[] = "last-return-watched";
   const SigningHistory& history = judged.history;
+  const std::vector<judge::Interval> able = able_to_sign(history.plan().quorum, judged.timeline);
   for (const judge::FaultRecord& fault : history.faults) {
-    if (!takes_part_down(fault) || !fault.ready_us || history.next_signature_us(*fault.ready_us))
+    if (!takes_part_down(fault) || !fault.ready_us) continue;
+    if (history.next_signature_us(*fault.ready_us)) {
+      judged.out.state(judge::Claim::shown(kClaim, 1));
       continue;
-    return judged.waive(
-        "last-return-watched", "workload.duration_s",
-        judge::Finding("return-not-watched", {{"part", fault.victim}, {"fault", fault.fault_id}}));
+    }
+    const judge::Finding unwatched("return-not-watched",
+                                   {{"part", fault.victim}, {"fault", fault.fault_id}});
+    // The run asks for as long as a signature is possible.
+    if (judged.has_claims() && !able.empty() && able.back().to > *fault.ready_us)
+      return judged.out.state(judge::Claim::open(kClaim, unwatched));
+    return judged.waive(kClaim, "workload.duration_s", unwatched);
   }
 }
 
@@ -140,7 +120,7 @@ void check_signing(const SigningHistory& history, judge::Assessment& out) {
   judge::doubt_untested_faults(history, signed_from, out);
   check_latency_objective(judged);
   check_load(judged);
-  note_unwatched_return(judged);
+  check_returns_watched(judged);
   measure_signing(judged);
   verdict.stories = signing_timelines(judged);
   out.watched_until_us = history.end_us;

@@ -13,6 +13,8 @@ namespace roulette::chaos::workload::signing {
 namespace {
 
 constexpr std::int64_t kPromptSignatureUs = 1'000'000;  // for the availability
+constexpr std::int64_t kSkippedAfterUs = 10'000'000;  // so long a turn waited before it was skipped
+constexpr char kLoadClaim[] = "load-sent", kDensityClaim[] = "outages-observable";
 
 double in_ms(std::int64_t us) {
   return static_cast<double>(us) / 1000.0;
@@ -112,6 +114,36 @@ std::int64_t longest_own_delay_us(const SigningHistory& history) {
   return out;
 }
 
+// Of the worse phase. `without_stalls`: also without the time that may have been the tool's.
+double counted_p99_ms(const SigningJudgement& judged, judge::PhaseSamples samples,
+                      bool without_stalls) {
+  double out = 0;
+  for (std::vector<judge::Sample>* phase : {&samples.undisturbed, &samples.disturbed}) {
+    for (judge::Sample& sample : *phase) {
+      const judge::Interval time{sample.at_us, sample.at_us + std::llround(sample.value * 1000)};
+      sample.value = in_ms(judged.tool_time.latency_us(time) -
+                           (without_stalls ? judged.tool_time.doubtful_us(time) : 0));
+    }
+    out = std::max(out, judge::quantiles_of(*phase).p99);
+  }
+  return out;
+}
+
+// A signer may need `outage_ms` after a fault to work off its backlog.
+void check_turns_sent(const SigningJudgement& judged) {
+  const SigningHistory& history = judged.history;
+  if (history.skipped_us.empty()) return;
+  const judge::Finding skipped("turns-skipped", {{"turns", history.skipped_us.size()}});
+  const std::vector<judge::Interval> faults = fault_times(history);
+  const auto met_no_fault = [&](std::int64_t due_us) {
+    const auto later = judge::ending_from(faults, due_us - history.outage_limit_us());
+    return later.empty() || later.front().from > due_us + kSkippedAfterUs;
+  };
+  if (judged.has_claims() && std::ranges::any_of(history.skipped_us, met_no_fault))
+    return judged.out.state(judge::Claim::open(kLoadClaim, skipped));
+  judged.note(kLoadClaim, skipped);
+}
+
 }  // namespace
 
 std::vector<judge::Wait> signing_waits(const SigningHistory& history) {
@@ -160,8 +192,7 @@ void check_latency_objective(const SigningJudgement& judged) {
       judge::samples_by_phase(history.events, waits_outside_threshold_probes(history));
   if (samples.undisturbed.empty() && samples.disturbed.empty())
     return judged.out.doubt(judge::Topic::Objectives, judge::Finding("p99-unmeasured"));
-  const double p99_ms = std::max(judge::quantiles_of(samples.undisturbed).p99,
-                                 judge::quantiles_of(samples.disturbed).p99);
+  const double p99_ms = counted_p99_ms(judged, samples, false);
   const auto shown_ms = static_cast<std::int64_t>(std::ceil(p99_ms));
   const bool probed = !fired_probes(history, "threshold-enforced").empty();
   judged.out.verdict.objectives.push_back(
@@ -171,13 +202,17 @@ void check_latency_objective(const SigningJudgement& judged) {
   if (p99_ms <= *objective_ms) return;
   if (history.experiment.system->observed)
     return judged.out.doubt(judge::Topic::Objectives, judge::Finding("slow-while-observed"));
+  if (const std::optional<judge::Finding> doubt = never_worked(history))
+    return judged.out.doubt(judge::Topic::Objectives, *doubt);
   std::int64_t own_us = longest_own_delay_us(history);
   for (const judge::MachinePause& pause : history.events.machine_pauses)
     own_us = std::max(own_us, pause.to_us - pause.from_us);
   const judge::Finding missed("p99-missed",
                               {{"p99_ms", shown_ms}, {"objective_ms", *objective_ms}});
-  if (p99_ms - in_ms(own_us) > *objective_ms && own_us <= history.outage_limit_us())
+  const double unstalled_ms = counted_p99_ms(judged, samples, true);
+  if (unstalled_ms - in_ms(own_us) > *objective_ms && own_us <= history.outage_limit_us())
     return judged.out.fail(judge::Topic::Objectives, missed);
+  own_us = std::max<std::int64_t>(own_us, std::llround((p99_ms - unstalled_ms) * 1000));
   judged.out.doubt(
       judge::Topic::Objectives,
       judge::Finding("p99-unclear", {{"p99_ms", shown_ms}, {"late_ms", own_us / 1000}}));
@@ -192,10 +227,10 @@ void check_load(const SigningJudgement& judged) {
   if (late_us > history.outage_limit_us())
     judged.out.doubt(judge::Topic::Objectives, behind);
   else if (turns > 0)
-    judged.note(judge::claim_of(judge::Topic::Ending), behind);
-  if (!history.skipped_us.empty())
-    judged.note(judge::claim_of(judge::Topic::Ending),
-                judge::Finding("turns-skipped", {{"turns", history.skipped_us.size()}}));
+    judged.note(kLoadClaim, behind);
+  check_turns_sent(judged);
+  for (const char* claim : {kLoadClaim, kDensityClaim})
+    judged.out.state(judge::Claim::shown(claim, std::max<std::size_t>(1, history.wanted.size())));
   const std::int64_t began_us = judge::phases_of(history.events).baseline.value_or(0);
   std::int64_t busy_until_us = began_us, idle_us = 0;
   for (const Digest* digest : history.wanted) {
@@ -203,7 +238,7 @@ void check_load(const SigningJudgement& judged) {
     busy_until_us = std::max(busy_until_us, digest->until_us);
   }
   if (idle_us > history.outage_limit_us())
-    judged.waive("outages-observable", "workload.rate_per_s",
+    judged.waive(kDensityClaim, "workload.rate_per_s",
                  judge::Finding("load-too-sparse", {{"idle_ms", idle_us / 1000}}));
 }
 

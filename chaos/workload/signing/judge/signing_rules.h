@@ -14,6 +14,7 @@
 
 #include "chaos/workload/signing/judge/quorum_timeline.h"
 #include "chaos/workload/signing/judge/signing_records.h"
+#include "chaos/workload/signing/judge/tool_time.h"
 
 namespace roulette::chaos::workload::signing {
 
@@ -38,6 +39,7 @@ struct SigningJudgement {
   judge::Assessment& out;
   std::vector<Stretch> timeline;
   std::vector<SigningOutage> outages;  // in the order of time; none lies within another
+  ToolTime tool_time{history, timeline};
   std::vector<SigningViolation> incidents = {};
   std::map<const judge::FaultRecord*, std::int64_t> rejoined_us =
       {};  // when its victim was needed, and signed
@@ -61,6 +63,12 @@ struct ProbeRun {
   judge::Interval time;
 };
 
+// ---- request_states.cpp ----
+// Puts each digest into exactly one state, for the verdict's counts and its headline.
+void count_digests(const SigningJudgement& judged);
+// A doubt if the load asked before the first fault, and got no signature until then.
+[[nodiscard]] std::optional<judge::Finding> never_worked(const SigningHistory& history);
+
 // ---- signature_rules.cpp ----
 void signature_valid(SigningJudgement& judged, judge::Findings& findings);
 void nonce_unique(SigningJudgement& judged, judge::Findings& findings);
@@ -72,8 +80,8 @@ void check_signature_form(const SigningJudgement& judged);
 
 // ---- continuity_rule.cpp ----
 [[nodiscard]] std::vector<SigningOutage> signing_outages(const SigningHistory& history);
-// Why an outage that is longer than the objective may be the tool's own doing; else nothing.
-[[nodiscard]] std::optional<judge::Finding> outage_doubt(const SigningHistory& history,
+// Why an outage that is longer than the objective is not held against the signer; else nothing.
+[[nodiscard]] std::optional<judge::Finding> outage_doubt(const SigningJudgement& judged,
                                                          const judge::Interval& time,
                                                          std::int64_t length_us);
 void quorum_continuity(SigningJudgement& judged, judge::Findings& findings);

@@ -99,8 +99,9 @@ std::span<const judge::Wording> signing_wording() {
        "`rate_per_s`. If it declines to repeat a request that a fault interrupted, list that "
        "response under `refused`."},
       {"outage-unclear",
-       "an outage of {outage_ms} ms may be the tool's own, because the load generator was up to "
-       "{late_ms} ms late",
+       "an outage of {outage_ms} ms may be the tool's own, because the load generator or the "
+       "machine "
+       "was up to {late_ms} ms late",
        "Use a less busy machine or a lower `rate_per_s`."},
       {"slow-while-observed",
        "the signer missed an objective, but recording its system calls may have slowed it down",
@@ -142,6 +143,13 @@ std::span<const judge::Wording> signing_wording() {
       {"signature-form-changed", "the signer returned a high s after 20 or more low ones in a row",
        "Normalise s in every member and on every path, and set `form.low_s`. If the chain takes "
        "both, write `form: {low_s: false}`."},
+      {"signer-does-not-work-yet",
+       "the signer does not work yet: it signed nothing of the load before any fault[: {causes}]",
+       "Make a run without faults pass first. No recovery is to blame for this."},
+      {"return-unclear",
+       "{part} missed `returns_within_ms`, but the tool or its machine stalled for {late_ms} ms "
+       "meanwhile",
+       "Use a less busy machine."},
 
       // ---- not exercised
       {"nonces-not-observable",
@@ -194,7 +202,8 @@ std::span<const judge::Wording> signing_wording() {
        "no digest was requested and signed after {part} returned from fault {fault}"},
       {"digests-unsigned", "never signed: {count} of {of#digest}"},
       {"turns-skipped",
-       "the load generator skipped {turns#request} as too late; each counts as unanswered"},
+       "the load generator skipped {turns#request} as too late; each counts as unanswered",
+       "The signer or the machine cannot keep up with the load: lower `rate_per_s`."},
       {"load-too-sparse",
        "nothing was requested for up to {idle_ms} ms, so an outage longer than the objective could "
        "have gone unseen"},
