@@ -279,7 +279,7 @@ void Run::tick() {
     interrupt({record::Stopper::Rule, *why});
   if (!load_->broken().empty()) interrupt({record::Stopper::Workload, load_->broken()});
   stop_if_hopeless();
-  faults_->count_successes(load_->counts().acknowledged);
+  if (workload_->is_settled()) faults_->count_successes(load_->counts().acknowledged);
   if (sequence_ && !stopped_) return tick_->arm(now + kTick);  // it ends the load itself
   if (!faults_->settled()) faults_pending_at_ = now;
   const bool waits = now < faults_pending_at_ + seconds(2);  // with some load after the last fault

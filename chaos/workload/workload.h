@@ -97,6 +97,9 @@ class Workload {
   [[nodiscard]] virtual Duration suspended_since(Instant /*since*/) const { return {}; }
   // What it has kept back on purpose since the last call, for the records.
   [[nodiscard]] virtual std::vector<record::OwnDelay> take_holds() { return {}; }
+  // False while it is still finding out whether the system has recovered from the last fault. A
+  // probe waits for that.
+  [[nodiscard]] virtual bool is_settled() const { return true; }
   // Why going on is pointless, if it is. `rejecting`: the last answer was an error that will not
   // pass by itself, or the load is over.
   [[nodiscard]] virtual std::optional<std::string> hopeless(bool /*rejecting*/) {
