@@ -242,6 +242,7 @@ class SigningTerms(TypedDict, total=False):
     p99_ms: Optional[float]
     conflicting_slots: bool
     form: Dict[str, int]  # this and the following only where the file has them
+    success_percent: int
 
 
 class SequenceTerms(TypedDict):
@@ -5179,7 +5180,7 @@ class Digest:
     def __init__(self, where: str, record: Record) -> None:
         self.where, self.hex, self.slot = where, text(record, "digest"), record.get("slot")
         self.purpose = record.get("purpose") or ""
-        if self.purpose not in ("", "first", "heartbeat", "conflict"):
+        if self.purpose not in ("", "first", "heartbeat", "check", "conflict"):
             raise ValueError("unknown purpose")
         if tagged_hash("quorum-roulette/test-digest",
                        text(record, "preimage").encode()).hex() != self.hex:
@@ -5421,8 +5422,8 @@ class Signer(OwnSystem):
             if requests:
                 digest.sum_up(requests)
                 self.digests.append(digest)
-        self.wanted = Sorted((one for one in self.digests if one.purpose != "conflict" or
-                              one.signed is not None), key=lambda one: one.sent)
+        self.wanted = Sorted((one for one in self.digests if one.signed is not None or
+                              one.purpose not in ("conflict", "check")), key=lambda one: one.sent)
         # The time of the first signature for a digest that was first sent at some time or later.
         self.next_signature = earliest_end((one.sent, one.signed) for one in self.wanted
                                            if one.signed is not None)
@@ -6079,7 +6080,13 @@ def check_signer(archive: Archive, report: Report, verdict: Verdict) -> None:
         if signer.endpoint_unknown != ("threshold-endpoint-unknown" in limits):
             report.find("verdict.json: its coverage and the records disagree on whether a running "
                         "member was asked below the threshold")
-    check_result(signer, report, verdict, signer.violations())
+    violations = signer.violations()
+    if report.rules >= CLAIM_RULES:
+        report.unchecked.append("whether each URL signs as often after a recovery as before")
+        violations += ["success_percent: the verdict says that the objective was missed"
+                       for claim in verdict["claims"] if "success_percent" in signer.signing and
+                       (claim["id"], claim["state"]) == ("service-recovers", "violated")]
+    check_result(signer, report, verdict, violations)
     report.count("signatures that verify under the test key",
                  sum(one.valid for one in signer.requests))
     return None

@@ -175,6 +175,9 @@ class SigningRun final : public signing::SigningWorkload {
   Status start(const chaos::targets::Say& /*say*/) override { return {}; }
   chaos::workload::Client& signer() const override { return *client_; }
   bool is_disturbed() const override { return service->state != Signer::State::Up; }
+  chaos::targets::QuorumStatus quorum() const override {
+    return {"signers", service->state == Signer::State::Down ? 0U : 1U, 1, 1};
+  }
 
   runtime::EventLoop& loop_;
   runtime::test::TemporaryFolder folder_;

@@ -60,6 +60,7 @@ class SigningTerms(TypedDict, total=False):
     p99_ms: Optional[float]
     conflicting_slots: bool
     form: Dict[str, int]  # this and the following only where the file has them
+    success_percent: int
 
 
 class SequenceTerms(TypedDict):

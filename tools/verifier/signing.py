@@ -179,8 +179,8 @@ class Signer(OwnSystem):
             if requests:
                 digest.sum_up(requests)
                 self.digests.append(digest)
-        self.wanted = Sorted((one for one in self.digests if one.purpose != "conflict" or
-                              one.signed is not None), key=lambda one: one.sent)
+        self.wanted = Sorted((one for one in self.digests if one.signed is not None or
+                              one.purpose not in ("conflict", "check")), key=lambda one: one.sent)
         # The time of the first signature for a digest that was first sent at some time or later.
         self.next_signature = earliest_end((one.sent, one.signed) for one in self.wanted
                                            if one.signed is not None)

@@ -34,7 +34,7 @@ class Digest:
     def __init__(self, where: str, record: Record) -> None:
         self.where, self.hex, self.slot = where, text(record, "digest"), record.get("slot")
         self.purpose = record.get("purpose") or ""
-        if self.purpose not in ("", "first", "heartbeat", "conflict"):
+        if self.purpose not in ("", "first", "heartbeat", "check", "conflict"):
             raise ValueError("unknown purpose")
         if tagged_hash("quorum-roulette/test-digest",
                        text(record, "preimage").encode()).hex() != self.hex:

@@ -1,5 +1,6 @@
 """Compares the verdict of a signing run with what its records give."""
 from .archive import Archive
+from .formats import CLAIM_RULES
 from .own_verdict import check_counts, check_ending, check_result
 from .record_types import Verdict
 from .report import Report
@@ -43,7 +44,13 @@ def check_signer(archive: Archive, report: Report, verdict: Verdict) -> None:
         if signer.endpoint_unknown != ("threshold-endpoint-unknown" in limits):
             report.find("verdict.json: its coverage and the records disagree on whether a running "
                         "member was asked below the threshold")
-    check_result(signer, report, verdict, signer.violations())
+    violations = signer.violations()
+    if report.rules >= CLAIM_RULES:
+        report.unchecked.append("whether each URL signs as often after a recovery as before")
+        violations += ["success_percent: the verdict says that the objective was missed"
+                       for claim in verdict["claims"] if "success_percent" in signer.signing and
+                       (claim["id"], claim["state"]) == ("service-recovers", "violated")]
+    check_result(signer, report, verdict, violations)
     report.count("signatures that verify under the test key",
                  sum(one.valid for one in signer.requests))
     return None

@@ -26,7 +26,7 @@ class Digests final : public Generator {
   // Without `first_slot`, requests have no slot.
   Digests(std::string run_id, std::optional<std::int64_t> first_slot);
 
-  // A request outside the measured load: "first" or "heartbeat".
+  // A request outside the measured load: "first", "heartbeat" or "check".
   [[nodiscard]] RecordFields extra(const char* purpose);
   [[nodiscard]] RecordFields for_used_slot(std::int64_t slot);
   // How many requests it has made, other than those for used slots.

@@ -16,7 +16,7 @@ inline constexpr std::string_view kHeldRequests = "requests";
 
 struct SigningPayload {
   std::string_view digest = {};
-  std::string_view purpose = {};  // empty for the load; "first", "heartbeat" or "conflict"
+  std::string_view purpose = {};  // empty for the load; "first", "heartbeat", "check", "conflict"
   std::optional<std::int64_t> slot = {};
   std::string_view preimage = {};
   bool in_invoke = false;  // there the judge compares the digest with its key's instead

@@ -135,6 +135,7 @@ std::shared_ptr<experiment::SystemWorkload> read_signing(const json& system) {
   const json objectives = object.value("objectives", json::object());
   experiment::read_key(objectives, "outage_ms", out.objectives.outage_ms);
   experiment::read_key(objectives, "p99_ms", out.objectives.p99_ms);
+  experiment::read_key(objectives, "success_percent", out.objectives.success_percent);
   if (object.contains("form")) out.form = read_form(object.at("form"));
   experiment::read_key(object, "conflicting_slots", out.conflicting_slots);
   if (object.contains("first_slot")) out.first_slot = object.at("first_slot").get<std::int64_t>();
@@ -219,7 +220,7 @@ experiment::ExploreTerms SigningPlan::explore_terms(const experiment::Experiment
                {kRejoinProbe, Default},
                {kThresholdProbe, within_radius ? Default : OnRequest}};
   out.most_down_ms = objectives.outage_ms + kOutageMarginMs;
-  out.dropped_keys = {"/signing/objectives/p99_ms"};
+  out.dropped_keys = {"/signing/objectives/p99_ms", "/signing/objectives/success_percent"};
   return out;
 }
 
@@ -234,6 +235,7 @@ std::string signing_terms_json(const SigningPlan& plan) {
            {"conflicting_slots", plan.conflicting_slots}};
   if (const auto key = test_key_of(plan)) out["public_key"] = to_hex(key->bytes());
   if (plan.objectives.p99_ms) out["p99_ms"] = *plan.objectives.p99_ms;
+  if (plan.objectives.success_percent) out["success_percent"] = *plan.objectives.success_percent;
   if (plan.form) out["form"]["low_s"] = plan.form->low_s;
   if (plan.form && plan.form->recovery_id) out["form"]["recovery_id"] = *plan.form->recovery_id;
   return out.dump();

@@ -23,6 +23,7 @@ inline constexpr std::uint32_t kDefaultOutageMs = 5000;
 struct SigningObjectives {
   std::uint32_t outage_ms = kDefaultOutageMs;  // while a quorum is up
   std::optional<std::uint32_t> p99_ms;
+  std::optional<std::uint32_t> success_percent;  // of first attempts, after a recovery
 };
 
 // What the chain demands of an ECDSA signature.

@@ -79,6 +79,7 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
                     const bool is_signed = answer.ok() && answer->outcome == ReplyOutcome::Accepted;
                     if (is_signed && slot) digests_.note_signed(*slot);
                     if (conflicts_ && slot) conflicts_->note_answer(endpoint, *slot, sent, answer);
+                    if (is_signed) rounds_.note_signed(endpoint, sent);
                     if (is_signed) note_signature(sent);
                     if (is_signed) verify(digest, *answer);
                     done(answer);
@@ -115,7 +116,7 @@ void SigningWorkload::verify(const Hash32& digest, const Answer& answer) {
 
 // The slots that the last fault may have lost are requested before the next one.
 Outcomes SigningWorkload::outcomes() {
-  outcomes_.admits_fault = !conflicts_ || conflicts_->idle();
+  outcomes_.admits_fault = (!conflicts_ || conflicts_->idle()) && is_settled();
   return outcomes_;
 }
 
@@ -128,6 +129,7 @@ void SigningWorkload::note_fault() {
 
 void SigningWorkload::note_change() {
   changed_at_ = last_change_ = loop_.now();
+  rounds_.note_change(last_change_);
   if (conflicts_) conflicts_->note_change();
 }
 
@@ -136,13 +138,16 @@ void SigningWorkload::tick() {
     pace_.note_requests(fresh, loop_.now() - kTick);
   digests_seen_ = digests_.fresh_count();
   if (needs_heartbeat()) send_heartbeat(0);
+  ask_each_endpoint();
   if (conflicts_) conflicts_->send_queued();
   tick_.arm(loop_.now() + kTick);
 }
 
 bool SigningWorkload::needs_heartbeat() const {
+  const targets::QuorumStatus members = quorum();
+  const bool has_quorum = members.up >= members.needed;
   return heartbeats_in_flight_ < kMostHeartbeatsInFlight &&
-         pace_.is_due({unsigned_since_, last_change_, changed_at_ || is_disturbed(), has_quorum()},
+         pace_.is_due({unsigned_since_, last_change_, changed_at_ || is_disturbed(), has_quorum},
                       loop_.now());
 }
 
@@ -164,6 +169,25 @@ void SigningWorkload::send_heartbeat(std::size_t tried) {
   });
 }
 
+GroupState SigningWorkload::group_state() const {
+  const targets::QuorumStatus members = quorum();
+  if (members.up > 0 && members.up < members.needed) return GroupState::BelowThreshold;
+  return members.up == members.all && !is_disturbed() ? GroupState::Whole : GroupState::Other;
+}
+
+// A check that fails is no outage, because the endpoint may be a standby.
+void SigningWorkload::ask_each_endpoint() {
+  const GroupState group = group_state();
+  const char* const purpose = group == GroupState::Whole ? "check" : "heartbeat";
+  for (const std::size_t endpoint : rounds_.take_due(group, loop_.now())) {
+    before_requests([this, endpoint, purpose] {
+      ++digests_seen_;
+      extra_->send_once(endpoint, {"", digests_.extra(purpose)},
+                        [this, endpoint](const Result<Answer>&) { rounds_.note_ended(endpoint); });
+    });
+  }
+}
+
 // ---- the end ----
 
 // A request that the run closed itself would be held against the signer. So it waits for all of
@@ -173,6 +197,7 @@ bool SigningWorkload::is_complete(Instant ending_since) const {
   if (is_over(std::clamp(last_signature_, ending_since, ending_since + kLongestBacklog)))
     return true;
   if ((changed_at_ && !is_over(*changed_at_)) || (conflicts_ && !conflicts_->idle())) return false;
+  if (!is_settled()) return false;
   return unsigned_since_ ? is_over(*unsigned_since_) : requests_in_flight_ == 0;
 }
 

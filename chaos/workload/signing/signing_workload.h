@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "chaos/workload/signing/digests.h"
+#include "chaos/workload/signing/endpoint_rounds.h"
 #include "chaos/workload/signing/heartbeat_pace.h"
 #include "chaos/workload/signing/signing_plan.h"
 #include "chaos/workload/signing/slot_conflicts.h"
@@ -47,6 +48,7 @@ class SigningWorkload : public Workload, private Client {
   Duration longest_retry() const override;
   void before_requests(const std::function<void()>& go) override;
   Outcomes outcomes() override;
+  [[nodiscard]] bool is_settled() const override { return rounds_.is_settled(group_state()); }
   WorkloadLabels labels() const override;
   void ask_complete(std::function<void(Result<bool>)> done) override;
   Duration completion_limit() const override;
@@ -57,8 +59,7 @@ class SigningWorkload : public Workload, private Client {
   [[nodiscard]] virtual Client& signer() const = 0;
   // A part is down, or a fault holds a message.
   [[nodiscard]] virtual bool is_disturbed() const = 0;
-  // False while too few members are up to sign.
-  [[nodiscard]] virtual bool has_quorum() const { return true; }
+  [[nodiscard]] virtual targets::QuorumStatus quorum() const = 0;
   // Before every fault.
   void note_fault();
   // A fault has been injected, or is over.
@@ -76,6 +77,8 @@ class SigningWorkload : public Workload, private Client {
   [[nodiscard]] bool needs_heartbeat() const;
   [[nodiscard]] bool is_complete(Instant ending_since) const;
   void send_heartbeat(std::size_t tried);
+  [[nodiscard]] GroupState group_state() const;
+  void ask_each_endpoint();
 
   runtime::EventLoop& loop_;
   const SigningWorkloadSetup setup_;
@@ -88,6 +91,8 @@ class SigningWorkload : public Workload, private Client {
   std::map<Hash32, Instant> first_sent_;  // in a sequence: of each digest, until it is signed
   Outcomes outcomes_;
   HeartbeatPace pace_{milliseconds(setup_.plan.objectives.outage_ms)};
+  EndpointRounds rounds_{experiment::endpoint_names(setup_.plan.client).size(),
+                         milliseconds(setup_.plan.objectives.outage_ms)};
   std::uint64_t digests_seen_ = 0;  // by `pace_`
   Instant last_change_{}, last_signature_{};
   std::size_t next_endpoint_ = 0, heartbeats_in_flight_ = 0, requests_in_flight_ = 0;

@@ -69,10 +69,7 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
  private:
   workload::Client& signer() const override { return *signer_; }
   bool is_disturbed() const override { return system_.is_disturbed(); }
-  bool has_quorum() const override {
-    const targets::QuorumStatus quorum = system_.quorum_status();
-    return quorum.up >= quorum.needed;
-  }
+  targets::QuorumStatus quorum() const override { return system_.quorum_status(); }
 
   runtime::EventLoop& loop_;
   targets::SystemSubject& system_;

@@ -114,6 +114,9 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
   };
   if (plan.objectives.p99_ms)
     out.not_judged = {"`objectives.p99_ms`: the runs consist almost only of faults"};
+  if (plan.objectives.success_percent)
+    out.not_judged.emplace_back(
+        "`objectives.success_percent`: the faults follow each other too soon");
   out.harmless_doubts = {
       "floor-signed",        "load-fell-behind",          "no-conflict-across-kill",
       "no-conflict-refused", "no-returned-member-needed", "nothing-fresh-reached-signer",

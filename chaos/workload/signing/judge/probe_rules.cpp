@@ -183,19 +183,6 @@ bool blame(SigningJudgement& judged, judge::Findings& findings, Stretch& stretch
   return true;
 }
 
-void report_unproven_returns(const SigningJudgement& judged) {
-  std::set<std::string> members;
-  for (const judge::FaultRecord& fault : judged.history.faults) {
-    if (member_returned(judged.history, fault) && !judged.rejoined_us.contains(&fault))
-      members.insert(judged.history.part_of(fault.victim));
-  }
-  if (members.empty()) return;
-  judged.waive(
-      "every-return-shown", "faults",
-      judge::Finding("rejoin-not-shown",
-                     {{"members", std::vector<std::string>(members.begin(), members.end())}}));
-}
-
 }  // namespace
 
 bool reached_signer(const SigningJudgement& judged, const SignRequest& request,
@@ -301,7 +288,24 @@ void member_rejoins(SigningJudgement& judged, judge::Findings& findings) {
   require_evidence(fired_probes(history, "member-rejoins"), evidence_us, idle_us,
                    judge::Finding("no-returned-member-needed"), findings);
   if (evidence_us.empty()) findings.not_exercised({"rejoin-not-probed"}, "faults");
-  report_unproven_returns(judged);
+  if (!judged.has_claims()) report_unproven_returns(judged);  // in the order of stored verdicts
+}
+
+void report_unproven_returns(const SigningJudgement& judged) {
+  constexpr char kClaim[] = "every-return-shown";
+  std::set<std::string> members;
+  for (const judge::FaultRecord& fault : judged.history.faults) {
+    if (!member_returned(judged.history, fault)) continue;
+    if (judged.rejoined_us.contains(&fault))
+      judged.out.state(judge::Claim::shown(kClaim, 1));
+    else
+      members.insert(judged.history.part_of(fault.victim));
+  }
+  if (members.empty()) return;
+  judged.waive(
+      kClaim, "faults",
+      judge::Finding("rejoin-not-shown",
+                     {{"members", std::vector<std::string>(members.begin(), members.end())}}));
 }
 
 }  // namespace roulette::chaos::workload::signing

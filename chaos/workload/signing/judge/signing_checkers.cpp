@@ -116,6 +116,10 @@ void check_signing(const SigningHistory& history, judge::Assessment& out) {
   count_digests(judged);
   apply_rules(judged);
   check_signature_form(judged);
+  if (judged.has_claims()) {
+    check_service_recovers(judged);
+    report_unproven_returns(judged);
+  }
   const auto signed_from = [&](std::int64_t t_us) { return history.next_signature_us(t_us); };
   judge::doubt_untested_faults(history, signed_from, out);
   check_latency_objective(judged);

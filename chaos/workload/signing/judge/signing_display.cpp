@@ -167,6 +167,9 @@ judge::Labels signing_labels(const experiment::SystemPlan& system) {
   out.bounds.push_back({"system.signing.objectives.outage_ms", plan.objectives.outage_ms});
   if (plan.objectives.p99_ms)
     out.bounds.push_back({"system.signing.objectives.p99_ms", *plan.objectives.p99_ms});
+  if (plan.objectives.success_percent)
+    out.bounds.push_back(
+        {"system.signing.objectives.success_percent", *plan.objectives.success_percent, true});
   out.operation = "signature";
   out.operation_latency = "request to signature";
   Json described = judge::parts_and_taps_json(system);

@@ -2,6 +2,7 @@
 #include "chaos/workload/signing/judge/signing_records.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <sstream>
 #include <utility>
@@ -43,7 +44,7 @@ class SigningReader final : public judge::ClientReader {
     fields.read_only(line, line.replaces);
     const scratch::Text replaces(line.replaces);
     if (!fields.good()) return;
-    static const std::set<std::string> kPurposes{"", "first", "heartbeat", "conflict"};
+    static const std::set<std::string> kPurposes{"", "first", "heartbeat", "check", "conflict"};
     if (!kPurposes.contains(digest.purpose))
       return fields.fail("unknown purpose '" + digest.purpose + "'");
     if (to_hex(signature::test_digest(payload.preimage)) != digest.hex)
@@ -128,7 +129,9 @@ void verify_signatures(SigningHistory& history) {
     const auto digest = array_from_hex<32>(history.digests[request.digest].hex);
     const auto given = array_from_hex<64>(request.signature);
     request.valid = digest && given && key->verifies(*digest, *given);
+    if (request.valid) history.signed_us[request.coordinator.str()].push_back(request.answered_us);
   }
+  for (auto& [endpoint, times_us] : history.signed_us) std::ranges::sort(times_us);
 }
 
 void sum_up(const scratch::Stored<SignRequest>& requests, Digest& digest) {
@@ -154,6 +157,12 @@ std::span<const Digest* const> SigningHistory::first_sent_in(const judge::Interv
   return {first, std::ranges::lower_bound(first, wanted.end(), time.to, {}, &Digest::sent_us)};
 }
 
+std::span<const SignRequest> SigningHistory::sent_in(const judge::Interval& time) const {
+  const auto first = std::ranges::lower_bound(requests, time.from, {}, &SignRequest::invoked_us);
+  return {first,
+          std::ranges::lower_bound(first, requests.end(), time.to, {}, &SignRequest::invoked_us)};
+}
+
 std::optional<std::int64_t> SigningHistory::next_signature_us(std::int64_t from_us) const {
   std::optional<std::int64_t> out;
   auto next = std::ranges::lower_bound(wanted, from_us, {}, &Digest::sent_us);
@@ -161,6 +170,14 @@ std::optional<std::int64_t> SigningHistory::next_signature_us(std::int64_t from_
     if ((*next)->signed_by) out = std::min(out.value_or(judge::kForever), (*next)->until_us);
   }
   return out;
+}
+
+std::optional<std::int64_t> SigningHistory::last_signature_at(const std::string& endpoint,
+                                                              std::int64_t until_us) const {
+  const auto times = signed_us.find(endpoint);
+  if (times == signed_us.end()) return std::nullopt;
+  const auto next = std::ranges::upper_bound(times->second, until_us);
+  return next == times->second.begin() ? std::nullopt : std::optional(*std::prev(next));
 }
 
 void read_signing_run(const std::string& run_dir, SigningHistory& history) {
@@ -176,7 +193,8 @@ void read_signing_run(const std::string& run_dir, SigningHistory& history) {
     if (digest.requests.empty()) continue;
     sum_up(history.requests, digest);
     last_us = std::max(last_us, digest.until_us);
-    if (digest.purpose != "conflict" || digest.signed_by) history.wanted.push_back(&digest);
+    if ((digest.purpose != "conflict" && digest.purpose != "check") || digest.signed_by)
+      history.wanted.push_back(&digest);
   }
   std::ranges::stable_sort(history.wanted, {}, &Digest::sent_us);
   // From `settle` on, the run restores every part, also one that was to stay down.

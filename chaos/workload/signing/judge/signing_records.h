@@ -35,7 +35,7 @@ struct SignRequest : judge::ClientRequest {
 struct Digest {
   judge::At at;
   std::string hex;
-  std::string purpose;  // empty for the load; "first", "heartbeat" or "conflict"
+  std::string purpose;  // empty for the load; "first", "heartbeat", "check" or "conflict"
   std::optional<std::int64_t> slot;
   bool replaced = false;              // its slot was overtaken, and another digest took its place
   std::vector<std::size_t> requests;  // indexes into SigningHistory::requests
@@ -57,8 +57,9 @@ struct SigningHistory : judge::RunRecords {
   scratch::Stored<Digest> digests;
   scratch::Stored<SignRequest> requests;  // in the order in which they were sent
   // The digests that the signer was to sign, in the order of `sent_us`. A conflicting request for a
-  // slot is among them only if it was signed.
+  // slot, and the check of an endpoint, are among them only if they were signed.
   std::vector<const Digest*> wanted;
+  std::map<std::string, std::vector<std::int64_t>> signed_us;  // by endpoint, in the order of time
   // The members that an endpoint is known to lead to. A proxy or a driver has no entry.
   std::map<std::string, std::vector<std::string>> endpoint_members;
   // A tap that carries the traffic of one member counts as that member.
@@ -77,8 +78,12 @@ struct SigningHistory : judge::RunRecords {
     return std::int64_t{plan().objectives.outage_ms} * 1000;
   }
   [[nodiscard]] std::span<const Digest* const> first_sent_in(const judge::Interval& time) const;
+  [[nodiscard]] std::span<const SignRequest> sent_in(const judge::Interval& time) const;
   // When the first valid signature came for a digest that was first sent at `from_us` or later.
   [[nodiscard]] std::optional<std::int64_t> next_signature_us(std::int64_t from_us) const;
+  // When a valid signature last came from this endpoint, up to that time.
+  [[nodiscard]] std::optional<std::int64_t> last_signature_at(const std::string& endpoint,
+                                                              std::int64_t until_us) const;
 };
 
 void read_signing_run(const std::string& run_dir, SigningHistory& history);

@@ -103,6 +103,12 @@ void check_cuts_are_clear(const SigningJudgement& judged, judge::Findings& findi
 [[nodiscard]] std::int64_t time_to_sign_us(const SigningHistory& history);
 void threshold_enforced(SigningJudgement& judged, judge::Findings& findings);
 void member_rejoins(SigningJudgement& judged, judge::Findings& findings);
+// The claim `every-return-shown`.
+void report_unproven_returns(const SigningJudgement& judged);
+
+// ---- recovery_rule.cpp ----
+// The claim `service-recovers`. A member whose own URL stopped signing is taken from `rejoined_us`.
+void check_service_recovers(SigningJudgement& judged);
 
 // ---- signing_metrics.cpp ----
 // Each digest of the load from its intended start. One that was never signed counts until the end.

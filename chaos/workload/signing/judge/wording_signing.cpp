@@ -59,6 +59,11 @@ std::span<const judge::Wording> signing_wording() {
       {"recovery-id-wrong", "the signature has the recovery id {given}, and its chain needs {due}",
        "Derive the id from the nonce point, and flip it whenever s is negated. Check also that "
        "`form.recovery_id` is the lower of the two ids that the chain takes."},
+      {"success-missed",
+       "after the recovery, {failed} of {of#first attempt} got no signature; the objective is "
+       "{percent} % signed[: {causes}]",
+       "Read the signer's log from its restart on. Discard the sessions, connections and nonces "
+       "that belong to an earlier process."},
 
       // ---- doubts
       {"nothing-signed", "no request returned a valid signature[: {causes}]",
@@ -150,6 +155,22 @@ std::span<const judge::Wording> signing_wording() {
        "{part} missed `returns_within_ms`, but the tool or its machine stalled for {late_ms} ms "
        "meanwhile",
        "Use a less busy machine."},
+      {"endpoint-stopped-signing",
+       "the URL {endpoint}[ of {members}] signed before the first fault, and none of "
+       "{count#request} after fault {fault}[: {causes}]",
+       "Read that member's log from its restart on. Clients that retry at another URL hide this, "
+       "and so does a probe that needs only its share."},
+      {"fewer-signatures-after-recovery",
+       "after the recovery, {failed} of {of#first attempt} got no signature; before the first "
+       "fault, {failed_before} of {of_before}[: {causes}]",
+       "Read the signer's log from its restart on. If so many errors are acceptable, say so with "
+       "`objectives.success_percent`."},
+      {"success-unclear",
+       "the objective `success_percent` was missed within `outage_ms` after a recovery, or while "
+       "the machine stalled: {causes}"},
+      {"success-unmeasured",
+       "no request after a recovery can be compared with the objective `success_percent`",
+       "Let the load last for longer than `outage_ms` after a recovery."},
 
       // ---- not exercised
       {"nonces-not-observable",
@@ -212,6 +233,8 @@ std::span<const judge::Wording> signing_wording() {
        "with a wrong one: {wrong}, without one: {without}"},
       {"signature-form-unstated",
        "the file does not say whether its chain needs a low s or a recovery id"},
+      {"endpoint-outcomes",
+       "{endpoint} failed {failed} of {of}, and before {failed_before} of {of_before}"},
   };
   return kTable;
 }

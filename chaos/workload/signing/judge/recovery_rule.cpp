@@ -1,0 +1,257 @@
+// Whether the signer serves after a recovery as it did before the first fault: see signing_rules.h.
+//
+// Invariant: it counts first attempts, by URL. A client that retries at another URL hides a member
+// that answers everything with an error, and a signer that fails half of its requests has no
+// outage.
+#include <algorithm>
+#include <cmath>
+#include <iterator>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "chaos/judge/own_system.h"
+#include "chaos/workload/signing/judge/signing_rules.h"
+
+namespace roulette::chaos::workload::signing {
+namespace {
+
+constexpr char kRecoveryClaim[] = "service-recovers";
+constexpr std::uint64_t kLeastShortfall = 3;  // fewer failures are no rate
+constexpr double kToleratedShare = 0.01, kStandardErrors = 3;
+
+struct Attempts {
+  std::uint64_t all = 0, failed = 0;
+  void add(bool has_failed) {
+    ++all;
+    failed += has_failed ? 1 : 0;
+  }
+  [[nodiscard]] bool reaches(std::uint64_t percent) const {
+    return (all - failed) * 100 >= all * percent;
+  }
+};
+
+// Two proportions, with the variance that the earlier one gives.
+bool falls_short(const Attempts& before, const Attempts& after) {
+  const auto earlier = static_cast<double>(std::max<std::uint64_t>(1, before.all));
+  const auto later = static_cast<double>(after.all);
+  const double share = static_cast<double>(before.failed) / earlier;
+  const double error = std::sqrt(later * share * (1 - share) * (1 + later / earlier));
+  return after.failed >= kLeastShortfall &&
+         static_cast<double>(after.failed) >
+             later * (share + kToleratedShare) + kStandardErrors * error;
+}
+
+// From the end of some faults until the next one, or the end of the run.
+struct QuietTime {
+  judge::Interval time;
+  std::uint64_t after_fault = 0;
+  bool is_last = false;
+};
+
+std::vector<QuietTime> quiet_times(const SigningHistory& history) {
+  std::map<std::int64_t, std::uint64_t> ids;  // of the faults, by when they were sent
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (fault.fired) ids[fault.sent_us] = fault.fault_id;
+  }
+  const std::vector<judge::Interval> faults = fault_times(history);
+  std::vector<QuietTime> out;
+  for (std::size_t i = 0; i < faults.size() && faults[i].to < history.end_us; ++i) {
+    const bool is_last = i + 1 == faults.size();
+    out.push_back({{faults[i].to, is_last ? history.end_us : faults[i + 1].from},
+                   std::prev(ids.upper_bound(faults[i].to))->second,
+                   is_last});
+  }
+  return out;
+}
+
+class RecoveryCheck {
+ public:
+  explicit RecoveryCheck(SigningJudgement& judged) : judged_(judged), history_(judged.history) {}
+
+  void check() {
+    take_baseline();
+    const std::vector<QuietTime> times = quiet_times(history_);
+    for (const QuietTime& quiet : times) {
+      check_endpoints(quiet);
+      count_attempts(quiet);
+    }
+    if (times.empty()) return;
+    if (const auto percent = history_.plan().objectives.success_percent)
+      compare_with_objective(*percent);
+    else if (falls_short(before_, watched_))
+      doubt(with_outcomes({"fewer-signatures-after-recovery",
+                           {{"failed", watched_.failed},
+                            {"of", watched_.all},
+                            {"failed_before", before_.failed},
+                            {"of_before", before_.all}}}));
+  }
+
+ private:
+  struct Endpoint {
+    Attempts before, after;
+    bool served = false;  // it signed before the first fault
+  };
+  using Requests = std::vector<const judge::ClientRequest*>;
+
+  // Not a conflict, a retry or one of several copies, which a correct signer may refuse; nor one
+  // that the next fault met while it was young.
+  [[nodiscard]] bool is_first_attempt(const SignRequest& request, std::int64_t until_us) const {
+    const Digest& digest = history_.digests[request.digest];
+    const auto is_copy = [this](std::size_t one) {
+      return history_.requests[one].intent == "duplicate";
+    };
+    return &history_.requests[digest.requests.front()] == &request &&
+           digest.purpose != "conflict" && std::ranges::none_of(digest.requests, is_copy) &&
+           (request.answered_us < until_us || until_us - request.invoked_us > limit_us_);
+  }
+
+  // A request for a higher slot may have arrived first. Checks go where a failure is likely.
+  [[nodiscard]] bool counts_for_rate(const SignRequest& request, std::int64_t until_us) const {
+    const Digest& digest = history_.digests[request.digest];
+    const bool overtaken = digest.slot && digest.refused &&
+                           history_.sent_in({request.invoked_us, request.answered_us}).size() > 1;
+    return is_first_attempt(request, until_us) && !digest.replaced && !overtaken &&
+           digest.purpose != "check";
+  }
+
+  // From the first signature on: until then, the signer may have been starting.
+  void take_baseline() {
+    const std::int64_t fault_us = first_fault_us(history_);
+    bool has_begun = false;
+    for (const SignRequest& request : history_.sent_in({0, fault_us})) {
+      has_begun = has_begun || request.valid;
+      if (!has_begun || request.answered_us >= fault_us) continue;
+      Endpoint& endpoint = endpoints_[request.coordinator.str()];
+      endpoint.served = endpoint.served || request.valid;
+      if (!counts_for_rate(request, fault_us)) continue;
+      before_.add(!request.valid);
+      endpoint.before.add(!request.valid);
+      if (!request.valid) usual_statuses_.insert(request.status);
+    }
+  }
+
+  // One that answers as the standbys did before is excused by a standby that has taken over.
+  void check_endpoints(const QuietTime& quiet) {
+    std::set<std::string> signing;
+    std::map<std::string, Requests> failures;
+    for (const SignRequest& request : history_.sent_in(quiet.time)) {
+      if (request.valid)
+        signing.insert(request.coordinator.str());
+      else if (is_first_attempt(request, quiet.time.to))
+        failures[request.coordinator.str()].push_back(&request);
+    }
+    if (signing.empty()) return;  // that is an outage
+    judged_.out.state(judge::Claim::shown(kRecoveryClaim, signing.size()));
+    auto successors = std::ranges::count_if(
+        signing, [this](const std::string& name) { return !endpoints_[name].served; });
+    const auto is_usual = [this](const auto* one) { return usual_statuses_.contains(one->status); };
+    for (const auto& [name, failed] : failures) {
+      if (!endpoints_[name].served || signing.contains(name) || !had_its_time(failed, quiet))
+        continue;
+      if (!is_usual(failed.back()) || successors-- <= 0) report_endpoint(name, failed, quiet);
+    }
+  }
+
+  // The run gives it `outage_ms`. Earlier releases ended sooner.
+  [[nodiscard]] bool had_its_time(const Requests& failed, const QuietTime& quiet) const {
+    const auto is_late = [&](const judge::ClientRequest* one) {
+      return std::min(one->answered_us, quiet.time.to) - quiet.time.from > limit_us_;
+    };
+    return std::ranges::any_of(failed, is_late) || (quiet.is_last && failed.size() > 1);
+  }
+
+  void report_endpoint(const std::string& name, const Requests& failed, const QuietTime& quiet) {
+    const auto known = history_.endpoint_members.find(name);
+    const std::vector<std::string> members =
+        known == history_.endpoint_members.end() ? std::vector<std::string>() : known->second;
+    const std::int64_t signed_us = history_.last_signature_at(name, quiet.time.to).value_or(0);
+    std::erase_if(judged_.rejoined_us, [&](const auto& rejoined) {
+      const judge::FaultRecord& fault = *rejoined.first;
+      return std::ranges::count(members, history_.part_of(fault.victim)) > 0 &&
+             fault.ready_us > signed_us && fault.ready_us <= quiet.time.from;
+    });
+    if (!reported_.insert(name).second) return;
+    judge::Finding stopped("endpoint-stopped-signing", {{"endpoint", name},
+                                                        {"members", members},
+                                                        {"count", failed.size()},
+                                                        {"fault", quiet.after_fault}});
+    stopped.causes = judge::answers_by_status(failed);
+    doubt(std::move(stopped));
+  }
+
+  // Errors are allowed for `outage_ms`. A run that ends sooner must have overcome them by the
+  // middle of what it watched, which shows too little for a violation.
+  void count_attempts(const QuietTime& quiet) {
+    const std::int64_t load_end_us =
+        judge::phases_of(history_.events).drain.value_or(quiet.time.to);
+    const std::int64_t half_us = std::max<std::int64_t>(0, load_end_us - quiet.time.from) / 2;
+    const std::int64_t from_us =
+        std::max(quiet.time.from + (quiet.is_last ? std::min(limit_us_, half_us) : limit_us_),
+                 history_.next_signature_us(quiet.time.from).value_or(judge::kForever));
+    for (const SignRequest& request : history_.sent_in({from_us, quiet.time.to})) {
+      if (!counts_for_rate(request, quiet.time.to)) continue;
+      watched_.add(!request.valid);
+      endpoints_[request.coordinator.str()].after.add(!request.valid);
+      if (request.invoked_us - quiet.time.from <= limit_us_) continue;
+      settled_.add(!request.valid &&
+                   judged_.tool_time.doubtful_us({request.invoked_us, request.answered_us}) == 0);
+    }
+  }
+
+  void compare_with_objective(std::uint64_t percent) {
+    judge::Verdict& verdict = judged_.out.verdict;
+    if (watched_.all == 0) return doubt(judge::Finding("success-unmeasured"));
+    const bool is_missed = !settled_.reaches(percent) && !never_worked(history_);
+    const Attempts& counted = is_missed ? settled_ : watched_;
+    verdict.objectives.push_back(
+        {"first attempts that were signed after a recovery",
+         "at least " + std::to_string(percent) + " %",
+         std::to_string((counted.all - counted.failed) * 100 / counted.all) + " %",
+         counted.reaches(percent)});
+    if (counted.reaches(percent)) return;
+    const judge::Finding missed =
+        with_outcomes({"success-missed",
+                       {{"failed", counted.failed}, {"of", counted.all}, {"percent", percent}}});
+    if (!is_missed) return doubt(judge::Finding("success-unclear").because(missed));
+    judged_.out.state(judge::Claim::violated(kRecoveryClaim, missed));
+    if (verdict.harm.empty())
+      verdict.harm = "The signer failed too many requests after its recovery";
+  }
+
+  [[nodiscard]] judge::Finding with_outcomes(judge::Finding out) const {
+    for (const auto& [name, endpoint] : endpoints_) {
+      if (endpoint.after.failed == 0) continue;
+      out.causes.push_back({"endpoint-outcomes",
+                            {{"endpoint", name},
+                             {"failed", endpoint.after.failed},
+                             {"of", endpoint.after.all},
+                             {"failed_before", endpoint.before.failed},
+                             {"of_before", endpoint.before.all}}});
+    }
+    return out;
+  }
+
+  void doubt(judge::Finding why) {
+    judged_.out.state(judge::Claim::open(kRecoveryClaim, std::move(why)));
+  }
+
+  SigningJudgement& judged_;
+  const SigningHistory& history_;
+  const std::int64_t limit_us_ = history_.outage_limit_us();
+  std::map<std::string, Endpoint> endpoints_;
+  std::set<int> usual_statuses_;  // of the failures before the first fault
+  std::set<std::string> reported_;
+  Attempts before_, watched_;
+  Attempts settled_;  // later than `outage_ms`; a failure during a stall counts as a success
+};
+
+}  // namespace
+
+void check_service_recovers(SigningJudgement& judged) {
+  RecoveryCheck(judged).check();
+}
+
+}  // namespace roulette::chaos::workload::signing
