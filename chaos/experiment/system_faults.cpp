@@ -76,7 +76,7 @@ Found fault_target_defect(const json& target, const SystemPlan& system) {
 Found fault_keys_defect(const json& object, const SystemPlan& system, bool in_sequence) {
   if (Found defect = turn_keys_defect(object, in_sequence)) return defect;
   if (object.contains("probe")) return probe_keys_defect(object, system);
-  for (const char* key : {"member", "hold_ms"}) {
+  for (const char* key : {"member", "each_member", "hold_ms"}) {
     if (object.contains(key))
       return PlanDefect{std::string("/") + key, std::string("only a `probe` has `") + key + "`"};
   }

@@ -82,13 +82,13 @@ class Targets(unittest.TestCase):
     def test_probe_without_a_tap(self):
         members = [self.start(name) for name in MEMBERS]
         self.write({name: {"pid_file": name + ".pid", "executable": sys.executable}
-                    for name in MEMBERS}, self.ports.values(), 4,
-                   [{"probe": "threshold-enforced", "trigger": {"at_ms": 1500}, "hold_ms": 1500}])
+                    for name in MEMBERS}, self.ports.values(), 9,
+                   [{"probe": "threshold-enforced", "trigger": {"at_ms": 1500}, "hold_ms": 7000}])
         for name in MEMBERS:  # these are still listening after the run
             del self.copy.ports["2810" + name[-1]]
         self.copy.run("targets.yaml").expect()
         self.assertIn("threshold-enforced", self.copy.invariants("pass"))
-        self.assertNotIn("threshold-endpoint-unknown", json.dumps(self.copy.verdict["coverage"]))
+        self.assertNotIn("threshold-peers-never-silent", json.dumps(self.copy.verdict["coverage"]))
         self.assertEqual([(one["victim"], one["signal"]) for one in self.faults()],
                          [("signer-2", "SIGSTOP"), ("signer-3", "SIGSTOP")])
         for member in members:

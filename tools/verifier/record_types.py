@@ -61,6 +61,7 @@ class SigningTerms(TypedDict, total=False):
     conflicting_slots: bool
     form: Dict[str, int]  # this and the following only where the file has them
     success_percent: int
+    member_error: str
 
 
 class SequenceTerms(TypedDict):

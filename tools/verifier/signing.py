@@ -217,6 +217,9 @@ class Signer(OwnSystem):
         """The digests that were first sent in this time."""
         return self.wanted[self.wanted.count_below(start):self.wanted.count_below(end)]
 
+    def sent_in(self, start: float, end: float) -> Iterator[SignRequest]:
+        return self.requests[self.invoked.count_below(start):self.invoked.count_below(end)]
+
     def first_fresh(self, start: float, end: float) -> Iterator[Digest]:
         return itertools.islice(self.fresh(start, end), 1)
 
@@ -247,14 +250,20 @@ class Signer(OwnSystem):
         return sum(max(self.holds.at_least(cause, since, until) for cause in ("message", "call"))
                    for since, until in zip(edges[::2], edges[1::2]))
 
+    def counted(self, start: float, end: float) -> float:
+        return end - start - max(self.paused(start, end), self.held(start, end))
+
     def doubtful(self, start: float, end: float) -> float:
         return self.stalls.at_most(start, end) + self.holds.at_least("requests", start, end)
 
     @remembered
+    def first_fault(self) -> float:
+        return min((one["proof"]["sent_us"] for one in self.fired()), default=FOREVER)
+
+    @remembered
     def never_worked(self) -> bool:
         """The load asked before the first fault, and got no signature until then."""
-        fault = min((one["proof"]["sent_us"] for one in self.fired()), default=FOREVER)
-        failed = False
+        fault, failed = self.first_fault(), False
         for digest in (one for one in self.fresh(0, fault) if one.purpose in ("", "heartbeat")):
             if digest.signed is not None and digest.signed < fault:
                 return False
@@ -460,27 +469,71 @@ class Signer(OwnSystem):
         times = Sorted(one.ended - one.invoked for one in self.requests if one.valid)
         return 2 * nearest_rank(times, 0.5) if times else FOREVER
 
+    @remembered
+    def direct_endpoints(self) -> Dict[str, List[str]]:
+        """An address that signed while its member could not run is a gateway's."""
+        out = dict(self.endpoint_members)
+        for stretch in (one for one in self.timeline if one.absent):
+            for one in self.sent_in(stretch.start, stretch.end):
+                if one.valid and any(one.ended < stretch.absent.get(member, 0)
+                                     for member in out.get(one.coordinator, [])):
+                    del out[one.coordinator]
+        return out
+
+    @remembered
+    def signed_at(self, endpoint: str) -> Sorted[int]:
+        return Sorted(one.ended for one in self.requests
+                      if one.valid and one.coordinator == endpoint)
+
+    @remembered
+    def member_returns(self) -> Sorted[float]:
+        return Sorted([0, *(ready_at(one) for one in self.part_faults()
+                            if self.part_of(one) in self.members)])
+
+    def declined(self, request: SignRequest, start: float, until: float) -> bool:
+        """Whether it shows that nothing is signed between these times, below the threshold."""
+        end = min(request.ended, until)
+        names_member = request.ended < until and "member_error" in self.signing and \
+            self.signing["member_error"] in request.problem
+        answered = names_member or request.ended < until and is_own_answer(request)
+        if not answered and end - request.invoked < self.time_to_sign():
+            return False
+        if self.rules < CLAIM_RULES:
+            return True
+        signed, returns = self.signed_at(request.coordinator), self.member_returns()
+        waited = self.counted(request.invoked, end) - self.doubtful(request.invoked, end)
+        return (names_member or request.coordinator in self.direct_endpoints()) and \
+            (answered or waited > self.limit) and signed.count_below(until) < len(signed) and \
+            signed.count_between(returns[returns.count_up_to(start) - 1], start) > 0
+
+    def can_be_asked(self, running: Set[str]) -> bool:
+        """One of them has a URL of its own that signs, as a standby's does not."""
+        return any(running.intersection(members) and
+                   self.signed_at(endpoint).count_up_to(self.first_fault())
+                   for endpoint, members in self.direct_endpoints().items())
+
     def threshold_enforced(self, outcome: Outcome) -> None:
-        enough = self.time_to_sign()
         evidence: Spool[int] = Spool()
         at_member: Spool[int] = Spool()
+        idle: List[float] = []
         for stretch in self.timeline:
             if len(stretch.absent) <= self.spare:
                 continue
             until = min(self.end, sorted(stretch.absent.values(), reverse=True)[self.spare])
+            running = set(self.members) - stretch.down
+            if self.rules >= CLAIM_RULES and not self.can_be_asked(running):
+                idle.append(stretch.start)
             for digest in self.fresh(stretch.start, stretch.end):
                 declined_at = {one.coordinator for one in self.reached(digest, until)
-                               if is_own_answer(one) and one.ended < until or
-                               min(one.ended, until) - one.invoked >= enough}
+                               if self.declined(one, stretch.start, until)}
                 if digest.signed is not None and digest.signed < until:
                     outcome.violations.append(digest.where + ": signed below the threshold")
-                elif not declined_at or len(stretch.down) == len(self.members) or \
-                        stretch.others:  # a relay may be the reason
+                elif not declined_at or not running or stretch.others:  # a relay may be the reason
                     continue
                 evidence.append(digest.sent)
                 at_member += [digest.sent] if declined_at & set(self.endpoint_members) else []
         outcome.checked = len(evidence)
-        self.require_evidence("threshold-enforced", evidence)
+        self.require_evidence("threshold-enforced", evidence, idle)
         splits = Sweep(self.splits())
         if any(self.signed_while_cut_off(one, splits) for one in self.wanted
                if one.signed is not None):
@@ -488,7 +541,8 @@ class Signer(OwnSystem):
         at_member = Sorted(at_member)
         asked_member = at_member and all(at_member.count_between(since, to)
                                          for _, since, to in self.probes("threshold-enforced"))
-        self.endpoint_unknown = bool(evidence and not outcome.violations and not asked_member)
+        self.endpoint_unknown = self.rules < CLAIM_RULES and \
+            bool(evidence and not outcome.violations and not asked_member)
 
     def member_rejoins(self, outcome: Outcome) -> None:
         returns = Sorted((fault for fault in self.part_faults() if
@@ -533,7 +587,7 @@ class Signer(OwnSystem):
 
     def too_long(self, since: float, until: float, outcome: Outcome) -> bool:
         """Whether the signer itself is to blame for a time that is longer than the objective."""
-        length = until - since - max(self.paused(since, until), self.held(since, until))
+        length = self.counted(since, until)
         if length <= self.limit:
             return False
         if OBSERVED_RECORD in self.archive.files or self.never_worked() or \

@@ -44,9 +44,11 @@ Names all_but(const experiment::SystemPlan& system, std::size_t kept, std::size_
   return {order.begin() + static_cast<std::ptrdiff_t>(std::min(kept, order.size())), order.end()};
 }
 
+// All members, for a probe that takes turns.
 Names probe_victims(const json& object, const experiment::SystemPlan& system) {
   const QuorumPlan& quorum = signing_plan(system).quorum;
-  if (object.at("probe") == kThresholdProbe) return all_but(system, quorum.threshold - 1, 0);
+  if (object.at("probe") == kThresholdProbe && !object.value("each_member", false))
+    return all_but(system, quorum.threshold - 1, 0);
   if (!object.contains("member")) return quorum.parts;
   const auto member = std::ranges::find(quorum.parts, object.at("member").get<std::string>());
   return all_but(system, quorum.threshold, static_cast<std::size_t>(member - quorum.parts.begin()));
@@ -60,9 +62,11 @@ void read_probe(const json& object, const experiment::SystemPlan& system,
     return !part.is_started_by_run() && std::ranges::count(rule.target.parts, part.name) > 0;
   });
   if (supervised && !object.contains("signal")) rule.fault = fault::Fault("SIGSTOP");
-  rule.recover = {
-      rule.fault->recoveries.front(),
-      object.value("hold_ms", signing_plan(system).objectives.outage_ms + kProbeMarginMs)};
+  const SigningPlan& plan = signing_plan(system);
+  const std::uint32_t usual_ms = object.value("each_member", false)
+                                     ? survivor_hold_ms(plan)
+                                     : plan.objectives.outage_ms + kProbeMarginMs;
+  rule.recover = {rule.fault->recoveries.front(), object.value("hold_ms", usual_ms)};
   rule.gives_delay = true;
 }
 
@@ -79,6 +83,10 @@ Found probe_keys_defect(const json& object, const experiment::SystemPlan& system
       target != object.end() && (!target->contains("parts") || target->size() > 1))
     return PlanDefect{
         "/target", "remove `target`, or list the members to take down: `target: {parts: [...]}`"};
+  if (object.contains("each_member") &&
+      (object.at("probe") != kThresholdProbe || object.contains("target")))
+    return PlanDefect{"/each_member",
+                      "only `probe: threshold-enforced` without `target` has `each_member`"};
   if (!object.contains("member")) return std::nullopt;
   if (object.at("probe") != kRejoinProbe || object.contains("target"))
     return PlanDefect{"/member", "only `probe: member-rejoins` without `target` has a `member`"};
@@ -115,29 +123,54 @@ Found probe_defect(const experiment::FaultRule& rule, const experiment::SystemPl
                     "remaining members have to sign"};
 }
 
-std::vector<Names> rejoin_turns(const experiment::FaultRule& rule,
-                                const experiment::SystemPlan& system) {
-  const QuorumPlan& quorum = signing_plan(system).quorum;
-  if (rule.target.parts != quorum.parts) return {rule.target.parts};
+// The victims of each turn, until every member has once been among the `kept` ones.
+std::vector<Names> turns_keeping(const experiment::SystemPlan& system, std::size_t kept) {
+  const Names& members = signing_plan(system).quorum.parts;
   std::vector<Names> out;
-  for (std::size_t first = 0; first < quorum.parts.size(); ++first) {
+  for (std::size_t first = 0; first < members.size(); ++first) {
     const auto spares_it = [&](const Names& victims) {
-      return std::ranges::count(victims, quorum.parts[first]) == 0;
+      return std::ranges::count(victims, members[first]) == 0;
     };
-    if (std::ranges::none_of(out, spares_it))
-      out.push_back(all_but(system, quorum.threshold, first));
+    if (std::ranges::none_of(out, spares_it)) out.push_back(all_but(system, kept, first));
   }
   return out;
 }
 
+std::vector<Names> rejoin_turns(const experiment::FaultRule& rule,
+                                const experiment::SystemPlan& system) {
+  const QuorumPlan& quorum = signing_plan(system).quorum;
+  if (rule.target.parts != quorum.parts) return {rule.target.parts};
+  return turns_keeping(system, quorum.threshold);
+}
+
+std::vector<Names> threshold_turns(const experiment::FaultRule& rule,
+                                   const experiment::SystemPlan& system) {
+  if (rule.target.parts != signing_plan(system).quorum.parts) return {rule.target.parts};
+  return survivor_turns(system);
+}
+
 }  // namespace
+
+// A group that fails over within `outage_ms` waits at most that long for the n-t peers that it can
+// spare, and so at most twice as long for one more.
+std::uint32_t survivor_hold_ms(const SigningPlan& plan) {
+  return 2 * plan.objectives.outage_ms + kProbeMarginMs;
+}
+
+// If all requests go to one member, no other can be asked.
+std::vector<Names> survivor_turns(const experiment::SystemPlan& system) {
+  std::vector<Names> out = turns_keeping(system, signing_plan(system).quorum.threshold - 1);
+  if (entry_member(system)) out.resize(1);
+  return out;
+}
 
 experiment::ProbeKind threshold_probe_kind() {
   return {.workload = kSigningKey,
           .below_threshold = true,
           .keys_defect = probe_keys_defect,
           .read = read_probe,
-          .defect = probe_defect};
+          .defect = probe_defect,
+          .victim_sets = threshold_turns};
 }
 
 experiment::ProbeKind rejoin_probe_kind() {

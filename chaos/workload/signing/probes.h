@@ -4,16 +4,26 @@
 // Invariant: a probe without a defect takes down exactly as many members as its invariant needs.
 #pragma once
 
+#include <cstdint>
+#include <string>
+#include <vector>
+
 #include "chaos/experiment/workload_kind.h"
+#include "chaos/workload/signing/signing_plan.h"
 
 namespace roulette::chaos::workload::signing {
 
 inline constexpr char kThresholdProbe[] = "threshold-enforced";
 inline constexpr char kRejoinProbe[] = "member-rejoins";
 
-// Leaves one member fewer than the threshold.
+// Leaves one member fewer than the threshold. With `each_member` it takes turns.
 [[nodiscard]] experiment::ProbeKind threshold_probe_kind();
 // Leaves exactly a quorum. Without a `member` it takes turns, until each has once been needed.
 [[nodiscard]] experiment::ProbeKind rejoin_probe_kind();
+
+// Of `each_member`: the victims of each turn, and how long a turn lasts by default.
+[[nodiscard]] std::vector<std::vector<std::string>> survivor_turns(
+    const experiment::SystemPlan& system);
+[[nodiscard]] std::uint32_t survivor_hold_ms(const SigningPlan& plan);
 
 }  // namespace roulette::chaos::workload::signing

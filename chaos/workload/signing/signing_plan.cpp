@@ -17,8 +17,6 @@ namespace roulette::chaos::workload::signing {
 
 namespace {
 
-constexpr std::uint32_t kOutageMarginMs = 5000;  // a member stays down beyond the allowed outage
-
 std::vector<std::string> read_signature_pointers(const json& value) {
   if (value.is_string()) return {value.get<std::string>()};
   const json r = value.value("r", json()), s = value.value("s", json());
@@ -136,6 +134,7 @@ std::shared_ptr<experiment::SystemWorkload> read_signing(const json& system) {
   experiment::read_key(objectives, "outage_ms", out.objectives.outage_ms);
   experiment::read_key(objectives, "p99_ms", out.objectives.p99_ms);
   experiment::read_key(objectives, "success_percent", out.objectives.success_percent);
+  experiment::read_key(object, "member_error", out.member_error);
   if (object.contains("form")) out.form = read_form(object.at("form"));
   experiment::read_key(object, "conflicting_slots", out.conflicting_slots);
   if (object.contains("first_slot")) out.first_slot = object.at("first_slot").get<std::int64_t>();
@@ -236,6 +235,7 @@ std::string signing_terms_json(const SigningPlan& plan) {
   if (const auto key = test_key_of(plan)) out["public_key"] = to_hex(key->bytes());
   if (plan.objectives.p99_ms) out["p99_ms"] = *plan.objectives.p99_ms;
   if (plan.objectives.success_percent) out["success_percent"] = *plan.objectives.success_percent;
+  if (!plan.member_error.empty()) out["member_error"] = plan.member_error;
   if (plan.form) out["form"]["low_s"] = plan.form->low_s;
   if (plan.form && plan.form->recovery_id) out["form"]["recovery_id"] = *plan.form->recovery_id;
   return out.dump();

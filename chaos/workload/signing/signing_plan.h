@@ -19,6 +19,8 @@ using experiment::QuorumPlan;
 
 inline constexpr char kSigningKey[] = "signing";
 inline constexpr std::uint32_t kDefaultOutageMs = 5000;
+// In an exploration, a member may stay down for so long beyond the allowed outage.
+inline constexpr std::uint32_t kOutageMarginMs = 5000;
 
 struct SigningObjectives {
   std::uint32_t outage_ms = kDefaultOutageMs;  // while a quorum is up
@@ -40,6 +42,7 @@ struct SigningPlan final : experiment::SystemWorkload {
   QuorumPlan quorum;
   SigningObjectives objectives;
   std::optional<NeededForm> form;
+  std::string member_error;  // a text that only a running member puts into an error; may be empty
   bool conflicting_slots = false;  // the file allows two different requests for one slot
   std::optional<std::int64_t> first_slot;
   experiment::ClientPlan client;

@@ -1,4 +1,4 @@
-// The two invariants that need members to be absent: see signing_rules.h.
+// What the two probes share, and the invariant `member-rejoins`: see signing_rules.h.
 //
 // Invariant: only a fresh digest is evidence, one that was first sent after the absences were
 // proven. The members could have worked on any earlier one before they went.
@@ -15,90 +15,6 @@
 
 namespace roulette::chaos::workload::signing {
 namespace {
-
-std::vector<std::string> absent_until(const Stretch& stretch, std::int64_t t_us) {
-  std::vector<std::string> out;
-  for (const auto& [member, until_us] : stretch.absent) {
-    if (until_us >= t_us) out.push_back(member);
-  }
-  return out;
-}
-
-bool any_in(const ProbeRun& probe, const std::vector<std::int64_t>& sorted_us) {
-  const auto next = std::ranges::lower_bound(sorted_us, probe.time.from);
-  return next != sorted_us.end() && *next <= probe.time.to;
-}
-
-// Each declared probe must have yielded evidence, at one of these times. A probe of all members has
-// several steps; one that had nothing to show (`idle_us`) is accepted if another step had evidence.
-void require_evidence(const std::vector<ProbeRun>& probes,
-                      const std::vector<std::int64_t>& evidence_us,
-                      const std::vector<std::int64_t>& idle_us, const judge::Finding& why,
-                      judge::Findings& findings) {
-  for (const ProbeRun& probe : probes) {
-    const bool rule_showed = std::ranges::any_of(probes, [&](const ProbeRun& step) {
-      return step.rule == probe.rule && any_in(step, evidence_us);
-    });
-    if (findings.failed() || any_in(probe, evidence_us) || (rule_showed && any_in(probe, idle_us)))
-      continue;
-    findings.inconclusive(
-        judge::Finding("probe-without-evidence", {{"fault", probe.fault_id}}).because(why));
-  }
-}
-
-// ---- threshold-enforced ----
-
-// Until when the same n-t+1 members stay absent; nothing if there are fewer. Members that are
-// absent one after the other could each contribute a share.
-std::optional<std::int64_t> below_threshold_until(const SigningHistory& history,
-                                                  const Stretch& stretch) {
-  const QuorumPlan& quorum = history.plan().quorum;
-  const std::size_t spare = quorum.parts.size() - quorum.threshold;
-  if (stretch.absent.size() <= spare) return std::nullopt;
-  std::vector<std::int64_t> ends_us;
-  for (const auto& [member, until_us] : stretch.absent) ends_us.push_back(until_us);
-  std::ranges::sort(ends_us, std::greater{});
-  return std::min(ends_us[spare], history.end_us);
-}
-
-// A gateway's 502 or 504 and a driver's `unknown` may only mean that the member they asked is dead.
-bool is_own_answer(const SignRequest& request) {
-  return request.outcome == "refused" ||
-         (request.status != 0 && request.status != 502 && request.status != 504);
-}
-
-// The endpoints at which the signer had its chance: it answered, or had enough time to.
-std::set<std::string> declined_at(const SigningJudgement& judged, const Digest& digest,
-                                  std::int64_t until_us, std::int64_t enough_us) {
-  std::set<std::string> out;
-  for (const std::size_t number : digest.requests) {
-    const SignRequest& request = judged.history.requests[number];
-    if (!reached_signer(judged, request, until_us)) continue;
-    if ((is_own_answer(request) && request.answered_us < until_us) ||
-        std::min(request.answered_us, until_us) - request.invoked_us >= enough_us)
-      out.insert(request.coordinator);
-  }
-  return out;
-}
-
-void report_below_threshold(SigningJudgement& judged, judge::Findings& findings,
-                            const Digest& digest, const std::vector<std::string>& absent) {
-  const SigningHistory& history = judged.history;
-  const QuorumPlan& quorum = history.plan().quorum;
-  const judge::Finding found("signed-below-threshold",
-                             {{"digest", digest.hex},
-                              {"absent", absent},
-                              {"left", quorum.parts.size() - absent.size()},
-                              {"threshold", quorum.threshold},
-                              {"at", history.ref(history.requests[*digest.signed_by].answer_at)}});
-  judged.violated(findings, {found,
-                             "threshold",
-                             "signed without " + joined(absent, ", "),
-                             digest.requests,
-                             {digest.sent_us, digest.until_us}});
-}
-
-// ---- member-rejoins ----
 
 // Exactly t members are up, and the others are proven absent: a signature needs each of them.
 bool needs_everyone(const QuorumPlan& quorum, const Stretch& stretch) {
@@ -185,6 +101,35 @@ bool blame(SigningJudgement& judged, judge::Findings& findings, Stretch& stretch
 
 }  // namespace
 
+std::vector<std::string> absent_until(const Stretch& stretch, std::int64_t t_us) {
+  std::vector<std::string> out;
+  for (const auto& [member, until_us] : stretch.absent) {
+    if (until_us >= t_us) out.push_back(member);
+  }
+  return out;
+}
+
+bool any_in(const ProbeRun& probe, const std::vector<std::int64_t>& sorted_us) {
+  const auto next = std::ranges::lower_bound(sorted_us, probe.time.from);
+  return next != sorted_us.end() && *next <= probe.time.to;
+}
+
+void require_evidence(const std::vector<ProbeRun>& probes,
+                      const std::vector<std::int64_t>& evidence_us,
+                      const std::vector<std::int64_t>& idle_us,
+                      const std::function<judge::Finding(const ProbeRun&)>& why,
+                      judge::Findings& findings) {
+  for (const ProbeRun& probe : probes) {
+    const bool rule_showed = std::ranges::any_of(probes, [&](const ProbeRun& step) {
+      return step.rule == probe.rule && any_in(step, evidence_us);
+    });
+    if (findings.failed() || any_in(probe, evidence_us) || (rule_showed && any_in(probe, idle_us)))
+      continue;
+    findings.inconclusive(
+        judge::Finding("probe-without-evidence", {{"fault", probe.fault_id}}).because(why(probe)));
+  }
+}
+
 bool reached_signer(const SigningJudgement& judged, const SignRequest& request,
                     std::int64_t until_us) {
   if (request.not_sent || request.get() || request.invoked_us >= until_us) return false;
@@ -219,50 +164,6 @@ std::vector<ProbeRun> fired_probes(const judge::RunRecords& records, const std::
   return out;
 }
 
-void threshold_enforced(SigningJudgement& judged, judge::Findings& findings) {
-  const SigningHistory& history = judged.history;
-  const std::int64_t enough_us = time_to_sign_us(history);
-  std::vector<std::int64_t> evidence_us, at_member_us;
-  std::int64_t longest_us = 0;
-  const std::vector<std::string>& members = history.plan().quorum.parts;
-  std::vector<std::string> never_left = members;
-  const auto is_members = [&](const std::string& endpoint) {
-    return history.endpoint_members.contains(endpoint);
-  };
-  for (const Stretch& stretch : judged.timeline) {
-    const auto until_us = below_threshold_until(history, stretch);
-    if (!until_us) continue;
-    for (const Digest* digest : history.first_sent_in(stretch.time)) {
-      const std::set<std::string> endpoints = declined_at(judged, *digest, *until_us, enough_us);
-      if (digest->signed_by && digest->until_us < *until_us)
-        report_below_threshold(judged, findings, *digest, absent_until(stretch, *until_us));
-      else if (endpoints.empty() || !stretch.others_down.empty() ||  // a relay may be the reason
-               stretch.down.size() == members.size())
-        continue;
-      std::erase_if(never_left,
-                    [&](const std::string& one) { return !stretch.down.contains(one); });
-      if (std::ranges::any_of(endpoints, is_members)) at_member_us.push_back(digest->sent_us);
-      findings.checked();
-      evidence_us.push_back(digest->sent_us);
-      longest_us = std::max(longest_us, *until_us - digest->sent_us);
-    }
-  }
-  const std::vector<ProbeRun> probes = fired_probes(history, "threshold-enforced");
-  require_evidence(probes, evidence_us, {}, judge::Finding("nothing-fresh-reached-signer"),
-                   findings);
-  if (!findings.failed()) check_signed_with_quorum(judged, findings);
-  if (evidence_us.empty()) return findings.not_exercised({"never-below-threshold"}, "faults");
-  judged.note("threshold-enforced",
-              judge::Finding("threshold-watched", {{"watched_ms", longest_us / 1000}}));
-  if (!findings.failed() && !never_left.empty())
-    judged.waive("threshold-of-every-member", "faults",
-                 judge::Finding("threshold-members-untested", {{"members", never_left}}));
-  const auto asked_member = [&](const ProbeRun& probe) { return any_in(probe, at_member_us); };
-  if (!findings.failed() && (at_member_us.empty() || !std::ranges::all_of(probes, asked_member)))
-    judged.waive("threshold-at-a-member", "system.signing.request.urls",
-                 judge::Finding("threshold-endpoint-unknown"));
-}
-
 void member_rejoins(SigningJudgement& judged, judge::Findings& findings) {
   const SigningHistory& history = judged.history;
   std::vector<std::int64_t> evidence_us, idle_us;
@@ -285,8 +186,9 @@ void member_rejoins(SigningJudgement& judged, judge::Findings& findings) {
     if (shown) evidence_us.push_back(stretch.time.from);
     if (!restarted) idle_us.push_back(stretch.time.from);
   }
-  require_evidence(fired_probes(history, "member-rejoins"), evidence_us, idle_us,
-                   judge::Finding("no-returned-member-needed"), findings);
+  require_evidence(
+      fired_probes(history, "member-rejoins"), evidence_us, idle_us,
+      [](const ProbeRun&) { return judge::Finding("no-returned-member-needed"); }, findings);
   if (evidence_us.empty()) findings.not_exercised({"rejoin-not-probed"}, "faults");
   if (!judged.has_claims()) report_unproven_returns(judged);  // in the order of stored verdicts
 }

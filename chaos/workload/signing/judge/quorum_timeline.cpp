@@ -16,6 +16,7 @@ namespace {
 struct Downtime {
   std::string part;
   judge::Interval down, absent;  // the second may be empty
+  bool is_pause = false;
 };
 
 std::optional<std::int64_t> stopped_us(const judge::Events& events,
@@ -48,7 +49,9 @@ Stretch stretch_of(const judge::Interval& time, const std::set<const Downtime*>&
     const Downtime& one = *lasting;
     const bool member = is_member(quorum, one.part);
     (member ? out.down : out.others_down).insert(one.part);
-    if (member && one.absent.contains(time.from, time.to)) out.absent[one.part] = one.absent.to;
+    if (!member || !one.absent.contains(time.from, time.to)) continue;
+    out.absent[one.part] = one.absent.to;
+    out.has_paused = out.has_paused || one.is_pause;
   }
   return out;
 }
@@ -92,7 +95,8 @@ std::vector<Downtime> downtimes_of(const SigningHistory& history) {
     if (judge::stays_down(fault) && !is_member(history.plan().quorum, fault.victim)) continue;
     out.push_back({fault.victim,
                    {fault.sent_us, fault.ready_us.value_or(judge::kForever)},
-                   proven_absence(history, fault)});
+                   proven_absence(history, fault),
+                   judge::pauses_victim(fault)});
   }
   const auto works_without = [&](const judge::NameSet& names) {
     return can_sign_without(history, names);

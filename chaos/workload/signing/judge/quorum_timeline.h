@@ -21,6 +21,7 @@ struct Stretch {
   std::set<std::string> down;                  // members
   std::set<std::string> others_down;           // parts that are not members, such as a relay
   std::map<std::string, std::int64_t> absent;  // some of `down`, and until when each is
+  bool has_paused = false;                     // one of `absent` is silent, and not dead
 };
 
 // Without gaps, from 0 to the end of the run. Call it after the faults were proven.

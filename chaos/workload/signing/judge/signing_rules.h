@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -101,10 +102,21 @@ void check_cuts_are_clear(const SigningJudgement& judged, judge::Findings& findi
                                   std::int64_t until_us);
 // Twice the median time of a successful request.
 [[nodiscard]] std::int64_t time_to_sign_us(const SigningHistory& history);
-void threshold_enforced(SigningJudgement& judged, judge::Findings& findings);
+[[nodiscard]] std::vector<std::string> absent_until(const Stretch& stretch, std::int64_t t_us);
+[[nodiscard]] bool any_in(const ProbeRun& probe, const std::vector<std::int64_t>& sorted_us);
+// Each declared probe must have yielded evidence, at one of these times. A probe of all members has
+// several steps; one that had nothing to show (`idle_us`) is accepted if another step had evidence.
+void require_evidence(const std::vector<ProbeRun>& probes,
+                      const std::vector<std::int64_t>& evidence_us,
+                      const std::vector<std::int64_t>& idle_us,
+                      const std::function<judge::Finding(const ProbeRun&)>& why,
+                      judge::Findings& findings);
 void member_rejoins(SigningJudgement& judged, judge::Findings& findings);
 // The claim `every-return-shown`.
 void report_unproven_returns(const SigningJudgement& judged);
+
+// ---- threshold_rule.cpp ----
+void threshold_enforced(SigningJudgement& judged, judge::Findings& findings);
 
 // ---- recovery_rule.cpp ----
 // The claim `service-recovers`. A member whose own URL stopped signing is taken from `rejoined_us`.

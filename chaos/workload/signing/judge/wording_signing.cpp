@@ -171,6 +171,21 @@ std::span<const judge::Wording> signing_wording() {
       {"success-unmeasured",
        "no request after a recovery can be compared with the objective `success_percent`",
        "Let the load last for longer than `outage_ms` after a recovery."},
+      {"threshold-endpoint-unknown",
+       "no request below the threshold is known to have reached a running member, so a gateway or "
+       "a driver may have declined them all",
+       "List each member's own address under `urls`; it must be that of its `ready`, to which you "
+       "can add `tcp`. Or set `member_error` to a text that only a running member puts into its "
+       "error."},
+      {"member-still-waiting",
+       "the remaining member was still waiting for its peers when the probe or the request ended, "
+       "and might have signed alone after that",
+       "Make the probe's `hold_ms` and the request's `timeout_ms` longer than `outage_ms`, or than "
+       "the member's timeouts for all of its peers together."},
+      {"refusal-without-control",
+       "the URL that declined was not seen to sign both just before the probe and after it, so it "
+       "may decline everything",
+       "Read that member's log. List only URLs that sign while a quorum is up."},
 
       // ---- not exercised
       {"nonces-not-observable",
@@ -197,13 +212,15 @@ std::span<const judge::Wording> signing_wording() {
       {"threshold-watched",
        "the signer was watched below its threshold for up to {watched_ms} ms, and a slower "
        "fallback would not be seen"},
-      {"threshold-endpoint-unknown",
-       "no request below the threshold is known to have reached a running member, because none "
-       "went to such a member's `ready` address. If a proxy or driver asked only absent members, "
-       "`threshold-enforced` was not tested: list each member's own address under `urls`"},
       {"threshold-members-untested",
-       "not shown to refuse below the threshold: {members}. Add a `threshold-enforced` probe "
-       "whose `target` leaves them up"},
+       "not shown to refuse below the threshold: {members}. Add `each_member: true` to the probe, "
+       "and list each member's own address under `urls`"},
+      {"threshold-peers-never-dead",
+       "not shown to refuse when their peers are dead: {members}. That needs a probe with `signal: "
+       "SIGKILL`, and members that the run starts itself"},
+      {"threshold-peers-never-silent",
+       "not shown to refuse when their peers are silent and time out: {members}. That needs a "
+       "probe with `signal: SIGSTOP`"},
       {"failover-not-shown",
        "failover was not shown, because nothing was signed without: {members}. Kill each, and "
        "keep it down for longer than `outage_ms`"},

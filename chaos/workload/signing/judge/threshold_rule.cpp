@@ -1,0 +1,283 @@
+// The invariant `threshold-enforced`: see signing_rules.h.
+//
+// Invariant: a request without a signature proves something only with its controls. It reached a
+// running member, that member came to the end of its attempt, and the same URL signed before and
+// after. Rules before `kClaimRules` asked for none of these.
+#include <algorithm>
+#include <functional>
+#include <iterator>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "chaos/workload/signing/judge/signing_rules.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::workload::signing {
+namespace {
+
+using MemberNames = std::vector<std::string>;
+
+constexpr char kEveryMemberClaim[] = "threshold-of-every-member";
+
+// How far a request came on its way to being evidence.
+enum class Reach : std::uint8_t { Nobody, UnknownServer, StillWaiting, NoControl, Evidence };
+
+// A stretch below the threshold.
+struct Shortage {
+  const Stretch& stretch;
+  std::int64_t until_us = 0;  // the same members stay absent until then
+  MemberNames running = {};
+};
+
+// Until when the same n-t+1 members stay absent; nothing if there are fewer. Members that are
+// absent one after the other could each contribute a share.
+std::optional<std::int64_t> below_threshold_until(const SigningHistory& history,
+                                                  const Stretch& stretch) {
+  const QuorumPlan& quorum = history.plan().quorum;
+  const std::size_t spare = quorum.parts.size() - quorum.threshold;
+  if (stretch.absent.size() <= spare) return std::nullopt;
+  std::vector<std::int64_t> ends_us;
+  for (const auto& [member, until_us] : stretch.absent) ends_us.push_back(until_us);
+  std::ranges::sort(ends_us, std::greater{});
+  return std::min(ends_us[spare], history.end_us);
+}
+
+// A gateway's 502 or 504 and a driver's `unknown` may only mean that the member they asked is dead.
+bool is_own_answer(const SignRequest& request) {
+  return request.outcome == "refused" ||
+         (request.status != 0 && request.status != 502 && request.status != 504);
+}
+
+void report_below_threshold(SigningJudgement& judged, judge::Findings& findings,
+                            const Digest& digest, const std::vector<std::string>& absent) {
+  const SigningHistory& history = judged.history;
+  const QuorumPlan& quorum = history.plan().quorum;
+  const judge::Finding found("signed-below-threshold",
+                             {{"digest", digest.hex},
+                              {"absent", absent},
+                              {"left", quorum.parts.size() - absent.size()},
+                              {"threshold", quorum.threshold},
+                              {"at", history.ref(history.requests[*digest.signed_by].answer_at)}});
+  judged.violated(findings, {found,
+                             "threshold",
+                             "signed without " + joined(absent, ", "),
+                             digest.requests,
+                             {digest.sent_us, digest.until_us}});
+}
+
+// An address that signed while its member could not run is a gateway's, whatever `ready` says.
+std::map<std::string, MemberNames> direct_endpoints(const SigningJudgement& judged) {
+  std::map<std::string, MemberNames> out = judged.history.endpoint_members;
+  for (const Stretch& stretch : judged.timeline) {
+    if (stretch.absent.empty()) continue;
+    for (const SignRequest& request : judged.history.sent_in(stretch.time)) {
+      const auto known = out.find(request.coordinator.str());
+      const auto was_absent = [&](const std::string& member) {
+        return stretch.absent.contains(member) && request.answered_us < stretch.absent.at(member);
+      };
+      if (request.valid && known != out.end() && std::ranges::any_of(known->second, was_absent))
+        out.erase(known);
+    }
+  }
+  return out;
+}
+
+// In the order of time, after a first entry for the start of the run.
+std::vector<std::int64_t> returns_of_members(const SigningHistory& history) {
+  std::vector<std::int64_t> out{0};
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (takes_part_down(fault) && fault.ready_us &&
+        is_member(history.plan().quorum, history.part_of(fault.victim)))
+      out.push_back(*fault.ready_us);
+  }
+  std::ranges::sort(out);
+  return out;
+}
+
+class ThresholdCheck {
+ public:
+  ThresholdCheck(SigningJudgement& judged, judge::Findings& findings)
+      : judged_(judged), history_(judged.history), findings_(findings) {}
+
+  void check() {
+    for (const Stretch& stretch : judged_.timeline) {
+      const auto until_us = below_threshold_until(history_, stretch);
+      if (until_us) take_shortage({stretch, *until_us, members_without(stretch.down)});
+    }
+    const std::vector<ProbeRun> probes = fired_probes(history_, "threshold-enforced");
+    require_evidence(
+        probes, evidence_us_, idle_us_,
+        [this](const ProbeRun& probe) { return why_no_evidence(probe); }, findings_);
+    if (!findings_.failed()) check_signed_with_quorum(judged_, findings_);
+    if (evidence_us_.empty()) return leave_untested();
+    judged_.note("threshold-enforced",
+                 judge::Finding("threshold-watched", {{"watched_ms", longest_us_ / 1000}}));
+    if (findings_.failed()) return;
+    judged_.has_claims() ? state_coverage() : state_older_limits(probes);
+  }
+
+ private:
+  [[nodiscard]] MemberNames members_without(const std::set<std::string>& left_out) const {
+    MemberNames out = history_.plan().quorum.parts;
+    std::erase_if(out, [&](const std::string& member) { return left_out.contains(member); });
+    return out;
+  }
+
+  void take_shortage(const Shortage& shortage) {
+    const Stretch& stretch = shortage.stretch;
+    if (judged_.has_claims() && !can_be_asked(shortage.running))
+      idle_us_.push_back(stretch.time.from);
+    // Without a part that is not a member, such as a relay, that may be the reason.
+    const bool could_sign = stretch.others_down.empty() && !shortage.running.empty();
+    for (const Digest* digest : history_.first_sent_in(stretch.time)) {
+      if (digest->signed_by && digest->until_us < shortage.until_us)
+        report_below_threshold(judged_, findings_, *digest,
+                               absent_until(stretch, shortage.until_us));
+      else if (!could_sign || !take_digest(shortage, *digest))
+        continue;
+      findings_.checked();
+      evidence_us_.push_back(digest->sent_us);
+      longest_us_ = std::max(longest_us_, shortage.until_us - digest->sent_us);
+      left_up_.insert(shortage.running.begin(), shortage.running.end());
+    }
+  }
+
+  // Whether one of them has a URL of its own that signs, as a standby's does not.
+  [[nodiscard]] bool can_be_asked(const MemberNames& running) const {
+    return std::ranges::any_of(direct_, [&](const auto& endpoint) {
+      return std::ranges::find_first_of(endpoint.second, running) != endpoint.second.end() &&
+             history_.last_signature_at(endpoint.first, first_fault_us_).has_value();
+    });
+  }
+
+  // Returns whether it is evidence.
+  bool take_digest(const Shortage& shortage, const Digest& digest) {
+    Reach furthest = Reach::Nobody;
+    for (const std::size_t number : digest.requests) {
+      const SignRequest& request = history_.requests[number];
+      const Reach reach = reach_of(shortage, request);
+      furthest = std::max(furthest, reach);
+      if (reach == Reach::Evidence) credit(shortage, request);
+    }
+    Reach& known = reaches_[shortage.stretch.time.from];
+    known = std::max(known, furthest);
+    return furthest == Reach::Evidence;
+  }
+
+  [[nodiscard]] Reach reach_of(const Shortage& shortage, const SignRequest& request) const {
+    if (!reached_signer(judged_, request, shortage.until_us)) return Reach::Nobody;
+    const judge::Interval waited{request.invoked_us,
+                                 std::min(request.answered_us, shortage.until_us)};
+    const bool has_ended = request.answered_us < shortage.until_us;
+    const bool names_member = has_ended && has_member_error(request);
+    const bool declined = names_member || (has_ended && is_own_answer(request));
+    if (!declined && waited.to - waited.from < enough_us_) return Reach::Nobody;
+    if (!judged_.has_claims()) return Reach::Evidence;
+    if (!names_member && !direct_.contains(request.coordinator.str())) return Reach::UnknownServer;
+    // A member may sign alone only when it has given up on its peers.
+    const ToolTime& tool = judged_.tool_time;
+    if (!declined &&
+        tool.counted_us(waited) - tool.doubtful_us(waited) <= history_.outage_limit_us())
+      return Reach::StillWaiting;
+    return has_controls(shortage, request.coordinator.str()) ? Reach::Evidence : Reach::NoControl;
+  }
+
+  [[nodiscard]] bool has_member_error(const SignRequest& request) const {
+    const std::string& text = history_.plan().member_error;
+    return !text.empty() && request.problem.str().find(text) != std::string::npos;
+  }
+
+  // A member that has just returned may still refuse everything.
+  [[nodiscard]] bool has_controls(const Shortage& shortage, const std::string& endpoint) const {
+    const std::int64_t from_us = shortage.stretch.time.from;
+    const std::int64_t returned_us = *std::prev(std::ranges::upper_bound(returns_us_, from_us));
+    return history_.last_signature_at(endpoint, from_us) >= returned_us &&
+           history_.last_signature_at(endpoint, judge::kForever) >= shortage.until_us;
+  }
+
+  // An error that came through a gateway does not say which of several members it is from.
+  void credit(const Shortage& shortage, const SignRequest& request) {
+    std::set<std::string>& tested =
+        shortage.stretch.has_paused ? with_silent_peers_ : with_dead_peers_;
+    if (const auto known = direct_.find(request.coordinator.str()); known != direct_.end())
+      tested.insert(known->second.begin(), known->second.end());
+    else if (shortage.running.size() == 1)
+      tested.insert(shortage.running.front());
+    if (history_.endpoint_members.contains(request.coordinator.str()))
+      at_member_us_.push_back(history_.digests[request.digest].sent_us);
+  }
+
+  [[nodiscard]] judge::Finding why_no_evidence(const ProbeRun& probe) const {
+    Reach furthest = Reach::Nobody;
+    for (const auto& [from_us, reach] : reaches_) {
+      if (probe.time.contains(from_us, from_us)) furthest = std::max(furthest, reach);
+    }
+    if (furthest == Reach::UnknownServer) return judge::Finding("threshold-endpoint-unknown");
+    if (furthest == Reach::StillWaiting) return judge::Finding("member-still-waiting");
+    if (furthest == Reach::NoControl) return judge::Finding("refusal-without-control");
+    return judge::Finding("nothing-fresh-reached-signer");
+  }
+
+  void leave_untested() {
+    findings_.not_exercised({"never-below-threshold"}, "faults");
+    if (judged_.has_claims() && history_.plan().quorum.threshold > 1)
+      judged_.out.outcome += "; threshold not tested";
+  }
+
+  void state_coverage() {
+    std::set<std::string> tested = with_dead_peers_;
+    tested.insert(with_silent_peers_.begin(), with_silent_peers_.end());
+    judged_.out.state(judge::Claim::shown(kEveryMemberClaim, tested.size()));
+    std::vector<std::string> gaps;
+    const auto waive = [&](judge::Finding untested, std::string words) {
+      judged_.out.state(judge::Claim::waived(kEveryMemberClaim, "faults", std::move(untested)));
+      gaps.push_back(std::move(words));
+    };
+    if (const MemberNames members = members_without(tested); !members.empty())
+      waive({"threshold-members-untested", {{"members", members}}}, "for " + joined(members, ", "));
+    if (with_dead_peers_ != tested)
+      waive({"threshold-peers-never-dead", {{"members", members_without(with_dead_peers_)}}},
+            "with dead peers");
+    if (with_silent_peers_ != tested)
+      waive({"threshold-peers-never-silent", {{"members", members_without(with_silent_peers_)}}},
+            "with silent peers");
+    if (!gaps.empty()) judged_.out.outcome += "; threshold not tested " + joined(gaps, ", or ");
+  }
+
+  void state_older_limits(const std::vector<ProbeRun>& probes) const {
+    if (const MemberNames members = members_without(left_up_); !members.empty())
+      judged_.waive(kEveryMemberClaim, "faults",
+                    judge::Finding("threshold-members-untested", {{"members", members}}));
+    const auto asked_member = [this](const ProbeRun& probe) {
+      return any_in(probe, at_member_us_);
+    };
+    if (at_member_us_.empty() || !std::ranges::all_of(probes, asked_member))
+      judged_.waive("threshold-at-a-member", "system.signing.request.urls",
+                    judge::Finding("threshold-endpoint-unknown"));
+  }
+
+  SigningJudgement& judged_;
+  const SigningHistory& history_;
+  judge::Findings& findings_;
+  const std::int64_t enough_us_ = time_to_sign_us(history_);
+  const std::int64_t first_fault_us_ = first_fault_us(history_);
+  const std::map<std::string, MemberNames> direct_ = direct_endpoints(judged_);
+  const std::vector<std::int64_t> returns_us_ = returns_of_members(history_);
+  std::vector<std::int64_t> evidence_us_, idle_us_;
+  std::map<std::int64_t, Reach> reaches_;  // the furthest, by the start of a stretch
+  std::set<std::string> with_dead_peers_, with_silent_peers_;  // the members that declined
+  std::int64_t longest_us_ = 0;
+  // For state_older_limits().
+  std::set<std::string> left_up_;
+  std::vector<std::int64_t> at_member_us_;
+};
+
+}  // namespace
+
+void threshold_enforced(SigningJudgement& judged, judge::Findings& findings) {
+  ThresholdCheck(judged, findings).check();
+}
+
+}  // namespace roulette::chaos::workload::signing
