@@ -198,7 +198,8 @@ void print_exploration(const evidence::ExplorationVerification& found) {
     std::cout << "finding: " << finding.code << "\n";
   if (!found.operation.empty())
     std::cout << "strength: " << judge::strength_sentence(found.strength, found.operation)
-              << explore::skipped_words(found.skipped) << "\n";
+              << explore::skipped_words(found.skipped)
+              << explore::untested_words(*found.exploration) << "\n";
   std::cout << "verdict, derived again from the records: " << judge::verdict_name(found.verdict())
             << "\n";
   if (found.verdict_today() != found.verdict())

@@ -23,7 +23,8 @@ std::string reason_of(const experiment::Experiment& explored, const Error& error
 // `action`: what the fault does to its victims.
 std::string sentence_of(const WorkloadCells& workload, const Observation& observation,
                         const CellRule& rule, const std::string& action) {
-  if (rule.form == RuleForm::Probe) return "Probe " + rule.kind;
+  if (rule.form == RuleForm::Probe)
+    return "Probe " + rule.kind + (rule.each_member ? ": " + action : "");
   std::string out = action;
   if (const ExploredKind* kind = find_kind(workload, kind_of(rule))) out += kind->sentence_end;
   const std::optional<CellTrigger>& trigger = rule.trigger;

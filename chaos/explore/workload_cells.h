@@ -70,6 +70,9 @@ struct WorkloadCells {
   // Sentences: which of its own kinds are left out, and why. May be unset.
   std::function<std::vector<std::string>(const PlanContext&)> not_planned;
   std::vector<std::string> not_judged;  // sentences: objectives that no run is judged by
+  // What a pass with these cells leaves out, for its headline: "threshold not tested". May be
+  // unset.
+  std::function<std::string(const std::vector<Cell>&)> untested;
 
   // ---- the runs
   double watch_s = 0;  // about how long a run goes on after its last cell

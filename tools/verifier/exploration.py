@@ -59,6 +59,7 @@ class Explored(TypedDict):
     cells: List[ListedCell]
     findings: List[ListedFinding]
     skipped: List[str]  # from version 3 on
+    untested: str  # likewise
 
 
 class Inside:
@@ -154,10 +155,10 @@ class Exploration:
         kinds = sorted({str(rule[key]) for cell in self.cells.values() if cell["status"] == "held"
                         for rule in cell["faults"] for key in ("signal", "do", "probe")
                         if key in rule})
-        skipped = self.stated.get("skipped")
+        skipped, untested = self.stated.get("skipped"), self.stated.get("untested")
         return "faults: " + (", ".join(kinds) or "none") + (
             "; %d kinds of fault SKIPPED: %s" % (len(skipped), ", ".join(skipped)) if skipped
-            else "")
+            else "") + ("; " + untested if untested else "")
 
     def check_names(self) -> None:
         archive, report = self.archive, self.report
@@ -178,7 +179,7 @@ class Exploration:
             "that the runs have the workload of experiment.yaml, and no floors of their own",
             "that the cells are all that the observing run calls for",
             "that each recovery has its second faults, and that the version is the true one",
-            "that the skipped kinds are those of experiment.yaml",
+            "that the skipped kinds, and what it calls untested, are those of experiment.yaml",
             "that each cell's id, point, fault and target are those of its faults",
             "that each inconclusive run lists all its doubts",
             "the sentences in explore.json, and what these files say: " + ", ".join(sorted(views))]

@@ -158,6 +158,9 @@ void Claims::take_lacking(const Sentences& lacking, Sentences& out) {
 Sentences Claims::check_cells() {
   if (exploration_.cells.empty()) return {};  // it has no plan, and cannot pass
   Sentences out;
+  if (exploration_.version >= explore::kSkippedKindsVersion &&
+      exploration_.untested != (workload_.untested ? workload_.untested(exploration_.cells) : ""))
+    out.emplace_back("`untested` is not what its cells leave out");
   std::map<std::string, std::optional<explore::CellTrigger>> rows;
   for (const Cell& cell : exploration_.cells) {
     const std::string name = "cell " + cell.result.id;

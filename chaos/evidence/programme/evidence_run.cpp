@@ -229,7 +229,8 @@ Result<EvidenceRun> read_explored(const BundleFile& file, const OnAuditLog& on_l
   if (const std::string hit = judge::strength_in_brief(found->strength, found->operation);
       !hit.empty())
     out.verdict.headline += "; " + hit;
-  out.verdict.headline += explore::skipped_words(found->skipped);
+  out.verdict.headline +=
+      explore::skipped_words(found->skipped) + explore::untested_words(*exploration);
   // The logs count only now that the whole bundle is authentic.
   for (std::size_t i = 0; i < exploration->runs.size(); ++i) {
     if (!has_verdict(exploration->runs[i])) continue;

@@ -58,6 +58,8 @@ struct CellRule {
   std::map<std::string, std::uint32_t> parameters = {};
   std::string member = {};       // of a probe
   bool during_recovery = false;  // from the rule before it
+  std::string signal = {};       // of a probe; empty: its default
+  bool each_member = false;      // likewise
 
   bool operator==(const CellRule&) const = default;
 };

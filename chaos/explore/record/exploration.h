@@ -18,7 +18,7 @@ namespace roulette::chaos::explore {
 
 inline constexpr char kExplorationFile[] = "explore.json";
 inline constexpr std::uint64_t kExplorationVersion = 3;   // 1 had no network faults
-inline constexpr std::uint64_t kSkippedKindsVersion = 3;  // the first with `skipped`
+inline constexpr std::uint64_t kSkippedKindsVersion = 3;  // the first with `skipped`, `untested`
 inline constexpr std::size_t kMostCells = 5000;
 inline constexpr std::size_t kMostRuns = 10000;
 inline constexpr std::size_t kMostExplorationBytes = std::size_t{32} << 20;
@@ -81,6 +81,7 @@ struct Exploration {
   std::vector<std::string> rows;         // every `point` of a cell, in the order of the grid
   std::vector<std::string> not_planned;  // sentences: what has no cell, and why
   std::vector<std::string> skipped;      // the kinds of fault under `explore.skip`
+  std::string untested;                  // see WorkloadCells::untested
   std::vector<Cell> cells;
   std::vector<RunEntry> runs;  // every run, in order; the first has NUMBER 1
   std::vector<ExplorationFinding> findings;

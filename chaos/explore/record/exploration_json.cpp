@@ -59,6 +59,8 @@ json rule_json(const CellRule& rule) {
     out["recover"] = {{"how", targets::recover_name(recover->how)},
                       {"after_ms", recover->after_ms}};
   if (!rule.member.empty()) out["member"] = rule.member;
+  if (!rule.signal.empty()) out["signal"] = rule.signal;
+  if (rule.each_member) out["each_member"] = true;
   if (rule.during_recovery) out["during_recovery"] = true;
   return out;
 }
@@ -106,6 +108,8 @@ CellRule rule_in(const json& from) {
     if (item->is_number_unsigned()) out.parameters[item.key()] = count_in(from, item.key().c_str());
   }
   out.member = string_member(from, "member");
+  if (out.form == RuleForm::Probe) out.signal = string_member(from, "signal");
+  out.each_member = from.contains("each_member");
   out.during_recovery = from.contains("during_recovery");
   return out;
 }
@@ -171,6 +175,7 @@ void members(MaybeConst<Exploration> auto& exploration, auto& member) {
   member("cells", exploration.cells);
   member("not_planned", exploration.not_planned);
   if (exploration.version >= kSkippedKindsVersion) member("skipped", exploration.skipped);
+  if (exploration.version >= kSkippedKindsVersion) member("untested", exploration.untested);
   member("observation", exploration.observation);
 }
 

@@ -88,7 +88,8 @@ std::string summary_of(const Exploration& exploration) {
   const std::string tally =
       exploration.cells.empty() ? "no cell was planned" : tally_of(exploration);
   if (verdict == judge::VerdictKind::Pass)
-    return "No violation was found: " + tally + skipped_words(exploration.skipped);
+    return "No violation was found: " + tally + skipped_words(exploration.skipped) +
+           untested_words(exploration);
   if (verdict == judge::VerdictKind::Inconclusive)
     return "No violation was found, but the exploration is incomplete: " + tally;
   const std::vector<ExplorationFinding>& findings = exploration.findings;
@@ -101,6 +102,10 @@ std::string summary_of(const Exploration& exploration) {
 std::string skipped_words(const std::vector<std::string>& kinds) {
   if (kinds.empty()) return "";
   return "; " + counted(kinds.size(), "kind") + " of fault SKIPPED: " + joined(kinds, ", ");
+}
+
+std::string untested_words(const Exploration& exploration) {
+  return exploration.untested.empty() ? "" : "; " + exploration.untested;
 }
 
 std::string effort_of(const Exploration& exploration) {

@@ -256,6 +256,7 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
   state_.version = kExplorationVersion;
   state_.skipped = scope_.skipped;
   search_.add(plan_cells(explored_, scope_, workload_, state_.observation));
+  if (workload_.untested) state_.untested = workload_.untested(state_.cells);
   double planned_s = 0;
   for (const Cell& cell : state_.cells) planned_s += cell.cost_ms / 1000.0;
   std::cerr << "\n"
