@@ -149,6 +149,14 @@ class Signers(unittest.TestCase):
         output = self.dry_run_with_key()
         for expected in ("member-rejoins", "threshold-enforced", "part signer-3: "):
             self.assertIn(expected, output)
+        victims = re.findall(r"probe threshold-enforced: \w+ (.*) \(SIGSTOP", output)
+        self.assertEqual(len(set(victims)), 3, output)
+        self.assertIn("blast_radius: {signers: 2}", (self.folder / "ours.yaml").read_text())
+
+    def test_pair(self):
+        """Every signature needs both, so the file has no probe of a rejoin."""
+        self.discover(*((7001 + i, "/usr/bin/cosigner") for i in range(2)))
+        self.assertIn("threshold-enforced", self.dry_run_with_key())
 
     def test_group(self):
         text = self.discover(*((8000 + i, "/usr/bin/python3 web.py") for i in range(4)),

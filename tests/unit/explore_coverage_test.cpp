@@ -339,6 +339,24 @@ TEST_CASE("a killed member stays down for longer than the outage, however fast i
   CHECK(kill.at("recover").at("after_ms") > 2000);
 }
 
+TEST_CASE("the threshold is probed with dead and with silent peers, or said to be untested") {
+  const auto untested = [](const std::string& keys) {
+    const Service service((kSigners + keys).c_str());
+    return service.workload.untested(service.plan().cells);
+  };
+  const std::string radius = "    blast_radius: {signers: 2}\n";
+  CHECK(untested("") == "threshold not tested");
+  CHECK(untested(radius) == "threshold not tested for api, third");  // no URL leads to them
+  CHECK_THAT(untested(radius + "    explore: {skip: [SIGSTOP]}\n"),
+             Catch::Contains("silent peers"));
+  const json rules =
+      rules_of(Service((kSigners + radius).c_str()).plan(), "(any time)/threshold-enforced");
+  REQUIRE(rules.size() == 2);
+  CHECK(rules.at(0).at("signal") == "SIGKILL");
+  CHECK(rules.at(1).at("signal") == "SIGSTOP");
+  CHECK(rules.at(1).at("each_member") == true);
+}
+
 TEST_CASE("the second kill of a signer hits the member that is recovering") {
   const Service service(kSigners);
   Cell first = cell_of(service.plan(), kKillAtPayment);

@@ -91,6 +91,8 @@ constexpr std::string_view kSigningKey = R"(      signing:
         # The run is refused until you name the public key here. By naming it you declare that it
         # guards nothing of value: the run kills its signers and makes them sign test digests.
         # test_key: "THE PUBLIC KEY IN HEX OR BASE64"
+        # For ECDSA, the form that your chain needs. Bitcoin: {low_s: true}. Ethereum:
+        # form: {low_s: true, recovery_id: 27}
         # Whether nonce reuse shows in signatures depends on the protocol.
 )";
 
@@ -101,20 +103,23 @@ constexpr std::string_view kSigningRest = R"(          body: {digest: "{digest_h
         objectives:
           outage_ms: 3000           # the longest time without a signature while a quorum is up
           # p99_ms: 500
-    workload: {rate_per_s: 10, duration_s: 60, undisturbed_s: 5}
-    faults:
-      - {target: {part: PART}, trigger: {at_ms: 6000}, signal: SIGKILL}
+          # success_percent: 99     # of first attempts, once it has recovered from a fault
 )";
 
-constexpr std::string_view kProbes =
+constexpr std::string_view kFailover =
     R"(      # Failover: the others must sign while this member is away for longer than outage_ms.
       - {target: {part: PART}, trigger: {at_ms: 9000}, signal: SIGSTOP, recover: {after_ms: 4500}}
-      # A probe takes members down for a few seconds. It kills them if the run started
-      # them, and pauses them otherwise. Without its probe, an invariant is not tested.
       # Leaves exactly `threshold` members up, so every signature needs the restarted one.
       - {probe: member-rejoins, member: PART, trigger: {at_ms: 15000}}
-      # Leaves one member too few, so nothing may be signed. This is a full outage.
-      - {probe: threshold-enforced, trigger: {at_ms: 35000}}
+)";
+
+constexpr std::string_view kThresholdProbes =
+    R"(      # Each member in turn is left with one peer too few, so nothing may be signed.
+      # These are full outages. Its peers are killed, if the run starts them, and then paused.
+      - {probe: threshold-enforced, each_member: true, trigger: {at_ms: 24000}}
+      - {probe: threshold-enforced, each_member: true, trigger: {at_ms: 56000}, signal: SIGSTOP}
+    # The members that may be down at once. One more than the quorum can spare allows those
+    # probes, also in `explore`. Without them, the result says "threshold not tested".
 )";
 
 std::string comments(const std::vector<std::string>& notes, const std::string& indent) {
@@ -180,6 +185,20 @@ void add_example_members(SigningDraft& draft) {
   }
 }
 
+// From the key `workload` on.
+std::string signing_faults_text(const std::vector<DraftPart>& members, std::size_t threshold) {
+  const std::size_t spare = members.size() - threshold;
+  std::string out =
+      "    workload: {rate_per_s: 10, duration_s: " + std::string(threshold > 1 ? "100" : "60") +
+      ", undisturbed_s: 5}\n    faults:\n" +
+      "      - {target: {part: PART}, trigger: {at_ms: 6000}, signal: SIGKILL}\n";
+  if (spare > 0) out += kFailover;
+  if (threshold > 1)
+    out += std::string(kThresholdProbes) +
+           "    blast_radius: {signers: " + std::to_string(spare + 1) + "}\n";
+  return with_part(out, members.front().name);
+}
+
 }  // namespace
 
 std::string system_file(const SystemDraft& draft) {
@@ -212,6 +231,7 @@ std::string system_file(const SystemDraft& draft) {
 std::string signing_file(SigningDraft draft) {
   if (draft.members.empty()) add_example_members(draft);
   const bool group = draft.members.size() > 1;
+  const std::size_t threshold = draft.members.size() / 2 + 1;
   std::string out = std::string(kSigningHead) + comments(draft.notes, "");
   out += opening("Signing continues while a signer is killed and restarted");
   out += cluster_text(draft.cluster) + parts_text(draft.members) + std::string(kSigningKey);
@@ -219,14 +239,13 @@ std::string signing_file(SigningDraft draft) {
                : "        protocol: single            # or frost, musig2, threshold-ecdsa\n";
   out += "        quorum:\n          parts: [" +
          joined(draft.members, ", ", [](const DraftPart& part) { return part.name; }) + "]\n";
-  out += "          threshold: " + std::to_string(draft.members.size() / 2 + 1) +
+  out += "          threshold: " + std::to_string(threshold) +
          "              # a guess: set the number of members that a signature needs\n";
   out += "        # Secrets are named, never written: headers: {Authorization: {env: TOKEN}}.\n";
   out += "        request:\n          urls:                     # a retry goes to the next one\n";
   for (const std::string& address : draft.addresses)
     out += "            - " + yaml_text("http://" + address + "/sign") + "\n";
-  out += with_part(kSigningRest, draft.members.front().name);
-  return group ? out + with_part(kProbes, draft.members.front().name) : out;
+  return out + std::string(kSigningRest) + signing_faults_text(draft.members, threshold);
 }
 
 std::string part_name(std::string_view text) {

@@ -2,6 +2,7 @@
 #include "chaos/workload/signing/explore/signing_cells.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "chaos/experiment/system_faults.h"
@@ -9,6 +10,7 @@
 #include "chaos/explore/cell_drafts.h"
 #include "chaos/workload/signing/probes.h"
 #include "chaos/workload/signing/signing_plan.h"
+#include "common/base/strings.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::workload::signing {
@@ -20,6 +22,8 @@ using explore::CellRule;
 using explore::PlanContext;
 using explore::Situation;
 using explore::Topology;
+
+constexpr char kDeadPeers[] = "SIGKILL", kSilentPeers[] = "SIGSTOP";
 
 // Probes take down other members than the one that they are about, so all must be in scope.
 bool can_probe(const experiment::QuorumPlan& quorum, const Topology& topology) {
@@ -45,16 +49,72 @@ std::optional<CellDraft> rejoin_cell(const PlanContext& context, const Situation
   return CellDraft{{*crash, *probe}, explore::kOnceEach + 1, at.length_ms};
 }
 
-std::vector<explore::ExploredKind> probe_kinds(const SigningPlan& plan) {
-  const auto threshold_cell = [quorum = plan.quorum, outage_ms = plan.objectives.outage_ms](
-                                  const PlanContext& context,
+// With dead peers and with silent ones, as far as the scope and the members allow. Only a part that
+// the run starts is known to stay dead. No turn lasts longer than an approval covers.
+CellDraft threshold_cell(const experiment::SystemPlan& system, const ExploreScope& scope) {
+  const SigningPlan& plan = signing_plan(system);
+  const std::uint32_t hold_ms =
+      std::min(survivor_hold_ms(plan),
+               std::max(scope.pause_ms, plan.objectives.outage_ms + kOutageMarginMs));
+  const bool is_supervised =
+      std::ranges::any_of(system.parts, [&](const experiment::PartPlan& part) {
+        return !part.is_started_by_run() && experiment::is_quorum_member(system, part.name);
+      });
+  std::vector<std::string> signals;
+  if (!is_supervised && scope.allows(kDeadPeers)) signals.emplace_back(kDeadPeers);
+  if (scope.allows(kSilentPeers)) signals.emplace_back(kSilentPeers);
+  if (signals.empty()) signals.emplace_back(is_supervised ? kSilentPeers : kDeadPeers);
+  const auto turns = static_cast<std::uint32_t>(survivor_turns(system).size());
+  CellDraft out{{}, explore::kOnceEach};
+  for (const std::string& signal : signals) {
+    out.rules.push_back({.form = explore::RuleForm::Probe,
+                         .kind = kThresholdProbe,
+                         .parameters = {{"hold_ms", hold_ms}},
+                         .signal = signal,
+                         .each_member = true});
+    out.extra_cost_ms += turns * (hold_ms + explore::kRestartEstimateMs);
+  }
+  return out;
+}
+
+std::vector<explore::ExploredKind> probe_kinds(const experiment::SystemPlan& system) {
+  const auto threshold = [system](const PlanContext& context,
                                   const Situation& /*at*/) -> std::optional<CellDraft> {
-    if (!can_probe_threshold(quorum, context.topology)) return std::nullopt;
-    const CellRule probe{.form = explore::RuleForm::Probe, .kind = kThresholdProbe};
-    return CellDraft{{probe}, explore::kOnceEach, outage_ms + explore::kRestartEstimateMs};
+    if (!can_probe_threshold(signing_plan(system).quorum, context.topology)) return std::nullopt;
+    return threshold_cell(system, context.scope);
   };
   return {{kRejoinProbe, {explore::Site::Member}, rejoin_cell},
-          {kThresholdProbe, {explore::Site::Workload}, threshold_cell}};
+          {kThresholdProbe, {explore::Site::Workload}, threshold}};
+}
+
+// Those that no URL is known to lead to. An error names its member only if one is left.
+std::vector<std::string> members_not_asked(const experiment::SystemPlan& system) {
+  const SigningPlan& plan = signing_plan(system);
+  if (!plan.member_error.empty() && plan.quorum.threshold == 2) return {};
+  std::vector<std::string> out = plan.quorum.parts;
+  const json terms = json::parse(experiment::terms_json(system));
+  for (const json& members : terms.value("endpoint_members", json::object())) {
+    for (const json& member : members) std::erase(out, member.get<std::string>());
+  }
+  return out;
+}
+
+std::string threshold_untested(const experiment::SystemPlan& system,
+                               const std::vector<explore::Cell>& cells) {
+  if (signing_plan(system).quorum.threshold == 1) return "";
+  std::set<std::string> signals;
+  for (const explore::Cell& cell : cells) {
+    for (const CellRule& rule : cell.rules) {
+      if (rule.kind == kThresholdProbe && rule.each_member) signals.insert(rule.signal);
+    }
+  }
+  if (signals.empty()) return "threshold not tested";
+  std::vector<std::string> gaps;
+  if (const auto members = members_not_asked(system); !members.empty())
+    gaps.push_back("for " + joined(members, ", "));
+  if (!signals.contains(kDeadPeers)) gaps.emplace_back("with dead peers");
+  if (!signals.contains(kSilentPeers)) gaps.emplace_back("with silent peers");
+  return gaps.empty() ? "" : "threshold not tested " + joined(gaps, ", or ");
 }
 
 std::vector<std::string> probes_not_planned(const experiment::QuorumPlan& quorum,
@@ -105,7 +165,10 @@ explore::Quorum quorum_of(const experiment::SystemPlan& system) {
 explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
   const SigningPlan& plan = signing_plan(*explored.system);
   explore::WorkloadCells out;
-  out.kinds = probe_kinds(plan);
+  out.kinds = probe_kinds(*explored.system);
+  out.untested = [system = *explored.system](const std::vector<explore::Cell>& cells) {
+    return threshold_untested(system, cells);
+  };
   out.recognises_repeats = true;
   out.quorum = quorum_of(*explored.system);
   out.effect_words = "broadcast a payment or to make a signature";
