@@ -5207,6 +5207,8 @@ class SignRequest(Request):
     def __init__(self, where: str, record: Record, digest: Digest) -> None:
         super().__init__(where, record)
         self.digest, self.intended = digest.hex, integer(record, "intended_us")
+        self.slot: Optional[int] = digest.slot
+        self.is_conflict = digest.purpose == "conflict"
         if self.intent not in GETS and (record["digest"], record.get("slot")) != (digest.hex,
                                                                                   digest.slot):
             raise ValueError("the request has another digest or slot than its key")
@@ -6012,8 +6014,43 @@ class Signer(OwnSystem):
                       not keeps_running(fault) and not self.unproven(fault))
         last_refusal = latest_end(refusals)
         if not refusals or kills and not any(
-                last_refusal(fault["proof"]["sent_us"]) >= gone_at(fault) for fault in kills):
+                last_refusal(fault["proof"]["sent_us"]) >=
+                (self.rules >= CLAIM_RULES and fault.get("ready_us") or gone_at(fault))
+                for fault in kills):
             outcome.doubts.append("no conflicting request was refused across a kill")
+        restarts = Groups((one["fault_id"], one) for one in kills if self.rules >= CLAIM_RULES and
+                          not one.get("probe") and one.get("ready_us") is not None)
+        if not all(self.remembers_last_slot(faults) for _, faults in restarts.items()
+                   if len(faults) >= self.threshold and len(faults) > self.spare):
+            outcome.doubts.append("a new slot was signed before the last one was refused")
+
+    @remembered
+    def slot_progress(self) -> Sorted[Tuple[int, int, int]]:
+        """Of each request that got a slot signed: the latest answer and the highest slot up to it,
+        and when it was sent."""
+        return Sorted(itertools.accumulate(
+            ((one.ended, one.slot, one.invoked) for one in self.requests
+             if one.valid and one.slot is not None),
+            lambda past, one: (max(past[0], one[0]), max(past[1], one[1]), one[2])), first_of)
+
+    def remembers_last_slot(self, restarted: List[Fault]) -> bool:
+        """These members refused it before they signed again, and not while they refused all."""
+        own, steps = self.terms.get("started_by_run", []), self.slot_progress()
+        since = min(one["victim"] in own and one.get("restarted_us") or gone_at(one)
+                    for one in restarted)
+        at, ready, refused = steps.count_below(since), min(map(ready_at, restarted)), -1
+        if at == 0:
+            return False
+        last_slot, moved_on = steps[at - 1][1], steps[at][2] if at < len(steps) else FOREVER
+        for one in self.sent_in(max(map(gone_at, restarted)), moved_on):
+            if one.told != "refused" or one.ended > moved_on or one.slot is None:
+                continue
+            if one.slot > last_slot and not one.is_conflict:
+                since = max(since, one.invoked)
+            elif one.slot == last_slot and one.is_conflict and \
+                    (one.status not in (502, 503, 504) or one.ended >= ready):
+                refused = max(refused, one.ended)
+        return refused >= since
 
     def parts_return(self, outcome: Outcome) -> None:
         outcome.checked = sum(fault["fired"] is True and not stays_down(fault)
@@ -6900,9 +6937,9 @@ HARMLESS_DOUBTS = {
     # Payments:
     "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
     # Signing:
-    "floor-signed", "load-fell-behind", "no-conflict-across-kill", "no-conflict-refused",
-    "no-returned-member-needed", "nothing-fresh-reached-signer", "p99-unmeasured",
-    "slow-while-observed"}
+    "floor-signed", "last-slot-not-refused", "load-fell-behind", "no-conflict-across-kill",
+    "no-conflict-refused", "no-returned-member-needed", "nothing-fresh-reached-signer",
+    "p99-unmeasured", "slow-while-observed"}
 # Journals before version 4 have only these sentences.
 OPERATORS_STOPS = ("interrupted by a signal", "the plan has expired",
                    "the approved minutes of the exploration are used up")

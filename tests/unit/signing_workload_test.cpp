@@ -92,12 +92,13 @@ struct Options {
   std::uint32_t clients = 0;
   bool slots = false, conflicting_slots = false;
   std::size_t urls = 1;
+  std::uint32_t outage_ms = 100;
 };
 
 signing::SigningWorkloadSetup setup_with(const Options& options) {
   signing::SigningPlan plan;
   plan.client.request.urls.assign(options.urls, "http://127.0.0.1/sign");
-  plan.objectives.outage_ms = 100;
+  plan.objectives.outage_ms = options.outage_ms;
   plan.conflicting_slots = options.conflicting_slots;
   return {plan,
           chaos::signature::VerifyingKey::parse(chaos::signature::Scheme::Bip340, kTestKey).value(),
@@ -140,6 +141,7 @@ class SigningRun final : public signing::SigningWorkload {
   }
   void fault(Signer::State state) {
     note_fault();
+    if (state == Signer::State::Down) note_kill();
     service->state = state;
   }
   void recovered() { note_change(); }
@@ -369,9 +371,9 @@ TEST_CASE("a signer that loses its highest slot in a crash signs it twice before
   run.until([&] { return run.load->counts().open >= 5; });
   const std::int64_t last = run.service->highest_slot;
   if (forgets) run.service->highest_slot = last - 1;
-  run.service->state = Signer::State::Up;  // before the tool knows it
-  run.until_more_signed(3);
+  run.service->state = Signer::State::Up;
   run.recovered();
+  run.until_more_signed(3);
   run.finish();
   CHECK(run.service->signed_slots[last].size() == (forgets ? 2 : 1));
   CHECK_FALSE(run.history("key", {{"purpose", "conflict"}, {"slot", last - 2}}).empty());
@@ -379,4 +381,31 @@ TEST_CASE("a signer that loses its highest slot in a crash signs it twice before
   CHECK(run.history("key", conflict).size() == 1);
   CHECK(run.history("invoke", conflict).size() >= 2);
   CHECK(run.load->counts().rejected == 0);
+}
+
+TEST_CASE("a restarted signer gets no new slot until it has answered for its last one") {
+  const bool answers = GENERATE(true, false);
+  runtime::EventLoop loop;
+  SigningRun run(loop, {.rate_per_s = 200,
+                        .slots = true,
+                        .conflicting_slots = true,
+                        .outage_ms = answers ? 60'000U : 1000U});
+  run.begin_load();
+  run.until([&] { return !run.history("answer", {{"told", "refused"}}).empty(); });
+  run.fault(Signer::State::Down);
+  run.until([&] { return run.load->counts().open >= 5; });
+  const std::int64_t last = run.service->highest_slot;
+  run.service->state = Signer::State::Holding;  // its first request is slow
+  run.recovered();
+  run.until([&] { return !run.service->held.empty(); });
+  run.service->state = Signer::State::Up;
+  if (answers) {
+    static_cast<void>(loop.run_until([] { return false; }, milliseconds(300)));
+    CHECK(run.service->highest_slot == last);
+    run.service->release_newest_first();
+  }
+  run.until([&] { return run.service->highest_slot > last; });
+  const auto holds = run.take_holds();
+  REQUIRE(holds.size() == 1);
+  CHECK(holds.front().lost_us >= (answers ? 300'000 : 500'000));
 }

@@ -12,9 +12,9 @@ HARMLESS_DOUBTS = {
     # Payments:
     "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
     # Signing:
-    "floor-signed", "load-fell-behind", "no-conflict-across-kill", "no-conflict-refused",
-    "no-returned-member-needed", "nothing-fresh-reached-signer", "p99-unmeasured",
-    "slow-while-observed"}
+    "floor-signed", "last-slot-not-refused", "load-fell-behind", "no-conflict-across-kill",
+    "no-conflict-refused", "no-returned-member-needed", "nothing-fresh-reached-signer",
+    "p99-unmeasured", "slow-while-observed"}
 # Journals before version 4 have only these sentences.
 OPERATORS_STOPS = ("interrupted by a signal", "the plan has expired",
                    "the approved minutes of the exploration are used up")

@@ -60,6 +60,8 @@ class SignRequest(Request):
     def __init__(self, where: str, record: Record, digest: Digest) -> None:
         super().__init__(where, record)
         self.digest, self.intended = digest.hex, integer(record, "intended_us")
+        self.slot: Optional[int] = digest.slot
+        self.is_conflict = digest.purpose == "conflict"
         if self.intent not in GETS and (record["digest"], record.get("slot")) != (digest.hex,
                                                                                   digest.slot):
             raise ValueError("the request has another digest or slot than its key")

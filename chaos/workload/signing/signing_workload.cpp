@@ -60,8 +60,9 @@ WorkloadLabels SigningWorkload::labels() const {
 // ---- requests ----
 
 void SigningWorkload::before_requests(const std::function<void()>& go) {
-  if (conflicts_) return conflicts_->before_requests(go);
-  go();
+  if (!conflicts_) return go();
+  weigh_new_kill();
+  conflicts_->before_requests(go);
 }
 
 void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, Answered done) {
@@ -69,6 +70,11 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
   if (request.is_conflict) return signer().submit(endpoint, operation, std::move(done));
   const Instant sent = loop_.now();
   if (!unsigned_since_) unsigned_since_ = sent;
+  weigh_new_kill();
+  if (conflicts_ && conflicts_->withholds_requests())
+    return loop_.post([done = std::move(done)] {
+      done(not_sent_error("the restarted signer is first asked for its last slot"));
+    });
   if (conflicts_ && request.slot) conflicts_->note_sent(*request.slot);
   ++requests_in_flight_;
   if (setup_.in_sequence) first_sent_.emplace(request.digest, sent);
@@ -130,10 +136,29 @@ void SigningWorkload::note_fault() {
 void SigningWorkload::note_change() {
   changed_at_ = last_change_ = loop_.now();
   rounds_.note_change(last_change_);
-  if (conflicts_) conflicts_->note_change();
+  if (!conflicts_) return;
+  conflicts_->note_change();
+  // The other half of the objective is left for the signature.
+  if (quorum().up > 0)
+    conflicts_->note_member_back(milliseconds(setup_.plan.objectives.outage_ms / 2));
+}
+
+void SigningWorkload::note_kill() {
+  note_change();
+  has_new_kill_ = true;
+}
+
+void SigningWorkload::weigh_new_kill() {
+  if (std::exchange(has_new_kill_, false) && conflicts_ && quorum().up == 0)
+    conflicts_->note_all_killed();
+}
+
+std::vector<record::OwnDelay> SigningWorkload::take_holds() {
+  return conflicts_ ? conflicts_->take_holds() : std::vector<record::OwnDelay>();
 }
 
 void SigningWorkload::tick() {
+  weigh_new_kill();
   if (const std::uint64_t fresh = digests_.fresh_count() - digests_seen_; fresh > 0)
     pace_.note_requests(fresh, loop_.now() - kTick);
   digests_seen_ = digests_.fresh_count();

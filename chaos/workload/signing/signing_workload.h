@@ -49,6 +49,7 @@ class SigningWorkload : public Workload, private Client {
   void before_requests(const std::function<void()>& go) override;
   Outcomes outcomes() override;
   [[nodiscard]] bool is_settled() const override { return rounds_.is_settled(group_state()); }
+  std::vector<record::OwnDelay> take_holds() override;
   WorkloadLabels labels() const override;
   void ask_complete(std::function<void(Result<bool>)> done) override;
   Duration completion_limit() const override;
@@ -64,6 +65,8 @@ class SigningWorkload : public Workload, private Client {
   void note_fault();
   // A fault has been injected, or is over.
   void note_change();
+  // A part has been sent a signal that ends it.
+  void note_kill();
 
  private:
   const std::vector<std::string>& endpoints() const override { return signer().endpoints(); }
@@ -73,6 +76,7 @@ class SigningWorkload : public Workload, private Client {
 
   void note_signature(Instant sent);
   void verify(const Hash32& digest, const Answer& answer);
+  void weigh_new_kill();
   void tick();
   [[nodiscard]] bool needs_heartbeat() const;
   [[nodiscard]] bool is_complete(Instant ending_since) const;
@@ -93,6 +97,7 @@ class SigningWorkload : public Workload, private Client {
   HeartbeatPace pace_{milliseconds(setup_.plan.objectives.outage_ms)};
   EndpointRounds rounds_{experiment::endpoint_names(setup_.plan.client).size(),
                          milliseconds(setup_.plan.objectives.outage_ms)};
+  bool has_new_kill_ = false;       // quorum() shows it only after note_kill() has returned
   std::uint64_t digests_seen_ = 0;  // by `pace_`
   Instant last_change_{}, last_signature_{};
   std::size_t next_endpoint_ = 0, heartbeats_in_flight_ = 0, requests_in_flight_ = 0;

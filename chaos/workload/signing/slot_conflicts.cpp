@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "chaos/engine/load/open_loop.h"
+#include "chaos/workload/signing/signing_lines.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
@@ -56,17 +57,25 @@ void SlotConflicts::send(std::size_t endpoint, std::int64_t slot, Client::Answer
   const auto [entry, is_new] = conflicts_.try_emplace(slot);
   Operation& conflict = entry->second;
   if (is_new) conflict.payload = digests_.for_used_slot(slot);
-  conflict.key = extra_.send_once(endpoint, conflict, std::move(done));
+  conflict.key = extra_.send_once(
+      endpoint, conflict, [this, done = std::move(done)](const Result<Answer>& answer) {
+        has_refused_ = has_refused_ || (answer.ok() && answer->outcome == ReplyOutcome::Refused);
+        done(answer);
+      });
   if (conflicts_.size() > kMostConflictsKept) conflicts_.erase(conflicts_.begin());
 }
 
 void SlotConflicts::send_ahead(std::size_t endpoint, std::int64_t slot) {
   endpoints_[endpoint].asking = true;
   ++awaited_;
-  send(endpoint, slot, [this, endpoint, round = round_](const Result<Answer>& /*answer*/) {
-    endpoints_[endpoint].asking = false;
-    if (round == round_ && --awaited_ == 0) release();
-  });
+  send(endpoint, slot,
+       [this, endpoint, round = round_, since = back_since_](const Result<Answer>& answer) {
+         endpoints_[endpoint].asking = false;
+         if (since && since == back_since_ && answer.ok() &&
+             answer->outcome != ReplyOutcome::Unknown)
+           stop_withholding();
+         if (round == round_ && --awaited_ == 0) release();
+       });
 }
 
 void SlotConflicts::release() {
@@ -97,12 +106,31 @@ void SlotConflicts::note_resumed(bool all_parts_up) {
   send_queued();
 }
 
+void SlotConflicts::note_all_killed() {
+  stop_withholding();
+  withholding_ = has_refused_;
+}
+
+void SlotConflicts::note_member_back(Duration limit) {
+  if (!withholding_ || back_since_) return;
+  back_since_ = loop_.now();
+  withholding_limit_.arm(*back_since_ + limit);
+  before_requests([] {});
+}
+
+void SlotConflicts::stop_withholding() {
+  if (back_since_) holds_.add(kHeldRequests, *back_since_, loop_.now());
+  withholding_ = false;
+  back_since_.reset();
+  withholding_limit_.cancel();
+}
+
 void SlotConflicts::enqueue(std::int64_t slot, std::size_t endpoint) {
   if (queue_.size() < kMostQueued) queue_.push_back({slot, endpoint, 0});
 }
 
 void SlotConflicts::send_queued() {
-  while (!queue_.empty() && queued_in_flight_ < kMostQueuedInFlight) {
+  while (!withholding_ && !queue_.empty() && queued_in_flight_ < kMostQueuedInFlight) {
     const Queued one = queue_.front();
     queue_.pop_front();
     ++queued_in_flight_;

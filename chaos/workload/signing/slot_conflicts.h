@@ -13,6 +13,7 @@
 #include <set>
 #include <vector>
 
+#include "chaos/record/own_delay.h"
 #include "chaos/workload/signing/digests.h"
 #include "common/runtime/event_loop.h"
 
@@ -39,6 +40,15 @@ class SlotConflicts {
   // Signing works after the last change: requests the remembered slots at every endpoint.
   void note_resumed(bool all_parts_up);
 
+  // ---- a signer without any member left ----
+  // Every member has been killed. Once a higher slot is signed, a refusal no longer shows that they
+  // remember the last one. So only conflicts are sent until one of them is back and has answered.
+  void note_all_killed();
+  // A member is ready. The wait for its answer ends after `limit`.
+  void note_member_back(Duration limit);
+  [[nodiscard]] bool withholds_requests() const { return withholding_; }
+  [[nodiscard]] std::vector<record::OwnDelay> take_holds() { return holds_.take(); }
+
   // To be called a few times a second.
   void send_queued();
   [[nodiscard]] bool idle() const { return queue_.empty() && queued_in_flight_ == 0; }
@@ -57,6 +67,7 @@ class SlotConflicts {
   void send(std::size_t endpoint, std::int64_t slot, Client::Answered done);
   void send_ahead(std::size_t endpoint, std::int64_t slot);
   void release();
+  void stop_withholding();
 
   runtime::EventLoop& loop_;
   Digests& digests_;
@@ -74,6 +85,11 @@ class SlotConflicts {
   std::uint64_t round_ = 0;  // of conflicts that were sent ahead
   std::size_t awaited_ = 0;  // in that round
   runtime::Timer deadline_{loop_, [this] { release(); }};
+  bool has_refused_ = false;  // otherwise the wait for a refusal would be in vain
+  bool withholding_ = false;
+  std::optional<Instant> back_since_;  // while it is withholding
+  record::OwnDelayLog holds_;
+  runtime::Timer withholding_limit_{loop_, [this] { stop_withholding(); }};
 };
 
 }  // namespace roulette::chaos::workload::signing

@@ -180,10 +180,16 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
   if (plan.objectives.success_percent)
     out.not_judged.emplace_back(
         "`objectives.success_percent`: the faults follow each other too soon");
-  out.harmless_doubts = {
-      "floor-signed",        "load-fell-behind",          "no-conflict-across-kill",
-      "no-conflict-refused", "no-returned-member-needed", "nothing-fresh-reached-signer",
-      "p99-unmeasured",      "slow-while-observed",       "too-few-signatures"};
+  out.harmless_doubts = {"floor-signed",
+                         "last-slot-not-refused",
+                         "load-fell-behind",
+                         "no-conflict-across-kill",
+                         "no-conflict-refused",
+                         "no-returned-member-needed",
+                         "nothing-fresh-reached-signer",
+                         "p99-unmeasured",
+                         "slow-while-observed",
+                         "too-few-signatures"};
   out.required = [quorum = plan.quorum](const ExploreScope& scope, const Topology& topology) {
     return required_probes(quorum, scope, topology);
   };

@@ -4,7 +4,6 @@
 #include <set>
 #include <utility>
 
-#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
 
@@ -12,11 +11,6 @@ namespace roulette::chaos::workload::signing {
 namespace {
 
 constexpr std::size_t kScalarDigits = 64, kPointDigits = 66;
-
-judge::Interval between(const SignRequest& first, const SignRequest& second) {
-  return {std::min(first.invoked_us, second.invoked_us),
-          std::max(first.answered_us, second.answered_us)};
-}
 
 // R and -R come from the nonces k and -k, and are one nonce. BIP 340 and ECDSA give only x. Ed25519
 // gives y, and the sign of x in the highest bit (RFC 8032, 5.1.2).
@@ -82,20 +76,12 @@ class NonceUses {
   std::map<std::string, std::size_t> first_;  // the request that it was first seen in
 };
 
-bool kills_member(const SigningHistory& history, const judge::FaultRecord& fault) {
-  return fault.counts() && takes_part_down(fault) && !judge::keeps_running(fault) &&
-         is_member(history.plan().quorum, fault.victim);
-}
-
-bool refused_after_kill(const SigningHistory& history, const Digest& signed_first,
-                        const SignRequest& refusal) {
-  return std::ranges::any_of(history.faults, [&](const judge::FaultRecord& fault) {
-    return kills_member(history, fault) && signed_first.sent_us <= fault.sent_us &&
-           refusal.answered_us >= fault.reaped_us.value_or(judge::kForever);
-  });
-}
-
 }  // namespace
+
+judge::Interval between(const SignRequest& first, const SignRequest& second) {
+  return {std::min(first.invoked_us, second.invoked_us),
+          std::max(first.answered_us, second.answered_us)};
+}
 
 void signature_valid(SigningJudgement& judged, judge::Findings& findings) {
   const SigningHistory& history = judged.history;
@@ -155,49 +141,6 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
   if (plan.protocol == "threshold-ecdsa")
     judged.waive("member-nonces-unique", "system.signing.driver",
                  judge::Finding("member-nonces-unseen"));
-}
-
-void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings) {
-  const SigningHistory& history = judged.history;
-  std::map<std::int64_t, const Digest*> first_signed;
-  for (const Digest* digest : history.wanted) {
-    if (!digest->slot || !digest->signed_by) continue;
-    const Digest* first = first_signed.emplace(*digest->slot, digest).first->second;
-    if (first == digest) continue;
-    const SignRequest &one = history.requests[*first->signed_by],
-                      &other = history.requests[*digest->signed_by];
-    findings.checked();
-    judged.violated(findings,
-                    {judge::Finding("slot-signed-twice", {{"slot", *digest->slot},
-                                                          {"digest", digest->hex},
-                                                          {"first_digest", first->hex},
-                                                          {"first", history.ref(one.answer_at)},
-                                                          {"at", history.ref(other.answer_at)}}),
-                     "slot " + std::to_string(*digest->slot),
-                     "signed for two different digests",
-                     {*first->signed_by, *digest->signed_by},
-                     between(one, other)});
-  }
-  if (!history.plan().conflicting_slots)
-    return findings.not_exercised({"slots-not-contested"}, "system.signing.conflicting_slots");
-  bool contested = false, across_kill = false;
-  for (const SignRequest& request : history.requests) {
-    const Digest& digest = history.digests[request.digest];
-    if (request.outcome != "refused" || !digest.refused || !digest.slot) continue;
-    const auto first = first_signed.find(*digest.slot);
-    if (first == first_signed.end()) continue;
-    findings.checked();
-    contested = true;
-    across_kill = across_kill || refused_after_kill(history, *first->second, request);
-  }
-  const bool killed = std::ranges::any_of(history.faults, [&](const judge::FaultRecord& fault) {
-    return kills_member(history, fault);
-  });
-  if (findings.failed()) return;
-  if (!contested) return findings.inconclusive({"no-conflict-refused"});
-  if (killed && history.plan().quorum.parts.size() > 1)
-    judged.waive("slots-kept-by-every-member", "faults", judge::Finding("slot-memory-shared"));
-  if (killed && !across_kill) findings.inconclusive({"no-conflict-across-kill"});
 }
 
 }  // namespace roulette::chaos::workload::signing

@@ -73,6 +73,10 @@ void count_digests(const SigningJudgement& judged);
 // ---- signature_rules.cpp ----
 void signature_valid(SigningJudgement& judged, judge::Findings& findings);
 void nonce_unique(SigningJudgement& judged, judge::Findings& findings);
+// From the first request until the last response.
+[[nodiscard]] judge::Interval between(const SignRequest& first, const SignRequest& second);
+
+// ---- slot_rule.cpp ----
 void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings);
 
 // ---- form_rule.cpp ----

@@ -1,0 +1,181 @@
+// The invariant `one-signature-per-slot`: see signing_rules.h.
+//
+// Invariant: after a restart of enough members to sign by themselves, a refusal counts only if it
+// was for the last slot, and came before any new signature. A signer that has forgotten everything
+// refuses an old slot too, once it has signed a higher one.
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "chaos/judge/fault_proof.h"
+#include "chaos/judge/own_system.h"
+#include "chaos/workload/signing/judge/signing_rules.h"
+
+namespace roulette::chaos::workload::signing {
+namespace {
+
+using SignedSlots = std::map<std::int64_t, const Digest*>;  // the first digest of each
+
+constexpr char kSlotMemoryClaim[] = "slots-kept-by-every-member";
+
+bool kills_member(const SigningHistory& history, const judge::FaultRecord& fault) {
+  return fault.counts() && takes_part_down(fault) && !judge::keeps_running(fault) &&
+         is_member(history.plan().quorum, fault.victim);
+}
+
+bool refused_after_kill(const SigningHistory& history, const Digest& signed_first,
+                        const SignRequest& refusal) {
+  return std::ranges::any_of(history.faults, [&](const judge::FaultRecord& fault) {
+    const std::int64_t gone_us = fault.reaped_us.value_or(judge::kForever);
+    const std::int64_t from_us =
+        history.rules < judge::kClaimRules ? gone_us : fault.ready_us.value_or(gone_us);
+    return kills_member(history, fault) && signed_first.sent_us <= fault.sent_us &&
+           refusal.answered_us >= from_us;
+  });
+}
+
+SignedSlots signed_slots(SigningJudgement& judged, judge::Findings& findings) {
+  const SigningHistory& history = judged.history;
+  SignedSlots out;
+  for (const Digest* digest : history.wanted) {
+    if (!digest->slot || !digest->signed_by) continue;
+    const Digest* first = out.emplace(*digest->slot, digest).first->second;
+    if (first == digest) continue;
+    const SignRequest &one = history.requests[*first->signed_by],
+                      &other = history.requests[*digest->signed_by];
+    findings.checked();
+    judged.violated(findings,
+                    {judge::Finding("slot-signed-twice", {{"slot", *digest->slot},
+                                                          {"digest", digest->hex},
+                                                          {"first_digest", first->hex},
+                                                          {"first", history.ref(one.answer_at)},
+                                                          {"at", history.ref(other.answer_at)}}),
+                     "slot " + std::to_string(*digest->slot),
+                     "signed for two different digests",
+                     {*first->signed_by, *digest->signed_by},
+                     between(one, other)});
+  }
+  return out;
+}
+
+// The members that one fault killed, and that came back.
+struct MemberRestart {
+  std::size_t members = 0;
+  std::int64_t gone_us = 0;                   // all of them
+  std::int64_t started_us = judge::kForever;  // the first of them, at the earliest
+  std::int64_t ready_us = judge::kForever;    // the first of them
+};
+
+// By fault: the restarts during which nothing could be signed, of members that need no others. A
+// probe is left out, because requests wait at its survivors.
+std::map<std::uint64_t, MemberRestart> restarts_of_a_quorum(const SigningHistory& history) {
+  std::map<std::uint64_t, MemberRestart> out;
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (!kills_member(history, fault) || !fault.probe.empty() || !fault.ready_us) continue;
+    const std::int64_t gone_us = fault.reaped_us.value_or(fault.sent_us);
+    const bool is_own = judge::part_named(history, fault.victim)->is_started_by_run();
+    MemberRestart& restart = out[fault.fault_id];
+    ++restart.members;
+    restart.gone_us = std::max(restart.gone_us, gone_us);
+    restart.started_us =
+        std::min(restart.started_us, is_own ? fault.restarted_us.value_or(gone_us) : gone_us);
+    restart.ready_us = std::min(restart.ready_us, *fault.ready_us);
+  }
+  const QuorumPlan& quorum = history.plan().quorum;
+  std::erase_if(out, [&](const auto& one) {
+    return one.second.members < quorum.threshold ||
+           quorum.parts.size() - one.second.members >= quorum.threshold;
+  });
+  return out;
+}
+
+// The requests that got a slot signed, in the order in which they were sent.
+class SlotProgress {
+ public:
+  explicit SlotProgress(const SigningHistory& history) : history_(history) {
+    for (const SignRequest& request : history.requests) {
+      const std::optional<std::int64_t>& slot = history.digests[request.digest].slot;
+      if (!request.valid || !slot) continue;
+      const Step before = steps_.empty() ? Step{} : steps_.back();
+      steps_.push_back({request.invoked_us, std::max(before.latest_answer_us, request.answered_us),
+                        std::max(before.highest_slot, *slot)});
+    }
+  }
+
+  // A signer that is still starting may refuse everything, and so may a gateway in front of it.
+  [[nodiscard]] bool is_remembered_after(const MemberRestart& restart) const {
+    const auto next =
+        std::ranges::lower_bound(steps_, restart.started_us, {}, &Step::latest_answer_us);
+    if (next == steps_.begin()) return false;
+    const std::int64_t last_slot = std::prev(next)->highest_slot;
+    const std::int64_t moved_on_us = next == steps_.end() ? judge::kForever : next->sent_us;
+    std::int64_t refused_us = -1, from_us = restart.started_us;
+    for (const SignRequest& request : history_.sent_in({restart.gone_us, moved_on_us})) {
+      const Digest& digest = history_.digests[request.digest];
+      if (request.outcome != "refused" || request.answered_us > moved_on_us) continue;
+      const bool may_be_gateway =
+          request.status >= 502 && request.status <= 504 && request.answered_us < restart.ready_us;
+      if (digest.slot > last_slot && digest.purpose != "conflict")
+        from_us = std::max(from_us, request.invoked_us);
+      else if (digest.slot == last_slot && digest.purpose == "conflict" && !may_be_gateway)
+        refused_us = std::max(refused_us, request.answered_us);
+    }
+    return refused_us >= from_us;
+  }
+
+ private:
+  struct Step {
+    std::int64_t sent_us = 0;
+    std::int64_t latest_answer_us = 0, highest_slot = INT64_MIN;  // of the steps so far
+  };
+
+  const SigningHistory& history_;
+  std::vector<Step> steps_;
+};
+
+// Returns how many restarts of all members showed that the slots were kept.
+std::uint64_t check_restarts(const SigningHistory& history, judge::Findings& findings) {
+  const SlotProgress progress(history);
+  std::uint64_t of_all = 0;
+  for (const auto& [id, restart] : restarts_of_a_quorum(history)) {
+    if (!progress.is_remembered_after(restart)) {
+      findings.inconclusive({"last-slot-not-refused", {{"fault", id}}});
+      break;
+    }
+    if (restart.members == history.plan().quorum.parts.size()) ++of_all;
+  }
+  return of_all;
+}
+
+}  // namespace
+
+void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings) {
+  const SigningHistory& history = judged.history;
+  const SignedSlots first_signed = signed_slots(judged, findings);
+  if (!history.plan().conflicting_slots)
+    return findings.not_exercised({"slots-not-contested"}, "system.signing.conflicting_slots");
+  bool contested = false, across_kill = false;
+  for (const SignRequest& request : history.requests) {
+    const Digest& digest = history.digests[request.digest];
+    if (request.outcome != "refused" || !digest.refused || !digest.slot) continue;
+    const auto first = first_signed.find(*digest.slot);
+    if (first == first_signed.end()) continue;
+    findings.checked();
+    contested = true;
+    across_kill = across_kill || refused_after_kill(history, *first->second, request);
+  }
+  const bool killed = std::ranges::any_of(history.faults, [&](const judge::FaultRecord& fault) {
+    return kills_member(history, fault);
+  });
+  if (findings.failed()) return;
+  if (!contested) return findings.inconclusive({"no-conflict-refused"});
+  if (const std::uint64_t shown = judged.has_claims() ? check_restarts(history, findings) : 0)
+    judged.out.state(judge::Claim::shown(kSlotMemoryClaim, shown));
+  else if (killed && history.plan().quorum.parts.size() > 1)
+    judged.waive(kSlotMemoryClaim, "faults", judge::Finding("slot-memory-shared"));
+  if (killed && !across_kill) findings.inconclusive({"no-conflict-across-kill"});
+}
+
+}  // namespace roulette::chaos::workload::signing
