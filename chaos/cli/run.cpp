@@ -34,6 +34,8 @@ const Registration kRunCommand(Task::Run, "run", [](Command& c) {
   c.text("--trust KEY", o.trust,
          "Accept only baselines signed by this key: a fingerprint or a file");
   add_runs_folder(c, o.runs_dir);
+  c.text("--series FOLDER", o.series_dir,
+         "Compare a signer's nonces and slots with those of earlier runs that named this folder");
   add_actor_flags(c, o.govern, o.key);
   add_subject_flags(c, o.subject_flags, engine::FlagLevel::Implementations);
 });

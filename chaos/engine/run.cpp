@@ -84,6 +84,9 @@ Status Run::set_up(const MakeUnderTest& make) {
   if (!made) return made.error();
   subject_ = std::move(made->subject);
   workload_ = std::move(made->workload);
+  if (!settings_.series_dir.empty())
+    if (const Status joined = workload_->join_series(settings_.series_dir); !joined)
+      return joined.error();
   watcher_.began(e_, folder_->path());
   if (governed_) watch_rules();
   if (const Status started = start(); !started) return not_started(started.error());

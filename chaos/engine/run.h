@@ -52,6 +52,7 @@ class RunScript {
 
 struct RunSettings {
   std::string runs_dir = "runs";
+  std::string series_dir;               // see Workload::join_series(); empty: the run stands alone
   std::string label;                    // in the run folder's name; empty: the file's name
   bool keep = false;                    // keeps work/
   std::optional<std::uint32_t> heal_s;  // for operations to complete; nothing: the usual

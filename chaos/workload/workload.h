@@ -64,6 +64,9 @@ class Workload {
  public:
   virtual ~Workload() = default;
 
+  // Before the subject starts, if the run is one of several that keep the system's data. The folder
+  // is theirs, for what later runs compare with. It may not exist yet.
+  [[nodiscard]] virtual Status join_series(const std::string& /*folder*/) { return {}; }
   // The subject has started. Runs the loop until operations can be sent.
   [[nodiscard]] virtual Status start(const targets::Say& say) = 0;
   // The history is open, and `extra` stays valid while the loop runs. May run the loop. After an

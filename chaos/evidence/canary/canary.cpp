@@ -134,7 +134,8 @@ class Canary {
     const fs::path runs = kRuns.path(root_, link->segment);
     Segment segment{*link, SegmentRecords(runs)};
     std::cerr << "\n== segment " << link->segment << ", seed " << link->seed << "\n";
-    auto words = with_actor_flags({"run", "--seed", std::to_string(link->seed), "--runs", runs});
+    auto words = with_actor_flags({"run", "--seed", std::to_string(link->seed), "--runs", runs,
+                                   "--series", root_ / "series"});
     words.insert(words.end(), plan_.run_arguments.begin(), plan_.run_arguments.end());
     bool signalled = false;
     const Status ran = call(words, [&](pid_t child) {

@@ -354,6 +354,7 @@ Result<int> explore_command(const ExploreOptions& options) {
   if (const Status resumed = strategy.resume(); !resumed) return resumed.error();
   engine::RunOptions runs = options;
   runs.runs_dir = strategy.runs_dir();
+  runs.series_dir = fs::path(runs.runs_dir).replace_filename("series");
   runs.label = "explore";
   return engine::run_series(strategy, runs);
 }
