@@ -5174,6 +5174,14 @@ def signature_check(scheme: str, key: bytes) -> Callable[..., bool]:
         digest, int.from_bytes(both[:32], "big"), int.from_bytes(both[32:], "big"), window)
 
 
+def digest_of_preimage(record: Record) -> bytes:
+    return tagged_hash("quorum-roulette/test-digest", text(record, "preimage").encode())
+
+
+def commitments_in(record: Record) -> List[str]:
+    return [one for one in (record.get("commitments") or "").lower().split(",") if one]
+
+
 class Digest:
     """One digest, over all requests for it."""
     requests: List["SignRequest"]
@@ -5183,8 +5191,7 @@ class Digest:
         self.purpose = record.get("purpose") or ""
         if self.purpose not in ("", "first", "heartbeat", "check", "conflict"):
             raise ValueError("unknown purpose")
-        if tagged_hash("quorum-roulette/test-digest",
-                       text(record, "preimage").encode()).hex() != self.hex:
+        if digest_of_preimage(record).hex() != self.hex:
             raise ValueError("the digest is not the tagged hash of its preimage")
         self.requests, self.replaced = [], False
         self.sent = self.until = 0  # until sum_up()
@@ -5229,8 +5236,7 @@ class SignRequest(Request):
         if record.get("recovery_id") is not None:
             self.recovery_id = integer(record, "recovery_id")
         self.undecodable = record.get("undecodable") or ""
-        self.commitments = [one for one in (record.get("commitments") or "").lower().split(",")
-                            if one]
+        self.commitments = commitments_in(record)
 
 
 def is_own_answer(request: Request) -> bool:
@@ -5271,6 +5277,7 @@ def state_of_form(signing: SigningTerms, valid: Iterable[SignRequest]) -> str:
 SIGNING_INVARIANTS = ["signature-valid", "nonce-unique", "threshold-enforced", "member-rejoins",
                       "quorum-continuity", "one-signature-per-slot", "parts-return"]
 MOST_SKIPPED_TURNS = 20_000_000
+EARLIER_RECORD = "state/earlier-signatures.ndjson"  # only in an exploration or a canary
 
 Number = TypeVar("Number", int, float)
 Spanning = TypeVar("Spanning", bound=Tuple[Any, ...])  # start, end and more
@@ -5328,6 +5335,7 @@ class Outcome:
 
 class Signer(OwnSystem):
     """A signing run: every signature is verified here, and every invariant is derived again."""
+    RECORDS = OwnSystem.RECORDS | {EARLIER_RECORD}
     keys: Table[str, Digest]
     operations: Table[int, SignRequest]
     late: List[Tuple[int, int]]  # when the load generator fell behind, and by how much
@@ -5349,7 +5357,8 @@ class Signer(OwnSystem):
         self.outcomes, self.p99_missed = {name: Outcome() for name in SIGNING_INVARIANTS}, False
         self.stall_list: List[OwnDelay] = []
         self.hold_list: List[OwnDelay] = []
-        self.load_all(("history", self.load_requests))
+        self.earlier: Table[object, str] = Table()  # the digest of each nonce and slot
+        self.load_all(("history", self.load_requests), ("earlier runs", self.load_earlier))
 
     def keep(self, where: str, kind: str, event: Record) -> None:
         if kind == "phase" and self.rules >= CLAIM_RULES:
@@ -5388,6 +5397,21 @@ class Signer(OwnSystem):
             except MISREAD as error:
                 raise Unreadable("%s: %r" % (where, error))
         self.check_history_end(ended)
+
+    def load_earlier(self) -> None:
+        """The signatures of earlier runs that share a nonce or a slot with this one."""
+        if EARLIER_RECORD not in self.archive.files:
+            return
+        verifies = signature_check(self.signing["scheme"],
+                                   bytes.fromhex(self.signing["public_key"]))
+        for where, record in self.ended(EARLIER_RECORD, "roulette-signatures"):
+            if record["record"] == "totals":
+                continue
+            digest, signature = digest_of_preimage(record), bytes.fromhex(text(record, "signature"))
+            if record["record"] != "signature" or not verifies(digest, signature):
+                raise Unreadable(where + ": not a valid signature")
+            for used in [*self.nonces_of(signature, commitments_in(record)), record.get("slot")]:
+                self.earlier.setdefault(used, digest.hex())
 
     def take_schedule_line(self, record: Record) -> None:
         turns = integer(record, "turns")
@@ -5691,18 +5715,24 @@ class Signer(OwnSystem):
                 if not one.valid:
                     outcome.violations.append(one.answer_where + ": no valid signature")
 
+    def nonces_of(self, signature: bytes, commitments: List[str]) -> List[Sequence[object]]:
+        """Without their signs. The first is that of the signature, in bytes."""
+        nonce = signature[:32]  # -R has the same x; in Ed25519, another highest bit
+        if self.signing["scheme"] == "ed25519":
+            nonce = nonce[:31] + bytes([nonce[31] & 0x7F])
+        return [nonce, *sorted({one[at + 2:at + 66] if len(one) in (66, 132) else one
+                                for one in commitments for at in range(0, len(one), 66)})]
+
     def nonce_unique(self, outcome: Outcome) -> None:
         valid = Spool(one for one in self.requests if one.valid)
         first: Table[Sequence[object], Tuple[str, bytes]] = Table()
         for one in valid:
-            nonce = one.signature[:32]  # -R has the same x; in Ed25519, another highest bit
-            if self.signing["scheme"] == "ed25519":
-                nonce = nonce[:31] + bytes([nonce[31] & 0x7F])
-            points = {text_[at + 2:at + 66] if len(text_) in (66, 132) else text_
-                      for text_ in one.commitments for at in range(0, len(text_), 66)}
-            signing = (one.digest, one.signature[:32])
-            if any(first.setdefault(used, signing) != signing for used in [nonce, *sorted(points)]):
+            nonces, signing = self.nonces_of(one.signature, one.commitments), \
+                (one.digest, one.signature[:32])
+            if any(first.setdefault(used, signing) != signing for used in nonces):
                 outcome.violations.append(one.answer_where + ": its nonce was used before")
+            if any(self.earlier.get(used, one.digest) != one.digest for used in nonces):
+                outcome.violations.append(one.answer_where + ": an earlier run had its nonce")
         outcome.checked = len(valid)
         protocol = self.signing["protocol"] or ("single" if len(self.members) == 1 else "")
         outcome.exercised = protocol in ("single", "threshold-ecdsa") or \
@@ -5999,9 +6029,12 @@ class Signer(OwnSystem):
     def one_signature_per_slot(self, outcome: Outcome) -> None:
         first: Table[object, Digest] = Table()
         for digest in self.wanted:
-            if digest.slot is not None and digest.signed is not None and \
-                    first.setdefault(digest.slot, digest) is not digest:
+            if digest.slot is None or digest.signed is None:
+                continue
+            if first.setdefault(digest.slot, digest) is not digest:
                 outcome.violations.append(digest.where + ": its slot was signed before")
+            if self.earlier.get(digest.slot, digest.hex) != digest.hex:
+                outcome.violations.append(digest.where + ": an earlier run had its slot signed")
         outcome.checked = len(outcome.violations)
         outcome.exercised = self.signing["conflicting_slots"]
         if not outcome.exercised:
@@ -6175,6 +6208,9 @@ def check_signer(archive: Archive, report: Report, verdict: Verdict) -> None:
     violations = signer.violations()
     if report.rules >= CLAIM_RULES:
         report.unchecked.append("whether each URL signs as often after a recovery as before")
+        if EARLIER_RECORD in archive.files:
+            report.unchecked.append("that the run lists every earlier signature with one of its "
+                                    "nonces or slots")
         violations += ["success_percent: the verdict says that the objective was missed"
                        for claim in verdict["claims"] if "success_percent" in signer.signing and
                        (claim["id"], claim["state"]) == ("service-recovers", "violated")]

@@ -155,7 +155,7 @@ class Signatures(Judged):
             run = killed(scheme=scheme, protocol="frost" if scheme == "ed25519" else "single")
             run.requests[20]["nonce"] = -run.requests[2]["nonce"]
             self.fails(run, "signing-nonce-reused")
-        self.catches_planted_bug("nonce_unique", "& 0x7F", "& 0xFF")
+        self.catches_planted_bug("nonces_of", "& 0x7F", "& 0xFF")
 
     def test_a_retry_may_return_the_same_signature_also_with_a_negated_s(self):
         run = killed(scheme="ecdsa-p256")

@@ -20,11 +20,13 @@ from .scratch import (Groups, Sorted, Spool, Table, as_key, earliest_end, first_
                       remembered)
 from .signature_batch import SignatureBatch
 from .signature_form import state_of_form
-from .signing_records import Digest, SignRequest, is_own_answer, signature_check
+from .signing_records import (Digest, SignRequest, commitments_in, digest_of_preimage,
+                              is_own_answer, signature_check)
 
 SIGNING_INVARIANTS = ["signature-valid", "nonce-unique", "threshold-enforced", "member-rejoins",
                       "quorum-continuity", "one-signature-per-slot", "parts-return"]
 MOST_SKIPPED_TURNS = 20_000_000
+EARLIER_RECORD = "state/earlier-signatures.ndjson"  # only in an exploration or a canary
 
 Number = TypeVar("Number", int, float)
 Spanning = TypeVar("Spanning", bound=Tuple[Any, ...])  # start, end and more
@@ -82,6 +84,7 @@ class Outcome:
 
 class Signer(OwnSystem):
     """A signing run: every signature is verified here, and every invariant is derived again."""
+    RECORDS = OwnSystem.RECORDS | {EARLIER_RECORD}
     keys: Table[str, Digest]
     operations: Table[int, SignRequest]
     late: List[Tuple[int, int]]  # when the load generator fell behind, and by how much
@@ -103,7 +106,8 @@ class Signer(OwnSystem):
         self.outcomes, self.p99_missed = {name: Outcome() for name in SIGNING_INVARIANTS}, False
         self.stall_list: List[OwnDelay] = []
         self.hold_list: List[OwnDelay] = []
-        self.load_all(("history", self.load_requests))
+        self.earlier: Table[object, str] = Table()  # the digest of each nonce and slot
+        self.load_all(("history", self.load_requests), ("earlier runs", self.load_earlier))
 
     def keep(self, where: str, kind: str, event: Record) -> None:
         if kind == "phase" and self.rules >= CLAIM_RULES:
@@ -142,6 +146,21 @@ class Signer(OwnSystem):
             except MISREAD as error:
                 raise Unreadable("%s: %r" % (where, error))
         self.check_history_end(ended)
+
+    def load_earlier(self) -> None:
+        """The signatures of earlier runs that share a nonce or a slot with this one."""
+        if EARLIER_RECORD not in self.archive.files:
+            return
+        verifies = signature_check(self.signing["scheme"],
+                                   bytes.fromhex(self.signing["public_key"]))
+        for where, record in self.ended(EARLIER_RECORD, "roulette-signatures"):
+            if record["record"] == "totals":
+                continue
+            digest, signature = digest_of_preimage(record), bytes.fromhex(text(record, "signature"))
+            if record["record"] != "signature" or not verifies(digest, signature):
+                raise Unreadable(where + ": not a valid signature")
+            for used in [*self.nonces_of(signature, commitments_in(record)), record.get("slot")]:
+                self.earlier.setdefault(used, digest.hex())
 
     def take_schedule_line(self, record: Record) -> None:
         turns = integer(record, "turns")
@@ -445,18 +464,24 @@ class Signer(OwnSystem):
                 if not one.valid:
                     outcome.violations.append(one.answer_where + ": no valid signature")
 
+    def nonces_of(self, signature: bytes, commitments: List[str]) -> List[Sequence[object]]:
+        """Without their signs. The first is that of the signature, in bytes."""
+        nonce = signature[:32]  # -R has the same x; in Ed25519, another highest bit
+        if self.signing["scheme"] == "ed25519":
+            nonce = nonce[:31] + bytes([nonce[31] & 0x7F])
+        return [nonce, *sorted({one[at + 2:at + 66] if len(one) in (66, 132) else one
+                                for one in commitments for at in range(0, len(one), 66)})]
+
     def nonce_unique(self, outcome: Outcome) -> None:
         valid = Spool(one for one in self.requests if one.valid)
         first: Table[Sequence[object], Tuple[str, bytes]] = Table()
         for one in valid:
-            nonce = one.signature[:32]  # -R has the same x; in Ed25519, another highest bit
-            if self.signing["scheme"] == "ed25519":
-                nonce = nonce[:31] + bytes([nonce[31] & 0x7F])
-            points = {text_[at + 2:at + 66] if len(text_) in (66, 132) else text_
-                      for text_ in one.commitments for at in range(0, len(text_), 66)}
-            signing = (one.digest, one.signature[:32])
-            if any(first.setdefault(used, signing) != signing for used in [nonce, *sorted(points)]):
+            nonces, signing = self.nonces_of(one.signature, one.commitments), \
+                (one.digest, one.signature[:32])
+            if any(first.setdefault(used, signing) != signing for used in nonces):
                 outcome.violations.append(one.answer_where + ": its nonce was used before")
+            if any(self.earlier.get(used, one.digest) != one.digest for used in nonces):
+                outcome.violations.append(one.answer_where + ": an earlier run had its nonce")
         outcome.checked = len(valid)
         protocol = self.signing["protocol"] or ("single" if len(self.members) == 1 else "")
         outcome.exercised = protocol in ("single", "threshold-ecdsa") or \
@@ -753,9 +778,12 @@ class Signer(OwnSystem):
     def one_signature_per_slot(self, outcome: Outcome) -> None:
         first: Table[object, Digest] = Table()
         for digest in self.wanted:
-            if digest.slot is not None and digest.signed is not None and \
-                    first.setdefault(digest.slot, digest) is not digest:
+            if digest.slot is None or digest.signed is None:
+                continue
+            if first.setdefault(digest.slot, digest) is not digest:
                 outcome.violations.append(digest.where + ": its slot was signed before")
+            if self.earlier.get(digest.slot, digest.hex) != digest.hex:
+                outcome.violations.append(digest.where + ": an earlier run had its slot signed")
         outcome.checked = len(outcome.violations)
         outcome.exercised = self.signing["conflicting_slots"]
         if not outcome.exercised:

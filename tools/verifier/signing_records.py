@@ -27,6 +27,14 @@ def signature_check(scheme: str, key: bytes) -> Callable[..., bool]:
         digest, int.from_bytes(both[:32], "big"), int.from_bytes(both[32:], "big"), window)
 
 
+def digest_of_preimage(record: Record) -> bytes:
+    return tagged_hash("quorum-roulette/test-digest", text(record, "preimage").encode())
+
+
+def commitments_in(record: Record) -> List[str]:
+    return [one for one in (record.get("commitments") or "").lower().split(",") if one]
+
+
 class Digest:
     """One digest, over all requests for it."""
     requests: List["SignRequest"]
@@ -36,8 +44,7 @@ class Digest:
         self.purpose = record.get("purpose") or ""
         if self.purpose not in ("", "first", "heartbeat", "check", "conflict"):
             raise ValueError("unknown purpose")
-        if tagged_hash("quorum-roulette/test-digest",
-                       text(record, "preimage").encode()).hex() != self.hex:
+        if digest_of_preimage(record).hex() != self.hex:
             raise ValueError("the digest is not the tagged hash of its preimage")
         self.requests, self.replaced = [], False
         self.sent = self.until = 0  # until sum_up()
@@ -82,8 +89,7 @@ class SignRequest(Request):
         if record.get("recovery_id") is not None:
             self.recovery_id = integer(record, "recovery_id")
         self.undecodable = record.get("undecodable") or ""
-        self.commitments = [one for one in (record.get("commitments") or "").lower().split(",")
-                            if one]
+        self.commitments = commitments_in(record)
 
 
 def is_own_answer(request: Request) -> bool:

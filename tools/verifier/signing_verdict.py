@@ -5,7 +5,7 @@ from .own_verdict import check_counts, check_ending, check_result
 from .record_types import Verdict
 from .report import Report
 from .scratch import Spool
-from .signing import SIGNING_INVARIANTS, Signer, nearest_rank
+from .signing import EARLIER_RECORD, SIGNING_INVARIANTS, Signer, nearest_rank
 
 
 def check_signing_figures(signer: Signer, report: Report, verdict: Verdict) -> None:
@@ -47,6 +47,9 @@ def check_signer(archive: Archive, report: Report, verdict: Verdict) -> None:
     violations = signer.violations()
     if report.rules >= CLAIM_RULES:
         report.unchecked.append("whether each URL signs as often after a recovery as before")
+        if EARLIER_RECORD in archive.files:
+            report.unchecked.append("that the run lists every earlier signature with one of its "
+                                    "nonces or slots")
         violations += ["success_percent: the verdict says that the objective was missed"
                        for claim in verdict["claims"] if "success_percent" in signer.signing and
                        (claim["id"], claim["state"]) == ("service-recovers", "violated")]

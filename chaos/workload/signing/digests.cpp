@@ -48,6 +48,10 @@ void Digests::note_signed(std::int64_t slot) {
   highest_signed_ = std::max(slot, highest_signed_.value_or(slot));
 }
 
+void Digests::skip_to_slot(std::optional<std::int64_t> slot) {
+  if (next_slot_) next_slot_ = std::max(next_slot_, slot);
+}
+
 RecordFields Digests::next(std::uint64_t /*number*/, experiment::Prng& /*prng*/) {
   return fresh();
 }

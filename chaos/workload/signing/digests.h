@@ -33,6 +33,9 @@ class Digests final : public Generator {
   [[nodiscard]] std::uint64_t fresh_count() const { return fresh_count_; }
   void note_signed(std::int64_t slot);
   [[nodiscard]] std::optional<std::int64_t> highest_signed() const { return highest_signed_; }
+  [[nodiscard]] std::optional<std::int64_t> next_slot() const { return next_slot_; }
+  // The lower ones were used by earlier runs.
+  void skip_to_slot(std::optional<std::int64_t> slot);
 
   [[nodiscard]] RecordFields next(std::uint64_t number, experiment::Prng& prng) override;
   [[nodiscard]] RecordFields repeated(std::uint64_t number, const RecordFields& payload) override;

@@ -1,4 +1,5 @@
-// What signing adds to the lines of history.ndjson (docs/SIGNING.md, "Records").
+// What signing adds to the lines of history.ndjson, and its own record (docs/SIGNING.md,
+// "Records").
 #pragma once
 
 #include <cstdint>
@@ -7,6 +8,7 @@
 #include <string_view>
 
 #include "chaos/record/fields.h"
+#include "chaos/record/run_files.h"
 
 namespace roulette::chaos::workload::signing {
 
@@ -38,6 +40,36 @@ struct SigningResult {
     field("undecodable", &undecodable, record::kIfSet);
     field("commitments", &commitments, record::kIfSet);
     field("recovery_id", &recovery_id, record::kIfSet.not_negative());
+  }
+};
+
+// Only in a series of runs: the signatures of earlier ones that share a nonce or a slot with this.
+inline constexpr record::RecordFile kEarlierSignaturesRecord{"state/earlier-signatures.ndjson",
+                                                             "roulette-signatures"};
+
+// A line of that record, and of the files that the series keeps.
+struct SeriesSignature {
+  static constexpr std::string_view kKind = "signature";
+  std::string run = {};  // the name of its folder
+  std::string preimage = {}, signature = {}, commitments = {};
+  std::optional<std::int64_t> slot = {};
+  void fields(record::FieldVisitor& field) {
+    field("run", &run);
+    field("preimage", &preimage);
+    field("signature", &signature, record::kRequired.hex(64));
+    field("commitments", &commitments, record::kIfSet);
+    field("slot", &slot, record::kIfSet);
+  }
+};
+
+// Likewise, after the signatures.
+struct SeriesTotals {
+  static constexpr std::string_view kKind = "totals";
+  std::uint64_t compared = 0;                  // signatures of earlier runs
+  std::optional<std::int64_t> next_slot = {};  // the lowest that no run has requested
+  void fields(record::FieldVisitor& field) {
+    field("compared", &compared);
+    field("next_slot", &next_slot, record::kIfSet);
   }
 };
 

@@ -2,6 +2,7 @@
 #include "chaos/workload/signing/signing_workload.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "chaos/workload/signing/first_signature.h"
@@ -21,10 +22,34 @@ constexpr std::size_t kMostHeartbeatsInFlight = 128;
 SigningWorkload::SigningWorkload(runtime::EventLoop& loop, SigningWorkloadSetup setup)
     : loop_(loop), setup_(std::move(setup)), digests_(setup_.run_id, setup_.first_slot) {}
 
+Status SigningWorkload::join_series(const std::string& folder) {
+  Status opened = series_.emplace(setup_.plan, setup_.key, setup_.run_dir).open(folder);
+  digests_.skip_to_slot(series_->next_slot());
+  return opened;
+}
+
+Status SigningWorkload::leave_series(const std::function<void()>& meanwhile) {
+  Status closed = series_ ? series_->close(digests_.next_slot(), meanwhile) : Status{};
+  series_.reset();
+  return closed;
+}
+
+// Before a higher slot can hide that it was forgotten. That run has verified the test key.
+void SigningWorkload::ask_for_earlier_slot(ExtraOperations& extra,
+                                           const std::function<bool()>& cancelled) {
+  const auto slot = series_ ? series_->highest_signed() : std::nullopt;
+  if (!slot || !setup_.plan.conflicting_slots) return;
+  const auto answered = std::make_shared<bool>(false);  // perhaps after this function has returned
+  extra.send_once(0, {"", digests_.for_used_slot(*slot)},
+                  [answered](const Result<Answer>& /*answer*/) { *answered = true; });
+  static_cast<void>(loop_.run_until([&] { return *answered || cancelled(); }, answer_limit()));
+}
+
 Status SigningWorkload::first_operation(ExtraOperations& extra, const targets::Say& say,
                                         const std::function<bool()>& cancelled) {
   const std::size_t count = endpoints().size();
   const Duration limit = std::max(kFirstSignatureLimit, answer_limit());
+  ask_for_earlier_slot(extra, cancelled);
   const Result<Duration> took =
       FirstSignature{loop_, setup_.key, digests_, extra, count, limit}.obtain(cancelled);
   if (!took) return took.error();
@@ -67,6 +92,12 @@ void SigningWorkload::before_requests(const std::function<void()>& go) {
 
 void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, Answered done) {
   const SigningRequest request = request_of(operation.payload);
+  if (series_)
+    done = [this, request, next = std::move(done)](const Result<Answer>& answer) {
+      if (series_ && answer.ok())
+        series_->note(request, record::unflatten<SigningResult>(answer->result));
+      next(answer);
+    };
   if (request.is_conflict) return signer().submit(endpoint, operation, std::move(done));
   const Instant sent = loop_.now();
   if (!unsigned_since_) unsigned_since_ = sent;

@@ -17,6 +17,7 @@
 #include "chaos/workload/signing/digests.h"
 #include "chaos/workload/signing/endpoint_rounds.h"
 #include "chaos/workload/signing/heartbeat_pace.h"
+#include "chaos/workload/signing/series_memory.h"
 #include "chaos/workload/signing/signing_plan.h"
 #include "chaos/workload/signing/slot_conflicts.h"
 #include "chaos/workload/workload.h"
@@ -31,12 +32,14 @@ struct SigningWorkloadSetup {
   double conflict_share = 0;
   std::uint64_t seed = 0;
   bool in_sequence = false;  // outcomes() is needed
+  std::string run_dir = {};
 };
 
 class SigningWorkload : public Workload, private Client {
  public:
   SigningWorkload(runtime::EventLoop& loop, SigningWorkloadSetup setup);
 
+  Status join_series(const std::string& folder) override;
   Status first_operation(ExtraOperations& extra, const targets::Say& say,
                          const std::function<bool()>& cancelled) override;
   void begin() override;
@@ -67,6 +70,9 @@ class SigningWorkload : public Workload, private Client {
   void note_change();
   // A part has been sent a signal that ends it.
   void note_kill();
+  // Compares this run with the earlier ones of its series, if it has one: see
+  // SeriesMemory::close().
+  [[nodiscard]] Status leave_series(const std::function<void()>& meanwhile);
 
  private:
   const std::vector<std::string>& endpoints() const override { return signer().endpoints(); }
@@ -80,6 +86,7 @@ class SigningWorkload : public Workload, private Client {
   void tick();
   [[nodiscard]] bool needs_heartbeat() const;
   [[nodiscard]] bool is_complete(Instant ending_since) const;
+  void ask_for_earlier_slot(ExtraOperations& extra, const std::function<bool()>& cancelled);
   void send_heartbeat(std::size_t tried);
   [[nodiscard]] GroupState group_state() const;
   void ask_each_endpoint();
@@ -97,6 +104,7 @@ class SigningWorkload : public Workload, private Client {
   HeartbeatPace pace_{milliseconds(setup_.plan.objectives.outage_ms)};
   EndpointRounds rounds_{experiment::endpoint_names(setup_.plan.client).size(),
                          milliseconds(setup_.plan.objectives.outage_ms)};
+  std::optional<SeriesMemory> series_;
   bool has_new_kill_ = false;       // quorum() shows it only after note_kill() has returned
   std::uint64_t digests_seen_ = 0;  // by `pace_`
   Instant last_change_{}, last_signature_{};

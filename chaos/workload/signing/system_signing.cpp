@@ -19,17 +19,16 @@ namespace {
 class SystemSigning final : public SigningWorkload, public targets::FaultObserver {
  public:
   SystemSigning(runtime::EventLoop& loop, targets::SystemSubject& system,
-                SigningWorkloadSetup setup, std::string run_dir, record::RecordWriter taps)
+                SigningWorkloadSetup setup, record::RecordWriter taps)
       : SigningWorkload(loop, std::move(setup)),
         loop_(loop),
         system_(system),
-        run_dir_(std::move(run_dir)),
         taps_(std::move(taps)) {}
 
   // ---- Workload
   // The client is made only now, because a part may write the secret that it needs.
   Status start(const targets::Say& /*say*/) override {
-    auto service = open_client(loop_, setup().plan.client, {run_dir_ + kDriverLog});
+    auto service = open_client(loop_, setup().plan.client, {setup().run_dir + kDriverLog});
     if (!service) return service.error();
     signer_ = std::make_unique<SignerClient>(std::move(service).value(), setup().plan, setup().key);
     return {};
@@ -54,7 +53,8 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
   Status export_records(const targets::Say& /*say*/) override {
     if (const std::string problem = signer_->problem(); !problem.empty()) system_.trouble(problem);
     exported_ = true;
-    return taps_.end(loop_.now().us);
+    const Status ended = taps_.end(loop_.now().us);
+    return targets::both(ended, leave_series([this] { system_.renew_taps(); }));
   }
 
   // ---- FaultObserver
@@ -73,15 +73,14 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
 
   runtime::EventLoop& loop_;
   targets::SystemSubject& system_;
-  std::string run_dir_;
   record::RecordWriter taps_;
   std::unique_ptr<SignerClient> signer_;
   bool exported_ = false;
 };
 
 // The signer remembers ids, digests and slots, so none of them depends on the experiment's seed.
-SigningWorkloadSetup setup_of(const experiment::Experiment& experiment,
-                              signature::VerifyingKey key) {
+SigningWorkloadSetup setup_of(const WorkloadContext& context, signature::VerifyingKey key) {
+  const experiment::Experiment& experiment = context.experiment;
   const SigningPlan& plan = signing_plan(*experiment.system);
   std::random_device random;
   ByteArray<16> id{};
@@ -97,7 +96,8 @@ SigningWorkloadSetup setup_of(const experiment::Experiment& experiment,
           first_slot,
           experiment.workload.conflict_share,
           std::hash<std::string>()(run_id),
-          experiment.sequence.has_value()};
+          experiment.sequence.has_value(),
+          context.run_dir};
 }
 
 }  // namespace
@@ -109,8 +109,7 @@ Result<std::unique_ptr<Workload>> make_system_signing(const WorkloadContext& con
   if (const Status made = taps.create(context.run_dir, record::kTapsRecord); !made)
     return Error{ErrorKind::Preflight, made.error().message};
   auto workload = std::make_unique<SystemSigning>(
-      context.loop, context.system, setup_of(context.experiment, std::move(key).value()),
-      context.run_dir, std::move(taps));
+      context.loop, context.system, setup_of(context, std::move(key).value()), std::move(taps));
   context.system.observe(*workload);
   return std::unique_ptr<Workload>(std::move(workload));
 }

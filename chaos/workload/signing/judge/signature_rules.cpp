@@ -6,33 +6,10 @@
 
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
+#include "chaos/workload/signing/nonces.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
-
-constexpr std::size_t kScalarDigits = 64, kPointDigits = 66;
-
-// R and -R come from the nonces k and -k, and are one nonce. BIP 340 and ECDSA give only x. Ed25519
-// gives y, and the sign of x in the highest bit (RFC 8032, 5.1.2).
-std::string nonce_of(const SigningPlan& plan, const std::string& signature) {
-  Bytes nonce = from_hex(signature.substr(0, kScalarDigits)).value_or(Bytes(1));
-  if (plan.scheme == "ed25519") nonce.back() &= 0x7fU;
-  return to_hex(nonce);
-}
-
-// One or two compressed points, likewise without their signs. Anything else is compared as it is.
-std::set<std::string> nonces_in(const std::vector<std::string>& commitments) {
-  std::set<std::string> out;
-  for (const std::string& text : commitments) {
-    if (text.size() != kPointDigits && text.size() != 2 * kPointDigits) {
-      out.insert(text);
-      continue;
-    }
-    for (std::size_t at = 0; at < text.size(); at += kPointDigits)
-      out.insert(text.substr(at + 2, kScalarDigits));
-  }
-  return out;
-}
 
 // The same digest and R is a retry, also with -s instead of s (ECDSA).
 bool same_signing(const SignRequest& a, const SignRequest& b) {
@@ -130,6 +107,7 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
       reused = reused || in_commitments.note(nonce, number, "commitment-reused");
     findings.checked();
   }
+  check_earlier_nonces(judged, findings);
   if (digests.size() < 2) return findings.inconclusive({"too-few-signatures"});
   if (all_committed) return judged.note("nonce-unique", judge::Finding("commitments-trusted"));
   if (!signatures_show_nonces(plan)) {

@@ -4,14 +4,15 @@
 #include <algorithm>
 #include <iterator>
 #include <set>
-#include <sstream>
 #include <utility>
 
+#include "chaos/base/files/record_file.h"
 #include "chaos/base/signature/public_key.h"
 #include "chaos/base/signature/test_digest.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/judge/record_reader.h"
 #include "chaos/record/history_lines.h"
+#include "chaos/workload/signing/nonces.h"
 #include "chaos/workload/signing/signing_lines.h"
 #include "common/base/assert.h"
 #include "common/base/strings.h"
@@ -84,10 +85,7 @@ class SigningReader final : public judge::ClientReader {
     out.signature = std::move(result.signature);
     out.recovery_id = result.recovery_id;
     out.undecodable = std::move(result.undecodable).value_or("");
-    std::istringstream list(result.commitments ? lower_case(*result.commitments) : "");
-    for (std::string one; std::getline(list, one, ',');) {
-      if (!one.empty()) out.commitments.push_back(one);
-    }
+    out.commitments = listed_commitments(result.commitments.value_or(""));
   }
 
   bool take_other(judge::Fields& fields, const std::string& type) override {
@@ -132,6 +130,24 @@ void verify_signatures(SigningHistory& history) {
     if (request.valid) history.signed_us[request.coordinator.str()].push_back(request.answered_us);
   }
   for (auto& [endpoint, times_us] : history.signed_us) std::ranges::sort(times_us);
+}
+
+void read_earlier_signatures(const std::string& run_dir, SigningHistory& history) {
+  if (!files::record_exists(run_dir + "/" + kEarlierSignaturesRecord.path)) return;
+  const signature::VerifyingKey key = test_key_of(history.plan()).value();
+  const auto take = [&](judge::Fields& fields, const std::string& kind, std::int64_t /*t_us*/) {
+    if (kind == SeriesTotals::kKind) {
+      history.earlier_compared = fields.read<SeriesTotals>().compared;
+      return;
+    }
+    if (kind != SeriesSignature::kKind) return fields.fail("unknown record '" + kind + "'");
+    auto line = fields.read<SeriesSignature>();
+    const Hash32 digest = signature::test_digest(line.preimage);
+    const auto given = array_from_hex<64>(line.signature);
+    if (!given || !key.verifies(digest, *given)) fields.fail("the signature does not verify");
+    judge::keep(fields, history.earlier, {fields.at(), to_hex(digest), std::move(line)});
+  };
+  judge::read_counted_file(run_dir, kEarlierSignaturesRecord, history, take);
 }
 
 void sum_up(const scratch::Stored<SignRequest>& requests, Digest& digest) {
@@ -184,6 +200,7 @@ void read_signing_run(const std::string& run_dir, SigningHistory& history) {
   SigningReader(history).read(run_dir, history);
   judge::read_common_records(run_dir, history, history.events);
   verify_signatures(history);
+  read_earlier_signatures(run_dir, history);
   const auto terms = json::parse(experiment::terms_json(*history.experiment.system));
   history.endpoint_members = terms.value("endpoint_members", history.endpoint_members);
   history.tap_members = terms.value("tap_members", history.tap_members);

@@ -16,6 +16,7 @@
 #include "chaos/judge/checker.h"
 #include "chaos/judge/client_record.h"
 #include "chaos/judge/wording.h"
+#include "chaos/workload/signing/signing_lines.h"
 #include "chaos/workload/signing/signing_plan.h"
 
 namespace roulette::chaos::workload::signing {
@@ -52,6 +53,13 @@ struct RecordedLateTurns {
   std::uint64_t turns = 0;
 };
 
+// A valid signature of an earlier run of the same series.
+struct EarlierSignature {
+  judge::At at;
+  std::string digest;  // in hex
+  SeriesSignature line;
+};
+
 struct SigningHistory : judge::RunRecords {
   judge::Events events;
   scratch::Stored<Digest> digests;
@@ -68,6 +76,8 @@ struct SigningHistory : judge::RunRecords {
     return tap_members.contains(victim) ? tap_members.at(victim) : victim;
   }
   std::vector<std::string> replicated;  // parts whose other pods have to take over
+  std::vector<EarlierSignature> earlier;
+  std::uint64_t earlier_compared = 0;  // with this run; `earlier` has those that match
   std::vector<RecordedLateTurns> late;
   std::vector<std::int64_t> skipped_us;  // when the turns were due that were never sent
   std::int64_t end_us = 0;               // when the run stopped watching

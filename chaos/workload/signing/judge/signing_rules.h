@@ -79,6 +79,11 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings);
 // ---- slot_rule.cpp ----
 void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings);
 
+// ---- earlier_runs.cpp ----
+// Violations for what this run shares with an earlier one of its exploration or canary.
+void check_earlier_nonces(SigningJudgement& judged, judge::Findings& findings);
+void check_earlier_slots(SigningJudgement& judged, judge::Findings& findings);
+
 // ---- form_rule.cpp ----
 // The claim `signature-form`, for ECDSA.
 void check_signature_form(const SigningJudgement& judged);

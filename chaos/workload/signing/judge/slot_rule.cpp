@@ -154,6 +154,7 @@ std::uint64_t check_restarts(const SigningHistory& history, judge::Findings& fin
 void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings) {
   const SigningHistory& history = judged.history;
   const SignedSlots first_signed = signed_slots(judged, findings);
+  check_earlier_slots(judged, findings);
   if (!history.plan().conflicting_slots)
     return findings.not_exercised({"slots-not-contested"}, "system.signing.conflicting_slots");
   bool contested = false, across_kill = false;

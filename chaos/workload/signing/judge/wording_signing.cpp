@@ -64,6 +64,15 @@ std::span<const judge::Wording> signing_wording() {
        "{percent} % signed[: {causes}]",
        "Read the signer's log from its restart on. Discard the sessions, connections and nonces "
        "that belong to an earlier process."},
+      {"nonce-of-earlier-run",
+       "nonce {nonce} also signed another digest in the earlier run {run}[ ({first})]. That can "
+       "reveal the key or a member's share",
+       "Never derive nonces from a state that begins anew when the signer starts, or when its data "
+       "is reset."},
+      {"slot-of-earlier-run",
+       "slot {slot} was also signed for another digest in the earlier run {run}[ ({first})]",
+       "Keep the signed slots on disk across a stop. If you reset the signer's data, begin a new "
+       "exploration or canary."},
 
       // ---- doubts
       {"nothing-signed", "no request returned a valid signature[: {causes}]",

@@ -1,0 +1,42 @@
+// See nonces.h.
+#include "chaos/workload/signing/nonces.h"
+
+#include "chaos/base/text/words.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::workload::signing {
+namespace {
+
+constexpr std::size_t kPointDigits = 66;
+
+}  // namespace
+
+// R and -R come from the nonces k and -k, and are one nonce. BIP 340 and ECDSA give only x. Ed25519
+// gives y, and the sign of x in the highest bit (RFC 8032, 5.1.2).
+std::string nonce_of(const SigningPlan& plan, const std::string& signature) {
+  Bytes nonce = from_hex(signature.substr(0, kScalarDigits)).value_or(Bytes(1));
+  if (plan.scheme == "ed25519") nonce.back() &= 0x7fU;
+  return to_hex(nonce);
+}
+
+// One or two compressed points, likewise without their signs. Anything else is compared as it is.
+std::set<std::string> nonces_in(const std::vector<std::string>& commitments) {
+  std::set<std::string> out;
+  for (const std::string& text : commitments) {
+    if (text.size() != kPointDigits && text.size() != 2 * kPointDigits) {
+      out.insert(text);
+      continue;
+    }
+    for (std::size_t at = 0; at < text.size(); at += kPointDigits)
+      out.insert(text.substr(at + 2, kScalarDigits));
+  }
+  return out;
+}
+
+std::vector<std::string> listed_commitments(const std::string& text) {
+  std::vector<std::string> out = split_at(lower_case(text), ',');
+  std::erase(out, "");
+  return out;
+}
+
+}  // namespace roulette::chaos::workload::signing

@@ -1,0 +1,23 @@
+// The nonces that a signature and its members' commitments show.
+//
+// Invariant: a nonce and its negative have the same text.
+#pragma once
+
+#include <cstddef>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "chaos/workload/signing/signing_plan.h"
+
+namespace roulette::chaos::workload::signing {
+
+inline constexpr std::size_t kScalarDigits = 64;
+
+// `signature`: 64 bytes in hex.
+[[nodiscard]] std::string nonce_of(const SigningPlan& plan, const std::string& signature);
+[[nodiscard]] std::set<std::string> nonces_in(const std::vector<std::string>& commitments);
+// Of SigningResult::commitments.
+[[nodiscard]] std::vector<std::string> listed_commitments(const std::string& text);
+
+}  // namespace roulette::chaos::workload::signing

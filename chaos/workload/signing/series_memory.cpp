@@ -1,0 +1,141 @@
+// See series_memory.h.
+#include "chaos/workload/signing/series_memory.h"
+
+#include <algorithm>
+#include <unordered_set>
+#include <utility>
+
+#include "chaos/base/signature/test_digest.h"
+#include "chaos/record/tolerant_reader.h"
+#include "chaos/workload/signing/nonces.h"
+
+namespace roulette::chaos::workload::signing {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kKeyDigitsInName = 16;
+constexpr std::uint32_t kLinesAtOnce = 1000;
+
+// A run that was killed has left its last line incomplete, which is passed over.
+Status read_series_file(const fs::path& file, const std::function<void(SeriesSignature)>& take,
+                        const std::function<void(const SeriesTotals&)>& take_totals = {}) {
+  const auto take_line = [&](record::FieldReader& line) {
+    const std::string_view kind = line.read<record::StateLineHead>().kind;
+    if (kind == SeriesTotals::kKind && take_totals) take_totals(line.read<SeriesTotals>());
+    if (kind != SeriesSignature::kKind) return;
+    auto one = line.read<SeriesSignature>();
+    if (line.good()) take(std::move(one));
+  };
+  if (record::read_each_line(file, take_line) == record::LinesRead::All) return {};
+  return Error{ErrorKind::Preflight,
+               file.string() + " cannot be read: restore it, or remove it to forget that run"};
+}
+
+}  // namespace
+
+SeriesMemory::SeriesMemory(const SigningPlan& plan, signature::VerifyingKey key,
+                           std::string run_dir)
+    : plan_(plan),
+      key_(std::move(key)),
+      run_dir_(std::move(run_dir)),
+      run_name_(fs::path(run_dir_).filename()) {}
+
+Status SeriesMemory::open(const fs::path& series) {
+  const fs::path folder =
+      series / ("signatures-" + to_hex(key_.bytes()).substr(0, kKeyDigitsInName));
+  if (Status listed = list_earlier(folder); !listed) return listed;
+  if (Status found = plan_.uses_slots() ? find_slots() : Status{}; !found) return found;
+  const std::string name = run_name_ + ".ndjson";
+  own_path_ = folder / name;
+  const Status made = own_.create(folder, {name.c_str(), kEarlierSignaturesRecord.format});
+  return made ? made : Error{ErrorKind::Preflight, made.error().message};
+}
+
+// The name of a run begins with its time. The newest is kept whatever its size.
+Status SeriesMemory::list_earlier(const fs::path& folder) {
+  std::error_code error;
+  fs::create_directories(folder, error);
+  std::vector<fs::path> files;
+  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
+    if (at->path().extension() == ".ndjson") files.push_back(at->path());
+  }
+  std::ranges::sort(files, std::greater{});
+  std::uintmax_t bytes = 0;
+  for (auto file = files.begin(); !error && file != files.end(); ++file) {
+    bytes += fs::file_size(*file, error);
+    if (error || bytes <= kMaxSeriesBytes || earlier_.empty())
+      earlier_.push_back(*file);
+    else
+      fs::remove(*file, error);
+  }
+  return error ? Error{ErrorKind::Preflight, folder.string() + ": " + error.message()} : Status{};
+}
+
+Status SeriesMemory::find_slots() {
+  const auto take = [this](const SeriesSignature& one) {
+    highest_signed_ = std::max(highest_signed_, one.slot);
+    if (one.slot) next_slot_ = std::max(next_slot_, std::optional(*one.slot + 1));
+  };
+  const auto take_totals = [this](const SeriesTotals& totals) {
+    next_slot_ = std::max(next_slot_, totals.next_slot);
+  };
+  for (const fs::path& file : earlier_) {
+    if (Status read = read_series_file(file, take, take_totals); !read) return read;
+  }
+  return {};
+}
+
+void SeriesMemory::note(const SigningRequest& request, const SigningResult& result) {
+  if (result.signature.empty()) return;
+  own_.write(SeriesSignature::kKind, 0,
+             SeriesSignature{run_name_, request.preimage, result.signature,
+                             result.commitments.value_or(""), request.slot});
+}
+
+// Hashes of its nonces and its slot. A false match only gives the judge one more signature.
+std::vector<std::size_t> SeriesMemory::marks_of(const SeriesSignature& one) const {
+  const std::hash<std::string> hash;
+  std::vector<std::size_t> out{hash(nonce_of(plan_, one.signature))};
+  for (const std::string& nonce : nonces_in(listed_commitments(one.commitments)))
+    out.push_back(hash(nonce));
+  if (one.slot) out.push_back(hash(std::to_string(*one.slot)));
+  return out;
+}
+
+bool SeriesMemory::is_valid(const SeriesSignature& one) const {
+  const auto given = array_from_hex<64>(one.signature);
+  return given && key_.verifies(signature::test_digest(one.preimage), *given);
+}
+
+Status SeriesMemory::close(std::optional<std::int64_t> next_slot,
+                           const std::function<void()>& meanwhile) {
+  std::unordered_set<std::size_t> own_marks;
+  std::uint64_t lines = 0, copied = 0;
+  const auto take_own = [&](const SeriesSignature& one) {
+    for (const std::size_t mark : marks_of(one)) own_marks.insert(mark);
+    if (++lines % kLinesAtOnce == 0) meanwhile();
+  };
+  record::RecordWriter matches;
+  SeriesTotals totals{0, next_slot};
+  const auto take_earlier = [&](SeriesSignature one) {
+    if (++totals.compared % kLinesAtOnce == 0) meanwhile();
+    const auto is_own = [&](std::size_t mark) { return own_marks.contains(mark); };
+    if (copied == kMaxEarlierSignatures || std::ranges::none_of(marks_of(one), is_own) ||
+        !is_valid(one))
+      return;
+    ++copied;
+    matches.write(SeriesSignature::kKind, 0, one);
+  };
+  Status done = matches.create(run_dir_, kEarlierSignaturesRecord);
+  if (done) done = read_series_file(own_path_, take_own);
+  for (const fs::path& file : earlier_) {
+    if (done) done = read_series_file(file, take_earlier);
+  }
+  own_.write(SeriesTotals::kKind, 0, totals);
+  matches.write(SeriesTotals::kKind, 0, totals);
+  if (const Status kept = own_.end(0); done) done = kept;
+  return done ? matches.end(0) : done;
+}
+
+}  // namespace roulette::chaos::workload::signing

@@ -1,0 +1,55 @@
+// The signatures that earlier runs of an exploration or a canary received under the test key.
+//
+// Invariant: each is written when it arrives, so a run counts whatever its verdict. Nothing is
+// judged here: those that share a nonce or a slot with this run are copied into its records, and
+// the judge verifies them. The oldest runs are forgotten beyond `kMaxSeriesBytes`.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/record/record_writer.h"
+#include "chaos/workload/signing/digests.h"
+#include "chaos/workload/signing/signing_lines.h"
+#include "chaos/workload/signing/signing_plan.h"
+
+namespace roulette::chaos::workload::signing {
+
+inline constexpr std::uintmax_t kMaxSeriesBytes = std::uintmax_t{64} << 20;  // 250,000 signatures
+inline constexpr std::size_t kMaxEarlierSignatures = 100;                    // in a run's record
+
+class SeriesMemory {
+ public:
+  // `plan` outlives it.
+  SeriesMemory(const SigningPlan& plan, signature::VerifyingKey key, std::string run_dir);
+
+  [[nodiscard]] Status open(const std::filesystem::path& series);
+  // Of the earlier runs; nothing without slots.
+  [[nodiscard]] std::optional<std::int64_t> highest_signed() const { return highest_signed_; }
+  [[nodiscard]] std::optional<std::int64_t> next_slot() const { return next_slot_; }
+
+  void note(const SigningRequest& request, const SigningResult& result);
+  // Writes kEarlierSignaturesRecord. `meanwhile` is called often, because this blocks the loop.
+  [[nodiscard]] Status close(std::optional<std::int64_t> next_slot,
+                             const std::function<void()>& meanwhile);
+
+ private:
+  [[nodiscard]] Status list_earlier(const std::filesystem::path& folder);
+  [[nodiscard]] Status find_slots();
+  [[nodiscard]] std::vector<std::size_t> marks_of(const SeriesSignature& one) const;
+  [[nodiscard]] bool is_valid(const SeriesSignature& one) const;
+
+  const SigningPlan& plan_;
+  signature::VerifyingKey key_;
+  std::string run_dir_, run_name_;
+  std::vector<std::filesystem::path> earlier_;  // the newest first
+  std::filesystem::path own_path_;
+  record::RecordWriter own_;
+  std::optional<std::int64_t> highest_signed_, next_slot_;
+};
+
+}  // namespace roulette::chaos::workload::signing
