@@ -19,3 +19,19 @@ tool_test(NAME "bifrost stops signing when a member is killed in a round, or its
   TIMEOUT 150 SLOW COMMAND signer_examples_test.py Bifrost.test_kills)
 tool_test(NAME "bifrost enforces its threshold, and a restarted member does not rejoin in time"
   TIMEOUT 150 SLOW COMMAND signer_examples_test.py Bifrost.test_probes)
+tool_test(NAME "a slow first request does not hide a signer that forgot its slots"
+  TIMEOUT 150 COMMAND signer_accounts_test.py Slots.test_slow)
+tool_test(NAME "a failing first request does not hide a signer that forgot its slots"
+  TIMEOUT 150 SLOW COMMAND signer_accounts_test.py Slots.test_failing)
+tool_test(NAME "a gateway's 503 does not prove a threshold, and a member's own error does"
+  TIMEOUT 150 COMMAND signer_accounts_test.py Threshold.test_gateway)
+tool_test(NAME "a group whose third member holds the whole key fails, and its twin passes"
+  TIMEOUT 150 SLOW COMMAND signer_accounts_test.py Threshold.test_third_member)
+tool_test(NAME "a member that signs alone after a timeout never passes, and its twin does"
+  TIMEOUT 150 SLOW COMMAND signer_accounts_test.py Threshold.test_timeout)
+tool_test(NAME "a signer that fails requests after its restart does not pass"
+  TIMEOUT 150 SLOW COMMAND signer_accounts_test.py Service.test_recovery)
+tool_test(NAME "a high s and a wrong recovery id fail where the chain needs their form"
+  TIMEOUT 150 COMMAND signer_accounts_test.py Service.test_forms)
+tool_test(NAME "a nonce or a slot of an earlier run of the series fails the later one"
+  TIMEOUT 150 COMMAND signer_accounts_test.py Service.test_series)

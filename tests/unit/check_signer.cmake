@@ -8,6 +8,12 @@ signer_judge_test("both verifiers find invalid signatures, reused nonces and slo
 signer_judge_test("both verifiers find a signer's outages, and judge its probes" Continuity Probes)
 signer_judge_test("both verifiers prove points and disk faults, and refuse forged signing bundles"
   Points DiskFaults Bundles)
+python_test("unit: both verifiers want a control for each refusal of a signer"
+  ${CMAKE_CURRENT_SOURCE_DIR}/verify_signing_accounts_test.py $<TARGET_FILE:roulette>
+  Threshold SlotControls EarlierRuns)
+python_test("unit: a signer's URLs and forms, and the tool's own time, are accounted for"
+  ${CMAKE_CURRENT_SOURCE_DIR}/verify_signing_accounts_test.py $<TARGET_FILE:roulette>
+  Recovery Forms OwnTime)
 
 python_test("unit: both verifiers judge the nonces of a payout service, and one that stays down"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_rules_test.py $<TARGET_FILE:small_bundle>

@@ -55,6 +55,7 @@ def fault(parts, at_ms, down_ms=500, signal="SIGKILL", probe=None, recover=None)
     """Its victims are gone 5 ms after `at_ms`, and ready 100 ms after their restart.
 
     A test may add `rule`, `line` and `proof`: changes to its rule, its record and its proof.
+    With `turn` it is a later turn of the probe before it, and has no rule of its own.
     """
     return {"parts": parts.split(), "at": at_ms, "down": down_ms, "signal": signal, "probe": probe,
             "recover": recover or ("continue" if signal == "SIGSTOP" else "restart")}
@@ -69,6 +70,7 @@ class SigningRun:
                         "conflicting_slots": False, **signing}
         self.requests, self.more_lines, self.pauses, self.part_records = [], [], [], []
         self.returns_within_ms, self.tap_records = None, []
+        self.stalls, self.holds, self.earlier = [], [], []  # (cause, from, until) in ms; lines
         self.ports = [PROXY_PORT]  # of `urls`; a request's `endpoint` is an index into them
         for at_ms in range(LOAD_MS + 50, DRAIN_MS, 250):
             self.ask(at_ms, result="signed" if self.can_sign(at_ms) else "error")
@@ -102,6 +104,8 @@ class SigningRun:
         rule = {"target": {"parts": one["parts"]}, "trigger": {"at_ms": one["at"] - LOAD_MS},
                 "signal": one["signal"]}
         rule.update(one.get("rule", {}))
+        if rule.get("each_member"):
+            del rule["target"]
         if one["probe"]:
             return {**rule, "probe": one["probe"], "hold_ms": one["down"]}
         return {**rule, "recover": {"how": one["recover"]}}
@@ -115,7 +119,8 @@ class SigningRun:
             if self.returns_within_ms:
                 parts[name]["returns_within_ms"] = self.returns_within_ms
         given = {name: value for name, value in self.signing.items() if value}
-        objectives = {name: given.pop(name) for name in ("outage_ms", "p99_ms") if name in given}
+        objectives = {name: given.pop(name) for name in ("outage_ms", "p99_ms", "success_percent")
+                      if name in given}
         body = {"digest": "{digest_hex}"}
         body.update({"slot": "{slot}"} if self.signing["conflicting_slots"] else {})
         signing = {"scheme": self.scheme, "test_key": public_key(self.scheme).hex(), **given,
@@ -128,7 +133,7 @@ class SigningRun:
         return json.dumps({"title": "A signer", "description": "Made by hand.", "extensions": [{
             "name": "quorum-roulette", "version": 1, "system": system,
             "workload": {"rate_per_s": 4, "duration_s": 10, "undisturbed_s": 1},
-            "faults": [self.rule(one) for one in self.faults]}]}, indent=1)
+            "faults": [self.rule(one) for one in self.faults if "turn" not in one]}]}, indent=1)
 
     def endpoint(self, index):
         return "service-%d" % (index + 1) if len(self.ports) > 1 else "service"
@@ -187,9 +192,9 @@ class SigningRun:
 
     def fault_lines(self):
         for number, one in enumerate(self.faults):
-            at = self.moments(one)
+            at, rule = self.moments(one), number - one.get("turn", 0)
             for part in one["parts"]:
-                yield {"fault_id": number + 1, "rule": number, "role": part, "victim": part,
+                yield {"fault_id": number + 1, "rule": rule, "role": part, "victim": part,
                        "point": one["parts"][0] + ".process.at_time", "occurrence": 1,
                        "signal": one["signal"], "recover": one["recover"], "probe": one["probe"],
                        "fired": True, "proven": True, "restarted_us": at.get("restarted"),
@@ -206,6 +211,9 @@ class SigningRun:
                  for name, at_ms in phases.items()]
         lines[-1]["machine_paused"] = [{"from_us": since * 1000, "to_us": to * 1000}
                                        for since, to in self.pauses]
+        for name, delays in (("stalls", self.stalls), ("holds", self.holds)):
+            lines[-1][name] = [{"cause": cause, "from_us": since * 1000, "to_us": to * 1000,
+                                "lost_us": (to - since) * 1000} for cause, since, to in delays]
         lines += [{"t_us": at, "event": "fault", "fault_id": number, "name": part, "moment": moment}
                   for number, one in enumerate(self.faults, 1) for part in one["parts"]
                   for moment, at in self.moments(one).items()]
@@ -228,6 +236,8 @@ class SigningRun:
                  "state/taps.ndjson": counted("taps", self.tap_records)}
         if self.part_records:
             files["state/parts.ndjson"] = counted("parts", self.part_records)
+        if self.earlier:
+            files["state/earlier-signatures.ndjson"] = counted("signatures", self.earlier)
         return files
 
 

@@ -65,7 +65,10 @@ class Records(Judged):
         skipped = {"type": "skipped", "t_us": 7_000_000, "turns": 2,
                    "first_intended_us": 6_000_000, "last_intended_us": 6_100_000}
         run.more_lines = [skipped]
-        self.passes(run)
+        self.is_open(run, "turns-skipped")
+        run.more_lines = [{**skipped, "first_intended_us": 3_000_000,
+                           "last_intended_us": 3_100_000}]
+        self.passes(run)  # they waited for the fault
         for change in ({"turns": 20_000_001}, {"last_intended_us": 5_999_999}):
             run.more_lines = [{**skipped, **change}]
             self.is_invalid(run, "too many skipped turns")

@@ -38,7 +38,9 @@ def rejoin_probe(**options):
 
 
 def threshold_probe(signal="SIGKILL", **options):
-    return SigningRun([fault("m2 m3", 5000, 2000, signal, "threshold-enforced")], **options)
+    run = SigningRun([fault("m2 m3", 5000, 2000, signal, "threshold-enforced")], **options)
+    run.ports = [7000]  # m1, which keeps running
+    return run
 
 
 def slots():
@@ -386,11 +388,14 @@ class Probes(Judged):
         for result in ("silent", "error"):
             run.between(5000, 7000, endpoint=1, result=result, end=6999)
             self.is_open(run, "probe-without-evidence")
+        run.ask(1500, endpoint=1)
+        run.ask(8000, endpoint=1)
+        self.is_open(run, "nothing-fresh-reached-signer")
         self.catches_planted_bug("reached", "not in_vain(one)", "True")
-        for endpoint, unknown in ((2, True), (0, False)):
-            run.between(6000, 6100, endpoint=endpoint)
-            self.passes(run, "threshold-enforced")
-            self.assertEqual("threshold-endpoint-unknown" in self.limits, unknown)
+        run.between(6000, 6100, endpoint=2)
+        self.is_open(run, "threshold-endpoint-unknown")
+        run.between(6000, 6100, endpoint=0)
+        self.passes(run, "threshold-enforced")
 
     def test_a_signer_without_its_relay_shows_nothing_about_its_threshold(self):
         run = SigningRun([fault("relay", 4900, 2200), fault("m2", 5000, 2000),

@@ -1,0 +1,145 @@
+"""A toy ECDSA signer, alone or as a member of a 2-of-3 group, with one flaw and one disguise.
+
+A flaw must never pass, and a disguise alone must never fail. Whenever a flaw does harm, a line
+that begins with DAMAGE is printed. The API is that of toy_signer.py, with a recovery id from 27
+after each signature. A single signer refuses every slot that is not above its highest.
+"""
+import argparse
+import itertools
+import json
+import os
+import pathlib
+import sys
+import threading
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "chaos/experiments/signing"))
+from json_server import Failure, Json, serve  # noqa: E402
+from toy_signer import PEER_TIMEOUT_S, Member  # noqa: E402
+
+TEST_KEY = "03024c3f6cb1580594fa9e2670afa5ac4795f33f79fed5fdedba14c647f5e96a74"
+MEMBER_ERROR = "no peer responds"
+FLAWS = {
+    "none": "the correct signer",
+    "holds-key": "signs alone when no peer responds",
+    "alone-after-timeout": "signs alone, but only when its peers have timed out",
+    "forgets-slots": "a single signer that keeps its highest slot in memory only",
+    "fails-after-restart": "answers clients with 500 after a restart, and still gives its share",
+    "flaky-after-restart": "answers every second client with 500 after a restart",
+    "same-nonces": "begins its nonces anew at each start",
+    "high-s": "returns the higher of the two possible s",
+    "wrong-recovery-id": "returns the recovery id 27 with every signature",
+}
+DISGUISES = {
+    "none": "",
+    "slow-first-request": "takes a second for its first request after a start",
+    "failing-first-request": "answers its first request after a start with 503",
+}
+
+
+def damage(what: str) -> None:
+    print("DAMAGE:", what, flush=True)
+
+
+class HighestSlot:
+    """Its file is always written, so that a signer which forgets can log the damage."""
+
+    def __init__(self, file: pathlib.Path, forgets: bool) -> None:
+        self.file, self.lock = file, threading.Lock()
+        self.stored: Json = json.loads(file.read_text()) if file.exists() else {"slot": -1}
+        self.known: Json = {"slot": -1} if forgets else self.stored
+
+    def bind(self, request: Json) -> None:
+        with self.lock:
+            if request["slot"] <= self.known["slot"] and request != self.known:
+                raise Failure(409, "the slot is not above the highest one")
+            self.known = request
+            if request["slot"] <= self.stored["slot"] and request != self.stored:
+                return damage(f"slot {request['slot']} is signed again")
+            self.stored = request
+            with open(self.file.with_suffix(".new"), "w") as new:
+                json.dump(request, new)
+                new.flush()
+                os.fsync(new.fileno())
+            os.replace(new.name, self.file)
+            folder = os.open(self.file.parent, os.O_RDONLY)
+            os.fsync(folder)
+            return os.close(folder)
+
+
+class FlawedSigner(Member):
+    def __init__(self, given: argparse.Namespace) -> None:
+        folder = given.data / str(given.member)
+        self.restarted = folder.exists()
+        super().__init__(given)
+        self.disguise, self.single = given.disguise, not self.peers
+        self.whole_key = self.scalar(b"public toy key")
+        self.highest = HighestSlot(folder / "slot", forgets=self.flaw == "forgets-slots")
+        self.calls, self.signatures = itertools.count(), itertools.count()
+
+    def greet(self) -> None:
+        call = next(self.calls)
+        if call == 0 and self.disguise == "slow-first-request":
+            time.sleep(1)
+        if call == 0 and self.disguise == "failing-first-request":
+            raise Failure(503, "still starting")
+        if self.restarted and (self.flaw == "fails-after-restart" or
+                               self.flaw == "flaky-after-restart" and call % 2 == 1):
+            damage("a request fails")
+            raise Failure(500, "no session")
+
+    def key_for(self, request: Json) -> int:
+        if self.single:
+            if "slot" in request:
+                self.highest.bind(request)
+            return self.whole_key
+        digest, slot = self.admit(request)
+        began = time.monotonic()
+        try:
+            key = self.reconstruct_key(request)
+        except Failure as failure:
+            timed_out = time.monotonic() - began >= PEER_TIMEOUT_S
+            if failure.status != 503 or not (self.flaw == "holds-key" or
+                                             self.flaw == "alone-after-timeout" and timed_out):
+                raise
+            damage("it signs alone")
+            key = self.whole_key
+        self.journal.record(digest, slot, new_nonces=1)
+        return key
+
+    def next_nonce(self) -> int:
+        if self.flaw != "same-nonces":
+            return self.scalar(os.urandom(32))
+        if self.restarted:
+            damage("a nonce is used again")
+        return self.scalar(f"{self.index} {next(self.signatures)}".encode())
+
+    def sign(self, request: Json) -> Json:
+        self.greet()
+        key, nonce, order = self.key_for(request), self.next_nonce(), self.scheme.order
+        r, y = self.scheme.times_base(nonce)
+        s = (int(request["digest"], 16) + r * key) * pow(nonce, -1, order) % order
+        if (s > order // 2) != (self.flaw == "high-s"):
+            s, y = order - s, y + 1
+        recovery_id = 27 if self.flaw == "wrong-recovery-id" else 27 + y % 2
+        if s > order // 2 or recovery_id != 27 + y % 2:
+            damage("the chain rejects a signature")
+        return {"signature": f"{r:064x}{s:064x}{recovery_id:02x}"}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--member", type=int, default=1)
+    parser.add_argument("--ports", type=int, nargs="+", required=True, help="one, or three")
+    parser.add_argument("--data", type=pathlib.Path, required=True)
+    parser.add_argument("--flaw", choices=FLAWS, default="none")
+    parser.add_argument("--disguise", choices=DISGUISES, default="none")
+    parser.set_defaults(scheme="ecdsa-secp256k1", hosts=["127.0.0.1"] * 3)
+    given = parser.parse_args()
+    signer = FlawedSigner(given)
+    serve(given.ports[given.member - 1],
+          {"/sign": signer.sign, "/share": signer.give_share, "/health": signer.health})
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,328 @@
+#!/usr/bin/env python3
+"""What a pass of a signer must account for: controls, URLs, forms, earlier runs, the tool's time.
+
+  verify_signing_accounts_test.py ROULETTE [TEST ...]
+
+Invariant: as in verify_signing_test.py, the judge and tools/verify_bundle.py must agree on each.
+"""
+import sys
+import unittest
+
+import verify_signing_test
+from signing_run import (CURVES, FIRST_PORT, PROXY_PORT, SigningRun, digest_of, fault, sign,
+                         times_base)
+from verify_signing_test import Judged, killed, rejoin_probe, threshold_probe
+
+ERROR_500 = {"status": 500, "told": "unknown"}
+
+
+def spread(run):
+    """Each member has a URL, and they are asked in turn. One that is down refuses connections."""
+    run.ports = [FIRST_PORT + i for i in range(len(run.members))]
+    for number, request in enumerate(list(run.requests)):
+        request["endpoint"] = number % len(run.members)
+        if any(run.members[request["endpoint"]] in one["parts"] and
+               one["at"] <= request["at"] < one["at"] + one["down"] + 100 for one in run.faults):
+            retry(run, request, "not-sent")
+    return run
+
+
+def retry(run, request, result):
+    """It ends like this, and the next URL is asked."""
+    again = "signed" if run.can_sign(request["at"] + 30) else "error"
+    request["result"] = result
+    run.ask(request["at"] + 30, digest=request["digest"], result=again,
+            endpoint=(request.get("endpoint", 0) + 1) % len(run.ports))
+
+
+def each_member(signal="SIGKILL"):
+    turns = [fault(victims, 2000 + 2800 * i, 1500, signal, "threshold-enforced")
+             for i, victims in enumerate(("m2 m3", "m3 m1", "m1 m2"))]
+    turns[0]["rule"] = {"each_member": True}
+    for i in (1, 2):
+        turns[i]["turn"] = i
+    return spread(SigningRun(turns))
+
+
+class Accounts(Judged):
+    def state(self, claim):
+        return next((one["state"] for one in self.verdict["claims"] if one["id"] == claim), None)
+
+
+class Threshold(Accounts):
+    def test_an_answer_of_a_gateway_counts_only_with_the_error_of_a_member(self):
+        run = threshold_probe()
+        run.ports = [PROXY_PORT]
+        self.is_open(run, "threshold-endpoint-unknown")
+        run.signing["member_error"] = "no peer"
+        run.between(5000, 7000, result={**ERROR_500, "problem": "no upstream"})
+        self.is_open(run, "threshold-endpoint-unknown")
+        run.between(6000, 6100, result={**ERROR_500, "problem": "no peer responds"})
+        self.passes(run, "threshold-enforced")
+
+    def test_an_address_that_signs_without_its_member_is_a_gateways(self):
+        run = threshold_probe()
+        run.faults.insert(0, fault("m1", 3000))
+        self.is_open(run, "threshold-endpoint-unknown")
+        run.ports = [FIRST_PORT, FIRST_PORT + 1]
+        run.between(3000, 3600, endpoint=1)
+        self.passes(run, "threshold-enforced")
+
+    def test_a_member_that_still_waits_for_its_peers_has_not_refused(self):
+        run = threshold_probe("SIGSTOP", outage_ms=3000)
+        run.between(5000, 7100, result="signed", end=7150)
+        self.is_open(run, "member-still-waiting")
+        run.signing["outage_ms"] = 1900
+        self.passes(run, "threshold-enforced")
+        run.stalls = [("loop", 6000, 6100)]
+        self.is_open(run, "member-still-waiting")
+
+    def test_the_same_url_must_sign_before_and_after(self):
+        for since, until in ((0, 5000), (7000, 11000)):
+            run = threshold_probe()
+            run.ports = [FIRST_PORT, FIRST_PORT + 1]
+            run.between(since, until, endpoint=1)
+            self.is_open(run, "refusal-without-control")
+
+    def test_the_result_names_the_members_and_peers_that_were_not_tested(self):
+        self.passes(killed())
+        self.assertRegex(self.screen, "threshold not tested(?! for| with)")
+        self.passes(threshold_probe(), "threshold-enforced")
+        self.assertIn("threshold-members-untested", self.limits)
+        for signal, untested in (("SIGKILL", "threshold-peers-never-silent"),
+                                 ("SIGSTOP", "threshold-peers-never-dead")):
+            self.passes(each_member(signal), "threshold-enforced")
+            self.assertCountEqual([code for code in self.limits if code.startswith("threshold-")],
+                                  [untested, "threshold-watched"])
+
+    def test_only_the_last_member_signs_alone(self):
+        run = each_member()
+        next(one for one in run.between(7700, 9000) if one["endpoint"] == 2)["result"] = "signed"
+        self.fails(run, "signed-below-threshold")
+
+    def test_a_turn_without_evidence_is_open_unless_its_member_is_a_standby(self):
+        run = each_member()
+        for one in run.between(7600, 9100):
+            one["result"] = "not-sent"
+        self.is_open(run, "nothing-fresh-reached-signer")
+        for one in run.between(0, 2000):
+            one["endpoint"] %= 2
+        self.passes(run, "threshold-enforced")
+        self.assertIn("threshold-members-untested", self.limits)
+
+
+def restarted_signer(**options):
+    """A single signer signs slots 1 to 8, is down from 3000 to 3600, and goes on at 3800."""
+    run = SigningRun([fault("m1", 3000)], members=1, threshold=1, conflicting_slots=True, **options)
+    for slot, request in enumerate(run.requests, 1):
+        request["key"] = {"slot": slot}
+    return run, run.ask(3650, result="refused", key={"slot": 8, "purpose": "conflict"})
+
+
+class SlotControls(Accounts):
+    def test_the_last_slot_must_be_refused_before_a_new_one_is_signed(self):
+        run, conflict = restarted_signer()
+        self.passes(run, "one-signature-per-slot")
+        self.assertEqual(self.state("slots-kept-by-every-member"), "shown")
+        conflict["end"] = 4650
+        self.is_open(run, "last-slot-not-refused")
+        conflict.update(end=3670, key={"slot": 7, "purpose": "conflict"})
+        self.is_open(run, "last-slot-not-refused")
+
+    def test_a_signer_that_refuses_everything_shows_nothing(self):
+        run, conflict = restarted_signer()
+        run.ask(3700, result="refused", key={"slot": 100, "purpose": "heartbeat"})
+        self.is_open(run, "last-slot-not-refused")
+        run.ask(3750, digest=conflict["digest"], result="refused")
+        self.passes(run, "one-signature-per-slot")
+
+    def test_each_restart_needs_its_own_refusal(self):
+        run, _ = restarted_signer()
+        run.faults.append(fault("m1", 7000))
+        run.between(7000, 7600, result="error")
+        self.is_open(run, "last-slot-not-refused")
+        run.ask(7650, result="refused", key={"slot": 24, "purpose": "conflict"})
+        self.passes(run, "one-signature-per-slot")
+
+
+class Recovery(Accounts):
+    @staticmethod
+    def failing(run, endpoint, since, until=11000, result=ERROR_500):
+        for request in run.between(since, until):
+            if request["endpoint"] == endpoint and request["at"] % 250 == 50:
+                retry(run, request, result)
+
+    def test_a_member_whose_own_url_fails_is_not_shown_to_work_again(self):
+        run = spread(rejoin_probe())
+        for request in run.between(5000, 7100):
+            request.update({"endpoint": 1} if request["at"] % 250 != 50 else {})  # the retries
+        self.passes(run, "member-rejoins")
+        self.assertIsNotNone(self.verdict["outages"][0]["rejoined_ms"])
+        self.failing(run, 0, 3600)
+        self.is_open(run, "endpoint-stopped-signing")
+        self.assertIsNone(self.verdict["outages"][0].get("rejoined_ms"))
+
+    def test_errors_are_allowed_for_as_long_as_an_outage(self):
+        run = spread(killed())
+        self.failing(run, 0, 3600, 4600)
+        self.passes(run)
+        self.assertEqual(self.state("service-recovers"), "shown")
+
+    def test_a_leader_may_return_as_a_standby(self):
+        for answer in ("error", ERROR_500):
+            run = killed()
+            run.ports = [FIRST_PORT, FIRST_PORT + 1]
+            for number, request in enumerate(list(run.requests)):
+                request["endpoint"] = number % 2
+                if request["endpoint"] != (request["at"] >= 3000):
+                    retry(run, request, answer if request["at"] >= 3000 else "error")
+            if answer == "error":
+                self.passes(run)
+            else:
+                self.is_open(run, "endpoint-stopped-signing")
+
+    def test_a_lower_rate_of_success_is_open_or_misses_its_objective(self):
+        run = killed()
+        for request in run.between(5000)[::2]:
+            retry(run, request, "error")
+        self.is_open(run, "fewer-signatures-after-recovery")
+        run.signing["success_percent"] = 50
+        self.passes(run)
+        run.signing["success_percent"] = 90
+        self.fails(run, "success-missed", "endpoint-outcomes")
+        run.stalls = [("cpu", 5000, 11000)]
+        self.is_open(run, "success-unclear")
+
+
+def ecdsa_run(**options):
+    """Each signature has a low s, and its recovery id counted from 27."""
+    run, curve = killed(scheme="ecdsa-secp256k1", **options), CURVES["ecdsa-secp256k1"]
+    for request in run.requests:
+        if int(run.signature(request)[64:], 16) > curve.n // 2:
+            request["nonce"] = curve.n - request["nonce"]
+        request["answer"] = {"recovery_id": 27 + times_base(request["nonce"], curve)[1] % 2}
+    return run
+
+
+def flip_id(request):
+    request["answer"]["recovery_id"] ^= 27 ^ 28
+
+
+class Forms(Accounts):
+    def test_a_high_s_fails_if_the_chain_needs_a_low_one(self):
+        run = ecdsa_run(form={"low_s": True})
+        self.passes(run)
+        self.assertEqual(self.state("signature-form"), "shown")
+        run.requests[30]["nonce"] *= -1
+        flip_id(run.requests[30])
+        self.fails(run, "signature-high-s")
+        run.signing["form"] = {"low_s": False}
+        self.passes(run)
+        del run.signing["form"]
+        self.is_open(run, "signature-form-changed")
+
+    def test_a_signer_that_never_normalises_passes_unless_the_file_says_so(self):
+        self.passes(killed(scheme="ecdsa-p256"))
+        self.assertEqual(self.state("signature-form"), "waived")
+        self.assertIn("signature-forms", self.limits)
+        self.fails(killed(scheme="ecdsa-p256", form={"low_s": True}), "signature-high-s")
+
+    def test_a_recovery_id_must_be_that_of_the_nonce_point_in_the_chains_convention(self):
+        run = ecdsa_run(form={"low_s": False, "recovery_id": 27})
+        self.passes(run)
+        run.signing["form"]["recovery_id"] = 0
+        self.fails(run, "recovery-id-wrong")
+        run.signing["form"]["recovery_id"] = 27
+        run.requests[4]["answer"] = {}
+        self.is_open(run, "recovery-id-missing")
+        flip_id(run.requests[5])
+        self.fails(run, "recovery-id-wrong")
+        del run.signing["form"]
+        self.is_open(run, "recovery-ids-unfit")
+
+
+class EarlierRuns(Accounts):
+    @staticmethod
+    def after(run, nonce, **more):
+        signature = sign(run.scheme, digest_of(999), nonce).hex()
+        run.earlier = [{"record": "signature", "t_us": 0, "run": "first", "preimage": "run:999",
+                        "signature": signature, **more},
+                       {"record": "totals", "t_us": 0, "compared": 40}]
+        return run
+
+    def test_a_nonce_or_a_slot_of_an_earlier_run_is_a_violation(self):
+        run, _ = restarted_signer()
+        self.passes(self.after(run, 7, slot=0))
+        self.assertEqual(self.state("earlier-runs-compared"), "shown")
+        self.fails(self.after(run, -run.requests[3]["nonce"]), "nonce-of-earlier-run")
+        self.fails(self.after(run, 7, slot=2), "slot-of-earlier-run")
+        run.requests[3]["answer"] = {"commitments": "02%064x" % 5}
+        self.fails(self.after(run, 7, commitments="03%064x" % 5), "nonce-of-earlier-run")
+
+    def test_an_earlier_signature_is_verified_too(self):
+        run = self.after(killed(), 1004)
+        run.earlier[0]["preimage"] = "run:998"
+        self.is_open(run, "record-invalid")
+
+
+class OwnTime(Accounts):
+    def test_a_deadline_that_was_missed_during_a_stall_is_open(self):
+        for due, doubt, options in (("signing-outage", "outage-unclear", {}),
+                                    ("p99-missed", "p99-unclear", {"outage_ms": 2000,
+                                                                   "p99_ms": 1000})):
+            run = killed(**options)
+            run.between(6000, 7200, end=7200)
+            run.stalls = [("cpu", 6100, 6200)]
+            self.fails(run, due)
+            run.stalls = [("cpu", 6100, 6300)]
+            self.is_open(run, doubt)
+        run = killed()
+        run.returns_within_ms, run.stalls = 500, [("loop", 3100, 3200)]
+        self.is_open(run, "return-unclear")
+
+    def test_a_stall_excuses_no_reused_nonce(self):
+        run = killed()
+        run.stalls, run.requests[20]["nonce"] = [("cpu", 0, 11000)], run.requests[2]["nonce"]
+        self.fails(run, "signing-nonce-reused")
+
+    def test_a_hold_is_left_out_unless_it_is_the_fault(self):
+        run = killed()
+        run.between(6000, 7200, end=7200)
+        run.holds = [("message", 6100, 6300)]
+        self.passes(run)
+        run.holds = [("requests", 6100, 6300)]
+        self.is_open(run, "outage-unclear")
+        run = SigningRun([fault("m1", 6000, 1500, "SIGSTOP")])
+        run.between(6000, 7200, end=7200)
+        run.holds = [("call", 6000, 7500)]
+        self.fails(run, "signing-outage")
+
+    def test_latency_leaves_out_the_time_for_which_the_run_kept_the_signer_down(self):
+        run = SigningRun([fault("m1", 3000, 2000)], members=1, threshold=1, p99_ms=200)
+        run.between(3000, 5100, result="signed", end=5150)
+        self.passes(run)
+        self.assertNotIn("signed late", self.screen)
+        run.between(3000, 5100, end=5250)
+        self.fails(run, "p99-missed")
+
+    def test_a_signer_that_signed_nothing_before_the_fault_does_not_work_yet(self):
+        run = killed()
+        run.between(0, result="error")
+        run.ask(500, key={"purpose": "first"})
+        self.is_open(run, "signer-does-not-work-yet")
+        run.requests[0]["result"] = "signed"
+        self.fails(run, "signing-never-resumed")
+
+    def test_the_headline_names_each_state(self):
+        run = killed()
+        run.ask(1100, end=2200)
+        for at_ms, result in ((3010, "refused"), (3015, "error"), (3020, "silent")):
+            run.ask(at_ms, result=result)
+        self.passes(run)
+        self.assertIn("44 signing requests: 40 signed and verified, 1 signed late, 1 refused, "
+                      "1 failed, 1 unanswered", " ".join(self.screen.split()))
+
+
+if __name__ == "__main__":
+    verify_signing_test.ROULETTE = sys.argv.pop(1)
+    unittest.main()
