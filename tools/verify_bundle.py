@@ -6013,7 +6013,9 @@ def check_run(archive, report, verdict):
     report.own_system = "terms" in archive.json("environment.json")
     if report.own_system:
         return check_own_system(archive, report, verdict)
-    run = Run(archive, report.rules)  # rules 2 and 3 changed no result of a cluster's run
+    run = Run(archive, report.rules)
+    if report.rules < CURRENT_RULES:
+        report.unchecked.append("the result that later rules give a run of the built-in cluster")
     check_identity(archive, report, run)
     for defect in run.defects["journal.json"]:
         record = defect.split(": ", 1)[-1].split(" ", 1)[0]

@@ -379,6 +379,11 @@ TEST_CASE("a loss in which nobody asked proves no refusal") {
   Run run;
   run.answer(7)["problem"] = "draining";
   expect_open(run, "safe-refusal", "no-refusal-seen");
+  run.experiment.require = {"no-duplicate-payment"};
+  const judge::Verdict verdict = run.judged();
+  const judge::Claim* refusal = judge::find_claim(verdict.claims, "safe-refusal");
+  REQUIRE(refusal != nullptr);
+  CHECK(refusal->state() == judge::ClaimState::Waived);
 }
 
 TEST_CASE("what was accepted before the loss resumes after it") {

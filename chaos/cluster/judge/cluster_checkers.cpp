@@ -47,6 +47,29 @@ std::optional<judge::Finding> unconfirmed(const History& history, const judge::F
   return defect;
 }
 
+// The records are complete and explain themselves, but the run gave it nothing to compare.
+bool met_no_occasion(const judge::InvariantResult& result) {
+  const auto is_lack = [](const judge::Finding& note) {
+    return note.code == "nothing-checked" || note.code == "no-refusal-seen" ||
+           note.code == "quorum-losses";
+  };
+  return result.status == judge::InvariantStatus::Inconclusive &&
+         std::ranges::all_of(result.notes, is_lack);
+}
+
+std::vector<std::string> required_by(const experiment::Experiment& experiment) {
+  std::vector<std::string> out = experiment.require;
+  if (out.empty()) {
+    for (const NamedChecker& named : all_checkers()) out.emplace_back(named.id);
+  }
+  if (facts_of(cluster_plan(experiment)).interactive)
+    for (const char* id : kInteractiveInvariants) out.emplace_back(id);
+  if (experiment.expect == experiment::Expectation::Refusal) out.emplace_back("safe-refusal");
+  if (experiment.expect == experiment::Expectation::Duplicate)
+    out.emplace_back("no-duplicate-payment");
+  return out;
+}
+
 void check_invariants(const History& history, judge::Assessment& out) {
   const std::vector<NamedChecker> checkers = checkers_of(history.scheme());
   std::vector<judge::InvariantResult>& results = out.verdict.invariants;
@@ -57,7 +80,11 @@ void check_invariants(const History& history, judge::Assessment& out) {
     const auto i = (turn + static_cast<std::size_t>(slowest - checkers.begin())) % checkers.size();
     results[i] = checkers[i].result(history);
   });
+  const std::vector<std::string> required = required_by(history.experiment);
   for (judge::InvariantResult& result : results) {
+    if (history.rules >= judge::kClaimRules && met_no_occasion(result) &&
+        std::ranges::count(required, result.id) == 0)
+      result.status = judge::InvariantStatus::NotExercised;
     if (result.status != judge::InvariantStatus::NotExercised) continue;
     result.waived_by = "require";
     if (history.rules < judge::kClaimRules)
@@ -337,19 +364,6 @@ void sum_up(const History& history, judge::Assessment& out) {
   coverage.chain.block_interval_ms = history.plan().block_interval_ms;
   coverage.chain.confirmations = history.settle_depth();
   out.watched_until_us = judge::phases_of(history.events).settle;
-}
-
-std::vector<std::string> required_by(const experiment::Experiment& experiment) {
-  std::vector<std::string> out = experiment.require;
-  if (out.empty()) {
-    for (const NamedChecker& named : all_checkers()) out.emplace_back(named.id);
-  }
-  if (facts_of(cluster_plan(experiment)).interactive)
-    for (const char* id : kInteractiveInvariants) out.emplace_back(id);
-  if (experiment.expect == experiment::Expectation::Refusal) out.emplace_back("safe-refusal");
-  if (experiment.expect == experiment::Expectation::Duplicate)
-    out.emplace_back("no-duplicate-payment");
-  return out;
 }
 
 }  // namespace
