@@ -126,6 +126,7 @@ class Run {
   // Its end (run_end.cpp).
   void heal();
   void await_completion();
+  void note_unfinished(const std::string& problem);
   [[nodiscard]] bool has_seen_violation();
   [[nodiscard]] bool quorum_is_gone();
   void heal_without_quorum();

@@ -83,7 +83,13 @@ void Run::await_completion() {
   }
   [[maybe_unused]] const bool answered =
       loop.run_until([&] { return !question->asking; }, kLastAnswer);
-  if (!question->complete) facts_.problems.emplace_back(workload_->labels().incomplete);
+  if (!question->complete) note_unfinished(workload_->labels().incomplete);
+}
+
+// After a stop, nothing was given the time that it needs.
+void Run::note_unfinished(const std::string& problem) {
+  facts_.problems.push_back(problem);
+  if (stopped_) facts_.problems_after_stop.push_back(problem);
 }
 
 // Declared (`expect: refusal`), and nobody is on the way back: too few members stay for good.
@@ -112,7 +118,7 @@ void Run::finish() {
   };
   const Status finished =
       subject_->finish({last_questions, [this] { return workload_->export_records(say_); }}, say_);
-  if (!finished) facts_.problems.push_back("end of run: " + finished.error().message);
+  if (!finished) note_unfinished("end of run: " + finished.error().message);
   load_->close();
   std::string text;
   for (const std::string& line : faults_->records()) text += line + "\n";

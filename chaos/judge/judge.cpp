@@ -75,8 +75,12 @@ void check_ending(Assessment& out) {
       stopped.arguments["by"] = std::string(record::stopper_name(facts.stopped_by));
     out.doubt(Topic::Ending, std::move(stopped));
   }
-  for (const std::string& problem : facts.problems)
-    out.doubt(Topic::Ending, {"run-problem", {{"problem", problem}}});
+  for (const std::string& problem : facts.problems) {
+    Finding failed("run-problem", {{"problem", problem}});
+    if (std::ranges::count(facts.problems_after_stop, problem) > 0)
+      failed.arguments["after_stop"] = std::int64_t{1};
+    out.doubt(Topic::Ending, std::move(failed));
+  }
   if (facts.damage) out.reasons[Topic::Folder].inconclusive = *facts.damage;
 }
 

@@ -24,7 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // 1 had no digest of environment.json. 2 has the fields of 3, and may be judged by the first rules.
-// 4 adds `stopped_by`.
+// 4 adds `stopped_by` and `problems_after_stop`.
 constexpr int kVersion = 4;
 constexpr int kOldestVersion = 2;
 constexpr char kFormat[] = "roulette-run";
@@ -94,6 +94,8 @@ JournalFile parse_journal(const json& j) {
   out.facts.interruption = j.at("interruption").get<std::string>();
   out.facts.stopped_by = stopper_in(j);
   out.facts.problems = j.at("problems").get<std::vector<std::string>>();
+  if (j.at("version") == kVersion)
+    out.facts.problems_after_stop = j.at("problems_after_stop").get<std::vector<std::string>>();
   out.facts.unasked_exits = j.at("unasked_exits").get<std::vector<std::string>>();
   out.facts.memory_mb = j.at("memory_mb").get<std::map<std::string, double>>();
   out.records = j.at("records").get<std::map<std::string, std::string>>();
@@ -203,6 +205,7 @@ Result<std::string> run_journal_json(const std::string& run_dir,
                             {"interruption", facts.interruption},
                             {"stopped_by", stopped_by},
                             {"problems", facts.problems},
+                            {"problems_after_stop", facts.problems_after_stop},
                             {"unasked_exits", facts.unasked_exits},
                             {"memory_mb", facts.memory_mb},
                             {"records", *records}});

@@ -172,6 +172,7 @@ struct RunFacts {
   std::vector<std::string> unasked_exits;  // each makes the verdict `fail`
   std::vector<std::string>
       problems;  // steps of the end of the run that failed: at best `inconclusive`
+  std::vector<std::string> problems_after_stop;  // those of them that an interruption can cause
   std::string schedule_hash;
   std::map<std::string, double> memory_mb;
   std::vector<experiment::FaultInstance>

@@ -203,6 +203,12 @@ class Rules(Verifiers):
                                ("system.tar", lambda told: told.pop("claims"))):
             self.both(edit_verdict(self.made(bundle), change).remade(), 1, "verdict.json")
 
+    def test_a_journal_that_does_not_say_how_its_run_ended(self):
+        for key in auditor.SINCE_JOURNAL_4:
+            forger = self.made("system.tar")
+            forger.json("journal.json", lambda journal, key=key: journal.pop(key))
+            self.both(forger.remade(), 1)
+
     def test_a_doctored_strength_is_not_authentic(self):
         self.both(self.made("system.tar"), 0, "strength: hit 1 of 1 part")
         for members in ({"not_tried": []}, {"points_tested": 2}, {"faults": {"power-loss": 1}},

@@ -20,6 +20,7 @@ ENVIRONMENT_SAYS = {"cores", "fdatasync_p50_us", "format", "kernel", "machine", 
 JOURNAL_SAYS = {"duration_s", "end", "format", "interrupted", "interruption", "memory_mb",
                 "problems", "records", "schedule_hash", "seed", "start", "status", "title",
                 "unasked_exits", "version"}
+SINCE_JOURNAL_4 = {"problems_after_stop", "stopped_by"}
 PROGRAMS = {"bitcoind", "etcd", "roulette", "roulette-coordinator", "roulette-ledger",
             "roulette-signer"}
 VERDICT_SAYS = {"verdict", "reasons", "seed", "schedule_hash", "invariants", "faults", "load",
@@ -38,6 +39,8 @@ def unlike_the_tools(archive, name, says):
     spelling = json.dumps(told, indent=2, sort_keys=in_order, ensure_ascii=False) + "\n"
     if not isinstance(told, dict) or spelling.encode() != with_shortest_fractions(written):
         return name + " is not in the tool's canonical format"
+    if says is JOURNAL_SAYS and told.get("version") == 4:
+        says = says | SINCE_JOURNAL_4
     missing = sorted(says - set(told))
     return "%s lacks the key '%s'" % (name, missing[0]) if missing else ""
 
