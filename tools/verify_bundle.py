@@ -6671,18 +6671,31 @@ HARMLESS_DOUBTS = {
     "floor-signed", "load-fell-behind", "no-conflict-across-kill", "no-conflict-refused",
     "no-returned-member-needed", "nothing-fresh-reached-signer", "p99-unmeasured",
     "slow-while-observed"}
+# A stop causes these even in a correct system.
+UNFINISHED_DOUBTS = {
+    "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",
+    # Payments:
+    "never-answered", "no-order", "nothing-accepted", "nothing-paid", "nothing-paid-after-fault",
+    "orders-still-open", "refused-after-no-answer", "status-never-final", "too-few-confirmations",
+    "transactions-unmined", "unpaid-before-deadline", "unpaid-without-deadline",
+    # Signing:
+    "ended-during-outage", "nothing-signed", "nothing-signed-after-fault",
+    "probe-without-evidence"}
 # Journals before version 4 have only these sentences.
 OPERATORS_STOPS = ("interrupted by a signal", "the plan has expired",
                    "the approved minutes of the exploration are used up")
 
 
-def first_lasting(doubts: Iterable[StatedFinding]) -> Optional[str]:
+def first_lasting(doubts: Iterable[StatedFinding], stopped: bool) -> Optional[str]:
     for doubt in doubts:
         causes: List[StatedFinding] = doubt.get("causes", [])
         if doubt["code"] == "required-inconclusive" and causes:
-            code = first_lasting(causes)
+            code = first_lasting(causes, stopped)
+        elif doubt["code"] in HARMLESS_DOUBTS or stopped and (
+                doubt["code"] in UNFINISHED_DOUBTS or "after_stop" in doubt["arguments"]):
+            code = None
         else:
-            code = None if doubt["code"] in HARMLESS_DOUBTS else doubt["code"]
+            code = doubt["code"]
         if code:
             return code
     return None
@@ -6690,10 +6703,17 @@ def first_lasting(doubts: Iterable[StatedFinding]) -> Optional[str]:
 
 def lasting_doubt(verdict: Verdict, journal: Record, pays: bool) -> Optional[str]:
     """Also those that its journal and its verified counts show, should the verdict omit them."""
-    if journal["problems"] or journal["unasked_exits"]:
+    stopped = journal["interrupted"] is True
+    if stopped and "claims" not in verdict:
+        return None  # its journal does not say what the stop caused
+    excused = journal.get("problems_after_stop", []) if stopped else []
+    if set(journal["problems"]) - set(excused) or journal["unasked_exits"]:
         return "run-problem"
-    listed = first_lasting(one for one in verdict["findings"] if one["kind"] == "doubt")
-    return listed or ("an unpaid order" if pays and verdict["load"]["indeterminate"] else None)
+    findings = verdict["findings"] + [one for claim in verdict.get("claims", [])
+                                      for one in claim["findings"]]
+    listed = first_lasting((one for one in findings if one["kind"] == "doubt"), stopped)
+    unpaid = pays and not stopped and verdict["load"]["indeterminate"]
+    return listed or ("an unpaid order" if unpaid else None)
 
 
 def stopped_by_operator(journal: Record) -> bool:
@@ -6961,10 +6981,9 @@ class Exploration:
     def check_doubts(self, number: int, verdict: Verdict, journal: Record, inner: Report) -> None:
         if verdict["verdict"] != "inconclusive":
             return
-        if journal["interrupted"] is True:  # later runs make up for one that the operator stopped
-            if not stopped_by_operator(journal):
-                self.withhold_pass("run %d was stopped for what the system did: %s" %
-                                   (number, journal["interruption"]))
+        if journal["interrupted"] is True and not stopped_by_operator(journal):
+            self.withhold_pass("run %d was stopped for what the system did: %s" %
+                               (number, journal["interruption"]))
             return
         doubt = lasting_doubt(verdict, journal, inner.kind_of_rules == "money")
         what = "run %d left a doubt that no other run can remove: %s" % (number, doubt)

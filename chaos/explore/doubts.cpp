@@ -16,13 +16,24 @@ constexpr std::string_view kHarmlessDoubts[] = {
     "no-fault-injected",      "no-fault-tested", "point-never-occurred", "point-too-rare",
     "required-not-exercised", "sender-unknown"};
 
+// A stop causes these even in a correct system: something had no time to happen.
+constexpr std::string_view kUnfinishedDoubts[] = {"cell-not-separated", "nothing-checked",
+                                                  "part-not-back", "return-not-shown"};
+
+bool is_unfinished(const WorkloadCells& workload, const judge::Finding& doubt) {
+  return std::ranges::count(kUnfinishedDoubts, doubt.code) > 0 ||
+         lists(workload.unfinished_doubts, doubt.code) || doubt.arguments.contains("after_stop");
+}
+
 const judge::Finding* first_lasting(const WorkloadCells& workload,
-                                    const std::vector<judge::Finding>& doubts) {
+                                    const std::vector<judge::Finding>& doubts, bool stopped) {
   for (const judge::Finding& doubt : doubts) {
     if (doubt.code == "required-inconclusive" && !doubt.causes.empty()) {
-      if (const judge::Finding* cause = first_lasting(workload, doubt.causes)) return cause;
+      if (const judge::Finding* cause = first_lasting(workload, doubt.causes, stopped))
+        return cause;
     } else if (std::ranges::count(kHarmlessDoubts, doubt.code) == 0 &&
-               !lists(workload.harmless_doubts, doubt.code)) {
+               !lists(workload.harmless_doubts, doubt.code) &&
+               !(stopped && is_unfinished(workload, doubt))) {
       return &doubt;
     }
   }
@@ -32,7 +43,15 @@ const judge::Finding* first_lasting(const WorkloadCells& workload,
 }  // namespace
 
 const judge::Finding* lasting_doubt(const WorkloadCells& workload, const judge::Verdict& verdict) {
-  return first_lasting(workload, verdict.findings.inconclusive);
+  const bool stopped = interruption_of(verdict).has_value();
+  const bool has_claims = verdict.rules >= judge::kClaimRules;
+  if (stopped && !has_claims) return nullptr;  // its journal does not say what the stop caused
+  const judge::Finding* doubt = first_lasting(workload, verdict.findings.inconclusive, stopped);
+  // The reasons leave out some doubts where there is another one, which may be harmless.
+  for (const judge::Claim& claim : verdict.claims) {
+    if (doubt == nullptr && has_claims) doubt = first_lasting(workload, claim.doubts, stopped);
+  }
+  return doubt;
 }
 
 std::optional<record::Interruption> interruption_of(const judge::Verdict& verdict) {

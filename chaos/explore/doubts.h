@@ -12,6 +12,7 @@
 namespace roulette::chaos::explore {
 
 // The first doubt that another run cannot take away, such as a stall. Null if there is none.
+// In a run that was stopped, the doubts that the stop itself can cause do not count.
 [[nodiscard]] const judge::Finding* lasting_doubt(const WorkloadCells& workload,
                                                   const judge::Verdict& verdict);
 

@@ -250,7 +250,7 @@ void summarise(const WorkloadCells& workload, const judge::Verdict& verdict, Run
   if (const std::optional<record::Interruption> stop = interruption_of(verdict)) {
     out.interrupted = true;
     out.stopped_by_rule = !record::is_operators_stop(stop->by);
-    out.summary = stop->why;
+    if (out.stopped_by_rule || !out.has_lasting_doubt) out.summary = stop->why;
   }
   if (verdict.findings.fail.empty()) return;
   const judge::Finding& first = verdict.findings.fail.front();

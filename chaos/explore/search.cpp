@@ -164,8 +164,9 @@ void Search::decide(std::size_t cell, CellStatus status, const std::string& reas
 void Search::record(const Trial& trial, const RunOutcome& outcome) {
   const bool failed = outcome.verdict == VerdictKind::Fail;
   // Without a plan, the next call starts a new exploration.
-  if (!failed && outcome.stopped_by_rule && trial.purpose != Purpose::Observe)
-    add(doubt_of(outcome));
+  const bool stop_leaves_doubt =
+      outcome.stopped_by_rule || (outcome.interrupted && outcome.has_lasting_doubt);
+  if (!failed && stop_leaves_doubt && trial.purpose != Purpose::Observe) add(doubt_of(outcome));
   if (!failed && (!outcome.verdict || outcome.interrupted)) return;
   if (trial.purpose == Purpose::Repeat || trial.purpose == Purpose::Shrink)
     return take_repetition(trial, outcome);

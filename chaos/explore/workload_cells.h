@@ -77,7 +77,8 @@ struct WorkloadCells {
   // The arguments by which its findings name an operation and an effect of it. The records of taps
   // name the effect by the same key.
   std::string operation_argument, effect_argument;
-  std::vector<std::string> harmless_doubts;  // codes of its findings: see doubts.h
+  std::vector<std::string> harmless_doubts;    // codes of its findings: see doubts.h
+  std::vector<std::string> unfinished_doubts;  // those that are harmless in a stopped run only
 
   // ---- `verify`. Stored explorations must keep meeting it, so it may only shrink. May be unset.
   // A kind that it does not name needs every cell that it has at its sites.

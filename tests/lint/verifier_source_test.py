@@ -72,12 +72,15 @@ class Checkout(unittest.TestCase):
 
     def test_both_verifiers_know_the_same_harmless_doubts(self):
         def codes(text, opening):
-            return {code for listed in re.findall(opening + r" = \{(.*?)\}", text, re.S)
+            return {code for listed in re.findall(opening + r" =\s+\{(.*?)\}", text, re.S)
                     for code in re.findall(r'"([a-z0-9-]+)"', listed)}
         sources = "".join(path.read_text() for path in (ROOT / "chaos").rglob("*.cpp"))
-        python = codes((ROOT / "tools/verifier/lasting_doubts.py").read_text(), "HARMLESS_DOUBTS")
-        self.assertIn("fault-not-fired", python)
-        self.assertEqual(python, codes(sources, r"(?:kHarmlessDoubts\[\]|harmless_doubts)"))
+        module = (ROOT / "tools/verifier/lasting_doubts.py").read_text()
+        for kind, example in (("harmless", "fault-not-fired"), ("unfinished", "part-not-back")):
+            python = codes(module, kind.upper() + "_DOUBTS")
+            self.assertIn(example, python)
+            self.assertEqual(python,
+                             codes(sources, rf"(?:k{kind.title()}Doubts\[\]|{kind}_doubts)"))
 
     def test_each_stub_matches_its_module(self):
         stubs = sorted(PACKAGE.glob("*.pyi"))

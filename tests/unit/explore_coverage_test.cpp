@@ -618,6 +618,22 @@ TEST_CASE("to remove the cell that stands for a lasting doubt gives no pass") {
     CHECK(claims.check_doubts(1, verdict).empty());
     CHECK(claims.caveats().against_pass.empty() == by_operator);
   }
+  SECTION("the operator's stop excuses only the doubts that it can cause") {
+    using chaos::judge::Finding;
+    std::vector<Finding>& doubts = verdict.findings.inconclusive;
+    doubts.push_back({"interrupted", {{"why", "any words"}, {"by", "signal"}}});
+    doubts.push_back({"run-problem", {{"problem", "a part is down"}, {"after_stop", 1}}});
+    CHECK(planned.claims(planned.state).check_doubts(1, verdict).empty());
+    doubts.push_back(GENERATE(Finding("paid-after-refusal"), Finding("run-problem")));
+    CHECK(planned.claims(planned.state).check_doubts(1, verdict).size() == 1);
+    verdict.rules = chaos::judge::kNonceRules;  // as it was stored
+    CHECK(planned.claims(planned.state).check_doubts(1, verdict).empty());
+  }
+  SECTION("a doubt counts although only its claim has it") {
+    verdict.findings.inconclusive.pop_back();
+    verdict.claims = {chaos::judge::Claim::open("records-complete", {"record-of-no-process"})};
+    CHECK(planned.claims(planned.state).check_doubts(1, verdict).size() == 1);
+  }
   SECTION("the code of who stopped it counts, whatever the sentence says") {
     const auto [by, by_operator] =
         GENERATE(table<std::string, bool>({{"rule", false}, {"workload", false}, {"lever", true}}));

@@ -7,6 +7,7 @@
 #include <numeric>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <catch2/catch.hpp>
@@ -429,8 +430,8 @@ TEST_CASE("runs that pass do not make up for one that left an order unpaid") {
   CHECK(verdict_of(system.state) == VerdictKind::Inconclusive);
 }
 
-TEST_CASE("runs that pass make up for one that an operator stopped, but not a stop rule") {
-  for (const bool by_rule : {false, true}) {
+TEST_CASE("runs that pass make up for one that an operator stopped, unless it left a doubt") {
+  for (const auto& [by_rule, doubted] : {std::pair{false, false}, {true, false}, {false, true}}) {
     MadeUpSystem system;
     system.verdict = [&](const Ids&) {
       return system.state.runs.size() == 1 ? VerdictKind::Inconclusive : VerdictKind::Pass;
@@ -439,9 +440,11 @@ TEST_CASE("runs that pass make up for one that an operator stopped, but not a st
     RunOutcome outcome = system.run(trial);
     outcome.interrupted = true;
     outcome.stopped_by_rule = by_rule;
+    outcome.has_lasting_doubt = doubted;
     system.search.record(trial, outcome);
     system.explore();
-    CHECK(verdict_of(system.state) == (by_rule ? VerdictKind::Inconclusive : VerdictKind::Pass));
+    CHECK(verdict_of(system.state) ==
+          (by_rule || doubted ? VerdictKind::Inconclusive : VerdictKind::Pass));
   }
 }
 

@@ -321,6 +321,8 @@ class DoctoredRuns(DoctoredExploration):
         change(run)
         folder = self.path.with_name("run")
         write_folder(folder, run.remade().files)
+        if json.loads(run.files["journal.json"])["version"] > 3:
+            (folder / "verdict.json").unlink()  # its rules are older than such a journal
         run.files["verdict.json"] = subprocess.run(
             [ROULETTE, "judge", folder, "--json"], capture_output=True, timeout=120,
             check=False).stdout
@@ -380,6 +382,20 @@ class DoctoredRuns(DoctoredExploration):
         self.add_inconclusive_run(interrupted=True, interruption="interrupted by a signal")
         self.assertIn("not covered: the end of run 3, which was stopped: interrupted by a signal",
                       self.accepted("pass"))
+
+    def test_the_operator_s_stop_excuses_only_the_problems_that_follow_it(self) -> None:
+        def stopped_with(after_stop: List[str]) -> None:
+            self.setUp()
+            self.add_inconclusive_run(version=4, interrupted=True, stopped_by="signal",
+                                      problems=["a stall"], problems_after_stop=after_stop)
+        stopped_with(["a stall"])
+        self.accepted("pass")
+        stopped_with([])
+        doubt = "run 3 left a doubt that no other run can remove: run-problem"
+        self.assertIn(doubt, self.bundle(NOT_BUNDLED))
+        self.path.write_bytes(self.sealed(self.doctored(), auditor.VIEWS_NUMBER).tar())
+        code, said = verified(self.path)
+        self.assertEqual((code, doubt in said), (NOT_AUTHENTIC, True), said)
 
     def test_a_pass_with_a_run_that_has_no_records(self) -> None:
         self.stated["runs"].append({**self.stated["runs"][1], "folder": "", "verdict": "error"})

@@ -218,10 +218,9 @@ class Exploration:
     def check_doubts(self, number: int, verdict: Verdict, journal: Record, inner: Report) -> None:
         if verdict["verdict"] != "inconclusive":
             return
-        if journal["interrupted"] is True:  # later runs make up for one that the operator stopped
-            if not stopped_by_operator(journal):
-                self.withhold_pass("run %d was stopped for what the system did: %s" %
-                                   (number, journal["interruption"]))
+        if journal["interrupted"] is True and not stopped_by_operator(journal):
+            self.withhold_pass("run %d was stopped for what the system did: %s" %
+                               (number, journal["interruption"]))
             return
         doubt = lasting_doubt(verdict, journal, inner.kind_of_rules == "money")
         what = "run %d left a doubt that no other run can remove: %s" % (number, doubt)

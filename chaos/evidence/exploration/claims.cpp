@@ -185,13 +185,12 @@ Sentences Claims::check_cells() {
 Sentences Claims::check_doubts(std::size_t index, const judge::Verdict& verdict) {
   if (verdict.verdict != judge::VerdictKind::Inconclusive) return {};
   const std::string run = "run " + std::to_string(index + 1);
-  // Later runs make up for one that the operator stopped.
   if (const std::optional<record::Interruption> stop = explore::interruption_of(verdict)) {
-    if (record::is_operators_stop(stop->by))
-      caveats_.not_covered.push_back("the end of " + run + ", which was stopped: " + stop->why);
-    else
+    if (!record::is_operators_stop(stop->by)) {
       withhold_pass(run + " was stopped for what the system did: " + stop->why);
-    return {};
+      return {};
+    }
+    caveats_.not_covered.push_back("the end of " + run + ", which was stopped: " + stop->why);
   }
   const judge::Finding* doubt = lasting_doubt(workload_, verdict);
   if (doubt == nullptr) return {};

@@ -112,6 +112,8 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
   out.not_planned = [quorum = plan.quorum](const PlanContext& context) {
     return probes_not_planned(quorum, context);
   };
+  out.unfinished_doubts = {"ended-during-outage", "nothing-signed", "nothing-signed-after-fault",
+                           "probe-without-evidence"};
   if (plan.objectives.p99_ms)
     out.not_judged = {"`objectives.p99_ms`: the runs consist almost only of faults"};
   out.harmless_doubts = {
