@@ -202,6 +202,7 @@ Error Run::abandoned(const Error& error, const std::string& context) {
 }
 
 Status Run::drive() {
+  began_load_ = true;
   Status driven;
   if (settings_.script == nullptr)
     load_phase();

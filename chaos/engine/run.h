@@ -100,6 +100,9 @@ class Run {
   // Why it was stopped, also where execute() returned an error.
   [[nodiscard]] bool signalled() const { return signalled_; }
   [[nodiscard]] bool emergency_stopped() const { return emergency_stopped_; }
+  // How far it came, likewise.
+  [[nodiscard]] bool logged() const { return governed_ != nullptr; }
+  [[nodiscard]] bool began_load() const { return began_load_; }
 
  private:
   [[nodiscard]] Status prepare();
@@ -160,7 +163,7 @@ class Run {
   std::string journal_;  // the text of journal.json, if the run has one
   Instant began_{}, faults_pending_at_{};
   std::int64_t started_s_ = std::time(nullptr);
-  bool disturbed_ = false, load_over_ = false;
+  bool began_load_ = false, disturbed_ = false, load_over_ = false;
   bool stopped_ = false;
   bool signalled_ = false, emergency_stopped_ = false;
   targets::Say say_ = [this](const std::string& line) { watcher_.say(line); };

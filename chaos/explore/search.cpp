@@ -20,6 +20,9 @@ constexpr std::size_t kCellsInHold = 8;  // about so many
 constexpr std::size_t kSingleSuspects = 3;
 constexpr std::size_t kMostRunsForFinding = 32;
 
+constexpr char kNoVerdictReason[] =
+    "this run has no verdict, so it may have failed: explore again with --fresh";
+
 // At least its first fault: a run that sees a violation stops at once.
 bool is_injected(const CellOutcome& cell) {
   return cell.injection == InjectionStatus::Proven || !cell.victim_names.empty();
@@ -172,6 +175,33 @@ void Search::record(const Trial& trial, const RunOutcome& outcome) {
     return take_repetition(trial, outcome);
   if (failed) return take_failure(trial, outcome);
   outcome.verdict == VerdictKind::Pass ? take_pass(trial, outcome) : take_doubt(trial, outcome);
+}
+
+// Without a plan there is no pass, and the next call starts a new exploration.
+void Search::rule_out_pass(std::size_t run, const std::string& why) {
+  if (!exploration_.cells.empty()) add({{gap_cell("run " + std::to_string(run + 1), why)}, {}});
+}
+
+void Search::record_error(bool began_load, bool logged) {
+  if (began_load)
+    rule_out_pass(exploration_.runs.size() - 1, kNoVerdictReason);
+  else if (!logged && !exploration_.cells.empty())
+    exploration_.runs.pop_back();
+}
+
+void Search::record_other_build(const std::string& why) {
+  rule_out_pass(exploration_.runs.size() - 1, why);
+}
+
+// A call that is killed leaves no `ending`. Older versions did not tell their errors apart.
+void Search::account_for_errors() {
+  const std::vector<RunEntry>& runs = exploration_.runs;
+  for (std::size_t i = 0; i < runs.size(); ++i) {
+    const bool was_killed = i + 1 == runs.size() && exploration_.ending.empty();
+    if (runs[i].verdict == "error" &&
+        (was_killed || exploration_.version < kAccountedErrorsVersion))
+      rule_out_pass(i, kNoVerdictReason);
+  }
 }
 
 void Search::take_pass(const Trial& trial, const RunOutcome& outcome) {

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -27,6 +28,13 @@ class Search {
   [[nodiscard]] std::optional<Trial> next(double load_s) const;
   // The run has been appended to Exploration::runs.
   void record(const Trial& trial, const RunOutcome& outcome);
+  // In place of record(), for a run without a verdict. One that may have injected a fault rules out
+  // a pass. Any other stays listed only if the audit log has it, which then accounts for it.
+  void record_error(bool began_load, bool logged);
+  // In place of record(): the run did not fail, but tested another build than the earlier ones.
+  void record_other_build(const std::string& why);
+  // Before a later call: a run that the last one left unfinished rules out a pass.
+  void account_for_errors();
   // Takes up the newest finding again, if its repetition never began. `first`: that run's outcome.
   void resume(const Trial& trial, const RunOutcome& first);
 
@@ -35,6 +43,7 @@ class Search {
 
  private:
   [[nodiscard]] bool is_hold(const Cell& cell) const;
+  void rule_out_pass(std::size_t run, const std::string& why);
   [[nodiscard]] CellList batch(double load_s) const;
   void take_pass(const Trial& trial, const RunOutcome& outcome);
   void take_doubt(const Trial& trial, const RunOutcome& outcome);

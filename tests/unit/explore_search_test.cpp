@@ -448,6 +448,40 @@ TEST_CASE("runs that pass make up for one that an operator stopped, unless it le
   }
 }
 
+TEST_CASE("runs that pass make up for an error only if it came before the load") {
+  const bool began_load = GENERATE(false, true);
+  const bool logged = GENERATE(false, true);
+  MadeUpSystem system;
+  system.state.runs.emplace_back().verdict = "error";
+  system.state.ending = "a run ended with an error";
+  system.search.record_error(began_load, logged);
+  CHECK(system.state.runs.empty() == (!began_load && !logged));
+  system.search.account_for_errors();
+  system.explore();
+  CHECK(verdict_of(system.state) == (began_load ? VerdictKind::Inconclusive : VerdictKind::Pass));
+}
+
+TEST_CASE("no pass follows a run that was killed, an unexplained error, or another build") {
+  MadeUpSystem system;
+  RunEntry& run = system.state.runs.emplace_back();
+  run.verdict = "error";
+  SECTION("the tool was killed") {
+    system.search.account_for_errors();
+  }
+  SECTION("an earlier release recorded the error") {
+    system.state.ending = "a run ended with an error";
+    system.state.version = 2;
+    system.search.account_for_errors();
+  }
+  SECTION("another build") {
+    run.verdict = "pass";
+    system.search.record_other_build("its image has changed");
+  }
+  system.explore();
+  CHECK(system.with(CellStatus::Unproven) == Ids{"(missing)/run 1"});
+  CHECK(verdict_of(system.state) == VerdictKind::Inconclusive);
+}
+
 TEST_CASE("a system that fails without a fault has a finding without cells") {
   MadeUpSystem system;
   system.state.cells.clear();

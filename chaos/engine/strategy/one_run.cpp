@@ -91,7 +91,7 @@ RunResult run_once(const experiment::Experiment& experiment, const RunOptions& o
   Run run(std::move(complete).value(), settings, progress);
   Result<RunEnd> end = run.execute();
   return {std::move(end), run.signalled() || run.emergency_stopped(),
-          runtime::monotonic_s() - began_s};
+          runtime::monotonic_s() - began_s, run.logged(), run.began_load()};
 }
 
 Result<RunEnd> run_experiment(const experiment::Experiment& experiment, const RunOptions& options) {

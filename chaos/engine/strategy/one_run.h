@@ -45,6 +45,8 @@ struct RunResult {
   Result<RunEnd> end;    // an error: there is no verdict
   bool stopped = false;  // by a signal or by the emergency stop: no further run may start
   double took_s = 0;
+  bool logged = false;      // the audit log has it
+  bool began_load = false;  // false: it has injected no fault
 };
 // The verdict is written, not printed. `experiment.path` names the run folder. The seed and the
 // duration of `options` are not used.

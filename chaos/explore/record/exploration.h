@@ -17,8 +17,9 @@
 namespace roulette::chaos::explore {
 
 inline constexpr char kExplorationFile[] = "explore.json";
-inline constexpr std::uint64_t kExplorationVersion = 3;   // 1 had no network faults
-inline constexpr std::uint64_t kSkippedKindsVersion = 3;  // the first with `skipped`
+inline constexpr std::uint64_t kExplorationVersion = 3;      // 1 had no network faults
+inline constexpr std::uint64_t kSkippedKindsVersion = 3;     // the first with `skipped`
+inline constexpr std::uint64_t kAccountedErrorsVersion = 3;  // see Search::record_error()
 inline constexpr std::size_t kMostCells = 5000;
 inline constexpr std::size_t kMostRuns = 10000;
 inline constexpr std::size_t kMostExplorationBytes = std::size_t{32} << 20;

@@ -61,7 +61,7 @@ class ExploreStrategy final : public engine::Strategy {
   [[nodiscard]] Result<RunOutcome> outcome_of(const std::string& run_dir,
                                               const judge::Verdict& verdict) const;
   [[nodiscard]] Status take(const engine::RunEnd& end);
-  [[nodiscard]] Status check_programs(const engine::RunEnd& end);
+  [[nodiscard]] bool ends_with_other_build(const std::string& run_dir);
   [[nodiscard]] Status plan(const std::string& run_dir);
   [[nodiscard]] Status plan_second_faults(const RunOutcome& outcome);
   [[nodiscard]] Status write_reproduction();
@@ -82,6 +82,7 @@ class ExploreStrategy final : public engine::Strategy {
 };
 
 Status ExploreStrategy::resume() {
+  search_.account_for_errors();
   state_.ending.clear();
   const ExplorationFinding* finding = finding_to_repeat(state_);
   if (finding == nullptr) return {};
@@ -208,26 +209,22 @@ Status ExploreStrategy::record(const engine::RunResult& run) {
   if (!run.end) entry.summary = run.end.error().message;
   if (!run.end || !taken)
     state_.ending = "a run ended with an error: " + (taken ? entry.summary : taken.error().message);
+  if (!run.end) search_.record_error(run.began_load, run.logged);
   if (run.stopped && state_.ending.empty()) state_.ending = "it was stopped";
   return targets::both(taken, folder_.save());
 }
 
-// Cells that held for one build say nothing about another, so the exploration ends for good. The
-// run that showed the change counts only if it failed.
-Status ExploreStrategy::check_programs(const engine::RunEnd& end) {
-  const std::string& first = state_.runs.front().folder;
-  const Status same =
-      first.empty() ? Status{} : check_same_programs(folder_.path / first, end.run_dir);
-  if (same) return {};
+// Cells that held for one build say nothing about another, so the exploration ends for good.
+bool ExploreStrategy::ends_with_other_build(const std::string& run_dir) {
+  if (state_.runs.size() == 1) return false;
+  const Status same = check_same_programs(folder_.path / state_.runs.front().folder, run_dir);
+  if (same) return false;
   state_.programs_sha256.clear();
   state_.ending = same.error().message;
-  if (end.verdict.verdict == judge::VerdictKind::Fail) return {};
-  state_.runs.back().summary = same.error().message;
-  return same;
+  return true;
 }
 
 Status ExploreStrategy::take(const engine::RunEnd& end) {
-  if (Status same = check_programs(end); !same) return same;
   RunEntry& entry = state_.runs.back();
   entry.folder = "runs" / fs::path(end.run_dir).filename();
   entry.verdict = judge::verdict_name(end.verdict.verdict);
@@ -237,6 +234,10 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
   const bool passed = end.verdict.verdict == judge::VerdictKind::Pass;
   std::cerr << "run " << state_.runs.size() << " ends in " << entry.verdict << ": "
             << (passed ? entry.summary : outcome->summary) << std::endl;
+  if (ends_with_other_build(end.run_dir) && end.verdict.verdict != judge::VerdictKind::Fail) {
+    search_.record_other_build(state_.ending);
+    return {};
+  }
   if (outcome->interrupted) state_.ending = "a run was stopped: " + outcome->summary;
   search_.record(trial_, *outcome);
   if (end.verdict.verdict == judge::VerdictKind::Fail) return write_reproduction();
