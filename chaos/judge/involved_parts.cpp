@@ -15,6 +15,18 @@
 namespace roulette::chaos::judge {
 namespace {
 
+constexpr std::int64_t kStartUpUs = 5'000'000;  // that a part may need after it counts as ready
+constexpr std::int64_t kLeastWaitUs = 500'000;  // a shorter one may be the machine's
+constexpr std::int64_t kUnusual = 3;            // times the longest wait or gap without a fault
+constexpr std::size_t kLeastGaps = 8;           // fewer do not show what is usual
+
+// The messages of one name at one tap.
+struct MessageFlow {
+  std::optional<std::int64_t> last_us;
+  std::int64_t usual_gap_us = 0;  // the longest before the first fault
+  std::size_t gaps = 0;           // before the first fault
+};
+
 // A proven fault on a part while no other fault was in effect, so what happened then is its doing.
 struct LoneOutage {
   const FaultRecord* fault = nullptr;
@@ -29,7 +41,10 @@ struct LoneOutage {
 
 class PartEvidence {
  public:
-  explicit PartEvidence(const RunRecords& records) : records_(records) { find_lone_outages(); }
+  PartEvidence(const RunRecords& records, std::int64_t hold_us)
+      : records_(records), hold_us_(hold_us) {
+    find_lone_outages();
+  }
 
   std::set<std::string> involved(const Rows<ClientRequest>& requests) && {
     for (const experiment::PartPlan& part : plan_.parts) {
@@ -38,9 +53,10 @@ class PartEvidence {
     }
     add_part_at(plan_.workload->witness_url());
     add_senders();
-    for (const experiment::TapPlan& tap : plan_.taps) add_by_tap(tap);
     if (requests) requests([this](const ClientRequest& one) { weigh_request(one); });
+    for (const experiment::TapPlan& tap : plan_.taps) add_by_tap(tap);
     add_servers();
+    add_awaited();
     if (!failed_in_baseline_) out_.merge(failing_);
     std::erase_if(out_, [&](const auto& name) { return part_named(records_, name) == nullptr; });
     return std::move(out_);
@@ -88,34 +104,63 @@ class PartEvidence {
     }
   }
 
-  // Its two ends, and a part without which it fell silent.
+  // Its two ends, and a part without which one of its messages stopped.
   void add_by_tap(const experiment::TapPlan& tap) {
-    std::optional<std::int64_t> last_us;
-    std::int64_t usual_gap_us = 0;  // the longest before the first fault
+    std::map<std::string, MessageFlow> flows;
     for (const TapSeen& seen : records_.taps) {
       if (seen.tap != tap.name) continue;
-      if (last_us && baseline_.contains(*last_us, seen.t_us))
-        usual_gap_us = std::max(usual_gap_us, seen.t_us - *last_us);
-      else if (last_us && usual_gap_us > 0)
-        weigh_silence({*last_us, seen.t_us}, usual_gap_us);
-      last_us = std::max(last_us.value_or(seen.t_us), seen.t_us);
+      MessageFlow& flow = flows[seen.method.str()];
+      if (flow.last_us && baseline_.contains(*flow.last_us, seen.t_us)) {
+        flow.usual_gap_us = std::max(flow.usual_gap_us, seen.t_us - *flow.last_us);
+        flow.gaps += seen.answer ? 0 : 1;
+      } else if (flow.last_us && flow.gaps >= kLeastGaps) {
+        weigh_silence({*flow.last_us, seen.t_us}, flow.usual_gap_us);
+      }
+      flow.last_us = std::max(flow.last_us.value_or(seen.t_us), seen.t_us);
     }
-    if (!last_us) return;
+    if (flows.empty()) return;
     add_part_at("http://" + tap.to);
     out_.insert(tap.beside);
   }
 
-  // The silence must end with the part's return, because a hold of blocks can cause one too.
+  // The messages flowed until the part's death, stayed away although the load went on, and came
+  // back with the part. If they came back only after the workload's hold, that may be the cause.
   void weigh_silence(const Interval& silence, std::int64_t usual_gap_us) {
     const LoneOutage* outage = outage_before(silence.to);
-    if (outage == nullptr || !outage->fault->ready_us) return;
+    if (outage == nullptr || !outage->fault->ready_us || !first_request_us_.contains(outage))
+      return;
     const Interval absence = outage->absence();
-    if (silence.from <= absence.from && silence.to >= absence.from + 2 * usual_gap_us &&
-        silence.to >= absence.to && silence.to <= outage->time.to + usual_gap_us)
+    const std::int64_t late_us = silence.to - outage->time.to;
+    if (silence.from <= absence.from && silence.from >= outage->time.from - 2 * usual_gap_us &&
+        silence.to >= first_request_us_.at(outage) + kUnusual * usual_gap_us &&
+        silence.to >= absence.to && late_us <= kStartUpUs + usual_gap_us &&
+        (hold_us_ == 0 || late_us < hold_us_ / 2))
       out_.insert(outage->fault->victim);
   }
 
+  // A queue, a retrying proxy or a paused server lets a request wait instead of failing.
+  void weigh_wait(const ClientRequest& request) {
+    if (baseline_.contains(request.invoked_us, request.answered_us))
+      usual_wait_us_ =
+          std::max(usual_wait_us_.value_or(0), request.answered_us - request.invoked_us);
+    const LoneOutage* outage = outage_before(request.invoked_us);
+    if (outage == nullptr || request.invoked_us < outage->absence().from) return;
+    first_request_us_.emplace(outage, request.invoked_us);
+    const std::int64_t back_us = outage->absence().to;
+    if (request.answered_us < back_us) return;
+    std::int64_t& waited_us = waited_us_[outage->fault->victim];
+    waited_us = std::max(waited_us, back_us - request.invoked_us);
+  }
+
+  void add_awaited() {
+    for (const auto& [part, waited_us] : waited_us_) {
+      if (usual_wait_us_ && waited_us > std::max(kLeastWaitUs, kUnusual * *usual_wait_us_))
+        out_.insert(part);
+    }
+  }
+
   void weigh_request(const ClientRequest& request) {
+    weigh_wait(request);
     const bool failed = !request.answered || request.status >= 500 || request.outcome == "unknown";
     if (failed && baseline_.contains(request.invoked_us, request.answered_us))
       failed_in_baseline_ = true;
@@ -143,21 +188,25 @@ class PartEvidence {
   }
 
   const RunRecords& records_;
+  const std::int64_t hold_us_;
   const experiment::SystemPlan& plan_ = *records_.experiment.system;
   const Phases phases_ = phases_of(records_.log());
   Interval baseline_;                // from the start of the load until the first fault
   std::vector<LoneOutage> outages_;  // in the order of time
   std::set<std::string> failing_;    // parts during whose outage a request failed
   bool failed_in_baseline_ = false;
+  std::optional<std::int64_t> usual_wait_us_;  // the longest for a response before the first fault
+  std::map<std::string, std::int64_t> waited_us_;               // the longest for a part's restart
+  std::map<const LoneOutage*, std::int64_t> first_request_us_;  // after the part was gone
   std::set<std::pair<std::string, std::string>> answered_without_;  // an endpoint, and a part
   std::set<std::string> out_;
 };
 
 }  // namespace
 
-std::set<std::string> involved_parts(const RunRecords& records,
-                                     const Rows<ClientRequest>& requests) {
-  return PartEvidence(records).involved(requests);
+std::set<std::string> involved_parts(const RunRecords& records, const Rows<ClientRequest>& requests,
+                                     std::int64_t hold_us) {
+  return PartEvidence(records, hold_us).involved(requests);
 }
 
 }  // namespace roulette::chaos::judge

@@ -4,6 +4,7 @@
 // must connect a part with the operations, so a part that does take part can be missing here.
 #pragma once
 
+#include <cstdint>
 #include <set>
 #include <string>
 
@@ -12,17 +13,21 @@
 
 namespace roulette::chaos::judge {
 
-// `requests` may be unset.
+// `requests` may be unset. `hold_us`: for how long after a part's return the workload itself keeps
+// operations from completing, or 0.
 [[nodiscard]] std::set<std::string> involved_parts(const RunRecords& records,
-                                                   const Rows<ClientRequest>& requests);
+                                                   const Rows<ClientRequest>& requests,
+                                                   std::int64_t hold_us = 0);
 
 // Lets the effects of faults on `requests`, a member of the list's records, count as evidence.
 template <class Request>
-void involve_parts_by(CheckerList& list, const scratch::Stored<Request>& requests) {
-  list.involved = [&records = *list.records, &requests] {
-    return involved_parts(records, [&requests](const auto& take) {
+void involve_parts_by(CheckerList& list, const scratch::Stored<Request>& requests,
+                      std::int64_t hold_us = 0) {
+  list.involved = [&records = *list.records, &requests, hold_us] {
+    const auto rows = [&requests](const auto& take) {
       for (const Request& one : requests) take(one);
-    });
+    };
+    return involved_parts(records, rows, hold_us);
   };
 }
 

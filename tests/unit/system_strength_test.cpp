@@ -35,27 +35,29 @@ struct TimedKill : RunRecords {
   }
   [[nodiscard]] const Events& log() const override { return events; }
 
-  void request_at(std::int64_t second, int status) {
+  void request_at(std::int64_t second, int status, std::int64_t took_us = 1000) {
     ClientRequest& one = requests.emplace_back();
     one.coordinator = scratch::Text("service");
     one.invoked_us = second * kSecondUs;
-    one.answered_us = one.invoked_us + 1000;
+    one.answered_us = one.invoked_us + took_us;
     one.answered = status != 0;
     one.status = status;
   }
-  void messages_at(const std::vector<std::int64_t>& half_seconds) {
-    for (const std::int64_t at : half_seconds) {
+  // Four a second, from the first time to the last.
+  void messages(const char* method, std::int64_t from_s, std::int64_t to_s) {
+    for (std::int64_t at = from_s * kSecondUs; at <= to_s * kSecondUs; at += kSecondUs / 4) {
       TapSeen seen;
       seen.tap = scratch::Text("node-rpc");
-      seen.t_us = at * kSecondUs / 2;
+      seen.method = scratch::Text(method);
+      seen.t_us = at;
       taps.push_back(seen);
     }
   }
-  [[nodiscard]] bool takes_part() const {
+  [[nodiscard]] bool takes_part(std::int64_t hold_us = 0) const {
     const auto rows = [this](const std::function<void(const ClientRequest&)>& take) {
       for (const ClientRequest& one : requests) take(one);
     };
-    return involved_parts(*this, rows).contains("payout");
+    return involved_parts(*this, rows, hold_us).contains("payout");
   }
 
   Events events;
@@ -91,16 +93,37 @@ TEST_CASE("a part at the address of the requests takes part, unless they succeed
   CHECK_FALSE(TimedKill("127.0.0.1:9999").takes_part());
 }
 
-TEST_CASE("a part takes part if a tap is silent from its death until its return") {
-  const auto takes_part_with = [](const std::vector<std::int64_t>& half_seconds) {
+TEST_CASE("a part takes part if a request waits for its return") {
+  const auto takes_part_with = [](std::int64_t usual_us, std::int64_t took_us) {
     TimedKill run;
-    run.messages_at(half_seconds);
+    run.request_at(2, 200, usual_us);
+    run.request_at(11, 200, took_us);
     return run.takes_part();
   };
-  CHECK(takes_part_with({17, 18, 19, 26}));
-  CHECK_FALSE(takes_part_with({17, 18, 19, 22, 26}));  // it was not needed for a message
-  CHECK_FALSE(takes_part_with({17, 18, 19, 40}));      // the silence outlasts it
-  CHECK_FALSE(takes_part_with({10, 19, 26}));          // such a silence is usual
+  CHECK(takes_part_with(1000, 3 * kSecondUs));
+  CHECK_FALSE(takes_part_with(1000, kSecondUs - 1));       // it was answered without the part
+  CHECK_FALSE(takes_part_with(kSecondUs, 3 * kSecondUs));  // the service is slow anyway
+}
+
+TEST_CASE("a part takes part if one message stays away from its death until its return") {
+  struct Flow {
+    std::int64_t from_s = 2, until_s = 10, again_s = 14, request_s = 11, hold_s = 10;
+  };
+  const auto takes_part_with = [](const Flow& flow) {
+    TimedKill run;
+    run.messages("getblockcount", 2, 30);  // of another part
+    run.messages("sendrawtransaction", flow.from_s, flow.until_s);
+    run.messages("sendrawtransaction", flow.again_s, 30);
+    run.request_at(flow.request_s, 200);
+    return run.takes_part(flow.hold_s * kSecondUs);
+  };
+  CHECK(takes_part_with({}));
+  CHECK_FALSE(takes_part_with({.from_s = 9}));                 // too few show what is usual
+  CHECK_FALSE(takes_part_with({.until_s = 7}));                // it had stopped before
+  CHECK_FALSE(takes_part_with({.again_s = 11}));               // it came without the part
+  CHECK_FALSE(takes_part_with({.again_s = 25, .hold_s = 0}));  // it did not come back with it
+  CHECK_FALSE(takes_part_with({.request_s = 14}));             // the load had paused too
+  CHECK_FALSE(takes_part_with({.hold_s = 1}));                 // it may have waited for a block
 }
 
 TEST_CASE("a pass states its parts, points, faults and objectives") {

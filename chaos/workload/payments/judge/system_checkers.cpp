@@ -162,7 +162,8 @@ judge::CheckerList system_checkers(const experiment::Experiment& experiment) {
        [history](judge::Details& details) { describe_system(*history, details); }},
       {"chain"});
   judge::prove_client_faults(list, history->operations);
-  judge::involve_parts_by(list, history->operations);
+  judge::involve_parts_by(list, history->operations,
+                          seconds(history->plan().chain.hold_blocks_s).us);
   list.format = {.floor_code = "floor-paid", .every_violation = true, .own_fault_doubts = true};
   list.labels = system_labels(*experiment.system);
   return list;
