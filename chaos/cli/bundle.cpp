@@ -33,7 +33,10 @@ constexpr std::size_t kMaxTimeStamp = 1 << 20;
 
 Result<int> bundle_exploration(const BundleOptions& options, const std::string& out,
                                const OperatorKey& key, evidence::Packing packing) {
-  if (const auto governance = evidence::govern::folder_to_manage(options.govern)) {
+  const auto governance = evidence::govern::folder_to_manage(options.govern);
+  // Usage: there is no governance.
+  if (!governance && governance.error().kind != ErrorKind::Usage) return governance.error();
+  if (governance) {
     auto log = evidence::govern::intact_log_text(*governance);
     if (!log) return log.error();
     packing.audit_log = std::move(*log);

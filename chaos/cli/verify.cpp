@@ -12,7 +12,6 @@
 #include "chaos/evidence/canary/verify_chain.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
 #include "chaos/evidence/govern/audit_log.h"
-#include "chaos/evidence/govern/governed.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
 #include "chaos/experiment/registry.h"
@@ -157,16 +156,6 @@ void print_left_out(const std::vector<std::string>& left_out) {
     std::cout << "LEFT OUT: in the audit log, " << what << "\n";
 }
 
-// Only bundles of several runs or ceremonies can leave one out, so only they read the log.
-Result<evidence::Requirements> with_audit_log(const VerifyOptions& options,
-                                              evidence::Requirements required) {
-  if (options.audit_log.empty()) return required;
-  auto log = evidence::govern::intact_log_text(options.audit_log);
-  if (!log) return log.error().with_context("--audit-log");
-  required.audit_log = std::move(*log);
-  return required;
-}
-
 // How many cells have each status, and how many runs each verdict.
 json exploration_counts(const explore::Exploration& exploration) {
   std::map<std::string, std::size_t> cells, runs;
@@ -212,9 +201,7 @@ void print_exploration(const evidence::ExplorationVerification& found) {
 Result<int> verify_exploration(const VerifyOptions& options,
                                const evidence::UnpackedRecords& unpacked,
                                const evidence::Requirements& required) {
-  const auto with_log = with_audit_log(options, required);
-  if (!with_log) return with_log.error();
-  const auto found = evidence::verify_exploration_bundle(unpacked, *with_log);
+  const auto found = evidence::verify_exploration_bundle(unpacked, required);
   if (!found) return found.error().with_context(options.bundle);
   const evidence::Verification& bundle = found->bundle;
   const bool is_unconfirmed = bundle.consistent() && !found->is_confirmed();
@@ -247,9 +234,7 @@ Result<int> verify_of_kind(const VerifyOptions& options, const std::string& name
                            const evidence::UnpackedRecords& unpacked,
                            const evidence::Requirements& required) {
   const auto& kind = experiment::registry().at<evidence::BundleKind>(name);
-  const auto with_log = with_audit_log(options, required);
-  if (!with_log) return with_log.error();
-  const auto found = kind.verify(unpacked, *with_log);
+  const auto found = kind.verify(unpacked, required);
   if (!found) return found.error().with_context(options.bundle);
   const evidence::Verification& bundle = found->bundle;
   const int code = found->left_out.empty() ? verify_code(bundle) : kExitInconclusive;
@@ -299,6 +284,9 @@ Result<int> verify_command(const VerifyOptions& options) {
   const auto authority =
       options.authority.empty() ? std::string() : read_authority_certificates(options.authority);
   if (!authority) return authority.error().with_context("--tsa");
+  const auto log = options.audit_log.empty() ? std::string()
+                                             : evidence::govern::intact_log_text(options.audit_log);
+  if (!log) return log.error().with_context("--audit-log");
   std::error_code unused;
   const bool is_chain =
       fs::is_directory(fs::path(options.bundle) / evidence::canary::kLinks.folder, unused);
@@ -309,7 +297,7 @@ Result<int> verify_command(const VerifyOptions& options) {
         ErrorKind::Usage,
         options.bundle + ": this is a folder: create a bundle from it with `roulette bundle`"};
   const evidence::Requirements required{trusted, *authority, options.governance.value_or(""),
-                                        options.min_rules};
+                                        options.min_rules, *log};
   if (is_chain) return verify_segments(options, required);
   const auto unpacked = evidence::UnpackedRecords::of_file(options.bundle);
   if (unpacked && evidence::is_exploration_bundle(*unpacked))
@@ -350,7 +338,6 @@ const Registration kVerifyCommand(Task::Evidence, "verify", [](Command& c) {
   c.text(
        "--audit-log FOLDER", o.audit_log,
        "Report the explored runs and key renewals in this governance folder that the bundle lacks")
-      .or_environment(evidence::govern::kGovernVariable)
       .by_default("only the copies in the bundle");
   c.number("--min-rules N", o.min_rules, "Refuse a verdict under an older version of the rules", 1,
            1'000'000);

@@ -1,12 +1,13 @@
 """Verifies a bundle of `roulette bundle` with Python's standard library and nothing of ours.
 
   verify_bundle.py BUNDLE.tar[.gz] [--trust SHA256:...|PUBLIC-KEY.pem] [--governance SHA256:...]
-                   [--min-rules N] [--first]
+                   [--audit-log FOLDER] [--min-rules N] [--first]
   verify_bundle.py CANARY-FOLDER [--head SHA256] [the same options]
 
 Every hash, curve, parser and invariant below is implemented in this file, from docs/EVIDENCE.md,
 docs/RECORDS.md and docs/INVARIANTS.md, so it shares no code with the tool that it checks. --first
 stops at the first finding. --min-rules refuses a verdict under an older version of the rules.
+--audit-log reports the explored runs and key renewals of that log which the bundle leaves out.
 Large bundles need temporary space in $TMPDIR or /var/tmp.
 
 Invariant: exit 0 only when every check below was made and found nothing. Each finding is a line
