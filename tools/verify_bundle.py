@@ -6586,6 +6586,8 @@ def check_governance(archive, report, asked):
 
 # ---- verifier/left_out.py ------------------------------------------------------------------------
 # What an audit log has, and the bundle of an exploration or of ceremonies leaves out.
+LONGEST_FOLDER = 78  # of a bundle of ceremonies
+
 
 class LoggedTrial(NamedTuple):
     entry: int
@@ -6648,12 +6650,20 @@ def trials_left_out(logged: List[LoggedTrial],
                 yield label + " had other records"
 
 
+def is_folder_of(path: str, archived: str) -> bool:
+    """An archive has `_` for each unusual character of a name, and for the middle of a long one."""
+    name = re.sub(r"[^A-Za-z0-9._-]", "_", posixpath.basename(posixpath.normpath(path)))
+    if len(name) > LONGEST_FOLDER:
+        name = name[:LONGEST_FOLDER - 6] + "_" + name[-5:]
+    return name == archived
+
+
 def logged_renewals(entries: List[Record], folder: str) -> int:
     """The successful `roulette renew` commands on a folder of this name."""
     renewals = [one for one in entries
                 if one["act"] == "provisioned" and one["facts"].get("command") == "renew"]
     begun = [one["number"] for one in renewals
-             if posixpath.basename(posixpath.normpath(one["facts"].get("folder", ""))) == folder]
+             if is_folder_of(one["facts"].get("folder", ""), folder)]
     return sum(one["facts"].get("begun") in begun and one["facts"].get("exit_code") == 0
                for one in renewals)
 

@@ -3,5 +3,8 @@ python_test("unit: neither verifier passes a signing run that is unreadable or s
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_signing_doubts_test.py $<TARGET_FILE:roulette>)
 python_test("unit: verify refuses a changed bundle although it was signed again"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_resealed_test.py $<TARGET_FILE:roulette>)
+python_test("unit: both verifiers report what an audit log has and a bundle lacks"
+  ${CMAKE_CURRENT_SOURCE_DIR}/verify_left_out_test.py $<TARGET_FILE:small_bundle>
+  $<TARGET_FILE:roulette>)
 python_test("unit: verify notices the removal of a cell of a plug-in's fault"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_resealed_plug_in_test.py $<TARGET_FILE:roulette-toy>)
