@@ -3,6 +3,7 @@
 Invariant: the figure is moved by the test alone; the cluster pays undisturbed all the while.
 """
 import json
+import signal
 import time
 import unittest
 
@@ -26,7 +27,10 @@ class StopRule(unittest.TestCase):
             self.assertFalse(tool.ended(), tool.errors())
             figure.write_text("500\n")
             crossed = time.time()
+            wait_for(lambda: "above 100" in tool.errors(), 30, "the rule stops the run")
+            tool.process.send_signal(signal.SIGINT)  # it must not hide the rule
             self.assertEqual(tool.wait(), 2, tool.errors())
+        self.assertIn("interrupted by a signal", tool.errors())
         run = run_folder(folder / "runs")
         journal = json.loads((run / "journal.json").read_text())
         self.assertIn("above 100", journal["interruption"])
