@@ -341,6 +341,7 @@ VIEWS_NUMBER = 6  # those are the names of this number and of all before it
 SINCE_RULES_2 = {"rules", "wording", "findings", "violation_counts", "coverage", "outages",
                  "unanswered"}
 SINCE_CLAIM_RULES = {"claims", "strength"}
+SINCE_JOURNAL_4 = {"problems_after_stop", "stopped_by"}
 EXPLORATION = "explore.json"
 CEREMONIES = "ceremonies.json"
 
@@ -1628,7 +1629,6 @@ ENVIRONMENT_SAYS = {"cores", "fdatasync_p50_us", "format", "kernel", "machine", 
 JOURNAL_SAYS = {"duration_s", "end", "format", "interrupted", "interruption", "memory_mb",
                 "problems", "records", "schedule_hash", "seed", "start", "status", "title",
                 "unasked_exits", "version"}
-SINCE_JOURNAL_4 = {"problems_after_stop", "stopped_by"}
 PROGRAMS = {"bitcoind", "etcd", "roulette", "roulette-coordinator", "roulette-ledger",
             "roulette-signer"}
 VERDICT_SAYS = {"verdict", "reasons", "seed", "schedule_hash", "invariants", "faults", "load",

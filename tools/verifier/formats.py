@@ -8,5 +8,6 @@ VIEWS_NUMBER = 6  # those are the names of this number and of all before it
 SINCE_RULES_2 = {"rules", "wording", "findings", "violation_counts", "coverage", "outages",
                  "unanswered"}
 SINCE_CLAIM_RULES = {"claims", "strength"}
+SINCE_JOURNAL_4 = {"problems_after_stop", "stopped_by"}
 EXPLORATION = "explore.json"
 CEREMONIES = "ceremonies.json"

@@ -3,6 +3,7 @@ import json
 
 from .archive import from_json, pretty
 from .findings import Unreadable
+from .formats import SINCE_JOURNAL_4
 from .hashes import sha256
 from .json_spelling import with_shortest_fractions
 
@@ -20,7 +21,6 @@ ENVIRONMENT_SAYS = {"cores", "fdatasync_p50_us", "format", "kernel", "machine", 
 JOURNAL_SAYS = {"duration_s", "end", "format", "interrupted", "interruption", "memory_mb",
                 "problems", "records", "schedule_hash", "seed", "start", "status", "title",
                 "unasked_exits", "version"}
-SINCE_JOURNAL_4 = {"problems_after_stop", "stopped_by"}
 PROGRAMS = {"bitcoind", "etcd", "roulette", "roulette-coordinator", "roulette-ledger",
             "roulette-signer"}
 VERDICT_SAYS = {"verdict", "reasons", "seed", "schedule_hash", "invariants", "faults", "load",
