@@ -3,12 +3,13 @@
 """Verifies a bundle of `roulette bundle` with Python's standard library and nothing of ours.
 
   verify_bundle.py BUNDLE.tar[.gz] [--trust SHA256:...|PUBLIC-KEY.pem] [--governance SHA256:...]
-                   [--min-rules N] [--first]
+                   [--audit-log FOLDER] [--min-rules N] [--first]
   verify_bundle.py CANARY-FOLDER [--head SHA256] [the same options]
 
 Every hash, curve, parser and invariant below is implemented in this file, from docs/EVIDENCE.md,
 docs/RECORDS.md and docs/INVARIANTS.md, so it shares no code with the tool that it checks. --first
 stops at the first finding. --min-rules refuses a verdict under an older version of the rules.
+--audit-log reports the explored runs and key renewals of that log which the bundle leaves out.
 Large bundles need temporary space in $TMPDIR or /var/tmp.
 
 Invariant: exit 0 only when every check below was made and found nothing. Each finding is a line
@@ -343,6 +344,7 @@ VIEWS_NUMBER = 6  # those are the names of this number and of all before it
 SINCE_RULES_2 = {"rules", "wording", "findings", "violation_counts", "coverage", "outages",
                  "unanswered"}
 SINCE_CLAIM_RULES = {"claims", "strength"}
+SINCE_JOURNAL_4 = {"problems_after_stop", "stopped_by"}
 EXPLORATION = "explore.json"
 CEREMONIES = "ceremonies.json"
 
@@ -1648,6 +1650,8 @@ def unlike_the_tools(archive, name, says):
     spelling = json.dumps(told, indent=2, sort_keys=in_order, ensure_ascii=False) + "\n"
     if not isinstance(told, dict) or spelling.encode() != with_shortest_fractions(written):
         return name + " is not in the tool's canonical format"
+    if says is JOURNAL_SAYS and told.get("version") == 4:
+        says = says | SINCE_JOURNAL_4
     missing = sorted(says - set(told))
     return "%s lacks the key '%s'" % (name, missing[0]) if missing else ""
 
@@ -6323,7 +6327,9 @@ def check_run(archive, report, verdict):
     report.own_system = "terms" in archive.json("environment.json")
     if report.own_system:
         return check_own_system(archive, report, verdict)
-    run = Run(archive, report.rules)  # rules 2 and 3 changed no result of a cluster's run
+    run = Run(archive, report.rules)
+    if report.rules < CURRENT_RULES:
+        report.unchecked.append("the result that later rules give a run of the built-in cluster")
     check_identity(archive, report, run)
     for defect in run.defects["journal.json"]:
         record = defect.split(": ", 1)[-1].split(" ", 1)[0]
@@ -6890,6 +6896,8 @@ def check_governance(archive, report, asked):
 
 # ---- verifier/left_out.py ------------------------------------------------------------------------
 # What an audit log has, and the bundle of an exploration or of ceremonies leaves out.
+LONGEST_FOLDER = 78  # of a bundle of ceremonies
+
 
 class LoggedTrial(NamedTuple):
     entry: int
@@ -6952,12 +6960,20 @@ def trials_left_out(logged: List[LoggedTrial],
                 yield label + " had other records"
 
 
+def is_folder_of(path: str, archived: str) -> bool:
+    """An archive has `_` for each unusual character of a name, and for the middle of a long one."""
+    name = re.sub(r"[^A-Za-z0-9._-]", "_", posixpath.basename(posixpath.normpath(path)))
+    if len(name) > LONGEST_FOLDER:
+        name = name[:LONGEST_FOLDER - 6] + "_" + name[-5:]
+    return name == archived
+
+
 def logged_renewals(entries: List[Record], folder: str) -> int:
     """The successful `roulette renew` commands on a folder of this name."""
     renewals = [one for one in entries
                 if one["act"] == "provisioned" and one["facts"].get("command") == "renew"]
     begun = [one["number"] for one in renewals
-             if posixpath.basename(posixpath.normpath(one["facts"].get("folder", ""))) == folder]
+             if is_folder_of(one["facts"].get("folder", ""), folder)]
     return sum(one["facts"].get("begun") in begun and one["facts"].get("exit_code") == 0
                for one in renewals)
 
@@ -6976,18 +6992,31 @@ HARMLESS_DOUBTS = {
     "floor-signed", "last-slot-not-refused", "load-fell-behind", "no-conflict-across-kill",
     "no-conflict-refused", "no-returned-member-needed", "nothing-fresh-reached-signer",
     "p99-unmeasured", "slow-while-observed"}
+# A stop causes these even in a correct system.
+UNFINISHED_DOUBTS = {
+    "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",
+    # Payments:
+    "never-answered", "no-order", "nothing-accepted", "nothing-paid", "nothing-paid-after-fault",
+    "orders-still-open", "refused-after-no-answer", "status-never-final", "too-few-confirmations",
+    "transactions-unmined", "unpaid-before-deadline", "unpaid-without-deadline",
+    # Signing:
+    "ended-during-outage", "nothing-signed", "nothing-signed-after-fault",
+    "probe-without-evidence"}
 # Journals before version 4 have only these sentences.
 OPERATORS_STOPS = ("interrupted by a signal", "the plan has expired",
                    "the approved minutes of the exploration are used up")
 
 
-def first_lasting(doubts: Iterable[StatedFinding]) -> Optional[str]:
+def first_lasting(doubts: Iterable[StatedFinding], stopped: bool) -> Optional[str]:
     for doubt in doubts:
         causes: List[StatedFinding] = doubt.get("causes", [])
         if doubt["code"] == "required-inconclusive" and causes:
-            code = first_lasting(causes)
+            code = first_lasting(causes, stopped)
+        elif doubt["code"] in HARMLESS_DOUBTS or stopped and (
+                doubt["code"] in UNFINISHED_DOUBTS or "after_stop" in doubt["arguments"]):
+            code = None
         else:
-            code = None if doubt["code"] in HARMLESS_DOUBTS else doubt["code"]
+            code = doubt["code"]
         if code:
             return code
     return None
@@ -6995,10 +7024,17 @@ def first_lasting(doubts: Iterable[StatedFinding]) -> Optional[str]:
 
 def lasting_doubt(verdict: Verdict, journal: Record, pays: bool) -> Optional[str]:
     """Also those that its journal and its verified counts show, should the verdict omit them."""
-    if journal["problems"] or journal["unasked_exits"]:
+    stopped = journal["interrupted"] is True
+    if stopped and "claims" not in verdict:
+        return None  # its journal does not say what the stop caused
+    excused = journal.get("problems_after_stop", []) if stopped else []
+    if set(journal["problems"]) - set(excused) or journal["unasked_exits"]:
         return "run-problem"
-    listed = first_lasting(one for one in verdict["findings"] if one["kind"] == "doubt")
-    return listed or ("an unpaid order" if pays and verdict["load"]["indeterminate"] else None)
+    findings = verdict["findings"] + [one for claim in verdict.get("claims", [])
+                                      for one in claim["findings"]]
+    listed = first_lasting((one for one in findings if one["kind"] == "doubt"), stopped)
+    unpaid = pays and not stopped and verdict["load"]["indeterminate"]
+    return listed or ("an unpaid order" if unpaid else None)
 
 
 def stopped_by_operator(journal: Record) -> bool:
@@ -7267,10 +7303,9 @@ class Exploration:
     def check_doubts(self, number: int, verdict: Verdict, journal: Record, inner: Report) -> None:
         if verdict["verdict"] != "inconclusive":
             return
-        if journal["interrupted"] is True:  # later runs make up for one that the operator stopped
-            if not stopped_by_operator(journal):
-                self.withhold_pass("run %d was stopped for what the system did: %s" %
-                                   (number, journal["interruption"]))
+        if journal["interrupted"] is True and not stopped_by_operator(journal):
+            self.withhold_pass("run %d was stopped for what the system did: %s" %
+                               (number, journal["interruption"]))
             return
         doubt = lasting_doubt(verdict, journal, inner.kind_of_rules == "money")
         what = "run %d left a doubt that no other run can remove: %s" % (number, doubt)
