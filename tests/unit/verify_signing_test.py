@@ -449,9 +449,9 @@ class Slots(Judged):
 
 class Points(Judged):
     @staticmethod
-    def kill_at(point, target, **line):
+    def kill_at(point, target, at_ms=3000, **line):
         """A run in which m1 is killed at this point."""
-        run = killed()
+        run = SigningRun([fault("m1", at_ms)])
         run.faults[0]["rule"] = {"target": target, "trigger": {"point": point}}
         run.faults[0]["line"] = {"point": point, "trigger_process": point.split(".")[0],
                                  "hit": {"t_us": 2_999_000, "sequence": 4, "occurrence": 1}, **line}
@@ -471,6 +471,21 @@ class Points(Judged):
                        {"t_us": 3_000_001}):
             run.part_records = [{**call, **change}]
             self.is_unproven(run, "call-not-recorded")
+
+    def test_a_kill_that_came_more_than_four_seconds_after_its_point_is_not_proven(self):
+        held = {"record": "message", "tap": "link", "method": "post", "fate": "held",
+                "answer": False, "status": 0, "bytes": 9}
+        for held_ms, reached_ms, in_time in ((2000, 2000, True), (5999, 1999, False),
+                                             (1999, None, False)):
+            hit = {"t_us": 5_999_000, "sequence": 4, "occurrence": 1}
+            hit.update({"reached_us": reached_ms * 1000} if reached_ms else {})
+            run = self.kill_at("link.post.request.before", {"part": "m1"}, 6000, hit=hit,
+                               sender="m1", sender_relation="victim")
+            run.tap_records = [{**held, "t_us": held_ms * 1000}]
+            if in_time:
+                self.passes(run)
+            else:
+                self.is_unproven(run, "fault-too-late")
 
     def test_a_receiver_or_a_leader_need_not_be_the_sender_but_the_message_must_be_held(self):
         held = {"record": "message", "t_us": 2_999_000, "tap": "link", "method": "post",

@@ -22,6 +22,7 @@ PARTS_RECORD = "state/parts.ndjson"  # only with disk faults or system-call poin
 OBSERVED_RECORD = "state/observed.ndjson"  # only with `observe: true`, which slows the parts down
 CALL_POINT = re.compile(r"[a-z][a-z0-9-]*\.(fsync|rename|send)(\(.+\))?\.(before|after)\Z")
 FOREVER = math.inf
+LATEST_AFTER_POINT_US = 4_000_000  # by then the sender may have given up on what was held
 
 
 class OwnSystem(Run):
@@ -228,18 +229,26 @@ class OwnSystem(Run):
         """Why a fault at a point is not shown to have hit there."""
         point, sent = fault["point"], fault["proof"]["sent_us"]
         if CALL_POINT.match(point):
-            if not fault.get("hit") or not any(
-                    (one["record"], one.get("fault_id"), one.get("point"), one.get("sequence")) ==
-                    ("call", fault["fault_id"], point, fault["hit"].get("sequence")) and
-                    one["t_us"] <= sent for one in self.calls()[fault["fault_id"]]):
+            calls = [one["t_us"] for one in self.calls()[fault["fault_id"]] if fault.get("hit") and
+                     (one["record"], one.get("fault_id"), one.get("point"), one.get("sequence")) ==
+                     ("call", fault["fault_id"], point, fault["hit"].get("sequence")) and
+                     one["t_us"] <= sent]
+            if not calls:
                 return "no record shows the system call that triggered it"
+            held_since = calls[0]
         else:
             tap, rest = point.split(".", 1)
             method, side, _ = rest.rsplit(".", 2)
-            held = self.held_times(tap, side == "answer", method).count_up_to(sent)
-            struck = self.fault_times(point).count_up_to(sent)
+            times = self.held_times(tap, side == "answer", method)
+            held, struck = times.count_up_to(sent), self.fault_times(point).count_up_to(sent)
             if not fault.get("hit") or held < struck:
                 return "no tap recorded the message that triggered it"
+            held_since = times[held - 1]
+        if fault["hit"].get("reached_us") is not None:
+            held_since = min(held_since, integer(fault["hit"], "reached_us"))
+        if self.rules >= CLAIM_RULES and not takes_nothing_down(fault) and \
+                sent - held_since > LATEST_AFTER_POINT_US:
+            return "it was sent too long after its point"
         relation = fault.get("sender_relation")
         intended = self.terms.get("other_instance") or fault["role"] in ("(receiver)", "(leader)")
         if self.recorded_under > FIRST_RULES and not takes_nothing_down(fault) and not (
