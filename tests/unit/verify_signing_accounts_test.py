@@ -60,6 +60,13 @@ class Threshold(Accounts):
         run.between(6000, 6100, result={**ERROR_500, "problem": "no peer responds"})
         self.passes(run, "threshold-enforced")
 
+    def test_the_python_verifier_names_todays_result_of_an_older_pass(self):
+        run = threshold_probe()
+        for run.ports, today in (([FIRST_PORT], None), ([PROXY_PORT], "inconclusive")):
+            self.judge(run)
+            self.objections({**self.verdict, "verdict": "pass"}, rules=3)
+            self.assertEqual(self.report.today and self.report.today[0], today)
+
     def test_an_address_that_signs_without_its_member_is_a_gateways(self):
         run = threshold_probe()
         run.faults.insert(0, fault("m1", 3000))

@@ -75,9 +75,10 @@ class Judged(unittest.TestCase):
         self.screen = done.stderr
         return json.loads(done.stdout)
 
-    def objections(self, verdict):
+    def objections(self, verdict, rules=auditor.CURRENT_RULES):
         """What verify_bundle.py has against this verdict on the last run."""
         tar, report = b"", auditor.Report(False)
+        self.report, report.rules = report, rules
         for path in sorted(path for path in self.folder.rglob("*") if path.is_file()):
             data = path.read_bytes()
             tar += auditor.header_of(str(path.relative_to(self.scratch)), len(data))

@@ -1,6 +1,9 @@
 """Compares the verdict of a signing run with what its records give."""
+from typing import List, Tuple
+
 from .archive import Archive
-from .formats import CLAIM_RULES
+from .findings import MOST_LISTED
+from .formats import CLAIM_RULES, CURRENT_RULES
 from .own_verdict import check_counts, check_ending, check_result
 from .record_types import Verdict
 from .report import Report
@@ -26,9 +29,20 @@ def check_signing_figures(signer: Signer, report: Report, verdict: Verdict) -> N
             report.find("verdict.json: its %s latencies are not those of the records" % phase)
 
 
+def result_of_signer(signer: Signer) -> Tuple[str, List[str]]:
+    """(result, why) by the rules that this file checks."""
+    if signer.violations():
+        return "fail", signer.violations()
+    return "inconclusive" if signer.doubts else "pass", list(signer.doubts[:MOST_LISTED])
+
+
 def check_signer(archive: Archive, report: Report, verdict: Verdict) -> None:
     """The verdict on a user's own signer, derived again."""
     signer, report.kind_of_rules = Signer(archive, report.rules).judge(), "signing"
+    if report.rules < CURRENT_RULES:
+        today = result_of_signer(Signer(archive).judge())
+        if today[0] not in (result_of_signer(signer)[0], verdict["verdict"]):
+            report.today = today
     stated = {one["id"]: one for one in verdict["invariants"]}
     if sorted(one["id"] for one in verdict["invariants"]) != sorted(SIGNING_INVARIANTS):
         return report.find("verdict.json: it does not list the invariants of its workload")
