@@ -241,7 +241,7 @@ class SigningRun:
         return files
 
 
-def write(folder, files, schedule_hash):
+def write(folder, files, schedule_hash, stopped=False):
     """Writes the records with their journal.json."""
     journal = {"format": "roulette-run", "version": 3, "title": "A signer", "status": "completed",
                "start": 1_700_000_000, "end": 1_700_000_012, "seed": 1, "duration_s": 10,
@@ -249,6 +249,9 @@ def write(folder, files, schedule_hash):
                "problems": [], "unasked_exits": [], "memory_mb": {},
                "records": {name: hashlib.sha256(text.encode()).hexdigest()
                            for name, text in files.items()}}
+    if stopped:
+        journal.update(status="interrupted", interrupted=True,
+                       interruption="interrupted by a signal")
     (folder / "state").mkdir(parents=True, exist_ok=True)
     for name, text in {**files, "journal.json": auditor.pretty(journal)}.items():
         (folder / name).write_text(text)

@@ -175,6 +175,19 @@ class Recovery(Accounts):
         self.passes(run)
         self.assertEqual(self.state("service-recovers"), "shown")
 
+    def test_a_stop_is_not_held_against_the_signer(self):
+        run = spread(killed(success_percent=99, outage_ms=2000))
+        run.between(10_200, result="silent", end=10_990)
+        self.fails(run, "success-missed", "endpoint-outcomes")
+        self.stopped = True  # and the run has closed those requests itself
+        self.is_open(run, "interrupted")
+        run = spread(SigningRun([fault("m1", 9000)], outage_ms=2000))
+        self.failing(run, 0, 9600)
+        self.is_open(run, "interrupted")
+        self.assertNotIn("endpoint-stopped-signing", self.found("doubt"))
+        self.stopped = False
+        self.is_open(run, "endpoint-stopped-signing")
+
     def test_a_leader_may_return_as_a_standby(self):
         for answer in ("error", ERROR_500):
             run = killed()

@@ -55,6 +55,8 @@ def codes(findings):
 
 
 class Judged(unittest.TestCase):
+    stopped = False  # by Ctrl-C
+
     def setUp(self):
         scratch = tempfile.TemporaryDirectory()
         self.addCleanup(scratch.cleanup)
@@ -68,7 +70,7 @@ class Judged(unittest.TestCase):
     def by_tool(self, files, schedule):
         self.runs += 1
         self.folder = self.scratch / ("run-%d" % self.runs)
-        write(self.folder, files, schedule)
+        write(self.folder, files, schedule, self.stopped)
         done = self.tool("judge", self.folder, "--json")
         self.assertTrue(done.stdout, done.stderr)
         (self.folder / "verdict.json").write_text(done.stdout)

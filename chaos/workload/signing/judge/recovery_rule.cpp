@@ -48,7 +48,7 @@ bool falls_short(const Attempts& before, const Attempts& after) {
 struct QuietTime {
   judge::Interval time;
   std::uint64_t after_fault = 0;
-  bool is_last = false;
+  bool is_last = false;  // of a run that was not stopped, and so has waited for the recovery
 };
 
 std::vector<QuietTime> quiet_times(const SigningHistory& history) {
@@ -62,7 +62,7 @@ std::vector<QuietTime> quiet_times(const SigningHistory& history) {
     const bool is_last = i + 1 == faults.size();
     out.push_back({{faults[i].to, is_last ? history.end_us : faults[i + 1].from},
                    std::prev(ids.upper_bound(faults[i].to))->second,
-                   is_last});
+                   is_last && !history.interrupted});
   }
   return out;
 }
@@ -97,15 +97,17 @@ class RecoveryCheck {
   using Requests = std::vector<const judge::ClientRequest*>;
 
   // Not a conflict, a retry or one of several copies, which a correct signer may refuse; nor one
-  // that the next fault met while it was young.
+  // that the next fault met, or that a stop closed, while it was young.
   [[nodiscard]] bool is_first_attempt(const SignRequest& request, std::int64_t until_us) const {
     const Digest& digest = history_.digests[request.digest];
     const auto is_copy = [this](std::size_t one) {
       return history_.requests[one].intent == "duplicate";
     };
+    const bool has_ended =
+        request.answered_us < until_us && (request.answered || !history_.interrupted);
     return &history_.requests[digest.requests.front()] == &request &&
            digest.purpose != "conflict" && std::ranges::none_of(digest.requests, is_copy) &&
-           (request.answered_us < until_us || until_us - request.invoked_us > limit_us_);
+           (has_ended || until_us - request.invoked_us > limit_us_);
   }
 
   // A request for a higher slot may have arrived first. Checks go where a failure is likely.
