@@ -7009,9 +7009,10 @@ HARMLESS_DOUBTS = {
     # Payments:
     "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
     # Signing:
-    "floor-signed", "last-slot-not-refused", "load-fell-behind", "no-conflict-across-kill",
-    "no-conflict-refused", "no-returned-member-needed", "nothing-fresh-reached-signer",
-    "p99-unmeasured", "slow-while-observed"}
+    "floor-signed", "last-slot-not-refused", "load-fell-behind", "member-still-waiting",
+    "no-conflict-across-kill", "no-conflict-refused", "no-returned-member-needed",
+    "nothing-fresh-reached-signer", "p99-unmeasured", "slow-while-observed",
+    "threshold-endpoint-unknown"}
 # A stop causes these even in a correct system.
 UNFINISHED_DOUBTS = {
     "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",
@@ -7021,7 +7022,9 @@ UNFINISHED_DOUBTS = {
     "transactions-unmined", "unpaid-before-deadline", "unpaid-without-deadline",
     # Signing:
     "ended-during-outage", "nothing-signed", "nothing-signed-after-fault",
-    "probe-without-evidence"}
+    "refusal-without-control", "return-not-watched"}
+# Their causes decide.
+SUMMARY_DOUBTS = {"probe-without-evidence", "required-inconclusive"}
 # Journals before version 4 have only these sentences.
 OPERATORS_STOPS = ("interrupted by a signal", "the plan has expired",
                    "the approved minutes of the exploration are used up")
@@ -7030,7 +7033,7 @@ OPERATORS_STOPS = ("interrupted by a signal", "the plan has expired",
 def first_lasting(doubts: Iterable[StatedFinding], stopped: bool) -> Optional[str]:
     for doubt in doubts:
         causes: List[StatedFinding] = doubt.get("causes", [])
-        if doubt["code"] == "required-inconclusive" and causes:
+        if doubt["code"] in SUMMARY_DOUBTS and causes:
             code = first_lasting(causes, stopped)
         elif doubt["code"] in HARMLESS_DOUBTS or stopped and (
                 doubt["code"] in UNFINISHED_DOUBTS or "after_stop" in doubt["arguments"]):

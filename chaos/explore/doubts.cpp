@@ -20,6 +20,14 @@ constexpr std::string_view kHarmlessDoubts[] = {
 constexpr std::string_view kUnfinishedDoubts[] = {"cell-not-separated", "nothing-checked",
                                                   "part-not-back", "return-not-shown"};
 
+// Their causes decide.
+constexpr std::string_view kSummaryDoubts[] = {"required-inconclusive"};
+
+bool is_summary(const WorkloadCells& workload, const judge::Finding& doubt) {
+  return !doubt.causes.empty() && (std::ranges::count(kSummaryDoubts, doubt.code) > 0 ||
+                                   lists(workload.summary_doubts, doubt.code));
+}
+
 bool is_unfinished(const WorkloadCells& workload, const judge::Finding& doubt) {
   return std::ranges::count(kUnfinishedDoubts, doubt.code) > 0 ||
          lists(workload.unfinished_doubts, doubt.code) || doubt.arguments.contains("after_stop");
@@ -28,7 +36,7 @@ bool is_unfinished(const WorkloadCells& workload, const judge::Finding& doubt) {
 const judge::Finding* first_lasting(const WorkloadCells& workload,
                                     const std::vector<judge::Finding>& doubts, bool stopped) {
   for (const judge::Finding& doubt : doubts) {
-    if (doubt.code == "required-inconclusive" && !doubt.causes.empty()) {
+    if (is_summary(workload, doubt)) {
       if (const judge::Finding* cause = first_lasting(workload, doubt.causes, stopped))
         return cause;
     } else if (std::ranges::count(kHarmlessDoubts, doubt.code) == 0 &&

@@ -82,6 +82,7 @@ struct WorkloadCells {
   std::string operation_argument, effect_argument;
   std::vector<std::string> harmless_doubts;    // codes of its findings: see doubts.h
   std::vector<std::string> unfinished_doubts;  // those that are harmless in a stopped run only
+  std::vector<std::string> summary_doubts;     // those that are as harmless as their causes
 
   // ---- `verify`. Stored explorations must keep meeting it, so it may only shrink. May be unset.
   // A kind that it does not name needs every cell that it has at its sites.

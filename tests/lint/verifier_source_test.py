@@ -76,7 +76,8 @@ class Checkout(unittest.TestCase):
                     for code in re.findall(r'"([a-z0-9-]+)"', listed)}
         sources = "".join(path.read_text() for path in (ROOT / "chaos").rglob("*.cpp"))
         module = (ROOT / "tools/verifier/lasting_doubts.py").read_text()
-        for kind, example in (("harmless", "fault-not-fired"), ("unfinished", "part-not-back")):
+        for kind, example in (("harmless", "fault-not-fired"), ("unfinished", "part-not-back"),
+                              ("summary", "required-inconclusive")):
             python = codes(module, kind.upper() + "_DOUBTS")
             self.assertIn(example, python)
             self.assertEqual(python,

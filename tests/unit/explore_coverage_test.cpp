@@ -14,6 +14,7 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/cell_drafts.h"
 #include "chaos/explore/checked_cells.h"
+#include "chaos/explore/doubts.h"
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/search.h"
@@ -600,6 +601,22 @@ TEST_CASE("to remove what the observation could not see gives no pass") {
   REQUIRE(verdict_of(doctored) == chaos::judge::VerdictKind::Pass);
   CHECK(planned.claims(doctored).check_cells() ==
         Sentences{"something that a pass needs is left out: no message passed the tap db"});
+}
+
+TEST_CASE("a probe without evidence is a lasting doubt only if its cause is one") {
+  using chaos::judge::Finding;
+  const Service service(kSigners);
+  const auto lasts = [&](const char* cause, bool stopped) {
+    chaos::judge::Verdict verdict;
+    verdict.verdict = chaos::judge::VerdictKind::Inconclusive;
+    std::vector<Finding>& doubts = verdict.findings.inconclusive;
+    doubts = {Finding("probe-without-evidence").because(Finding(cause))};
+    if (stopped) doubts.push_back({"interrupted", {{"why", "any words"}, {"by", "signal"}}});
+    return lasting_doubt(service.workload, verdict) != nullptr;
+  };
+  CHECK_FALSE(lasts("nothing-fresh-reached-signer", false));
+  CHECK(lasts("refusal-without-control", false));
+  CHECK_FALSE(lasts("refusal-without-control", true));
 }
 
 TEST_CASE("to remove the cell that stands for a lasting doubt gives no pass") {

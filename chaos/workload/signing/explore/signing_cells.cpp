@@ -176,7 +176,7 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
     return probes_not_planned(quorum, context);
   };
   out.unfinished_doubts = {"ended-during-outage", "nothing-signed", "nothing-signed-after-fault",
-                           "probe-without-evidence"};
+                           "refusal-without-control", "return-not-watched"};
   if (plan.objectives.p99_ms)
     out.not_judged = {"`objectives.p99_ms`: the runs consist almost only of faults"};
   if (plan.objectives.success_percent)
@@ -185,13 +185,16 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
   out.harmless_doubts = {"floor-signed",
                          "last-slot-not-refused",
                          "load-fell-behind",
+                         "member-still-waiting",
                          "no-conflict-across-kill",
                          "no-conflict-refused",
                          "no-returned-member-needed",
                          "nothing-fresh-reached-signer",
                          "p99-unmeasured",
                          "slow-while-observed",
+                         "threshold-endpoint-unknown",
                          "too-few-signatures"};
+  out.summary_doubts = {"probe-without-evidence"};
   out.required = [quorum = plan.quorum](const ExploreScope& scope, const Topology& topology) {
     return required_probes(quorum, scope, topology);
   };
