@@ -5775,6 +5775,10 @@ class Signer(OwnSystem):
                       if one.valid and one.coordinator == endpoint)
 
     @remembered
+    def signing_endpoints(self) -> Set[str]:
+        return {one.coordinator for one in self.requests if one.valid}
+
+    @remembered
     def member_returns(self) -> Sorted[float]:
         return Sorted([0, *(ready_at(one) for one in self.part_faults()
                             if self.part_of(one) in self.members)])
@@ -6080,23 +6084,29 @@ class Signer(OwnSystem):
             lambda past, one: (max(past[0], one[0]), max(past[1], one[1]), one[2])), first_of)
 
     def remembers_last_slot(self, restarted: List[Fault]) -> bool:
-        """These members refused it before they signed again, and not while they refused all."""
+        """Each URL refused it before these members signed again, and not while all was refused."""
         own, steps = self.terms.get("started_by_run", []), self.slot_progress()
         since = min(one["victim"] in own and one.get("restarted_us") or gone_at(one)
                     for one in restarted)
-        at, ready, refused = steps.count_below(since), min(map(ready_at, restarted)), -1
+        at, ready = steps.count_below(since), min(map(ready_at, restarted))
+        gone, faults = max(map(gone_at, restarted)), self.times_of_faults().starts
+        later = bisect.bisect_right(faults, gone)
+        signing = {name for name in self.signing_endpoints() if self.signed_at(name).count_between(
+            since, faults[later] if later < len(faults) else FOREVER)}
+        refused: Dict[str, int] = {}  # by endpoint
         if at == 0:
             return False
         last_slot, moved_on = steps[at - 1][1], steps[at][2] if at < len(steps) else FOREVER
-        for one in self.sent_in(max(map(gone_at, restarted)), moved_on):
+        for one in self.sent_in(gone, moved_on):
             if one.told != "refused" or one.ended > moved_on or one.slot is None:
                 continue
             if one.slot > last_slot and not one.is_conflict:
                 since = max(since, one.invoked)
             elif one.slot == last_slot and one.is_conflict and \
                     (one.status not in (502, 503, 504) or one.ended >= ready):
-                refused = max(refused, one.ended)
-        return refused >= since
+                refused[one.coordinator] = max(refused.get(one.coordinator, 0), one.ended)
+        in_order = {name for name, when in refused.items() if when >= since}
+        return bool(in_order) and signing <= in_order
 
     def parts_return(self, outcome: Outcome) -> None:
         outcome.checked = sum(fault["fired"] is True and not stays_down(fault)

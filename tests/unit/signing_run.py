@@ -71,6 +71,7 @@ class SigningRun:
         self.requests, self.more_lines, self.pauses, self.part_records = [], [], [], []
         self.returns_within_ms, self.tap_records = None, []
         self.stalls, self.holds, self.earlier = [], [], []  # (cause, from, until) in ms; lines
+        self.keys = {}  # further ones of the experiment
         self.ports = [PROXY_PORT]  # of `urls`; a request's `endpoint` is an index into them
         for at_ms in range(LOAD_MS + 50, DRAIN_MS, 250):
             self.ask(at_ms, result="signed" if self.can_sign(at_ms) else "error")
@@ -131,7 +132,7 @@ class SigningRun:
         system = {"parts": parts, "signing": signing, "leader": {"command": ["who-leads"]},
                   "taps": {"link": {"listen": "127.0.0.1:7200", "to": "127.0.0.1:7000"}}}
         return json.dumps({"title": "A signer", "description": "Made by hand.", "extensions": [{
-            "name": "quorum-roulette", "version": 1, "system": system,
+            "name": "quorum-roulette", "version": 1, "system": system, **self.keys,
             "workload": {"rate_per_s": 4, "duration_s": 10, "undisturbed_s": 1},
             "faults": [self.rule(one) for one in self.faults if "turn" not in one]}]}, indent=1)
 

@@ -122,6 +122,7 @@ class SigningRun final : public signing::SigningWorkload {
 
   Signer* service;
   std::unique_ptr<Load> load;
+  std::uint32_t survivors = 0;  // of three members, in State::Down
 
   // Empty if it succeeds.
   std::string first_error() {
@@ -144,6 +145,7 @@ class SigningRun final : public signing::SigningWorkload {
     if (state == Signer::State::Down) note_kill();
     service->state = state;
   }
+  void restarted() { note_restart(); }
   void recovered() { note_change(); }
   void finish() {
     load->stop();
@@ -178,7 +180,7 @@ class SigningRun final : public signing::SigningWorkload {
   chaos::workload::Client& signer() const override { return *client_; }
   bool is_disturbed() const override { return service->state != Signer::State::Up; }
   chaos::targets::QuorumStatus quorum() const override {
-    return {"signers", service->state == Signer::State::Down ? 0U : 1U, 1, 1};
+    return {"signers", service->state == Signer::State::Down ? survivors : 3U, 3, 2};
   }
 
   runtime::EventLoop& loop_;
@@ -390,11 +392,13 @@ TEST_CASE("a restarted signer gets no new slot until it has answered for its las
                         .slots = true,
                         .conflicting_slots = true,
                         .outage_ms = answers ? 60'000U : 1000U});
+  run.survivors = GENERATE(0U, 1U);
   run.begin_load();
   run.until([&] { return !run.history("answer", {{"told", "refused"}}).empty(); });
   run.fault(Signer::State::Down);
   run.until([&] { return run.load->counts().open >= 5; });
   const std::int64_t last = run.service->highest_slot;
+  run.restarted();
   run.service->state = Signer::State::Holding;  // its first request is slow
   run.recovered();
   run.until([&] { return !run.service->held.empty(); });

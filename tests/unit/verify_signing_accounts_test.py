@@ -143,6 +143,18 @@ class SlotControls(Accounts):
         run.ask(3750, digest=conflict["digest"], result="refused")
         self.passes(run, "one-signature-per-slot")
 
+    def test_a_survivor_does_not_refuse_for_the_members_that_were_killed(self):
+        run = SigningRun([fault("m2 m3", 3000)], conflicting_slots=True)
+        run.ports, run.keys = [FIRST_PORT, FIRST_PORT + 1], {"blast_radius": {"signers": 2}}
+        for slot, request in enumerate(run.requests, 1):
+            request["key"] = {"slot": slot}
+        conflict = run.ask(3650, result="refused", key={"slot": 8, "purpose": "conflict"})
+        self.passes(run, "one-signature-per-slot")
+        run.between(5000, 5100, endpoint=1)
+        self.is_open(run, "last-slot-not-refused")
+        run.ask(3700, digest=conflict["digest"], result="refused", endpoint=1)
+        self.passes(run, "one-signature-per-slot")
+
     def test_each_restart_needs_its_own_refusal(self):
         run, _ = restarted_signer()
         run.faults.append(fault("m1", 7000))

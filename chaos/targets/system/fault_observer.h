@@ -33,6 +33,8 @@ class FaultObserver {
   virtual void before_witness_ends(const std::string& /*part*/) {}
   // After every attempt to end a part, successful or not.
   virtual void after_signal() {}
+  // A part that a fault has ended is about to be started again, or awaited.
+  virtual void before_restart() {}
   // A part serves again, or a fault of a message is over.
   virtual void recovered() {}
 

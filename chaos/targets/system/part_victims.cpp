@@ -300,7 +300,10 @@ void PartVictims::on_gone(const std::string& name, const Status& gone) {
 }
 
 Status PartVictims::bring_back(const Victim& victim) {
-  if (members_.at(victim.name).faulted) return wait_for(victim.name, false);
+  if (members_.at(victim.name).faulted) {
+    system_.observer->before_restart();
+    return wait_for(victim.name, false);
+  }
   // The end of the run has restored it already.
   system_.loop.post([this, victim] { system_.ends->serves(victim); });
   return {};

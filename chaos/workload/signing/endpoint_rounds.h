@@ -34,6 +34,7 @@ class EndpointRounds {
 
   // The endpoints to ask now. To be called a few times a second.
   [[nodiscard]] std::vector<std::size_t> take_due(GroupState group, Instant now);
+  [[nodiscard]] bool serves(std::size_t endpoint) const { return endpoints_[endpoint].serving; }
   // False while an endpoint still has time to sign again.
   [[nodiscard]] bool is_settled(GroupState group) const;
 

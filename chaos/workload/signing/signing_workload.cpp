@@ -170,7 +170,7 @@ void SigningWorkload::note_change() {
   if (!conflicts_) return;
   conflicts_->note_change();
   // The other half of the objective is left for the signature.
-  if (quorum().up > 0)
+  if (quorum().up > survivors_)
     conflicts_->note_member_back(milliseconds(setup_.plan.objectives.outage_ms / 2));
 }
 
@@ -179,9 +179,20 @@ void SigningWorkload::note_kill() {
   has_new_kill_ = true;
 }
 
+// Survivors get fresh digests until the restart, because they must not sign them.
 void SigningWorkload::weigh_new_kill() {
-  if (std::exchange(has_new_kill_, false) && conflicts_ && quorum().up == 0)
-    conflicts_->note_all_killed();
+  if (!std::exchange(has_new_kill_, false) || !conflicts_) return;
+  const targets::QuorumStatus members = quorum();
+  if (members.up >= members.needed || members.all - members.up < members.needed) return;
+  survivors_ = members.up;
+  awaits_restart_ = survivors_ > 0;
+  if (!awaits_restart_) conflicts_->withhold(rounds_);
+}
+
+void SigningWorkload::note_restart() {
+  weigh_new_kill();
+  if (std::exchange(awaits_restart_, false) && conflicts_ && quorum().up <= survivors_)
+    conflicts_->withhold(rounds_);
 }
 
 std::vector<record::OwnDelay> SigningWorkload::take_holds() {

@@ -1,9 +1,10 @@
 // The signing workload: what is sent to a signer besides the load, and when a run may end.
 //
 // Invariants: nothing but the first request is sent before a signature has verified under the test
-// key. Fresh digests keep being sent during faults and outages (heartbeat_pace.h). The wait at the
-// end is bounded and always ends with "complete", because missing signatures are the judge's to
-// report. It knows no parts or processes: see system_signing.h.
+// key, in this run or an earlier one of its series. Fresh digests keep being sent during faults and
+// outages (heartbeat_pace.h). The wait at the end is bounded and always ends with "complete",
+// because missing signatures are the judge's to report. It knows no parts or processes: see
+// system_signing.h.
 #pragma once
 
 #include <cstdint>
@@ -70,6 +71,8 @@ class SigningWorkload : public Workload, private Client {
   void note_change();
   // A part has been sent a signal that ends it.
   void note_kill();
+  // A part that was ended is about to run again.
+  void note_restart();
   // Compares this run with the earlier ones of its series, if it has one: see
   // SeriesMemory::close().
   [[nodiscard]] Status leave_series(const std::function<void()>& meanwhile);
@@ -105,6 +108,8 @@ class SigningWorkload : public Workload, private Client {
   EndpointRounds rounds_{experiment::endpoint_names(setup_.plan.client).size(),
                          milliseconds(setup_.plan.objectives.outage_ms)};
   std::optional<SeriesMemory> series_;
+  std::uint32_t survivors_ = 0;     // members that were up after the last kill that took a quorum
+  bool awaits_restart_ = false;     // of that quorum, if there are survivors
   bool has_new_kill_ = false;       // quorum() shows it only after note_kill() has returned
   std::uint64_t digests_seen_ = 0;  // by `pace_`
   Instant last_change_{}, last_signature_{};

@@ -1,6 +1,7 @@
 // See slot_conflicts.h.
 #include "chaos/workload/signing/slot_conflicts.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "chaos/engine/load/open_loop.h"
@@ -72,8 +73,10 @@ void SlotConflicts::send_ahead(std::size_t endpoint, std::int64_t slot) {
        [this, endpoint, round = round_, since = back_since_](const Result<Answer>& answer) {
          endpoints_[endpoint].asking = false;
          if (since && since == back_since_ && answer.ok() &&
-             answer->outcome != ReplyOutcome::Unknown)
-           stop_withholding();
+             answer->outcome != ReplyOutcome::Unknown) {
+           endpoints_[endpoint].owes_answer = false;
+           if (std::ranges::none_of(endpoints_, &Endpoint::owes_answer)) stop_withholding();
+         }
          if (round == round_ && --awaited_ == 0) release();
        });
 }
@@ -106,9 +109,10 @@ void SlotConflicts::note_resumed(bool all_parts_up) {
   send_queued();
 }
 
-void SlotConflicts::note_all_killed() {
+void SlotConflicts::withhold(const EndpointRounds& rounds) {
   stop_withholding();
   withholding_ = has_refused_;
+  for (std::size_t i = 0; i < endpoints_.size(); ++i) endpoints_[i].owes_answer = rounds.serves(i);
 }
 
 void SlotConflicts::note_member_back(Duration limit) {

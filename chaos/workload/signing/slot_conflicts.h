@@ -15,6 +15,7 @@
 
 #include "chaos/record/own_delay.h"
 #include "chaos/workload/signing/digests.h"
+#include "chaos/workload/signing/endpoint_rounds.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::workload::signing {
@@ -40,11 +41,11 @@ class SlotConflicts {
   // Signing works after the last change: requests the remembered slots at every endpoint.
   void note_resumed(bool all_parts_up);
 
-  // ---- a signer without any member left ----
-  // Every member has been killed. Once a higher slot is signed, a refusal no longer shows that they
-  // remember the last one. So only conflicts are sent until one of them is back and has answered.
-  void note_all_killed();
-  // A member is ready. The wait for its answer ends after `limit`.
+  // ---- a signer whose quorum was killed ----
+  // Once a higher slot is signed, a refusal no longer shows that its members remember the last one.
+  // So only conflicts are sent until one is back, and each endpoint that serves has answered.
+  void withhold(const EndpointRounds& rounds);
+  // One of those members is ready. The wait for the answers ends after `limit`.
   void note_member_back(Duration limit);
   [[nodiscard]] bool withholds_requests() const { return withholding_; }
   [[nodiscard]] std::vector<record::OwnDelay> take_holds() { return holds_.take(); }
@@ -57,6 +58,7 @@ class SlotConflicts {
   struct Endpoint {
     std::optional<Instant> suspect_since;  // until it signs a request that was sent later
     bool asking = false;                   // a conflict that was sent ahead is in flight
+    bool owes_answer = false;              // while it is withholding
   };
   struct Queued {
     std::int64_t slot;

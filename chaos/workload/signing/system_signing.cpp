@@ -61,6 +61,7 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
   std::string why_no_faults() const override { return "no signature verified under the test key"; }
   void before_fault() override { note_fault(); }
   void after_signal() override { note_kill(); }
+  void before_restart() override { note_restart(); }
   void recovered() override { note_change(); }
   void record(const record::TapMessage& message) override {
     if (!exported_) record::write_tap_message(taps_, message);

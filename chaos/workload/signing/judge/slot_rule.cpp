@@ -2,7 +2,7 @@
 //
 // Invariant: after a restart of enough members to sign by themselves, a refusal counts only if it
 // was for the last slot, and came before any new signature. A signer that has forgotten everything
-// refuses an old slot too, once it has signed a higher one.
+// refuses an old slot too, once it has signed a higher one. Each URL that signs again needs one.
 #include <algorithm>
 #include <iterator>
 #include <map>
@@ -111,18 +111,24 @@ class SlotProgress {
     if (next == steps_.begin()) return false;
     const std::int64_t last_slot = std::prev(next)->highest_slot;
     const std::int64_t moved_on_us = next == steps_.end() ? judge::kForever : next->sent_us;
-    std::int64_t refused_us = -1, from_us = restart.started_us;
+    std::int64_t from_us = restart.started_us;
+    std::map<std::string, std::int64_t> refused_us;  // by endpoint
     for (const SignRequest& request : history_.sent_in({restart.gone_us, moved_on_us})) {
       const Digest& digest = history_.digests[request.digest];
       if (request.outcome != "refused" || request.answered_us > moved_on_us) continue;
       const bool may_be_gateway =
           request.status >= 502 && request.status <= 504 && request.answered_us < restart.ready_us;
-      if (digest.slot > last_slot && digest.purpose != "conflict")
+      if (digest.slot > last_slot && digest.purpose != "conflict") {
         from_us = std::max(from_us, request.invoked_us);
-      else if (digest.slot == last_slot && digest.purpose == "conflict" && !may_be_gateway)
-        refused_us = std::max(refused_us, request.answered_us);
+      } else if (digest.slot == last_slot && digest.purpose == "conflict" && !may_be_gateway) {
+        std::int64_t& latest_us = refused_us[request.coordinator.str()];
+        latest_us = std::max(latest_us, request.answered_us);
+      }
     }
-    return refused_us >= from_us;
+    std::erase_if(refused_us, [&](const auto& one) { return one.second < from_us; });
+    return !refused_us.empty() && std::ranges::all_of(history_.signed_us, [&](const auto& one) {
+      return refused_us.contains(one.first) || !signs_after(restart, one.first);
+    });
   }
 
  private:
@@ -131,7 +137,16 @@ class SlotProgress {
     std::int64_t latest_answer_us = 0, highest_slot = INT64_MIN;  // of the steps so far
   };
 
+  // Before the next fault.
+  [[nodiscard]] bool signs_after(const MemberRestart& restart, const std::string& endpoint) const {
+    const auto next =
+        std::ranges::upper_bound(faults_, restart.gone_us, {}, &judge::Interval::from);
+    const std::int64_t until_us = next == faults_.end() ? judge::kForever : next->from;
+    return history_.last_signature_at(endpoint, until_us) >= restart.started_us;
+  }
+
   const SigningHistory& history_;
+  const std::vector<judge::Interval> faults_ = fault_times(history_);
   std::vector<Step> steps_;
 };
 

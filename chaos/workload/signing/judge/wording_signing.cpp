@@ -196,8 +196,8 @@ std::span<const judge::Wording> signing_wording() {
        "may decline everything",
        "Read that member's log. List only URLs that sign while a quorum is up."},
       {"last-slot-not-refused",
-       "after fault {fault}, the signer signed a new slot before it had refused its last one for "
-       "another digest, so it may have forgotten every slot",
+       "after fault {fault}, the signer signed a new slot before each URL had refused its last one "
+       "for another digest, so it may have forgotten every slot",
        "The run waits for that refusal for half of `outage_ms`. Raise `outage_ms`, report ready "
        "only when requests are answered, and let no gateway retry requests."},
 
