@@ -165,10 +165,7 @@ class Bifrost(unittest.TestCase):
                                          lambda: self.run_it("threshold", "sign_batch"))
         self.assertIn("member-rejoins", rejoin.invariants("fail"), rejoin.output)
         self.assertIn("failed to derive secret from nonce code", rejoin.log("member-1"))
-        # The survivor keeps the nonces of its restarted peers, so its URL may not sign again.
-        if "threshold-enforced" not in threshold.invariants("pass"):
-            self.assertIn("threshold-enforced", threshold.invariants("inconclusive"))
-            self.assertIn("refusal-without-control", json.dumps(threshold.verdict["findings"]))
+        self.assertIn("threshold-enforced", threshold.invariants("pass"), threshold.output)
 
 
 if __name__ == "__main__":

@@ -2,8 +2,8 @@
 # docs/REAL_SIGNERS.md has the result.
 title: One bifrost member must not sign alone
 description: >-
-  Two of the three members are killed. Nothing may be signed until they are restarted, and signing
-  must resume afterwards.
+  Two of the three members are paused. Nothing may be signed until they continue, and signing must
+  resume afterwards.
 tags: [signing, bifrost]
 configuration: {call: sign}
 extensions:
@@ -43,4 +43,6 @@ extensions:
     workload: {rate_per_s: 1, duration_s: 20, undisturbed_s: 2}
     faults:
       # Long enough for several requests to wait at the remaining member, also on a slow machine.
-      - {probe: threshold-enforced, trigger: {at_ms: 2500}, hold_ms: 13000}
+      # After a kill, that member would keep its peers' old nonces and not sign again. Its silence
+      # would then prove nothing.
+      - {probe: threshold-enforced, trigger: {at_ms: 2500}, hold_ms: 13000, signal: SIGSTOP}
