@@ -16,6 +16,8 @@
 
 namespace roulette::chaos::engine {
 
+inline constexpr char kWasNotDue[] = "its time did not come before the load ended";
+
 // What became of one victim.
 struct TrackedInjection : fault::Injection {
   using fault::Injection::Injection;
@@ -34,12 +36,15 @@ struct TrackedFault {
   bool in_sequence = false;
   std::optional<Instant> due, passed;  // then: its turn, and the success that ended its cell
   std::vector<std::unique_ptr<TrackedInjection>> injections;
-  std::string why_not = "its time did not come before the load ended";
+  std::optional<std::uint64_t> let_pass;  // passes of its point, since it waits for that
+  std::string why_not = kWasNotDue;
   [[nodiscard]] bool timed() const { return !plan.trigger_process.has_value(); }
 };
 
 // The victim is, or may be, an instance that had nothing to do with the message.
 [[nodiscard]] bool misses_sender(const targets::Sender& sender);
+// It was sent too long after its point to count as a fault at that point.
+[[nodiscard]] bool came_late(const TrackedFault& fault, const TrackedInjection& injection);
 // The proof of its kind is there (rule fault-proof).
 [[nodiscard]] bool proven(const TrackedFault& fault, const TrackedInjection& injection);
 // Its lines, one a victim. `trigger`: the kind of the rule's trigger, as the file names it.

@@ -84,6 +84,7 @@ void FaultLine::fields(FieldVisitor& field) {
   field("signal", &signal);
   field("recover", &recover);
   field("why_not", &why_not, kOptional);
+  field("let_pass", &let_pass, kIfSet);
   field("stays_away", &stays_away, kIfSet);
   field("sender", &sender, sender_relation.empty() ? kIfSet : kOptional);  // empty: not known
   field("sender_relation", &sender_relation, kIfSet);
@@ -93,6 +94,7 @@ void FaultLine::fields(FieldVisitor& field) {
   field("over_budget", &over_budget, kOptional);
   field.nested("hit", has_hit, kOptional, [&](FieldVisitor& inner) {
     inner("t_us", &hit_us, kUnchecked);
+    inner("reached_us", &reached_us, kIfSet.not_negative());
     inner("sequence", &hit_sequence, kOptional);
     inner("occurrence", &hit_occurrence, kUnchecked);
   });

@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -56,10 +57,14 @@ class Victims {
   [[nodiscard]] virtual std::vector<Victim> all() const = 0;
   [[nodiscard]] virtual std::optional<pid_t> pid(const Victim& victim) const = 0;
   [[nodiscard]] virtual bool serving(const Victim& victim) const = 0;
+  // False until an operation has verifiably succeeded, where that is required. Then true for good.
+  [[nodiscard]] virtual bool admits_faults() const { return true; }
   // Asks the system which of them leads now. Blocks for at most a second or two.
   [[nodiscard]] virtual Result<Victim> leader() {
     return Error{ErrorKind::Refused, "this system has no leader"};
   }
+  // Asks while the loop goes on. Within `then`, leader() has that answer at once.
+  virtual void with_leader(const std::function<void()>& then) { then(); }
 
   // Whether an End has the exit code or signal (rule fault-proof).
   [[nodiscard]] virtual bool reports_exit_status() const { return false; }
@@ -68,6 +73,11 @@ class Victims {
   // SIGKILL, SIGTERM or SIGSTOP.
   [[nodiscard]] virtual int signal(const Victim& victim, int number) = 0;
   [[nodiscard]] virtual int cut_power(const Victim&) { return -EOPNOTSUPP; }
+  // Whether a power loss now would keep data that was not on its disk at that time. If so, it may
+  // act to make that less likely at the next point.
+  [[nodiscard]] virtual bool has_outrun_power_loss(const Victim&, Instant /*since*/) {
+    return false;
+  }
   [[nodiscard]] virtual int remove_pod(const Victim&, PodRemoval) { return -EOPNOTSUPP; }
   // Why remove_pod() has to wait, such as a disruption budget; empty if it need not.
   [[nodiscard]] virtual std::string removal_obstacle(const Victim&, PodRemoval) { return ""; }

@@ -150,7 +150,6 @@ class Rig final : FaultObserver, VictimWatcher, PointWatcher {
   void record(const record::TapMessage&) override {}
   void delivered(const record::TapMessage&) override {}
   void while_held(const record::TapMessage&, const std::function<void()>&) override {}
-  bool is_worth_a_fault(const record::TapMessage&) override { return true; }
 };
 
 TEST_CASE("a part's power loss keeps what ordinary programs have synced, and nothing else") {
@@ -306,6 +305,44 @@ TEST_CASE("a power loss at an fsync keeps that write only if it comes after the 
   CHECK(rig.read("a/x.log") == (after ? "12" : "1"));
   CHECK(rig.read("went-on") == "1");
   CHECK_THAT(rig.read("run/state/parts.ndjson"), Contains("a/x.log"));
+  const std::vector<record::OwnDelay> holds = rig.subject->take_holds();
+  REQUIRE(holds.size() == 1);
+  CHECK(holds[0].cause == record::OwnDelay::kCall);
+}
+
+TEST_CASE("a power loss at the sync of a rewrite leaves the file empty, and undoes several") {
+  const bool once = GENERATE(false, true);
+  Rig rig;
+  rig.add("a", {.power_loss = true, .file_points = true},
+          std::string(once ? "" : "put('state', 'newer', flags=os.O_TRUNC)\n") +
+              "put('state', 'newest', True, os.O_TRUNC)");
+  std::ofstream(rig.folder / "a/state") << "old";
+  rig.at("a.fsync(state).before", 1, [&] { CHECK(rig.victims().cut_power(rig.a) == 0); });
+  rig.await_end();
+  CHECK(rig.read("a/state") == (once ? "" : "old"));
+}
+
+TEST_CASE("a sync that comes after the point of a power loss does not count, and one before does") {
+  Rig rig;
+  rig.add("a", {.power_loss = true}, R"(
+put('log', 'before', True); put('../synced', '')
+while not os.path.exists('../at-point'): time.sleep(0.01)
+put('log', ' after'); put('../syncs', ''); sync('log')
+)");
+  rig.start();
+  rig.subject->allow_faults();
+  const Instant began = rig.loop.now();
+  rig.go();
+  rig.wait_for([&] { return rig.has("synced"); });
+  const Instant point = rig.loop.now();
+  const auto held = dynamic_cast<PartVictims&>(rig.victims()).hold_syncs({1, "", 1, "a", true});
+  std::ofstream(rig.folder / "at-point") << "";
+  rig.wait_for([&] { return rig.has("syncs"); });
+  CHECK_FALSE(rig.loop.run_until([&] { return rig.has("done-a"); }, milliseconds(300)));
+  CHECK(rig.victims().has_outrun_power_loss(rig.a, began));
+  CHECK_FALSE(rig.victims().has_outrun_power_loss(rig.a, point));
+  CHECK(rig.cut_power().doubt.empty());
+  CHECK(rig.read("a/log") == "before");
 }
 
 TEST_CASE("a kill at a rename leaves the old name before it and the new name after it") {

@@ -25,6 +25,7 @@
 
 #include "chaos/base/power/caller.h"
 #include "chaos/base/power/durable_names.h"
+#include "chaos/base/power/sync_gate.h"
 #include "chaos/base/power/unsynced_file.h"
 #include "common/base/assert.h"
 
@@ -33,7 +34,6 @@ namespace {
 
 using power::Descriptor;
 
-constexpr std::uint64_t kMostKeptBytes = 512ULL << 20;
 constexpr int kChildrenEndMs = 2000;        // what the process forked was killed with it
 constexpr std::size_t kMostPieces = 1024;   // IOV_MAX
 constexpr std::size_t kFirstPruning = 256;  // entries about deleted files and ended threads
@@ -49,7 +49,7 @@ struct Target {
 struct Change {
   std::uint64_t offset = 0, length = 0;
   bool sequential = false;  // from the descriptor's position, which it moves
-  bool resizes = false;     // changes the length, no bytes
+  bool resizes = false;     // the file then ends at `offset`, or grows if that is UINT64_MAX
 };
 
 }  // namespace
@@ -70,6 +70,7 @@ struct PowerWatch::State {
   DiskScope scope;
   Sync make_sync;
   Callers callers;
+  SyncGate gate;
 
   std::mutex mutex;  // of everything below
   DiskTurn turn = 1;
@@ -205,9 +206,10 @@ struct PowerWatch::State {
       case SYS_splice:
         return at_pointer(thread, a[3], a[4]);
       case SYS_ftruncate:
-        return Change{.resizes = true};
+        return Change{.offset = a[1], .resizes = true};
       case SYS_fallocate: {
-        if ((a[1] & ~std::uint64_t{FALLOC_FL_KEEP_SIZE}) == 0) return Change{.resizes = true};
+        if ((a[1] & ~std::uint64_t{FALLOC_FL_KEEP_SIZE}) == 0)
+          return Change{.offset = UINT64_MAX, .resizes = true};
         return Change{.offset = a[2], .length = UINT64_MAX};  // moves or clears what is behind
       }
       default:
@@ -244,6 +246,22 @@ struct PowerWatch::State {
       doubt("the folder " + from + " was moved to " + to + ", and its syncs were not followed");
   }
 
+  void follow_truncation(pid_t thread, const seccomp_data& call) {
+    std::optional<Truncation> cut = read_truncation(thread, call);
+    if (!cut) return could_not_follow("a truncation");
+    Target target;
+    target.fd = std::move(cut->file);
+    if (fstat(target.fd.get(), &target.facts) != 0 || !S_ISREG(target.facts.st_mode) ||
+        target.size() == cut->length)
+      return;
+    UnsyncedFile* file = followed(target);
+    if (file == nullptr) return;
+    ++seen.writes_seen;
+    const Change change{.offset = cut->length, .resizes = true};
+    if (const Status kept = keep(*file, target, change, thread, false); !kept)
+      doubt(path_of(target.fd) + ": " + kept.error().message);
+  }
+
   // A file that was moved or linked out of the folder is not ours to change.
   void spare_files_named_outside() {
     std::map<FileId, nlink_t> inside;
@@ -271,6 +289,8 @@ struct PowerWatch::State {
       return std::nullopt;
     if (is_rename(call.nr)) {
       follow_rename(thread, call);
+    } else if (cuts_by_path(call.nr)) {
+      follow_truncation(thread, call);
     } else if (call.nr == SYS_mprotect || call.nr == SYS_pkey_mprotect) {
       follow_protection(thread, call.args[0], call.args[1]);
     } else if (call.nr == SYS_mmap) {
@@ -310,7 +330,16 @@ struct PowerWatch::State {
 
   Status keep(UnsyncedFile& file, const Target& target, const Change& change, pid_t thread,
               bool appends) {
-    if (change.resizes) return file.before_resize(turn);
+    Status kept = change.resizes ? file.before_resize(turn, change.offset)
+                                 : keep_overwritten(file, target, change, thread, appends);
+    if (!kept) return kept;
+    std::uint64_t sum = 0;
+    for (const auto& [id, each] : files) sum += each.kept_bytes();
+    return sum <= kMostKeptBytes ? Status{} : Error{ErrorKind::Refused, kTooMuchToKeep};
+  }
+
+  Status keep_overwritten(UnsyncedFile& file, const Target& target, const Change& change,
+                          pid_t thread, bool appends) {
     std::uint64_t offset = appends ? target.size() : change.offset;
     std::uint64_t length = change.length;
     if (change.sequential && !appends) {
@@ -323,11 +352,7 @@ struct PowerWatch::State {
     }
     Status kept = file.before_write(turn, offset, length);
     file.count(change.length);
-    if (!kept) return kept;
-    std::uint64_t sum = 0;
-    for (const auto& [id, each] : files) sum += each.kept_bytes();
-    if (sum <= kMostKeptBytes) return {};
-    return Error{ErrorKind::Refused, "more than 512 MiB were overwritten without a sync"};
+    return kept;
   }
 
   // The process' own memory is the file: nobody sees what it writes there.
@@ -403,6 +428,7 @@ struct PowerWatch::State {
 
   // What the folder holds now is what the disk holds.
   void start_over() {
+    gate.reopen();
     files.clear();
     others.clear();
     names.forget();
@@ -410,6 +436,19 @@ struct PowerWatch::State {
   }
 
   // ---- syncs ----
+
+  bool passes_gate(const SystemCall& call) {
+    return gate.pass([&call] { return call.is_waiting(); });
+  }
+
+  void expect(const SystemCall& call) {
+    const seccomp_data& data = call.data();
+    if (data.nr != SYS_fsync && data.nr != SYS_fdatasync) return;
+    const std::lock_guard lock(mutex);
+    const std::optional<Target> target = target_of(call.thread(), static_cast<int>(data.args[0]));
+    if (const auto file = target ? files.find(target->id()) : files.end(); file != files.end())
+      file->second.sync_is_asked();
+  }
 
   // Its result, as the process shall see it: 0 or -errno. Nothing: let it try itself.
   std::optional<int> sync(const SystemCall& waiting) {
@@ -422,6 +461,7 @@ struct PowerWatch::State {
       return call == SYS_sync || (call == SYS_syncfs ? file.first == id.first : file == id);
     };
     DiskTurn began = 0;
+    bool covers_changes = false;
     DurableNames::Listings listings;
     {
       const std::lock_guard lock(mutex);
@@ -437,8 +477,10 @@ struct PowerWatch::State {
         id = {facts.st_dev, facts.st_ino};
       }
       began = ++turn;
-      for (auto& [each, file] : files)
+      for (auto& [each, file] : files) {
         if (covers(each)) file.sync_begins();
+        covers_changes = covers_changes || covers(each);
+      }
       if (call == SYS_sync || call == SYS_syncfs)
         listings = list_names(scope.folder, true);
       else if (S_ISDIR(facts.st_mode) || scope.journaled)
@@ -449,6 +491,8 @@ struct PowerWatch::State {
     // A program that responds without waiting for its sync may lose the data, though we finished
     // it.
     waiting.await_holds();
+    if (result == 0 && (covers_changes || !listings.empty()) && !passes_gate(waiting))
+      return result;
     if (scope.journaled && !waiting.is_waiting()) return result;
     const std::lock_guard lock(mutex);
     seen.syncs_seen += is_counted(fd) ? 1 : 0;
@@ -464,9 +508,10 @@ struct PowerWatch::State {
   }
 
   // Nothing: the process makes the write itself.
-  std::optional<int> write_synchronously(const Target& file) {
+  std::optional<int> write_synchronously(const SystemCall& call, const Target& file) {
     if (const int refused = scope.before_sync ? scope.before_sync() : 0; refused != 0)
       return refused;
+    if (!passes_gate(call)) return -EIO;  // to a caller that has been killed
     const std::lock_guard lock(mutex);
     files.erase(file.id());
     if (scope.journaled) names.synced(list_names(path_of(file.fd), false));
@@ -483,7 +528,7 @@ struct PowerWatch::State {
     const std::optional<Target> synchronous = follow(call.thread(), call.data());
     if (!synchronous) return std::nullopt;
     call.may_block();
-    return write_synchronously(*synchronous);
+    return write_synchronously(call, *synchronous);
   }
 
   void begin(int listener) {
@@ -533,12 +578,6 @@ struct PowerWatch::State {
   }
 };
 
-int PowerWatch::system_sync(long call, int fd) {
-  if (call != SYS_sync) return syscall(call, fd) == 0 ? 0 : -errno;
-  ::sync();
-  return 0;
-}
-
 PowerWatch::PowerWatch(DiskScope scope, Sync sync) : state_(std::make_unique<State>()) {
   // As the kernel names a descriptor's file: without symbolic links.
   std::error_code missing;
@@ -556,6 +595,12 @@ void PowerWatch::begin(int listener) {
 }
 CallAnswer PowerWatch::answer(SystemCall& call) {
   return state_->answer(call);
+}
+void PowerWatch::expect(const SystemCall& call) {
+  state_->expect(call);
+}
+SyncGate& PowerWatch::gate() {
+  return state_->gate;
 }
 void PowerWatch::end() {
   state_->end();

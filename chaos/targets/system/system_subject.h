@@ -36,6 +36,7 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   [[nodiscard]] Duration return_limit() const override { return parts_.return_limit(); }
   [[nodiscard]] Status finish(const LastSteps& steps, const Say& say) override;
   void abandon() override;
+  [[nodiscard]] std::vector<record::OwnDelay> take_holds() override { return system_.holds.take(); }
   [[nodiscard]] std::string environment_json() const override;
 
   // With `observe: true`, after begin().
@@ -46,6 +47,11 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   [[nodiscard]] const experiment::SystemPlan& plan() const { return system_.plan; }
   void allow_faults();
   void renew_taps() { taps_.renew(); }
+  // See TapPoints.
+  [[nodiscard]] std::optional<std::uint64_t> answers_until_fault(
+      const record::TapMessage& request) const {
+    return taps_.answers_until_fault(request);
+  }
   // The run cannot pass any more.
   void trouble(const std::string& what) { system_.trouble(what); }
 

@@ -10,11 +10,14 @@
 #include <netinet/tcp.h>
 
 #include "chaos/base/process/proc_files.h"
+#include "chaos/base/text/words.h"
+#include "chaos/tap/message_names.h"
 #include "chaos/tap/running_taps.h"
 #include "chaos/tap/tap_address.h"
 #include "chaos/targets/system/beside/tap_group.h"
 #include "chaos/targets/system/system_check.h"
 #include "common/base/assert.h"
+#include "common/base/strings.h"
 #include "common/runtime/ports.h"
 
 namespace roulette::chaos::targets {
@@ -22,6 +25,10 @@ namespace {
 
 bool is_being_killed(const PartVictims::Member& member) {
   return member.dying && member.killed && member.paused == 0;
+}
+
+bool has_point_name(const record::TapMessage& message, const std::string& written) {
+  return tap::any_name_matches(written, split_at(message.method, ','));
 }
 
 // Read twice, because the kernel may skip a socket in its table while others come and go.
@@ -32,6 +39,12 @@ bool reaches_server(const tap::TapRoute& route) {
   };
   return std::ranges::any_of(tcp_sockets("/proc"), is_open) ||
          std::ranges::any_of(tcp_sockets("/proc"), is_open);
+}
+
+// A trace remembers what it has read, so the same questions cost the loop nothing afterwards.
+void ask_in_advance(SenderTrace& trace, const std::string& victim) {
+  const std::string receiver = trace.relative_to(victim).receiver;
+  if (!receiver.empty()) static_cast<void>(trace.relative_to(receiver));
 }
 
 // One read of /proc can block for seconds on a busy machine, so a thread renews the leases while
@@ -55,25 +68,22 @@ void with_leases(const std::map<std::string, std::unique_ptr<tap::TapHolder>>& t
 
 tap::TapHolder::Hooks TapPoints::hooks() {
   const auto trouble = [this](const std::string& what) { system_.trouble(what); };
-  return {[this](const record::TapMessage& message) {
-            system_.observer->delivered(message);
-            system_.observer->record(message);
-          },
-          [this](std::int64_t number, const record::TapMessage& message) {
-            with_leases(taps_, [&] {
-              system_.observer->while_held(message, [&] { on_hit(number, message); });
-              remote_.reset();
-            });
-          },
-          [this](std::int64_t number, const record::TapMessage& message) {
-            taken_.erase(number);
-            system_.observer->record(message);
-            system_.observer->recovered();
-            system_.ends->ended(victim_named(message.tap), {Instant{message.at_us}, {}, {}, {}});
-          },
-          trouble,
-          [this](pid_t pid) { parts_.on_guarded(pid); },
-          trouble};
+  return {
+      [this](const record::TapMessage& message) {
+        count_pass(message);
+        system_.observer->delivered(message);
+        system_.observer->record(message);
+      },
+      [this](std::int64_t number, const record::TapMessage& message) { on_hit(number, message); },
+      [this](std::int64_t number, const record::TapMessage& message) {
+        taken_.erase(number);
+        system_.observer->record(message);
+        system_.observer->recovered();
+        system_.ends->ended(victim_named(message.tap), {Instant{message.at_us}, {}, {}, {}});
+      },
+      trouble,
+      [this](pid_t pid) { parts_.on_guarded(pid); },
+      trouble};
 }
 
 Status TapPoints::start(const std::string& program, const Say& say) {
@@ -178,32 +188,98 @@ void TapPoints::send(std::int64_t number) {
 void TapPoints::disarm(const Victim& by, std::uint32_t arm_id) {
   std::erase_if(armed_, [&](const auto& one) {
     if (one.second.arm.id != arm_id) return false;
+    end_hold(one.first);
     taps_.at(by.name)->release(one.first);
     return true;
   });
 }
 
-void TapPoints::on_hit(std::int64_t number, record::TapMessage message) {
-  if (const tap::TapRoute& route = taps_.at(message.tap)->route(); route.location.empty())
-    trace_ = trace_of(route);
-  else
-    remote_.emplace(system_, parts_, route);
-  message.sender = remote_ ? remote_->part() : trace_->part();
+// The tap has the exact count. This one misses the messages that a busy tap does not report.
+void TapPoints::count_pass(const record::TapMessage& message) {
+  if (!system_.faults_allowed || message.failed) return;
+  for (auto& [number, armed] : armed_) {
+    if (armed.passed + 1 >= armed.arm.passes || armed.tap != message.tap ||
+        armed.point.answer != message.answer || !has_point_name(message, armed.point.method))
+      continue;
+    ++armed.passed;
+    system_.hits->passed(victim_named(armed.tap), armed.arm.id);
+  }
+}
+
+std::optional<std::uint64_t> TapPoints::answers_until_fault(
+    const record::TapMessage& request) const {
+  const auto plan = std::ranges::find(system_.plan.taps, request.tap, &experiment::TapPlan::name);
+  std::optional<std::uint64_t> out;
+  for (const auto& [number, armed] : armed_) {
+    if (!system_.faults_allowed || armed.tap != request.tap || !armed.point.answer) continue;
+    // The file's own point tests the answer, so only its `of` applies to the request.
+    const auto own = std::ranges::find(plan->points, lower_case(armed.point.method),
+                                       &experiment::OwnPoint::name);
+    const std::string& name = own == plan->points.end() ? armed.point.method : own->of;
+    if (!name.empty() && !has_point_name(request, name)) continue;
+    const std::uint64_t left = armed.arm.passes - armed.passed;
+    out = std::min(out.value_or(left), left);
+  }
+  return out;
+}
+
+// Reading /proc takes long on a busy machine, so the load goes on meanwhile.
+void TapPoints::on_hit(std::int64_t number, const record::TapMessage& message) {
+  const Arm fault = armed_.contains(number) ? armed_.at(number).arm : Arm{};
+  const std::string victim = fault.victim;
+  if (armed_.contains(number)) held_since_[number] = Instant{message.at_us};  // else it has left
+  const tap::TapRoute& route = taps_.at(message.tap)->route();
+  const auto trace = std::make_shared<std::optional<SenderTrace>>();
+  examined_[number] = {message, route, trace, parts_.hold_syncs(fault)};
+  const std::function<void()> prepare = system_.observer->prepare_hold(message);
+  const bool is_local = route.location.empty();
+  const auto examine = [=, parts = is_local ? running_parts() : std::vector<RunningPart>{}] {
+    if (is_local) ask_in_advance(trace->emplace(route, parts), victim);
+    if (prepare) prepare();
+  };
+  system_.off_loop.run(examine, [this, number, victim] {
+    if (victim != experiment::kLeader) return on_examined(number);
+    parts_.with_leader([this, number] { on_examined(number); });
+  });
+}
+
+void TapPoints::on_examined(std::int64_t number) {
+  const Examined held = std::move(examined_.extract(number).mapped());
+  route_ = held.route;
+  trace_ = held.trace;
+  with_leases(taps_, [&] {
+    system_.observer->while_held(held.message, [&] { decide(number, held.message); });
+    remote_.reset();
+  });
+}
+
+void TapPoints::decide(std::int64_t number, record::TapMessage message) {
+  if (!route_.location.empty()) remote_.emplace(system_, parts_, route_);
+  message.sender = remote_ ? remote_->part() : trace_->value().part();
   system_.observer->record(message);
   const Victim tap = victim_named(message.tap);
   const auto armed = armed_.extract(number);
+  count_pass(message);
   if (armed) {
     const Arm& point = armed.mapped().arm;
-    if (system_.observer->is_worth_a_fault(message))
-      return system_.hits->hit(tap, {point.id, point.point, point.passes,
-                                     static_cast<std::uint64_t>(number), system_.loop.now()});
-    arm(tap, {point.id, point.point, 1});
+    const std::string why_not = system_.observer->why_no_fault_at(message);
+    if (why_not.empty())
+      return system_.hits->hit(
+          tap, {point.id, point.point, point.passes, static_cast<std::uint64_t>(number),
+                system_.loop.now(), Instant{message.at_us}});
+    system_.hits->declined(point.id, why_not);
+    arm(tap, point.for_next_pass());
   }
+  end_hold(number);
   taps_.at(message.tap)->release(number);
 }
 
-// Reading /proc keeps the loop from running, for long on a busy machine.
-std::unique_ptr<SenderTrace> TapPoints::trace_of(const tap::TapRoute& route) {
+void TapPoints::end_hold(std::int64_t number) {
+  if (const auto since = held_since_.extract(number))
+    system_.holds.add(record::OwnDelay::kMessage, since.mapped(), system_.loop.now());
+}
+
+std::vector<RunningPart> TapPoints::running_parts() {
   renew();
   std::vector<RunningPart> running;
   for (const auto& [name, member] : parts_.members()) {
@@ -219,24 +295,22 @@ std::unique_ptr<SenderTrace> TapPoints::trace_of(const tap::TapRoute& route) {
     else
       untraceable_.insert(name);
   }
-  auto found = std::make_unique<SenderTrace>(route, std::move(running), [this] { renew(); });
-  renew();
-  return found;
+  return running;
 }
 
 TapPoints::Ends TapPoints::trace(const tap::TapRoute& route) {
   if (!route.location.empty()) return {RemoteSender(system_, parts_, route).part(), ""};
   Ends ends;
   with_leases(taps_, [&] {
-    const std::unique_ptr<SenderTrace> found = trace_of(route);
-    ends = {found->part(), found->receiver(), found->is_from_client()};
+    SenderTrace found(route, running_parts(), [this] { renew(); });
+    ends = {found.part(), found.receiver(), found.is_from_client()};
   });
   return ends;
 }
 
 Sender TapPoints::sender(const std::string& victim) const {
   if (remote_) return remote_->relative_to(victim);
-  Sender found = trace_->relative_to(victim);
+  Sender found = trace_->value().relative_to(victim);
   if (untraceable_.contains(victim)) found.relation = SenderRelation::Unknown;
   // A sender that is no local part may be a replica of the victim on another host.
   const auto member = parts_.members().find(victim);
@@ -261,9 +335,9 @@ bool TapPoints::kills_server_of(const std::string& tap) const {
   });
 }
 
-void TapPoints::take(const Victim& by, const Hit& hit) {
+void TapPoints::take(const Victim& /*by*/, const Hit& hit) {
   system_.observer->before_fault();
-  taken_[static_cast<std::int64_t>(hit.sequence)] = taps_.at(by.name)->route();
+  taken_[static_cast<std::int64_t>(hit.sequence)] = route_;
 }
 
 void TapPoints::release(const Victim& by, const Hit& hit) {
@@ -276,6 +350,7 @@ void TapPoints::release(const Victim& by, const Hit& hit) {
     if (asks && is_local && !reaches_server(taken.mapped()))
       system_.trouble("tap " + by.name + ": " + tap::kServerClosedEarly);
     system_.observer->recovered();
+    end_hold(taken.key());
     if (asks && !is_local) return taps_.at(by.name)->release_to_server(taken.key());
     return taps_.at(by.name)->release(taken.key());  // whatever another fault does meanwhile
   }
@@ -291,6 +366,7 @@ void TapPoints::release_waiting() {
   if (std::ranges::any_of(parts_.members(), is_dying)) return;
   for (const auto& [tap, number, lost, killed] : std::exchange(released_, {})) {
     tap::TapHolder& holder = *taps_.at(tap);
+    end_hold(number);
     lost     ? holder.lose(number)
     : killed ? holder.release_after_kill(number)
              : holder.release(number);
@@ -298,6 +374,7 @@ void TapPoints::release_waiting() {
 }
 
 Status TapPoints::lose(const Victim& by, const Hit& hit) {
+  end_hold(static_cast<std::int64_t>(hit.sequence));
   taps_.at(by.name)->lose(static_cast<std::int64_t>(hit.sequence));
   return {};
 }
@@ -307,6 +384,14 @@ void TapPoints::report_blind_spots(const Say& say) const {
     if (!guard_.empty() && name == guarding_) continue;
     if (const std::string unseen = tap->blind_spots(); !unseen.empty()) say(unseen);
   }
+}
+
+void TapPoints::end_leases() {
+  taps_.clear();
+  guarding_.clear();
+  system_.off_loop.drop();
+  for (const auto& [number, held] : std::exchange(examined_, {}))
+    system_.observer->record(held.message);
 }
 
 // Other taps stay: one of the user's programs may talk through them.

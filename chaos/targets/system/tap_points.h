@@ -49,6 +49,10 @@ class TapPoints final : public Points, public Senders {
   void renew();
   // Lets released messages go on, unless a part is still being killed or paused.
   void release_waiting();
+  // How many more answers like that to `request` it takes until one is held for a fault, that one
+  // included. Nothing: no fault waits for them.
+  [[nodiscard]] std::optional<std::uint64_t> answers_until_fault(
+      const record::TapMessage& request) const;
   [[nodiscard]] bool holds_for_fault() const { return !taken_.empty(); }
   // A tap resumes a guarded process when its lease ends.
   [[nodiscard]] bool can_guard() const { return !guarding_.empty(); }
@@ -66,10 +70,7 @@ class TapPoints final : public Points, public Senders {
   }
 
   void report_blind_spots(const Say& say) const;
-  void end_leases() {
-    taps_.clear();
-    guarding_.clear();
-  }
+  void end_leases();
   // Stops the taps that this run started in front of parts that it started.
   void stop_own();
 
@@ -79,6 +80,14 @@ class TapPoints final : public Points, public Senders {
     std::string tap;
     Arm arm;
     experiment::TapPoint point;
+    std::uint64_t passed = 0;  // fewer than `arm.passes`
+  };
+  // A held message whose sender is being looked for. The search writes only to `*trace`.
+  struct Examined {
+    record::TapMessage message;
+    tap::TapRoute route;
+    std::shared_ptr<std::optional<SenderTrace>> trace;  // stays empty at a tap beside a part
+    PartVictims::HeldSyncs syncs;
   };
   struct Released {
     std::string tap;
@@ -90,8 +99,12 @@ class TapPoints final : public Points, public Senders {
   [[nodiscard]] Status start_remote(const experiment::TapPlan& tap, const Say& say);
   [[nodiscard]] Status start_guard(const std::string& program);
   void send(std::int64_t number);
-  void on_hit(std::int64_t number, record::TapMessage message);
-  [[nodiscard]] std::unique_ptr<SenderTrace> trace_of(const tap::TapRoute& route);
+  void count_pass(const record::TapMessage& message);
+  void on_hit(std::int64_t number, const record::TapMessage& message);
+  void on_examined(std::int64_t number);
+  void decide(std::int64_t number, record::TapMessage message);
+  void end_hold(std::int64_t number);
+  [[nodiscard]] std::vector<RunningPart> running_parts();
   [[nodiscard]] bool kills_server_of(const std::string& tap) const;
 
   SystemState& system_;
@@ -99,13 +112,16 @@ class TapPoints final : public Points, public Senders {
   TapHolders taps_;
   TapFaults faults_{system_.loop, taps_};
   Instant next_renewal_{};
-  std::unique_ptr<SenderTrace> trace_;  // of the message that was held last
-  std::optional<RemoteSender> remote_;  // in its place, within the hit at a tap beside a part
-  std::map<std::int64_t, tap::TapRoute> taken_;  // held messages that a fault acts on
-  std::set<std::string> untraceable_;            // parts without a local process
-  std::set<std::string> started_;                // addresses of taps that no earlier run left
-  std::string guard_;                            // address of a tap that only guards paused parts
-  std::string guarding_;                         // name of the local tap that guards them
+  std::map<std::int64_t, Instant> held_since_;  // of each message that a tap holds
+  std::map<std::int64_t, Examined> examined_;
+  tap::TapRoute route_;                                // of the message that is being decided on,
+  std::shared_ptr<std::optional<SenderTrace>> trace_;  // like its sender,
+  std::optional<RemoteSender> remote_;                 // or this at a tap beside a part
+  std::map<std::int64_t, tap::TapRoute> taken_;        // held messages that a fault acts on
+  std::set<std::string> untraceable_;                  // parts without a local process
+  std::set<std::string> started_;                      // addresses of taps that no earlier run left
+  std::string guard_;     // address of a tap that only guards paused parts
+  std::string guarding_;  // name of the local tap that guards them
   std::map<std::int64_t, Armed> armed_;
   std::int64_t last_number_ = 0;
   std::vector<Released> released_;  // for release_waiting()

@@ -23,9 +23,8 @@ class ChainFaultQueue final : public ChainControl {
   struct View {
     std::function<const std::vector<Order>&()> asked;
     std::function<Duration(Instant since)> held_since;
-    std::function<bool()> is_disturbed;    // by another fault
-    std::function<bool()> faults_allowed;  // a first payment is in a block
-    std::function<void()> allow_order;     // one more, if blocks are held
+    std::function<bool()> is_disturbed;  // by another fault
+    std::function<void()> allow_order;   // one more, if blocks are held
   };
   ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain, const PayoutPlan& plan, View view);
 
@@ -48,6 +47,7 @@ class ChainFaultQueue final : public ChainControl {
   void look();
   void search(Turn& turn);
   void begin_when_due(Turn& turn);
+  void withdraw(Turn& turn);
   void end_turn();
 
   runtime::EventLoop& loop_;

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <utility>
 
@@ -45,7 +46,9 @@ struct RegtestChain::State {
   mutable std::mutex shared;
   std::string trouble;
   std::shared_ptr<NodeFault> fault;  // the newest one
-  bool held = false, mining = false, mine_at_once = false;
+  bool held = false, deferred = false, mining = false, mine_at_once = false;
+  record::OwnDelayLog holds;
+  std::optional<Instant> holding_since;
   std::uint64_t seen = 0;  // the newest wish that a whole look came behind
   std::condition_variable looked_again;
   std::atomic<std::uint64_t> wishes = 0;
@@ -136,23 +139,34 @@ struct RegtestChain::State {
     if (before_kill || !take_turn_to_mine()) return {};
     mine_at = loop.now() + block_interval(milliseconds(plan.mine_every_ms), kept->lead());
     const Status made = mine(1);
-    return made ? follow() : made;  // hold() returns with the new block known
+    return made ? follow() : made;  // await_miner() returns with the new block known
   }
 
   // `mining` stays set until this look is over.
   bool take_turn_to_mine() {
     const std::lock_guard lock(shared);
-    mining = !held && (std::exchange(mine_at_once, false) || loop.now() >= mine_at);
+    mining = !held && !deferred && (std::exchange(mine_at_once, false) || loop.now() >= mine_at);
     return mining;
   }
 
   bool block_is_due() const {
     const std::lock_guard lock(shared);
-    return !held && loop.now() >= mine_at;
+    return !held && !deferred && loop.now() >= mine_at;
+  }
+
+  void follow_holds() {
+    const std::lock_guard lock(shared);
+    const FaultStage stage = fault ? fault->stage() : FaultStage::Over;
+    const bool holding = held || deferred || before_kill ||
+                         (stage != FaultStage::Searching && stage != FaultStage::Over);
+    if (holding == holding_since.has_value()) return;
+    if (holding_since) holds.add(record::OwnDelay::kBlocks, *holding_since, loop.now());
+    holding_since = holding ? std::optional(loop.now()) : std::nullopt;
   }
 
   void go_on(Duration between_looks) {
     while (!ending) {
+      follow_holds();
       const std::uint64_t wished = wishes;
       const Status looked = look(wished > seen && before_kill);
       {
@@ -247,10 +261,14 @@ bool RegtestChain::in_block(const std::string& txid) const {
   return state_->kept->in_block(txid);
 }
 
-std::vector<Bytes> RegtestChain::scripts_paid_by(const std::string& txid, Duration limit,
-                                                 const std::function<void()>& meanwhile) {
-  state_->wait([&] { return !state_->kept->scripts_of(txid).empty(); }, limit, meanwhile);
+std::vector<Bytes> RegtestChain::scripts_paid_by(const std::string& txid) const {
   return state_->kept->scripts_of(txid);
+}
+
+void RegtestChain::await_transaction(const std::string& txid, Duration limit) {
+  const std::uint64_t wish = ++state_->wishes;
+  state_->wait([&] { return state_->seen >= wish || !scripts_paid_by(txid).empty(); }, limit,
+               [] {});
 }
 
 std::shared_ptr<NodeFault> RegtestChain::begin_fault(const ChainFault& fault) {
@@ -260,11 +278,12 @@ std::shared_ptr<NodeFault> RegtestChain::begin_fault(const ChainFault& fault) {
   return out;
 }
 
-void RegtestChain::hold(Duration limit, const std::function<void()>& meanwhile) {
-  {
-    const std::lock_guard lock(state_->shared);
-    state_->held = true;
-  }
+void RegtestChain::hold() {
+  const std::lock_guard lock(state_->shared);
+  state_->held = true;
+}
+
+void RegtestChain::await_miner(Duration limit, const std::function<void()>& meanwhile) {
   // A block that comes later than this shows in the hold's record.
   state_->wait([&] { return !state_->mining; }, limit, meanwhile);
 }
@@ -275,6 +294,11 @@ void RegtestChain::resume() {
   state_->mine_at_once = true;
 }
 
+void RegtestChain::defer_blocks(bool on) {
+  const std::lock_guard lock(state_->shared);
+  state_->deferred = on;
+}
+
 bool RegtestChain::see_all(Duration limit, const std::function<void()>& meanwhile) {
   state_->before_kill = true;
   const std::uint64_t wish = ++state_->wishes;
@@ -283,6 +307,14 @@ bool RegtestChain::see_all(Duration limit, const std::function<void()>& meanwhil
 
 void RegtestChain::mine_on() {
   state_->before_kill = false;
+}
+
+std::vector<record::OwnDelay> RegtestChain::take_holds() {
+  const std::lock_guard lock(state_->shared);
+  const Instant now = state_->loop.now();
+  if (std::optional<Instant>& since = state_->holding_since)
+    state_->holds.add(record::OwnDelay::kBlocks, std::exchange(*since, now), now);
+  return state_->holds.take();
 }
 
 bool RegtestChain::lost_blocks() const {

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/record/own_delay.h"
 #include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
 #include "chaos/workload/payments/payment_plan.h"
@@ -44,18 +45,22 @@ class RegtestChain {
   // The newest block that was seen, and whether any has this transaction. Any thread.
   [[nodiscard]] std::int64_t height() const;
   [[nodiscard]] bool in_block(const std::string& txid) const;
-  // The output scripts of a transaction. Waits up to `limit` for the node to show it, calling
-  // `meanwhile` ten times a second; empty if it does not.
-  [[nodiscard]] std::vector<Bytes> scripts_paid_by(const std::string& txid, Duration limit,
-                                                   const std::function<void()>& meanwhile);
+  // The output scripts of a transaction; empty if the node has not shown it. Any thread.
+  [[nodiscard]] std::vector<Bytes> scripts_paid_by(const std::string& txid) const;
+  // Waits up to `limit` until the node has shown it, or was seen not to have it. Any thread.
+  void await_transaction(const std::string& txid, Duration limit);
   // Hands a chain fault to the chain's thread. The one before it must be over. finish() and the
   // destructor restore the node from one that is not.
   [[nodiscard]] std::shared_ptr<NodeFault> begin_fault(const ChainFault& fault);
-  // No block is mined until resume(). Waits up to `limit` for one that is being mined, calling
-  // `meanwhile` ten times a second.
-  void hold(Duration limit, const std::function<void()>& meanwhile);
+  // No further block is begun until resume().
+  void hold();
+  // Waits up to `limit` for a block that is being mined, calling `meanwhile` ten times a second.
+  // Any thread.
+  void await_miner(Duration limit, const std::function<void()>& meanwhile);
   // The next block is mined at once, whatever the interval is.
   void resume();
+  // While this is on, no block is begun either, whatever hold() and resume() say.
+  void defer_blocks(bool on);
   // Before the node is killed: what it holds now is kept, it writes its blocks down, and none is
   // mined until mine_on(). Its wallet may pay until the very kill, and offers such a payment again
   // once, at its start: a node that is back at a lower height refuses it by its lock time, and it
@@ -63,6 +68,8 @@ class RegtestChain {
   // Waits for that, with `meanwhile` ten times a second; false after `limit`.
   [[nodiscard]] bool see_all(Duration limit, const std::function<void()>& meanwhile);
   void mine_on();
+  // When no block could be mined for any of these reasons or a fault, since the last call.
+  [[nodiscard]] std::vector<record::OwnDelay> take_holds();
   // The node was found without a block that it had before, see see_all(). Any thread.
   [[nodiscard]] bool lost_blocks() const;
   // Why the chain cannot be followed; a node that is down is waited for. Any thread.

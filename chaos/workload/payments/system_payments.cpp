@@ -11,6 +11,7 @@
 #include "chaos/base/text/secret_text.h"
 #include "chaos/record/system_files.h"
 #include "chaos/targets/system/system_subject.h"
+#include "chaos/workload/payments/answer_hold.h"
 #include "chaos/workload/payments/block_hold.h"
 #include "chaos/workload/payments/chain_fault_queue.h"
 #include "chaos/workload/payments/open_orders.h"
@@ -31,7 +32,7 @@ constexpr Duration kSequenceLook = milliseconds(30);   // at the node; each cell
 constexpr Duration kAskAgain = seconds(1);             // about orders that are still open
 constexpr Duration kLongestPause = milliseconds(250);  // the resolution of a measured outage
 constexpr Duration kSeenLimit = seconds(8);            // for the node to report what it holds
-constexpr Duration kTransactionLimit = seconds(2);
+constexpr Duration kTransactionLimit = milliseconds(1500);
 
 class SystemPayments final : public Workload, public targets::FaultObserver {
  public:
@@ -59,6 +60,9 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   Duration longest_retry() const override { return kLongestPause; }
   bool admit() override;
   Duration suspended_since(Instant since) const override { return hold_->held_since(since); }
+  std::vector<record::OwnDelay> take_holds() override {
+    return chain_ ? chain_->take_holds() : std::vector<record::OwnDelay>{};
+  }
   std::optional<std::string> hopeless(bool rejecting) override {
     if (payer_->service().broken()) return payer_->service().problem();
     return orders_->hopeless(rejecting);
@@ -92,14 +96,16 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   void before_witness_ends(const std::string& part) override;
   void after_signal() override { chain_->mine_on(); }
   void recovered() override;
-  void record(const record::TapMessage& message) override { recorder_->message(message); }
+  void record(const record::TapMessage& message) override;
   void delivered(const record::TapMessage& message) override { delivered_.insert(message.txid); }
+  std::function<void()> prepare_hold(const record::TapMessage& message) override;
   void while_held(const record::TapMessage& message, const std::function<void()>& handle) override;
-  bool is_worth_a_fault(const record::TapMessage& message) override;
+  std::string why_no_fault_at(const record::TapMessage& message) override;
 
  private:
   bool is_in_block(const Order& order) const { return chain_->arrived(order.address) > 0; }
   void watch_orders();
+  void stop_mining();
   void look_for_payment();
   void follow_recent_orders();
   bool ask_open(const std::vector<Order>& open);
@@ -119,8 +125,10 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   std::optional<OpenOrders> orders_;
   std::optional<OrderOutcomes> outcomes_;
   std::optional<ChainFaultQueue> chain_faults_;
-  std::set<std::string> delivered_;  // transactions that the service has heard of
+  std::optional<AnswerHold> answer_hold_;  // then, if blocks are held around faults
+  std::set<std::string> delivered_;        // transactions that the service has heard of
   std::uint64_t faults_ = 0;
+  std::size_t undecided_messages_ = 0;  // between prepare_hold() and the end of while_held()
   runtime::Timer gate_{loop_, [this] { look_for_payment(); }};
   runtime::Timer recent_{loop_, [this] { follow_recent_orders(); }};
   Instant next_question_, no_questions_until_;
@@ -142,12 +150,18 @@ Status SystemPayments::start(const targets::Say& say) {
   generator_.emplace(experiment_.workload, seed_,
                      std::vector<std::string>{record::kServiceEndpoint});
   watch_orders();
+  const auto until_fault = [this](const record::TapMessage& request) {
+    return system_.answers_until_fault(request);
+  };
+  if (hold_->enabled()) {
+    answer_hold_.emplace(loop_, AnswerHold::Hooks{until_fault, [this] { return chain_->height(); },
+                                                  [this](bool on) { chain_->defer_blocks(on); }});
+  }
   chain_faults_.emplace(
       loop_, *chain_, plan_,
       ChainFaultQueue::View{[this]() -> const std::vector<Order>& { return payer_->asked(); },
                             [this](Instant since) { return hold_->held_since(since); },
                             [this] { return system_.is_disturbed(); },
-                            [this] { return faults_allowed_; },
                             [this] { hold_->allow_orders(1); }});
   return {};
 }
@@ -158,8 +172,8 @@ void SystemPayments::watch_orders() {
     recovery_delay = std::max(recovery_delay, milliseconds(rule.recover.after_ms));
   hold_.emplace(loop_, seconds(plan_.chain.hold_blocks_s),
                 recovery_delay + system_.return_limit() + targets::kPartEndLimit,
-                BlockHold::Hooks{[this] { chain_->hold(kSeenLimit, renew_taps_); },
-                                 [this] { chain_->resume(); }, [this] { return chain_->height(); },
+                BlockHold::Hooks{[this] { stop_mining(); }, [this] { chain_->resume(); },
+                                 [this] { return chain_->height(); },
                                  [this] { return system_.is_disturbed(); }});
   orders_.emplace(
       plan_, OpenOrders::View{[this] { return loop_.now(); },
@@ -181,6 +195,11 @@ void SystemPayments::watch_orders() {
       plan_, OrderOutcomes::View{[this] { return loop_.now(); },
                                  [this]() -> const std::vector<Order>& { return payer_->asked(); },
                                  state_of, fault_free_since});
+}
+
+void SystemPayments::stop_mining() {
+  chain_->hold();
+  chain_->await_miner(kSeenLimit, renew_taps_);
 }
 
 // The orders that a hold has room for are left to a sequence.
@@ -206,7 +225,13 @@ Outcomes SystemPayments::outcomes() {
   return out;
 }
 
+void SystemPayments::record(const record::TapMessage& message) {
+  recorder_->message(message);
+  if (answer_hold_) answer_hold_->note(message);
+}
+
 void SystemPayments::recovered() {
+  if (answer_hold_) answer_hold_->forget_requests();
   orders_->recovered();
   // The next fault may come before the next round of questions.
   if (experiment_.sequence && recent_.armed()) {
@@ -242,30 +267,44 @@ void SystemPayments::before_witness_ends(const std::string& part) {
                   (why.empty() ? "" : ": " + why));
 }
 
+std::function<void()> SystemPayments::prepare_hold(const record::TapMessage& message) {
+  ++undecided_messages_;
+  const bool stops_mining = hold_->enabled();
+  if (stops_mining) chain_->hold();
+  return [&chain = *chain_, stops_mining, txid = message.txid] {
+    if (stops_mining) chain.await_miner(kSeenLimit, [] {});
+    if (!txid.empty()) chain.await_transaction(txid, kTransactionLimit);
+  };
+}
+
 void SystemPayments::while_held(const record::TapMessage& message,
                                 const std::function<void()>& handle) {
-  const bool stops_mining = hold_->enabled() && !hold_->active();
-  if (stops_mining) chain_->hold(kSeenLimit, renew_taps_);
+  if (hold_->enabled() && !hold_->active()) stop_mining();  // a hold may have ended meanwhile
   const std::uint64_t faults_before = faults_;
   handle();
   if (faults_ == faults_before) delivered(message);
-  if (stops_mining && !hold_->active()) chain_->resume();  // no fault was injected
+  // Without a fault there is no hold.
+  if (--undecided_messages_ == 0 && hold_->enabled() && !hold_->active()) chain_->resume();
 }
 
 // A fault at the node's answer to a broadcast is meant for a payment of this run that the node has
 // and the service has not heard of. At any other it would pass a service that it never tested.
-bool SystemPayments::is_worth_a_fault(const record::TapMessage& message) {
+std::string SystemPayments::why_no_fault_at(const record::TapMessage& message) {
   const std::string& txid = message.txid;
-  if (txid.empty()) return true;
-  if (delivered_.contains(txid) || (hold_->enabled() && chain_->in_block(txid))) return false;
-  const std::vector<Bytes> scripts = chain_->scripts_paid_by(txid, kTransactionLimit, renew_taps_);
+  if (txid.empty()) return "";
+  const std::string why = "the last message at its point was about a transaction that ";
+  if (delivered_.contains(txid)) return why + "the service had already heard of";
+  if (hold_->enabled() && chain_->in_block(txid))
+    return why + "was already in a block: raise chain.mine_every_ms, and let nothing else mine";
+  const std::vector<Bytes> scripts = chain_->scripts_paid_by(txid);
   // The node does not have it yet where the tap stands before a signer or a queue.
-  if (scripts.empty()) return true;
+  if (scripts.empty()) return "";
   const std::vector<Order>& orders = payer_->asked();
-  return std::any_of(orders.rbegin(), orders.rend(), [&](const Order& order) {
+  const bool pays_order = std::any_of(orders.rbegin(), orders.rend(), [&](const Order& order) {
     const Result<Bytes> script = bitcoin::script_from_address(order.address);
     return script && std::ranges::find(scripts, *script) != scripts.end();
   });
+  return pays_order ? "" : why + "pays no order of this run";
 }
 
 // A service may report an order as failed for a while after a crash, and pay it all the same.
