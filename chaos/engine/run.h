@@ -100,6 +100,9 @@ class Run {
   // Why it was stopped, also where execute() returned an error.
   [[nodiscard]] bool signalled() const { return signalled_; }
   [[nodiscard]] bool emergency_stopped() const { return emergency_stopped_; }
+  // How far it came, likewise.
+  [[nodiscard]] bool logged() const { return governed_ != nullptr; }
+  [[nodiscard]] bool began_load() const { return began_load_; }
 
  private:
   [[nodiscard]] Status prepare();
@@ -126,6 +129,7 @@ class Run {
   // Its end (run_end.cpp).
   void heal();
   void await_completion();
+  void note_unfinished(const std::string& problem);
   [[nodiscard]] bool has_seen_violation();
   [[nodiscard]] bool quorum_is_gone();
   void heal_without_quorum();
@@ -159,7 +163,7 @@ class Run {
   std::string journal_;  // the text of journal.json, if the run has one
   Instant began_{}, faults_pending_at_{};
   std::int64_t started_s_ = std::time(nullptr);
-  bool disturbed_ = false, load_over_ = false;
+  bool began_load_ = false, disturbed_ = false, load_over_ = false;
   bool stopped_ = false;
   bool signalled_ = false, emergency_stopped_ = false;
   targets::Say say_ = [this](const std::string& line) { watcher_.say(line); };

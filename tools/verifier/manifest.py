@@ -3,6 +3,7 @@ import json
 
 from .archive import from_json, pretty
 from .findings import Unreadable
+from .formats import SINCE_JOURNAL_4
 from .hashes import sha256
 from .json_spelling import with_shortest_fractions
 
@@ -38,6 +39,8 @@ def unlike_the_tools(archive, name, says):
     spelling = json.dumps(told, indent=2, sort_keys=in_order, ensure_ascii=False) + "\n"
     if not isinstance(told, dict) or spelling.encode() != with_shortest_fractions(written):
         return name + " is not in the tool's canonical format"
+    if says is JOURNAL_SAYS and told.get("version") == 4:
+        says = says | SINCE_JOURNAL_4
     missing = sorted(says - set(told))
     return "%s lacks the key '%s'" % (name, missing[0]) if missing else ""
 
