@@ -2627,6 +2627,125 @@ class Run:
                 if c["command"] == "signed" and c["outcome"] == "applied")
 
 
+# ---- verifier/own_delays.py ----------------------------------------------------------------------
+# The time that the tool and its machine took from a run: `stalls` and `holds` of its phases.
+
+class OwnDelay(NamedTuple):
+    start: int
+    end: int
+    lost: int
+    cause: str
+
+
+def own_delays_in(phase: Record, name: str) -> List[OwnDelay]:
+    return [OwnDelay(integer(one, "from_us"), integer(one, "to_us"), integer(one, "lost_us"),
+                     text(one, "cause")) for one in phase.get(name) or []]
+
+
+class DelayLog:
+    def __init__(self, delays: Iterable[OwnDelay]) -> None:
+        self.delays = sorted(delays, key=first_of)
+        self.starts = [one.start for one in self.delays]
+        self.ends = list(itertools.accumulate((one.end for one in self.delays), max))
+
+    def touching(self, start: float, end: float) -> List[OwnDelay]:
+        return self.delays[bisect.bisect_left(self.ends, start):
+                           bisect.bisect_right(self.starts, end)]
+
+    def at_most(self, start: float, end: float) -> float:
+        """Stalls of different causes may overlap."""
+        lost, covered, rest = 0.0, 0.0, start
+        for one in self.touching(start, end):
+            covered += max(0, min(one.end, end) - max(one.start, rest))
+            rest = max(rest, one.end)
+            lost += min(one.lost, max(0, min(one.end, end) - max(one.start, start)), covered - lost)
+        return lost
+
+    def at_least(self, cause: str, start: float, end: float) -> float:
+        lost, rest = 0.0, start
+        for one in self.touching(start, end):
+            if one.cause == cause:
+                free = max(0, one.end - one.start - one.lost)
+                lost += max(0, min(one.end, end) - max(one.start, rest) - free)
+                rest = max(rest, one.end)
+        return lost
+
+
+class DisjointSpans:
+    """Spans of time, joined where they touch."""
+
+    def __init__(self, spans: Iterable[Span]) -> None:
+        self.spans: List[Tuple[float, float]] = []
+        for start, end in sorted(spans):
+            if self.spans and self.spans[-1][1] >= start:
+                start, earlier_end = self.spans.pop()
+                end = max(end, earlier_end)
+            self.spans.append((start, end))
+        self.starts, self.ends = [one[0] for one in self.spans], [one[1] for one in self.spans]
+
+    def within(self, start: float, end: float) -> List[Span]:
+        return [(max(since, start), min(until, end)) for since, until in
+                self.spans[bisect.bisect_left(self.ends, start):
+                           bisect.bisect_left(self.starts, end)]]
+
+
+# ---- verifier/deadlines.py -----------------------------------------------------------------------
+# Who is to blame for a missed deadline. A stall only ever turns a violation into a doubt.
+COST_OF_STALL, BACKLOG_US = 4, 30000000  # see chaos/judge/deadlines.cpp
+RECENT_SIGNING_US = 10000000
+
+
+class Deadlines:
+    def __init__(self, run: Run) -> None:
+        self.phases: Dict[str, int] = {}
+        stalls: List[OwnDelay] = []
+        holds: List[OwnDelay] = []
+        if run.rules >= CLAIM_RULES and not run.defects["events"]:
+            for _, event in run.archive.records("events.ndjson", "roulette-events"):
+                if event["event"] == "phase":
+                    self.phases.setdefault(event["name"], integer(event, "t_us"))
+                    stalls += own_delays_in(event, "stalls")
+                    holds += own_delays_in(event, "holds")
+        self.stalls, self.holds = DelayLog(stalls), DelayLog(holds)
+
+    def stalled(self, start: float, end: float) -> float:
+        start = max(start, self.phases.get("undisturbed", 0))
+        return self.stalls.at_most(start, end) if start < end else 0
+
+    def is_in_doubt(self, start: float, end: float, overrun: float) -> bool:
+        cost = COST_OF_STALL * self.stalled(start, end) + self.stalled(start - BACKLOG_US, start)
+        return cost > 0 and cost >= overrun
+
+    def held(self, start: float, end: float) -> float:
+        return max(self.holds.at_least(cause, start, end)
+                   for cause in ("blocks", "message", "call"))
+
+
+@remembered
+def deadlines_of(run: Run) -> Deadlines:
+    return Deadlines(run)
+
+
+@remembered
+def ended_with_backlog(run: Run) -> bool:
+    """Whether unfinished withdrawals of the cluster may only have been waiting for their turn."""
+    deadlines = deadlines_of(run)
+    if not {"drain", "settle"} <= set(deadlines.phases):
+        return False
+    start, end = deadlines.phases["drain"], deadlines.phases["settle"]
+    recently = max(start + RECENT_SIGNING_US, end - RECENT_SIGNING_US)
+    return deadlines.is_in_doubt(start, end, end - start) or \
+        run.by_time("aggregated").count_between(recently, end) > 0
+
+
+def backlog_excuses(run: Run, doubts: List[str]) -> bool:
+    """For an unfinished withdrawal. If so, the doubt takes the place of its violation."""
+    doubt = "the run ended with withdrawals in the queue"
+    if ended_with_backlog(run) and doubt not in doubts:
+        doubts.append(doubt)
+    return ended_with_backlog(run)
+
+
 # ---- verifier/cluster_check.py -------------------------------------------------------------------
 # The result of one of the cluster's invariants, and its comparison with verdict.json.
 
@@ -2755,7 +2874,8 @@ def no_lost_withdrawal(run):
             check.violate(where, "key %s was acknowledged, but the ledger rejected it" % name)
         elif not any(paid.amount == key.amount and run.depth(paid.height) >= run.settle_depth()
                      for paid in payments[name]):
-            if not run.lasting_loss() and not run.interrupted:
+            if not (run.lasting_loss() or run.interrupted or
+                    row["state"] != "settled" and backlog_excuses(run, check.open)):
                 check.violate(where, "key %s was accepted, but no output of %d sat pays it at "
                               "settle depth" % (name, key.amount))
     return check
@@ -2830,7 +2950,7 @@ class PartialTransactions:
         run, check = self.run, self.check
         check.checked += 1
         if replica.closed and row["state"] not in ("settled", "rejected") and \
-                not run.lasting_loss() and not run.interrupted:
+                not (run.lasting_loss() or run.interrupted or backlog_excuses(run, check.open)):
             check.violate(row["where"], "withdrawal %s is stuck in state %s" %
                           (row["withdrawal_id"], row["state"]))
         if not row["signed_tx"]:

@@ -76,6 +76,9 @@ std::span<const Wording> run_wording() {
       {"floor-points", "floor: {count#different point}, at least {wanted} required", kMoreLoad},
       {"interrupted", "interrupted[: {why}]", "Run the experiment again and let it finish."},
       {"run-problem", "{problem}"},
+      {"missed-while-stalled",
+       "a deadline was missed while the machine stalled, so it is not counted as `{missed}`",
+       "Run the experiment again on a less busy machine, or with a lower load."},
       {"unasked-exit", "unexpected exit: {exit}[ ({at})]",
        "A process exited without a fault. Read its log in logs/."},
       // completeness of the records

@@ -1,5 +1,6 @@
 """The built-in cluster pays each accepted withdrawal exactly once."""
 from .cluster_check import Check
+from .deadlines import backlog_excuses
 from .record_access import only
 from .record_fields import GETS
 from .scratch import Groups, Table, remembered
@@ -79,7 +80,8 @@ def no_lost_withdrawal(run):
             check.violate(where, "key %s was acknowledged, but the ledger rejected it" % name)
         elif not any(paid.amount == key.amount and run.depth(paid.height) >= run.settle_depth()
                      for paid in payments[name]):
-            if not run.lasting_loss() and not run.interrupted:
+            if not (run.lasting_loss() or run.interrupted or
+                    row["state"] != "settled" and backlog_excuses(run, check.open)):
                 check.violate(where, "key %s was accepted, but no output of %d sat pays it at "
                               "settle depth" % (name, key.amount))
     return check

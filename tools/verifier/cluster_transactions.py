@@ -6,6 +6,7 @@ from .bitcoin import Transaction, script_of_address
 from .cluster_check import Check
 from .cluster_records import ONE_SIGNER, STATES
 from .curves import N
+from .deadlines import backlog_excuses
 from .findings import MISREAD
 from .hashes import sha256
 from .record_access import only
@@ -79,7 +80,7 @@ class PartialTransactions:
         run, check = self.run, self.check
         check.checked += 1
         if replica.closed and row["state"] not in ("settled", "rejected") and \
-                not run.lasting_loss() and not run.interrupted:
+                not (run.lasting_loss() or run.interrupted or backlog_excuses(run, check.open)):
             check.violate(row["where"], "withdrawal %s is stuck in state %s" %
                           (row["withdrawal_id"], row["state"]))
         if not row["signed_tx"]:

@@ -9,6 +9,7 @@
 #include "chaos/cluster/judge/checkers.h"
 #include "chaos/cluster/judge/timelines.h"
 #include "chaos/fault/network_action.h"
+#include "chaos/judge/deadlines.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/time_search.h"
 
@@ -28,6 +29,7 @@ constexpr std::int64_t kDelayedTrips = 20;
 // Round trips between sites that a payment needs without a fault, and that a failover may take.
 constexpr std::int64_t kBaselineRoundTrips = 12;
 constexpr std::int64_t kFailoverRoundTrips = 30;
+constexpr std::int64_t kSignerSilenceUs = 400'000;  // after which a coordinator counts it as gone
 
 // A busy machine multiplies the time for processing, but not the time on the network.
 std::int64_t signing_bound_us(double baseline_p99_ms, Duration round_trip) {
@@ -42,6 +44,7 @@ class Continuity {
   Continuity(const History& history, judge::Interval within, judge::Findings& out)
       : history_(history),
         out_(out),
+        end_us_(within.to),
         lines_(history),
         quorate_(lines_.quorate(history.plan(), within)),
         with_node_(lines_.quorate_with_node(history.plan(), within)),
@@ -250,14 +253,19 @@ class Continuity {
       return;
     }
     if (done)
-      return out_.violation(
-          op.at,
+      return miss(
+          {from, *done}, until, op.at,
           judge::Finding("signed-late",
                   {{"key", op.key}, {"from_us", from}, {"until_us", until}, {"signed_us", *done}})
               .because(how));
-    out_.violation(op.at, judge::Finding("never-signed",
-                                         {{"key", op.key}, {"from_us", from}, {"until_us", until}})
-                              .because(how));
+    miss({from, end_us_}, until, op.at,
+         judge::Finding("never-signed", {{"key", op.key}, {"from_us", from}, {"until_us", until}})
+             .because(how));
+  }
+
+  void miss(const judge::Interval& time, std::int64_t until, const judge::At& at,
+            judge::Finding what) {
+    deadlines_.report({time, time.to - until}, at, std::move(what), out_);
   }
 
   bool took_payments(const std::string& coordinator, std::int64_t from, std::int64_t to) {
@@ -283,11 +291,13 @@ class Continuity {
     if (!lines_.up_throughout(op.coordinator, from, op.answered_us)) return;
     // On a busy machine signers fall silent for a moment: its clients ask again.
     if (took_payments(op.coordinator, from, op.answered_us)) return;
-    out_.violation(op.answer_at, {"quorum-lost-with-quorum",
-                                  {{"coordinator", op.coordinator},
-                                   {"key", op.key},
-                                   {"signers", history_.plan().threshold},
-                                   {"up_ms", bound_us_ / 1000}}});
+    deadlines_.report({{from, op.answered_us}, kSignerSilenceUs}, op.answer_at,
+                      judge::Finding("quorum-lost-with-quorum",
+                                     {{"coordinator", op.coordinator},
+                                      {"key", op.key},
+                                      {"signers", history_.plan().threshold},
+                                      {"up_ms", bound_us_ / 1000}}),
+                      out_);
   }
 
   // A signed payment reaches a node, in the first interval that gives it its time.
@@ -313,8 +323,8 @@ class Continuity {
       if (until > interval.to) continue;
       out_.checked();
       if (done <= until) return;
-      return out_.violation(
-          row.at, {"not-broadcast-in-time",
+      return miss({from, done == judge::kForever ? end_us_ : done}, until, row.at,
+                  {"not-broadcast-in-time",
                    {{"withdrawal", row.withdrawal_id}, {"from_us", from}, {"until_us", until}}});
     }
   }
@@ -348,6 +358,8 @@ class Continuity {
 
   const History& history_;
   judge::Findings& out_;
+  judge::Deadlines deadlines_{history_};
+  std::int64_t end_us_;  // of the time that is judged
   Timelines lines_;
   std::vector<judge::Interval> quorate_, with_node_;
   scratch::Index<scratch::Text, std::int64_t> signed_, aggregated_, sessions_;

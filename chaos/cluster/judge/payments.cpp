@@ -7,6 +7,7 @@
 
 #include "chaos/cluster/judge/checkers.h"
 #include "chaos/cluster/judge/ledger_model.h"
+#include "chaos/cluster/judge/unfinished.h"
 
 namespace roulette::chaos::cluster {
 namespace {
@@ -174,6 +175,7 @@ judge::Finding what_is_there(const std::vector<Payment>& payments) {
 
 void check_lost_withdrawal(const History& history, judge::Findings& out) {
   if (history.interrupted) out.inconclusive({"no-time-to-settle"});
+  const std::optional<judge::Finding> backlog = backlog_doubt(history);
   const auto payments = payments_by_key(history);
   const auto rows = rows_by_key(history);
   auto told = what_was_told(history);
@@ -198,6 +200,8 @@ void check_lost_withdrawal(const History& history, judge::Findings& out) {
     } else if (!paid_deep_enough(history, key, paid)) {
       if (quorum_lost) {
         left.push_back(key.key);
+      } else if (backlog && row->second.row->state != "settled") {
+        out.inconclusive(*backlog);
       } else if (!history.interrupted) {
         if (accepted != nullptr)
           out.violation(accepted->answer_at,

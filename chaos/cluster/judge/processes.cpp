@@ -7,7 +7,9 @@
 #include "chaos/cluster/judge/checkers.h"
 #include "chaos/cluster/judge/ledger_model.h"
 #include "chaos/cluster/judge/told.h"
+#include "chaos/cluster/judge/unfinished.h"
 #include "chaos/cluster/plan/cluster_shape.h"
+#include "chaos/judge/deadlines.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/time_search.h"
 #include "common/wire/limits.h"
@@ -87,14 +89,29 @@ class Stops {
   }
 
  private:
+  // A stop that began at `from_us` ran out of time. No record says how much more it needed.
+  void ran_out(std::int64_t from_us, const judge::At& at, judge::Finding what) {
+    deadlines_.report({{from_us, from_us + kGraceUs}, kGraceUs - limits::kDrain.us}, at,
+                      std::move(what), out_);
+  }
+
+  // A process that was killed for being slow may not have got as far as `what` says.
+  void report(bool was_killed, std::int64_t from_us, const judge::At& at, judge::Finding what) {
+    was_killed ? ran_out(from_us, at, std::move(what)) : out_.violation(at, std::move(what));
+  }
+
+  void took_too_long(const judge::Interval& stop, const judge::At& at, judge::Finding what) {
+    deadlines_.report({stop, stop.to - stop.from - kGraceUs}, at, std::move(what), out_);
+  }
+
   void check_fault(const judge::FaultRecord& fault) {
     out_.checked();
     if (!fault.shutdown_started)
-      out_.violation(fault.at,
-                     {"sigterm-ignored", {{"process", fault.victim}, {"fault", fault.fault_id}}});
+      report(fault.escalated, fault.sent_us, fault.at,
+             {"sigterm-ignored", {{"process", fault.victim}, {"fault", fault.fault_id}}});
     if (fault.escalated)
-      return out_.violation(
-          fault.at, {"sigterm-escalated", {{"process", fault.victim}, {"fault", fault.fault_id}}});
+      return ran_out(fault.sent_us, fault.at,
+                     {"sigterm-escalated", {{"process", fault.victim}, {"fault", fault.fault_id}}});
     if (!fault.exit_code)
       return out_.violation(fault.at, {"sigterm-without-exit-code",
                                        {{"process", fault.victim}, {"fault", fault.fault_id}}});
@@ -104,10 +121,11 @@ class Stops {
                                         {"fault", fault.fault_id},
                                         {"exit_code", *fault.exit_code}}});
     if (fault.reaped_us && *fault.reaped_us - fault.sent_us > kGraceUs) {
-      out_.violation(fault.at, {"sigterm-too-slow",
-                                {{"process", fault.victim},
-                                 {"fault", fault.fault_id},
-                                 {"took_ms", (*fault.reaped_us - fault.sent_us) / 1000}}});
+      took_too_long({fault.sent_us, *fault.reaped_us}, fault.at,
+                    {"sigterm-too-slow",
+                     {{"process", fault.victim},
+                      {"fault", fault.fault_id},
+                      {"took_ms", (*fault.reaped_us - fault.sent_us) / 1000}}});
     }
   }
 
@@ -119,7 +137,9 @@ class Stops {
     const bool announced = std::any_of(life.begin(), life.end(), [&](const judge::Lifecycle& e) {
       return e.event == "shutdown_started" && e.process == term.name;
     });
-    if (!announced) out_.violation(term.at, {"stop-not-announced", {{"process", term.name}}});
+    if (!announced)
+      report(exit != nullptr && exit->signal == kSigkill, term.t_us, term.at,
+             {"stop-not-announced", {{"process", term.name}}});
   }
 
   void check_stop(const judge::Lifecycle& start) {
@@ -132,19 +152,20 @@ class Stops {
     if (exit == nullptr)
       return out_.violation(start.at, {"stop-without-exit", {{"process", start.process}}});
     if (exit->signal != 0)
-      return out_.violation(exit->at, {"stop-ended-by-signal",
-                                       {{"process", start.process},
-                                        {"start", history_.ref(start.at)},
-                                        {"signal", exit->signal}}});
+      return report(exit->signal == kSigkill, start.t_us, exit->at,
+                    {"stop-ended-by-signal",
+                     {{"process", start.process},
+                      {"start", history_.ref(start.at)},
+                      {"signal", exit->signal}}});
     if (exit->code != 0)
       return out_.violation(exit->at, {"stop-exit-code",
                                        {{"process", start.process},
                                         {"start", history_.ref(start.at)},
                                         {"exit_code", exit->code}}});
     if (exit->t_us - start.t_us > kGraceUs) {
-      out_.violation(exit->at,
-                     {"stop-too-slow",
-                      {{"process", start.process}, {"took_ms", (exit->t_us - start.t_us) / 1000}}});
+      took_too_long({start.t_us, exit->t_us}, exit->at,
+                    {"stop-too-slow",
+                     {{"process", start.process}, {"took_ms", (exit->t_us - start.t_us) / 1000}}});
     }
     const judge::Lifecycle* stopped = stopped_[start.boot];
     if (stopped == nullptr)
@@ -171,7 +192,7 @@ class Stops {
   void check_work(const judge::Lifecycle& start, const judge::Lifecycle& stopped) {
     if (!start.process.starts_with("coordinator-")) {
       if (!stopped.drained)
-        out_.violation(stopped.at, {"stopped-with-work", {{"process", start.process}}});
+        ran_out(start.t_us, stopped.at, {"stopped-with-work", {{"process", start.process}}});
       return;
     }
     check_requests(start, stopped);
@@ -189,7 +210,7 @@ class Stops {
   }
 
   void find_unsigned_sessions() {
-    if (history_.lasting_quorum_loss() || history_.interrupted) return;
+    if (history_.lasting_quorum_loss() || history_.interrupted || backlog_doubt(history_)) return;
     scratch::Set<scratch::Text> held;
     for (const WithdrawalRow& row : history_.reference()->withdrawals) {
       if (!row.signed_tx.empty()) held.insert(row.withdrawal_id);
@@ -209,6 +230,7 @@ class Stops {
 
   const History& history_;
   judge::Findings& out_;
+  judge::Deadlines deadlines_{history_};
   std::map<std::string, std::set<std::int64_t>> kills_us_;   // by victim
   scratch::Index<scratch::Text, const judge::Lifecycle*> stopped_;                    // by boot
   scratch::Index<scratch::Text, std::vector<const SessionOpened*>> unsigned_;  // by boot

@@ -8,6 +8,8 @@
 
 #include "chaos/cluster/judge/checkers.h"
 #include "chaos/cluster/judge/timelines.h"
+#include "chaos/cluster/judge/unfinished.h"
+#include "chaos/judge/deadlines.h"
 #include "chaos/judge/time_search.h"
 
 namespace roulette::chaos::cluster {
@@ -67,6 +69,12 @@ class Refusal {
 
   static std::int64_t detected(const judge::Interval& loss) { return loss.from + kDetectionUs; }
 
+  // The coordinator acted at `t_us` as if it had not noticed the loss.
+  void noticed_late(const judge::Interval& loss, std::int64_t t_us, const judge::At& at,
+                    judge::Finding what) {
+    deadlines_.report({{loss.from, t_us}, t_us - detected(loss)}, at, std::move(what), out_);
+  }
+
   void check_sessions(const judge::Interval& loss) {
     for (const SessionOpened& session :
          judge::events_between(history_.events.opened, loss.from, loss.to - 1)) {
@@ -80,11 +88,12 @@ class Refusal {
       if (session.t_us < detected(loss)) continue;
       for (const ShareEvent* e : shares_[session.session_digest]) {
         if (e->t_us >= loss.to) continue;
-        out_.violation(e->at, {"share-without-quorum",
-                               {{"process", e->process},
-                                {"session", session.session_digest},
-                                {"after_ms", (session.t_us - loss.from) / 1000},
-                                {"opened", history_.ref(session.at)}}});
+        noticed_late(loss, session.t_us, e->at,
+                     {"share-without-quorum",
+                      {{"process", e->process},
+                       {"session", session.session_digest},
+                       {"after_ms", (session.t_us - loss.from) / 1000},
+                       {"opened", history_.ref(session.at)}}});
       }
     }
   }
@@ -101,10 +110,11 @@ class Refusal {
     for (const judge::RecordedOperation* request : records.new_keys) {
       const judge::RecordedOperation& op = *request;
       if (op.ok()) {
-        out_.violation(op.answer_at, {"accepted-without-quorum",
-                                      {{"key", op.key},
-                                       {"status", op.status},
-                                       {"after_ms", (op.answered_us - loss.from) / 1000}}});
+        noticed_late(loss, op.invoked_us, op.answer_at,
+                     {"accepted-without-quorum",
+                      {{"key", op.key},
+                       {"status", op.status},
+                       {"after_ms", (op.answered_us - loss.from) / 1000}}});
       } else if (op.status == 503 && op.problem.contains("quorum-lost")) {
         out_.checked();
         ++refused_;
@@ -118,8 +128,9 @@ class Refusal {
   // Refused before anything is proposed: no Withdraw was stamped meanwhile.
   void check_commands(const judge::Interval& loss, const Affected& records) {
     for (const Proposal& one : records.proposals) {
-      out_.violation(one.at, {"proposed-without-quorum",
-                              {{"key", one.key}, {"after_ms", (one.t_us - loss.from) / 1000}}});
+      noticed_late(loss, one.t_us, one.at,
+                   {"proposed-without-quorum",
+                    {{"key", one.key}, {"after_ms", (one.t_us - loss.from) / 1000}}});
     }
   }
 
@@ -148,7 +159,7 @@ class Refusal {
   }
 
   void find_open_payments() {
-    if (history_.lasting_quorum_loss() || history_.interrupted) return;
+    if (history_.lasting_quorum_loss() || history_.interrupted || backlog_doubt(history_)) return;
     const auto done = first_signed(history_);
     for (const WithdrawalRow& row : history_.reference()->withdrawals) {
       if (!row.signed_tx.empty()) in_ledger_.insert(row.withdrawal_id);
@@ -176,6 +187,7 @@ class Refusal {
   const History& history_;
   const std::vector<judge::Interval>& losses_;
   judge::Findings& out_;
+  judge::Deadlines deadlines_{history_};
   std::vector<Affected> affected_;  // by loss
   scratch::Set<scratch::Text> in_ledger_;
   scratch::Index<scratch::Text, std::int64_t> first_sent_;

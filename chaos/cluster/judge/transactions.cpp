@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "chaos/cluster/judge/checkers.h"
+#include "chaos/cluster/judge/unfinished.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/fees.h"
 #include "common/bitcoin/spend.h"
@@ -91,7 +92,9 @@ class Parts {
   }
 
   void check_states(const Replica& replica) {
-    const bool excused = history_.lasting_quorum_loss() || history_.interrupted;
+    const std::optional<judge::Finding> backlog = backlog_doubt(history_);
+    if (backlog) out_.inconclusive(*backlog);
+    const bool excused = history_.lasting_quorum_loss() || history_.interrupted || backlog;
     for (const WithdrawalRow& row : replica.withdrawals) {
       out_.checked();
       if (row.state == "settled" || row.state == "rejected" || excused) continue;

@@ -369,6 +369,10 @@ std::span<const judge::Wording> cluster_wording() {
        "spend"},
       {"bytes-not-in-ledger", "{causes} transaction {txid}, whose bytes are not in the ledger"},
       {"bytes-disagree", "{causes} different bytes of {txid} than {other}"},
+      {"backlog-at-end",
+       "the run ended with {count#withdrawal} in the queue, while the cluster was still signing or "
+       "the machine stalled",
+       "Run the experiment again on a less busy machine, or with a lower load."},
       {"no-time-to-finish",
        "the run was interrupted: withdrawals in progress had no time to finish", kRunToEnd},
       {"genesis-other-form",

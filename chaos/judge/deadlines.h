@@ -1,0 +1,43 @@
+// Who is to blame for a missed deadline: the system under test, or the tool and its machine.
+//
+// Invariant: a stall only ever turns a violation into a doubt. It is never subtracted to meet a
+// deadline. Under rules before `kClaimRules` there are neither stalls nor holds.
+#pragma once
+
+#include <cstdint>
+
+#include "chaos/judge/own_delays.h"
+
+namespace roulette::chaos::judge {
+
+class Findings;
+
+// Something was due within `time`, which ends when it happened or the run stopped watching.
+struct MissedDeadline {
+  Interval time;
+  std::int64_t overrun_us = 0;
+};
+
+class Deadlines {
+ public:
+  Deadlines() : Deadlines(Events{}, kCurrentRules) {}
+  Deadlines(const Events& events, RulesVersion rules);
+  explicit Deadlines(const RunRecords& records) : Deadlines(records.log(), records.rules) {}
+
+  // Whether stalls of the machine can explain the overrun.
+  [[nodiscard]] bool is_in_doubt(const MissedDeadline& missed) const;
+  // For how long the run itself kept blocks, messages or system calls back, at least.
+  [[nodiscard]] std::int64_t held_us(const Interval& time) const;
+  // Reports a violation at that record, or a doubt. Only the first doubt is listed.
+  void report(const MissedDeadline& missed, const At& at, Finding violation, Findings& out);
+
+ private:
+  OwnDelays delays_;
+  std::int64_t load_began_us_;
+  bool doubted_ = false;
+};
+
+// The doubt that takes the place of this violation.
+[[nodiscard]] Finding missed_while_stalled(const Finding& violation);
+
+}  // namespace roulette::chaos::judge
