@@ -264,6 +264,9 @@ class Terms(TypedDict, total=False):
     fee_from_amount_sat: int
     paid_within_us: int
     hold_blocks_s: int
+    success_percent: int
+    max_fee_sat: int
+    wallet: str
     # Signing:
     signing: SigningTerms
     endpoint_members: Dict[str, List[str]]
@@ -4875,12 +4878,245 @@ def input_signatures(script: bytes, witness: List[bytes]) -> List[Tuple[int, int
     return schnorr or [(*one, False) for one in map(der_signature, pushes + witness) if one]
 
 
+# ---- verifier/payout_time.py ---------------------------------------------------------------------
+# Whether a payout service paid in time, and as often after its faults as before them.
+# chaos/workload/payments/judge/after_faults.cpp explains these.
+LEAST_GRACE_US, MOST_GRACE_US, FEWEST_ORDERS = 1000000, 5000000, 5
+
+
+class PaymentClock:
+    """The time that counts towards paid_within_s. It starts anew after each outage."""
+
+    def __init__(self, outages: Iterable[Span], holds: List[Span], deadlines: Deadlines) -> None:
+        self.holds, self.deadlines = holds, deadlines
+        self.totals = list(itertools.accumulate(until - since for since, until in holds))
+        self.fault_free: List[Span] = []
+        since: float = 0
+        for gone, back in sorted(outages):
+            if gone > since:
+                self.fault_free.append((since, gone))
+            since = max(since, back)
+        self.fault_free.append((since, math.inf))
+        self.ends = [until for _, until in self.fault_free]
+
+    def held(self, start: float, until: float) -> float:
+        def before(at: float) -> float:
+            last = bisect.bisect_left(self.holds, (at,)) - 1
+            return 0 if last < 0 else self.totals[last] - max(0, self.holds[last][1] - at)
+        return max(0, before(until) - before(start))
+
+    def counted(self, start: float, until: float) -> float:
+        return until - start - max(self.held(start, until), self.deadlines.held(start, until))
+
+    def overruns(self, start: float, until: float, allowed: int) -> Iterator[bool]:
+        """For each wait between two outages that was too long: whether no stall explains it."""
+        for index in range(bisect.bisect_left(self.ends, start), len(self.ends)):
+            since, to = max(self.fault_free[index][0], start), min(self.ends[index], until)
+            if since > to:
+                return
+            overrun = self.counted(since, to) - allowed
+            if overrun > 0:
+                yield not self.deadlines.is_in_doubt(since, to, overrun)
+
+
+class SettledOrder(NamedTuple):
+    """An order that was paid once, or that was refused, failed or never delivered."""
+    sent: int
+    settled: int
+    paid: bool
+
+
+class Share(NamedTuple):
+    orders: int
+    unpaid: int
+
+
+def share_of(orders: Iterable[SettledOrder]) -> Share:
+    count = unpaid = 0
+    for one in orders:
+        count, unpaid = count + 1, unpaid + (not one.paid)
+    return Share(count, unpaid)
+
+
+def is_shortfall(before: Share, after: Share) -> bool:
+    """If some were unpaid before too: the one-sided z-test of two proportions at 5%."""
+    if before.unpaid == 0:
+        return after.unpaid > 0
+    excess = float(after.unpaid * before.orders - before.unpaid * after.orders)
+    orders, unpaid = before.orders + after.orders, before.unpaid + after.unpaid
+    return excess > 0 and excess * excess * float(10 * orders) > \
+        float(27 * before.orders * after.orders) * float(unpaid * (orders - unpaid))
+
+
+def touches_none(spans: Iterable[Span]) -> Callable[[SettledOrder], bool]:
+    end = latest_end(spans)
+    return lambda order: end(order.settled) < order.sent
+
+
+def with_grace(outages: Iterable[Span], paid_sent: Sorted[int]) -> Iterator[Span]:
+    """A service may refuse until it pays its first new order, within bounds."""
+    for gone, back in outages:
+        first = paid_sent.count_below(back)
+        grace = paid_sent[first] - back - 1 if first < len(paid_sent) else 0
+        yield gone, back + min(max(grace, LEAST_GRACE_US), MOST_GRACE_US)
+
+
+def shares_of(orders: Spool[SettledOrder], first_fault: Optional[int], faults: Iterable[Span],
+              holds: List[Span]) -> Tuple[Share, Share, bool]:
+    """Before the first fault; since then, outside `faults`; whether that is outside holds too."""
+    fault = first_fault or 0
+    baseline = max((one.sent for one in orders if one.paid and one.settled < fault), default=-1)
+    outside = touches_none(faults)
+    later = Spool(one for one in orders if one.sent >= fault and outside(one))
+    calm = share_of(filter(touches_none((since, until + LEAST_GRACE_US) for since, until in holds),
+                           later))
+    is_calm = calm.orders >= FEWEST_ORDERS
+    return (share_of(one for one in orders if one.sent <= baseline),
+            calm if is_calm else share_of(later), is_calm)
+
+
+# ---- verifier/payout_coins.py --------------------------------------------------------------------
+# Where the coins of a payout service went, other than to its orders: strangers and fees.
+MOST_MONEY_SAT = 21 * 10**14
+MAGNITUDE, ORDINARY_FEE_RATE = 10, 50  # see chaos/workload/payments/judge/coins.cpp
+
+
+class Mined(NamedTuple):
+    txid: str
+    height: int
+    vsize: int
+    inputs: List[str]
+    outputs: List[Tuple[int, bytes]]
+
+
+class NodeWord(NamedTuple):
+    """What the node said of a transaction, beyond its bytes."""
+    seen: int
+    spent: Optional[int]
+    from_wallet: bool
+    explained: List[int]  # the outputs to the wallet and to declared destinations
+
+
+class Spend(NamedTuple):
+    """A transaction of the service."""
+    txid: str
+    height: int
+    vsize: int
+    pays_order: bool
+    from_wallet: bool
+    in_baseline: bool
+    fee: Optional[int]
+    others: List[int]  # the amounts of outputs without a known purpose
+
+
+def mined(tx: Transaction, height: int) -> Mined:
+    return Mined(tx.txid, height, (3 * len(tx.stripped) + len(tx.raw) + 3) // 4,
+                 [one[0] for one in tx.inputs], tx.outputs)
+
+
+class NodeFacts:
+    """state/payments.ndjson"""
+
+    def __init__(self, records: Iterable[Tuple[str, Record]]) -> None:
+        self.arrivals: Table[str, Tuple[int, int]] = Table()  # by order: absent, seen
+        self.transactions: Table[str, NodeWord] = Table()
+        for where, record in records:
+            integer(record, "t_us")
+            take = {"arrival": self.take_arrival, "transaction": self.take_transaction}
+            if not take[record["record"]](record):
+                raise Unreadable(where + ": not a valid record of a payment")
+
+    def take_arrival(self, record: Record) -> bool:
+        key, times = text(record, "key"), (integer(record, "absent_us"), integer(record, "seen_us"))
+        is_new = key not in self.arrivals
+        self.arrivals[key] = times
+        return is_new and 0 <= times[0] <= times[1]
+
+    def take_transaction(self, record: Record) -> bool:
+        txid, spent = text(record, "txid"), record.get("spent_sat")
+        word = NodeWord(integer(record, "seen_us"), spent, record.get("from_wallet") is True,
+                        (record.get("own") or []) + (record.get("declared") or []))
+        is_new = txid not in self.transactions
+        self.transactions[txid] = word
+        return is_new and word.seen >= 0 and (
+            spent is None or is_whole(spent) and spent <= MOST_MONEY_SAT)
+
+
+class Coins:
+    """The service's transactions pay an order, spend from its wallet, or spend their change."""
+
+    def __init__(self, terms: Terms, ordered: Table[bytes, str]) -> None:
+        self.terms, self.ordered = terms, ordered
+        self.spends: Spool[Spend] = Spool()
+        self.change: Table[str, None] = Table()  # perhaps: no wallet says whose they are
+
+    def take(self, tx: Mined, word: NodeWord, in_baseline: bool) -> None:
+        pays_order = any(script in self.ordered for _, script in tx.outputs)
+        if not (pays_order or word.from_wallet or any(one in self.change for one in tx.inputs)):
+            return
+        others = {vout: amount for vout, (amount, script) in enumerate(tx.outputs)
+                  if amount and script not in self.ordered and vout not in word.explained}
+        for vout in () if word.from_wallet else others:
+            self.change.add("%s:%d" % (tx.txid, vout))
+        fee = -1 if word.spent is None else word.spent - sum(amount for amount, _ in tx.outputs)
+        self.spends.append(Spend(tx.txid, tx.height, tx.vsize, pays_order, word.from_wallet,
+                                 in_baseline, fee if fee >= 0 else None, list(others.values())))
+
+    def outputs(self) -> Iterator[Tuple[bool, str]]:
+        """(whether it is a violation and not only a doubt, what), here and in fees()."""
+        if self.terms.get("wallet") == "named":
+            return self.wallet_outputs()
+        return iter(()) if self.terms.get("wallet") == "shared" else self.output_shapes()
+
+    def wallet_outputs(self) -> Iterator[Tuple[bool, str]]:
+        """Up to its first payment, a service may be paying the orders of an earlier run."""
+        first = next((one.height for one in self.spends if one.pays_order), None)
+        for one in self.spends:
+            if not one.from_wallet and (one.pays_order or one.fee is None):
+                yield False, "%s is not shown to spend from the named wallet" % one.txid
+            elif one.from_wallet and one.others:
+                yield first is not None and one.height > first, \
+                    "%s pays %d sat from the wallet to strangers" % (one.txid, sum(one.others))
+
+    def output_shapes(self) -> Iterator[Tuple[bool, str]]:
+        """Without a wallet, one output is taken for change."""
+        usual: Dict[Tuple[bool, bool], Tuple[int, int]] = {
+            (pays, own): (0 if own else 1, 0) for pays in (False, True) for own in (False, True)}
+        for one in (one for one in self.spends if one.in_baseline):
+            count, amount = usual[one.pays_order, one.from_wallet]
+            usual[one.pays_order, one.from_wallet] = (max(count, len(one.others)),
+                                                      max(amount, sum(one.others)))
+        for one in self.spends:
+            count, amount = usual[one.pays_order, one.from_wallet]
+            if len(one.others) > count or one.from_wallet and not one.pays_order and \
+                    sum(one.others) > MAGNITUDE * amount:
+                yield False, "%s pays more to unknown addresses than any before a fault" % one.txid
+
+    def fees(self) -> Iterator[Tuple[bool, str]]:
+        most, wallet = self.terms.get("max_fee_sat"), self.terms.get("wallet")
+        usual = max((one.fee // one.vsize for one in self.spends
+                     if one.in_baseline and one.fee is not None), default=None)
+        for one in self.spends:
+            if wallet == "shared" and not one.pays_order:
+                continue
+            if most and (one.pays_order or one.from_wallet and wallet == "named"):
+                if one.fee is None:
+                    yield False, "the inputs of %s are not recorded" % one.txid
+                elif one.fee > most:
+                    yield True, "%s pays a fee of %d sat" % (one.txid, one.fee)
+            elif usual is not None and \
+                    (one.fee or 0) // one.vsize > max(ORDINARY_FEE_RATE, MAGNITUDE * usual):
+                yield False, "%s pays over ten times the fee rate before a fault" % one.txid
+
+
 # ---- verifier/payout.py --------------------------------------------------------------------------
 # Derives the verdict on a user's own payout service again.
 BROKEN = {"paid-twice": "no-duplicate-payment", "lost": "no-lost-withdrawal",
           "refused-and-paid": "answers-match-payments",
           "paid-but-told-failed": "answers-match-payments", "other-amount": "exact-amounts",
-          "not-back-in-time": "parts-return", "transaction-nonce-reused": "nonce-unique"}
+          "not-back-in-time": "parts-return", "transaction-nonce-reused": "nonce-unique",
+          "paid-then-told-failed": "answers-match-payments"}
+PAYMENTS_RECORD = "state/payments.ndjson"  # from journal.json version 4 on
 DEFAULT_HOLD_BLOCKS_S = 10
 Answer = Tuple[int, Optional[int], bool]  # sent, accepted at, refused
 
@@ -4888,7 +5124,7 @@ Answer = Tuple[int, Optional[int], bool]  # sent, accepted at, refused
 class System(OwnSystem):
     """Who was paid, by the blocks: each order's answers held against what reached its address.
     `found` has (rule, order or part or nonce)."""
-    RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson"}
+    RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson", PAYMENTS_RECORD}
     ENVIRONMENT = OwnSystem.ENVIRONMENT | {"chain"}
     keys: Table[str, Key]
     operations: Table[int, Operation]
@@ -4898,7 +5134,12 @@ class System(OwnSystem):
     holds: List[Tuple[int, int, int]]
     open: Spool[str]
     paid_requested: Spool[int]
-    ever_failed: Table[str, None]
+    ever_failed: Table[str, int]  # order -> when that was first heard
+    ever_paid: Table[str, None]
+    transactions: Spool[Mined]  # without coinbases
+    node: Optional[NodeFacts]
+    settled: Spool[SettledOrder]
+    breaches: List[str]  # the first violations of claims that are not invariants
     signatures: Table[Tuple[int, int, bool], None]
     own_nonces: Table[int, None]
 
@@ -4913,8 +5154,10 @@ class System(OwnSystem):
         self.holds, self.open = [], Spool()  # (from, until, blocks that came meanwhile); orders
         self.signatures = Table()  # of all transactions, as input_signatures() gives them
         self.own_nonces = Table()  # of those that pay an order; any other may be a stranger's
+        self.ever_paid, self.transactions, self.node = Table(), Spool(), None
+        self.settled, self.breaches, self.first_held_height = Spool(), [], 0
         self.load_all(("history", self.load_history), ("blocks", self.load_blocks),
-                      ("statuses", self.load_statuses))
+                      ("statuses", self.load_statuses), ("payments", self.load_node_facts))
 
     def judge(self) -> "System":
         if not self.begin_judging():
@@ -4928,7 +5171,10 @@ class System(OwnSystem):
             if operation.payload and operation.payload[1:] != (order.address, order.amount):
                 self.doubts.append(operation.where + ": the request does not match its order")
         for fault in self.faults:
+            listed = len(self.overdue)
             self.weigh_fault(fault)
+            if len(self.overdue) > listed and self.stalled_return(fault):
+                self.doubts.append(self.overdue.pop() + " was late while the machine stalled")
         self.found |= {("not-back-in-time", part) for part in self.overdue}
         self.doubts += [part + " did not recover" for part in self.not_back]
         for key in self.keys.values():
@@ -4944,6 +5190,9 @@ class System(OwnSystem):
             self.weigh_coverage()
         if self.rules >= NONCE_RULES:
             self.weigh_nonces()
+        if self.rules >= CLAIM_RULES and self.keys:
+            self.weigh_success()
+            self.weigh_coins()
         return self
 
     def take_signatures(self, tx: Transaction) -> None:
@@ -4978,6 +5227,8 @@ class System(OwnSystem):
         last, tips = None, 0
         for where, record in self.ended("state/blocks.ndjson", "roulette-blocks"):
             at = integer(record, "t_us")
+            if tips:
+                raise Unreadable(where + ": a record follows the tip")
             if record["record"] == "start" and last is None:
                 last, self.height = text(record, "hash"), integer(record, "height")
             elif record["record"] == "block":
@@ -4985,6 +5236,7 @@ class System(OwnSystem):
                 if block.prev != last or block.defect():
                     raise Unreadable("%s: not the next block: %s" % (where, block.defect()))
                 last, self.height, self.blocks = block.hash, self.height + 1, self.blocks + 1
+                self.transactions += (mined(tx, self.height) for tx in block.transactions[1:])
                 for tx in block.transactions:
                     self.take_signatures(tx)
                     for amount, script in tx.outputs:
@@ -4996,6 +5248,8 @@ class System(OwnSystem):
                 start, until = integer(record, "from_us"), integer(record, "until_us")
                 if not (self.holds[-1][1] if self.holds else 0) <= start <= until:
                     raise Unreadable(where + ": holds are not in the order of time")
+                if not self.holds:
+                    self.first_held_height = integer(record, "from_height")
                 self.holds.append((start, until, integer(record, "until_height") -
                                    integer(record, "from_height")))
             elif record["record"] == "tip" and \
@@ -5013,23 +5267,110 @@ class System(OwnSystem):
                 raise Unreadable(where + ": not a valid payment state")
             self.hear(record["key"], record["told"], integer(record, "t_us"))
 
+    def load_node_facts(self) -> None:
+        if self.recorded_under >= CLAIM_RULES or PAYMENTS_RECORD in self.archive.files:
+            self.node = NodeFacts(self.ended(PAYMENTS_RECORD, "roulette-payments"))
+            if any(key not in self.keys for key in self.node.arrivals):
+                raise Unreadable(PAYMENTS_RECORD + ": an arrival is of no order")
+
     def hear(self, key: str, state: str, at: int) -> None:
         if state == "failed":
-            self.ever_failed.add(key)
+            self.ever_failed[key] = min(at, self.ever_failed.get(key, at))
+        elif state == "paid":
+            self.ever_paid.add(key)
         if at >= self.told.get(key, (0, ""))[0]:
             self.told[key] = (at, state)
 
-    # ---- what a pass has to have covered, from rules 2 on ----
+    # ---- the accounts, from rules 4 on ----
+    def weigh_claim(self, name: str, found: Iterable[Tuple[bool, str]]) -> None:
+        """Only a violation fixes the claim's state: verdict.json may know of more doubts."""
+        for violated, what in found:
+            if not violated:
+                self.doubts.append(what)
+                continue
+            self.claim(name, "violated")
+            if len(self.breaches) < MOST_LISTED:
+                self.breaches.append("%s: %s" % (name, what))
+
     @remembered
-    def hold_totals(self) -> List[int]:
-        return list(itertools.accumulate(to - since for since, to, _ in self.holds))
+    def first_fault(self) -> Optional[int]:
+        return min((fault["proof"]["sent_us"] for fault in self.fired()), default=None)
 
-    def held(self, start: int, until: int) -> int:
-        def before(at: int) -> int:
-            last = bisect.bisect_left(self.holds, (at,)) - 1
-            return 0 if last < 0 else self.hold_totals()[last] - max(0, self.holds[last][1] - at)
-        return max(0, before(until) - before(start))
+    def outage(self, fault: Fault) -> Span:
+        gone, back = fault["proof"]["sent_us"], fault["ready_us"]
+        return gone, gone if stays_down(fault) else self.end if back is None else back
 
+    @remembered
+    def clock(self) -> PaymentClock:
+        return PaymentClock(map(self.outage, self.fired()), [one[:2] for one in self.holds],
+                            deadlines_of(self))
+
+    @remembered
+    def taken_back(self) -> Table[str, int]:
+        """order -> the last time that a fault took its payment from the node."""
+        found: Table[str, int] = Table()
+        for fault in self.fired():
+            if fault["signal"] in CHAIN_FAULTS and fault["signal"] != "hold-blocks":
+                for key in (fault["proof"].get("seen") or {}).get("orders") or []:
+                    found[key] = max(fault["proof"]["sent_us"], found.get(key, 0))
+        return found
+
+    def stalled_return(self, fault: Fault) -> bool:
+        gone, back = self.outage(fault)
+        overrun = back - gone - (self.return_allowance(fault) or 0)
+        return not fault.get("stays_away") and deadlines_of(self).is_in_doubt(gone, back, overrun)
+
+    def weigh_time(self, key: str, promised: Optional[int]) -> bool:
+        """Whether the payment is in time, as far as the file and the records ask."""
+        within = self.terms["paid_within_us"]
+        if self.rules < CLAIM_RULES or self.node is None or not within or promised is None:
+            return True
+        absent, seen = self.node.arrivals.get(key, (0, self.end))
+        if self.taken_back().get(key, seen) < seen:
+            promised = max(promised, self.taken_back()[key])
+        if not list(self.clock().overruns(promised, seen, within)):
+            return True
+        late = any(self.clock().overruns(promised, absent, within))
+        self.weigh_claim("paid-in-time", [
+            (late, "order %s %s paid late" % (key, "was" if late else "may have been"))])
+        return False
+
+    def settle(self, key: str, at: Optional[int], paid: bool) -> None:
+        sent = min((one.invoked for one in self.by_key()[key]), default=None)
+        if sent is not None:
+            self.settled.append(SettledOrder(sent, max(sent, at or sent), paid))
+
+    def weigh_success(self) -> None:
+        fault, percent = self.first_fault(), self.terms.get("success_percent")
+        outages, paid_sent = [self.outage(one) for one in self.fired()], Sorted(self.paid_requested)
+        if self.paid_after and outages and \
+                paid_sent.count_below(max(back for _, back in outages)) == len(paid_sent):
+            self.doubts.append("no order was requested and paid after the last recovery")
+        before, after, is_calm = shares_of(self.settled, fault, with_grace(outages, paid_sent),
+                                           self.clock().holds)
+        what = "of %d orders outside faults, %d were refused or failed" % after
+        if percent and (after.orders - after.unpaid) * 100 < percent * after.orders:
+            stalled = deadlines_of(self).is_in_doubt(fault or 0, self.end, self.end - (fault or 0))
+            self.weigh_claim("orders-succeed", [(is_calm and not stalled, what)])
+        elif not percent and fault is not None and is_shortfall(before, after):
+            self.doubts.append(what + ", which is more than before the first fault")
+
+    def weigh_coins(self) -> None:
+        coins, fault = Coins(self.terms, self.ordered()), self.first_fault()
+        unknown = NodeWord(0, None, False, [])
+        for tx in self.transactions:
+            if self.node is None:  # only the first hold shows which blocks came before the fault
+                coins.take(tx, unknown,
+                           fault is None or not self.holds or tx.height <= self.first_held_height)
+                continue
+            if tx.txid not in self.node.transactions:
+                self.doubts.append("%s does not list %s" % (PAYMENTS_RECORD, tx.txid))
+            word = self.node.transactions.get(tx.txid, unknown)
+            coins.take(tx, word, fault is None or word.seen < fault)
+        self.weigh_claim("outputs-accounted", coins.outputs())
+        self.weigh_claim("fees-bounded", coins.fees())
+
+    # ---- what a pass has to have covered, from rules 2 on ----
     def weigh_coverage(self) -> None:
         self.doubts += ["order %s was still open by its status" % key for key in self.open[:1]]
         added = Sorted(fault["proof"]["sent_us"] for fault in self.faults
@@ -5047,7 +5388,8 @@ class System(OwnSystem):
             [fault["proof"]["sent_us"] for fault in fired if stays_down(fault)]
         if over and self.terms["paid_within_us"]:
             last = max(over)
-            if self.end - last - self.held(last, self.end) + NEAR_US < self.terms["paid_within_us"]:
+            watched = self.end - last - self.clock().held(last, self.end)
+            if watched + NEAR_US < self.terms["paid_within_us"]:
                 self.doubts.append("the run watched for less than paid_within_s")
         for fault in fired:
             self.weigh_return(fault)
@@ -5097,26 +5439,46 @@ class System(OwnSystem):
             self.doubts.append("order %s is too small to distinguish one payment from "
                                "two" % key.key)
             return
-        since = [at for _, at, _ in answers if at is not None] or [told_at] * (told == "paid")
+        promised = min((at for _, at, _ in answers if at is not None),
+                       default=told_at if told == "paid" else None)
         if arrivals:
-            self.weigh_paid(key, arrivals, answers, refused, told)
+            self.weigh_paid(key, arrivals, answers, promised, told)
         elif not answers:
-            pass
-        elif told == "failed" or refused and not since:
-            self.refused += 1
-            self.open += [key.key] * (told == "open")
-        elif since and self.is_overdue(max(min(since), self.last_return)):
+            self.settle(key.key, None, False)
+        elif told == "failed" or refused and promised is None:
+            self.weigh_declined(key.key, told)
+        elif promised is not None and self.is_lost(max(promised, self.last_return)):
             self.found.add(("lost", key.key))
         else:
             self.unresolved += 1
             self.doubts.append("order %s is not paid, and may still be" % key.key)
 
-    def is_overdue(self, since: int) -> bool:
-        within = self.terms["paid_within_us"]
-        return bool(within) and self.end - since - self.held(since, self.end) >= within
+    def weigh_declined(self, key: str, told: str) -> None:
+        self.refused += 1
+        self.open += [key] * (told == "open")
+        if told != "failed":
+            self.settle(key, min(one.ended for one in self.by_key()[key]
+                                 if self.outcome(one) == "refused"), False)
+        elif self.rules >= CLAIM_RULES and key in self.ever_paid and key not in self.taken_back():
+            self.found.add(("paid-then-told-failed", key))
+        else:
+            self.settle(key, self.ever_failed[key], False)
 
-    def weigh_paid(self, key: Key, arrivals: Tuple[int, int], answers: List[Answer], refused: bool,
-                   told: str) -> None:
+    @remembered
+    def has_worked(self) -> bool:
+        """Faults wait for a payment, even if one of them takes it back."""
+        return bool(self.fired()) or any(script in self.arrived for script in self.ordered())
+
+    def is_lost(self, since: int) -> bool:
+        if not self.terms["paid_within_us"]:
+            return False
+        overrun = self.clock().counted(since, self.end) - self.terms["paid_within_us"]
+        return overrun >= 0 and (self.rules < CLAIM_RULES or self.has_worked() and
+                                 not deadlines_of(self).is_in_doubt(since, self.end, overrun))
+
+    def weigh_paid(self, key: Key, arrivals: Tuple[int, int], answers: List[Answer],
+                   promised: Optional[int], told: str) -> None:
+        refused, found = bool(answers) and all(no for _, _, no in answers), len(self.found)
         total, last_height = arrivals
         least = key.amount - self.terms["fee_from_amount_sat"]
         if total // least >= 2:
@@ -5134,7 +5496,12 @@ class System(OwnSystem):
             self.doubts.append("order %s was paid, and no request is recorded" % key.key)
         if self.terms["status"] and told not in ("paid", "failed"):
             self.open.append(key.key)
-        if self.height - last_height + 1 < self.terms["confirmations"]:
+        is_deep = self.height - last_height + 1 >= self.terms["confirmations"]
+        if found == len(self.found) and (not self.weigh_time(key.key, promised) or is_deep):
+            seen = self.node.arrivals.get(key.key) if self.node else None
+            accepted = min((at for _, at, _ in answers if at is not None), default=None)
+            self.settle(key.key, seen[1] if seen else accepted, True)
+        if not is_deep:
             self.doubts.append("order %s has too few confirmations" % key.key)
             return
         self.paid += 1
@@ -5189,8 +5556,7 @@ def stated_violations(verdict: Verdict, rules: int) -> Set[Tuple[str, Any]]:
 
 def result_of(system: System) -> Tuple[str, List[str]]:
     """(result, why) by the rules that this file checks."""
-    violated = ["%s: %s" % one for one in sorted(system.found)] + \
-        sorted(name for name, state in system.claims.items() if state == "violated")
+    violated = ["%s: %s" % one for one in sorted(system.found)] + system.breaches
     if violated:
         return "fail", violated
     return "inconclusive" if system.doubts else "pass", list(system.doubts[:MOST_LISTED])
@@ -5211,9 +5577,11 @@ def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
     if unsaid and len(stated) < MOST_LISTED and \
             max(verdict.get("violation_counts", {}).values(), default=0) <= MOST_LISTED:
         report.find("%s: %s, yet verdict.json does not say so" % unsaid[0])
-    check_result(system, report, verdict, ["%s: %s" % one for one in sorted(system.found)])
+    check_result(system, report, verdict,
+                 ["%s: %s" % one for one in sorted(system.found)] + system.breaches)
     report.count("payments of the system under test", len(system.keys))
     report.count("blocks of its chain", system.blocks)
+    report.unchecked.append("that each endpoint of the service served again")
     return None
 
 
@@ -6798,6 +7166,7 @@ HARMLESS_DOUBTS = {
     "sender-unknown",
     # Payments:
     "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
+    "perhaps-paid-late", "missed-while-stalled",
     # Signing:
     "floor-signed", "load-fell-behind", "no-conflict-across-kill", "no-conflict-refused",
     "no-returned-member-needed", "nothing-fresh-reached-signer", "p99-unmeasured",
@@ -6809,6 +7178,7 @@ UNFINISHED_DOUBTS = {
     "never-answered", "no-order", "nothing-accepted", "nothing-paid", "nothing-paid-after-fault",
     "orders-still-open", "refused-after-no-answer", "status-never-final", "too-few-confirmations",
     "transactions-unmined", "unpaid-before-deadline", "unpaid-without-deadline",
+    "nothing-paid-after-recovery",
     # Signing:
     "ended-during-outage", "nothing-signed", "nothing-signed-after-fault",
     "probe-without-evidence"}

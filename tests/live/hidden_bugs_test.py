@@ -173,7 +173,7 @@ class Open(Service):
         self.split_coin(50)
         no_hold = ("confirmations: 1", "confirmations: 1, hold_blocks_s: 0")
         done, _ = self.passes("plain", [no_hold, NO_STATUS])
-        self.assertRegex(done.stderr, "none was paid twice; later retries were not observed")
+        self.assertRegex(done.stderr, "none was paid twice; .*; later retries were not observed")
         self.assertEqual(self.holds(), [])
 
     def test_nothing_works(self):

@@ -120,6 +120,7 @@ class Envelope(Case):
         payment = self.system["payment"]
         payment["request"]["tls"] = {"ca": str(authority.ca), "cert": cert, "key": key}
         payment["refused"] = [{"status": 200, "body": {"/error": "declined"}}]
+        payment["success_percent"] = 10  # it declines by chance
         load = self.lose_an_answer("pass")["load"]
         self.assertGreater(load["rejected"], 0)
         self.assertEqual(load["settled"] + load["rejected"], load["requested"])

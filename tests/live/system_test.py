@@ -130,11 +130,11 @@ class Payout(unittest.TestCase):
         with open(self.folder / "service.log", "w") as log:
             subprocess.Popen(words, cwd=self.folder, stdout=log, stderr=log, start_new_session=True)
 
-    def run_it(self, order, faults=None, short=True):
+    def run_it(self, order, faults=None, short=True, changes=()):
         """Of `faults`, in place of the file's own, none ends the service."""
         path = self.experiment(order, faults)
-        for long, shorter in SHORTER if short else ():
-            path.write_text(path.read_text().replace(long, shorter))
+        for old, new in (*(SHORTER if short else ()), *changes):
+            path.write_text(path.read_text().replace(old, new))
         self.start_service(order)
         before = self.service()
         (self.folder / "runs").mkdir()
@@ -168,12 +168,13 @@ class Payout(unittest.TestCase):
         pause = {"target": {"part": "payout"}, "signal": "SIGSTOP",
                  "trigger": {"point": "node-rpc.sendrawtransaction.answer.before"},
                  "recover": {"how": "continue", "after_ms": 2000}}
-        done, verdict = self.run_it("careful", [pause])
+        by_chance = ("refused: [409]", "refused: [409]\n        success_percent: 10")
+        done, verdict = self.run_it("careful", [pause], changes=[by_chance])
         self.assertEqual((done.returncode, verdict["verdict"]), (0, "pass"), done.stderr)
         load = verdict["load"]
         self.assertGreater(load["rejected"], 0)
         self.assertEqual(load["settled"] + load["rejected"], load["requested"])
-        self.assertIn(f", {load['rejected']} given up by the service\n", done.stderr)
+        self.assertIn(f", {load['rejected']} given up by the service;", done.stderr)
 
     def test_careless(self):
         self.check_paid_twice(*self.run_it("careless", short=False))

@@ -51,6 +51,7 @@ struct Harmless {
 };
 constexpr const char* kSet = "a set: each line says of what and when it is, wherever it stands";
 constexpr const char* kLast = "the last phase begins behind all that is judged";
+constexpr const char* kHold = "the hold, which has its own times, and the last block";
 constexpr Harmless kHarmless[] = {
     {"verdict.json: *", "`judge` makes it anew; `verify` compares it"},
     {"identity.dsse.json: missing", "the verdict comes before it; `verify` asks for it"},
@@ -62,6 +63,9 @@ constexpr Harmless kHarmless[] = {
     {"state/token-*: swapped*", kSet},
     {"state/taps.ndjson: swapped*", kSet},
     {"state/statuses.ndjson: swapped*", kSet},
+    {"state/payments.ndjson: swapped*", kSet},
+    {"state/blocks.ndjson: swapped*, line 5:*", kHold},
+    {"state/blocks.ndjson: swapped far, line 6:*", kHold},
     {"events.ndjson: swapped*", "two of the same microsecond"},
     {"events.ndjson: lost*\"event\":\"phase\"*", kLast},
     {"events.ndjson: cut before*\"event\":\"phase\"*", kLast},

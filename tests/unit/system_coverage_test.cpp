@@ -45,7 +45,8 @@ TEST_CASE("a verdict on a system states points, watch time, holds, outage and it
   CHECK(verdict.coverage.chain.held_ms == 11'908);
   Codes waived;
   for (const auto& limit : chaos::judge::limits_of(verdict)) waived.push_back(limit.claim);
-  CHECK(waived == Codes{"nonce-unique", "open-orders-observed", "readiness-proven"});
+  CHECK(waived == Codes{"nonce-unique", "open-orders-observed", "readiness-proven",
+                        "outputs-accounted", "fees-bounded"});
   REQUIRE(verdict.outages.size() == 1);
   CHECK(verdict.outages[0].returned_ms == 1'855);
   CHECK_FALSE(verdict.outages[0].return_proven);

@@ -36,6 +36,13 @@ struct Case {
     blocks.mine({blocks.pay({{"", order.address, amount_sat}})});
     return *this;
   }
+  // Another order, which shows that the service works.
+  Case& pay_another() {
+    payments.orders.push_back({"pay-0", test::test_address(9), kAmount});
+    payments.attempts.push_back({"pay-0", AttemptOutcome::Accepted, 0, 1});
+    blocks.mine({blocks.pay({payments.orders.back()})});
+    return *this;
+  }
   Judgement judge() {
     payments.chain = blocks.chain();
     return judge_payments(payments, terms);
@@ -97,8 +104,7 @@ TEST_CASE("one transaction, even one output, can pay twice") {
 
 TEST_CASE("accepted and not paid is lost only when its time is over") {
   Case lost;
-  lost.blocks.mine({lost.blocks.pay({{"", test::test_address(9), 1}})});
-  Judgement judged = lost.judge();
+  Judgement judged = lost.pay_another().judge();
   REQUIRE(judged.findings.size() == 1);
   CHECK(judged.findings[0].rule == Wrong::Lost);
 
@@ -116,7 +122,7 @@ TEST_CASE("accepted and not paid is lost only when its time is over") {
 
 TEST_CASE("the time of a payment does not run while blocks are held") {
   Case held;
-  held.blocks.mine({held.blocks.pay({{"", test::test_address(9), 1}})});
+  held.pay_another();
   const auto judged = [&](std::int64_t until_s) {
     Payments payments = held.payments;
     payments.chain = held.blocks.chain();
@@ -153,7 +159,7 @@ TEST_CASE("what the status calls paid and is not is lost, too") {
   Case reported;
   reported.payments.attempts[0].outcome = AttemptOutcome::Unanswered;
   reported.payments.statuses = {{"pay-1", PaymentStatus::Paid, 3 * kSecond}};
-  CHECK(reported.found() == "lost");
+  CHECK(reported.pay_another().found() == "lost");
 }
 
 TEST_CASE("a refusal counts only when every request was refused") {

@@ -41,6 +41,7 @@ extensions:
 )";
 constexpr const char* kPoint = "node-rpc.sendrawtransaction.answer.before";
 constexpr chaos::judge::RunSpan kSpan{1'700'000'000, 1'700'000'030};  // Unix seconds
+constexpr std::int64_t kPayoutFeeSat = 200;
 
 constexpr std::int64_t ms(std::int64_t at) {
   return at * 1000;
@@ -142,10 +143,14 @@ void SystemRun::record(Service service) {
   std::vector<Order> paid = orders;
   if (service == Service::Careless) paid.push_back(orders[1]);
   const std::int64_t sent_ms[] = {2'040, 7'040, 12'040, 9'040};
+  chaos::workload::payments::NodeFacts node;
   for (std::size_t i = 0; i < paid.size(); ++i) {
     const bitcoin::Transaction tx = chain.pay({paid[i]});
     chain.mine({tx});
     txids.push_back(bitcoin::txid_to_hex(bitcoin::txid(tx)));
+    node.arrivals.insert({paid[i].id, {ms(sent_ms[i] - 40), ms(sent_ms[i] + 60)}});
+    node.transactions[txids.back()] = {ms(sent_ms[i] + 60),
+                                       *bitcoin::total_amount(tx.outputs) + kPayoutFeeSat};
     (*recorder)->message({"node-rpc", "sendrawtransaction", true, i == 1 ? "held" : "passed", 200,
                           110, ms(sent_ms[i]), txids.back()});
   }
@@ -156,7 +161,7 @@ void SystemRun::record(Service service) {
     (*recorder)->status({order.id, PaymentStatus::Paid, ms(22'500)});
   chaos::workload::payments::RecordedChain blocks = chain.chain();
   blocks.holds = {{ms(7'042), ms(18'950), 101, 101}};
-  ROULETTE_ASSERT((*recorder)->close(blocks, ms(60'000)).ok());
+  ROULETTE_ASSERT((*recorder)->close(blocks, node, ms(60'000)).ok());
 }
 
 void SystemRun::record_requests() const {

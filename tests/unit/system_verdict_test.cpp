@@ -44,7 +44,8 @@ TEST_CASE("a system whose payments were each made once over a kill passes") {
   CHECK(verdict.faults_proven == 1);
   CHECK(verdict.faults_by_point.at("node-rpc.sendrawtransaction.answer.before") == 1);
   CHECK(verdict.headline ==
-        "1 kill, 3 payments: none was lost, none was paid twice; later retries were not observed "
+        "1 kill, 3 payments: none was lost, none was paid twice; 3 paid; change and fees not "
+        "checked; later retries were not observed "
         "(the file has no `status`); hit 1 of 1 part, at 1 of 1 point, with 1 kind of fault");
   CHECK(verdict.withdrawal_undisturbed.n == 1);
   CHECK(verdict.withdrawal_disturbed.max == Approx(2'099));
@@ -100,7 +101,8 @@ TEST_CASE("a payment that was made again after the kill fails the invariant that
       verdict.findings.fail.at(0),
       {"paid-twice", {{"order", run.orders[1].id}, {"asked_sat", 21'000}}}));
   CHECK(verdict.findings.fail.at(0).invariant == "no-duplicate-payment");
-  CHECK(verdict.headline == "1 kill, 3 payments: none was lost, 1 PAID TWICE");
+  CHECK(verdict.headline ==
+        "1 kill, 3 payments: none was lost, 1 PAID TWICE; 2 paid; change and fees not checked");
   for (const auto& result : verdict.invariants)
     CHECK((result.status == chaos::judge::InvariantStatus::Fail) ==
           (result.id == "no-duplicate-payment"));
@@ -184,7 +186,7 @@ TEST_CASE("no record of a system's run can be damaged and pass") {
   const SystemRun run;
   for (const std::string file :
        {"history.ndjson", "faults.ndjson", "state/blocks.ndjson", "state/statuses.ndjson",
-        "state/taps.ndjson", "environment.json"}) {
+        "state/payments.ndjson", "state/taps.ndjson", "environment.json"}) {
     const std::string whole = run.read(file);
     const auto doubts = [&](const std::string& text, const std::string& what) {
       run.write(file, text);

@@ -30,6 +30,8 @@ HARMLESS = {
     "state/transactions.ndjson: swapped*": SET, "state/ledger-*: swapped*": SET,
     "state/taps.ndjson: swapped*": SET, "state/statuses.ndjson: swapped*": SET,
     "history.ndjson: swapped*": SET, "state/token-*: swapped*": SET, "faults.ndjson: swapped*": SET,
+    "state/payments.ndjson: swapped*": SET,
+    "state/blocks.ndjson: swapped, line 5:*": "the hold has its own times",
     "events.ndjson: swapped*": "two of the same microsecond",
     "verdict.json: lost*": "counts and latencies, of which the program says that it checks none",
     "verdict.json: swapped*": "what it says stays the same",

@@ -3,6 +3,9 @@ from typing import List, Tuple
 
 
 class Transaction:
+    txid: str
+    raw: bytes
+    stripped: bytes
     inputs: List[Tuple[str, bytes, bytes, bytes]]
     outputs: List[Tuple[int, bytes]]
     witness: List[List[bytes]]

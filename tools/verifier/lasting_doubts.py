@@ -11,6 +11,7 @@ HARMLESS_DOUBTS = {
     "sender-unknown",
     # Payments:
     "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
+    "perhaps-paid-late", "missed-while-stalled",
     # Signing:
     "floor-signed", "load-fell-behind", "no-conflict-across-kill", "no-conflict-refused",
     "no-returned-member-needed", "nothing-fresh-reached-signer", "p99-unmeasured",
@@ -22,6 +23,7 @@ UNFINISHED_DOUBTS = {
     "never-answered", "no-order", "nothing-accepted", "nothing-paid", "nothing-paid-after-fault",
     "orders-still-open", "refused-after-no-answer", "status-never-final", "too-few-confirmations",
     "transactions-unmined", "unpaid-before-deadline", "unpaid-without-deadline",
+    "nothing-paid-after-recovery",
     # Signing:
     "ended-during-outage", "nothing-signed", "nothing-signed-after-fault",
     "probe-without-evidence"}

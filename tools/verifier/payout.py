@@ -1,20 +1,22 @@
 """Derives the verdict on a user's own payout service again."""
-import bisect
-import itertools
 import re
-from typing import Any, Callable, Iterator, List, Optional, Set, Tuple, cast
+from typing import Any, Callable, Iterable, Iterator, List, Optional, Set, Tuple, cast
 
 from .archive import Archive
 from .bitcoin import Block, Transaction, parse_transaction
 from .cluster_records import Key
-from .fault_proofs import ADDS_A_BLOCK, NEAR_US, gone_at, stays_down, takes_nothing_down
+from .deadlines import deadlines_of
+from .fault_proofs import (ADDS_A_BLOCK, CHAIN_FAULTS, NEAR_US, gone_at, stays_down,
+                           takes_nothing_down)
 from .findings import MISREAD, MOST_LISTED, Unreadable
-from .formats import CURRENT_RULES, FIRST_RULES, NONCE_RULES
+from .formats import CLAIM_RULES, CURRENT_RULES, FIRST_RULES, NONCE_RULES
 from .history import Operation, Request
 from .own_system import OwnSystem
 from .own_verdict import check_counts, check_ending, check_result
+from .payout_coins import Coins, Mined, NodeFacts, NodeWord, mined
+from .payout_time import PaymentClock, SettledOrder, is_shortfall, shares_of, with_grace
 from .record_fields import GETS, integer, text
-from .record_types import Fault, Verdict
+from .record_types import Fault, Span, Verdict
 from .report import Report
 from .scratch import Sorted, Spool, Table, earliest_end, latest_end, remembered
 from .transaction_nonces import input_signatures
@@ -22,7 +24,9 @@ from .transaction_nonces import input_signatures
 BROKEN = {"paid-twice": "no-duplicate-payment", "lost": "no-lost-withdrawal",
           "refused-and-paid": "answers-match-payments",
           "paid-but-told-failed": "answers-match-payments", "other-amount": "exact-amounts",
-          "not-back-in-time": "parts-return", "transaction-nonce-reused": "nonce-unique"}
+          "not-back-in-time": "parts-return", "transaction-nonce-reused": "nonce-unique",
+          "paid-then-told-failed": "answers-match-payments"}
+PAYMENTS_RECORD = "state/payments.ndjson"  # from journal.json version 4 on
 DEFAULT_HOLD_BLOCKS_S = 10
 Answer = Tuple[int, Optional[int], bool]  # sent, accepted at, refused
 
@@ -30,7 +34,7 @@ Answer = Tuple[int, Optional[int], bool]  # sent, accepted at, refused
 class System(OwnSystem):
     """Who was paid, by the blocks: each order's answers held against what reached its address.
     `found` has (rule, order or part or nonce)."""
-    RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson"}
+    RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson", PAYMENTS_RECORD}
     ENVIRONMENT = OwnSystem.ENVIRONMENT | {"chain"}
     keys: Table[str, Key]
     operations: Table[int, Operation]
@@ -40,7 +44,12 @@ class System(OwnSystem):
     holds: List[Tuple[int, int, int]]
     open: Spool[str]
     paid_requested: Spool[int]
-    ever_failed: Table[str, None]
+    ever_failed: Table[str, int]  # order -> when that was first heard
+    ever_paid: Table[str, None]
+    transactions: Spool[Mined]  # without coinbases
+    node: Optional[NodeFacts]
+    settled: Spool[SettledOrder]
+    breaches: List[str]  # the first violations of claims that are not invariants
     signatures: Table[Tuple[int, int, bool], None]
     own_nonces: Table[int, None]
 
@@ -55,8 +64,10 @@ class System(OwnSystem):
         self.holds, self.open = [], Spool()  # (from, until, blocks that came meanwhile); orders
         self.signatures = Table()  # of all transactions, as input_signatures() gives them
         self.own_nonces = Table()  # of those that pay an order; any other may be a stranger's
+        self.ever_paid, self.transactions, self.node = Table(), Spool(), None
+        self.settled, self.breaches, self.first_held_height = Spool(), [], 0
         self.load_all(("history", self.load_history), ("blocks", self.load_blocks),
-                      ("statuses", self.load_statuses))
+                      ("statuses", self.load_statuses), ("payments", self.load_node_facts))
 
     def judge(self) -> "System":
         if not self.begin_judging():
@@ -70,7 +81,10 @@ class System(OwnSystem):
             if operation.payload and operation.payload[1:] != (order.address, order.amount):
                 self.doubts.append(operation.where + ": the request does not match its order")
         for fault in self.faults:
+            listed = len(self.overdue)
             self.weigh_fault(fault)
+            if len(self.overdue) > listed and self.stalled_return(fault):
+                self.doubts.append(self.overdue.pop() + " was late while the machine stalled")
         self.found |= {("not-back-in-time", part) for part in self.overdue}
         self.doubts += [part + " did not recover" for part in self.not_back]
         for key in self.keys.values():
@@ -86,6 +100,9 @@ class System(OwnSystem):
             self.weigh_coverage()
         if self.rules >= NONCE_RULES:
             self.weigh_nonces()
+        if self.rules >= CLAIM_RULES and self.keys:
+            self.weigh_success()
+            self.weigh_coins()
         return self
 
     def take_signatures(self, tx: Transaction) -> None:
@@ -120,6 +137,8 @@ class System(OwnSystem):
         last, tips = None, 0
         for where, record in self.ended("state/blocks.ndjson", "roulette-blocks"):
             at = integer(record, "t_us")
+            if tips:
+                raise Unreadable(where + ": a record follows the tip")
             if record["record"] == "start" and last is None:
                 last, self.height = text(record, "hash"), integer(record, "height")
             elif record["record"] == "block":
@@ -127,6 +146,7 @@ class System(OwnSystem):
                 if block.prev != last or block.defect():
                     raise Unreadable("%s: not the next block: %s" % (where, block.defect()))
                 last, self.height, self.blocks = block.hash, self.height + 1, self.blocks + 1
+                self.transactions += (mined(tx, self.height) for tx in block.transactions[1:])
                 for tx in block.transactions:
                     self.take_signatures(tx)
                     for amount, script in tx.outputs:
@@ -138,6 +158,8 @@ class System(OwnSystem):
                 start, until = integer(record, "from_us"), integer(record, "until_us")
                 if not (self.holds[-1][1] if self.holds else 0) <= start <= until:
                     raise Unreadable(where + ": holds are not in the order of time")
+                if not self.holds:
+                    self.first_held_height = integer(record, "from_height")
                 self.holds.append((start, until, integer(record, "until_height") -
                                    integer(record, "from_height")))
             elif record["record"] == "tip" and \
@@ -155,23 +177,110 @@ class System(OwnSystem):
                 raise Unreadable(where + ": not a valid payment state")
             self.hear(record["key"], record["told"], integer(record, "t_us"))
 
+    def load_node_facts(self) -> None:
+        if self.recorded_under >= CLAIM_RULES or PAYMENTS_RECORD in self.archive.files:
+            self.node = NodeFacts(self.ended(PAYMENTS_RECORD, "roulette-payments"))
+            if any(key not in self.keys for key in self.node.arrivals):
+                raise Unreadable(PAYMENTS_RECORD + ": an arrival is of no order")
+
     def hear(self, key: str, state: str, at: int) -> None:
         if state == "failed":
-            self.ever_failed.add(key)
+            self.ever_failed[key] = min(at, self.ever_failed.get(key, at))
+        elif state == "paid":
+            self.ever_paid.add(key)
         if at >= self.told.get(key, (0, ""))[0]:
             self.told[key] = (at, state)
 
-    # ---- what a pass has to have covered, from rules 2 on ----
+    # ---- the accounts, from rules 4 on ----
+    def weigh_claim(self, name: str, found: Iterable[Tuple[bool, str]]) -> None:
+        """Only a violation fixes the claim's state: verdict.json may know of more doubts."""
+        for violated, what in found:
+            if not violated:
+                self.doubts.append(what)
+                continue
+            self.claim(name, "violated")
+            if len(self.breaches) < MOST_LISTED:
+                self.breaches.append("%s: %s" % (name, what))
+
     @remembered
-    def hold_totals(self) -> List[int]:
-        return list(itertools.accumulate(to - since for since, to, _ in self.holds))
+    def first_fault(self) -> Optional[int]:
+        return min((fault["proof"]["sent_us"] for fault in self.fired()), default=None)
 
-    def held(self, start: int, until: int) -> int:
-        def before(at: int) -> int:
-            last = bisect.bisect_left(self.holds, (at,)) - 1
-            return 0 if last < 0 else self.hold_totals()[last] - max(0, self.holds[last][1] - at)
-        return max(0, before(until) - before(start))
+    def outage(self, fault: Fault) -> Span:
+        gone, back = fault["proof"]["sent_us"], fault["ready_us"]
+        return gone, gone if stays_down(fault) else self.end if back is None else back
 
+    @remembered
+    def clock(self) -> PaymentClock:
+        return PaymentClock(map(self.outage, self.fired()), [one[:2] for one in self.holds],
+                            deadlines_of(self))
+
+    @remembered
+    def taken_back(self) -> Table[str, int]:
+        """order -> the last time that a fault took its payment from the node."""
+        found: Table[str, int] = Table()
+        for fault in self.fired():
+            if fault["signal"] in CHAIN_FAULTS and fault["signal"] != "hold-blocks":
+                for key in (fault["proof"].get("seen") or {}).get("orders") or []:
+                    found[key] = max(fault["proof"]["sent_us"], found.get(key, 0))
+        return found
+
+    def stalled_return(self, fault: Fault) -> bool:
+        gone, back = self.outage(fault)
+        overrun = back - gone - (self.return_allowance(fault) or 0)
+        return not fault.get("stays_away") and deadlines_of(self).is_in_doubt(gone, back, overrun)
+
+    def weigh_time(self, key: str, promised: Optional[int]) -> bool:
+        """Whether the payment is in time, as far as the file and the records ask."""
+        within = self.terms["paid_within_us"]
+        if self.rules < CLAIM_RULES or self.node is None or not within or promised is None:
+            return True
+        absent, seen = self.node.arrivals.get(key, (0, self.end))
+        if self.taken_back().get(key, seen) < seen:
+            promised = max(promised, self.taken_back()[key])
+        if not list(self.clock().overruns(promised, seen, within)):
+            return True
+        late = any(self.clock().overruns(promised, absent, within))
+        self.weigh_claim("paid-in-time", [
+            (late, "order %s %s paid late" % (key, "was" if late else "may have been"))])
+        return False
+
+    def settle(self, key: str, at: Optional[int], paid: bool) -> None:
+        sent = min((one.invoked for one in self.by_key()[key]), default=None)
+        if sent is not None:
+            self.settled.append(SettledOrder(sent, max(sent, at or sent), paid))
+
+    def weigh_success(self) -> None:
+        fault, percent = self.first_fault(), self.terms.get("success_percent")
+        outages, paid_sent = [self.outage(one) for one in self.fired()], Sorted(self.paid_requested)
+        if self.paid_after and outages and \
+                paid_sent.count_below(max(back for _, back in outages)) == len(paid_sent):
+            self.doubts.append("no order was requested and paid after the last recovery")
+        before, after, is_calm = shares_of(self.settled, fault, with_grace(outages, paid_sent),
+                                           self.clock().holds)
+        what = "of %d orders outside faults, %d were refused or failed" % after
+        if percent and (after.orders - after.unpaid) * 100 < percent * after.orders:
+            stalled = deadlines_of(self).is_in_doubt(fault or 0, self.end, self.end - (fault or 0))
+            self.weigh_claim("orders-succeed", [(is_calm and not stalled, what)])
+        elif not percent and fault is not None and is_shortfall(before, after):
+            self.doubts.append(what + ", which is more than before the first fault")
+
+    def weigh_coins(self) -> None:
+        coins, fault = Coins(self.terms, self.ordered()), self.first_fault()
+        unknown = NodeWord(0, None, False, [])
+        for tx in self.transactions:
+            if self.node is None:  # only the first hold shows which blocks came before the fault
+                coins.take(tx, unknown,
+                           fault is None or not self.holds or tx.height <= self.first_held_height)
+                continue
+            if tx.txid not in self.node.transactions:
+                self.doubts.append("%s does not list %s" % (PAYMENTS_RECORD, tx.txid))
+            word = self.node.transactions.get(tx.txid, unknown)
+            coins.take(tx, word, fault is None or word.seen < fault)
+        self.weigh_claim("outputs-accounted", coins.outputs())
+        self.weigh_claim("fees-bounded", coins.fees())
+
+    # ---- what a pass has to have covered, from rules 2 on ----
     def weigh_coverage(self) -> None:
         self.doubts += ["order %s was still open by its status" % key for key in self.open[:1]]
         added = Sorted(fault["proof"]["sent_us"] for fault in self.faults
@@ -189,7 +298,8 @@ class System(OwnSystem):
             [fault["proof"]["sent_us"] for fault in fired if stays_down(fault)]
         if over and self.terms["paid_within_us"]:
             last = max(over)
-            if self.end - last - self.held(last, self.end) + NEAR_US < self.terms["paid_within_us"]:
+            watched = self.end - last - self.clock().held(last, self.end)
+            if watched + NEAR_US < self.terms["paid_within_us"]:
                 self.doubts.append("the run watched for less than paid_within_s")
         for fault in fired:
             self.weigh_return(fault)
@@ -239,26 +349,46 @@ class System(OwnSystem):
             self.doubts.append("order %s is too small to distinguish one payment from "
                                "two" % key.key)
             return
-        since = [at for _, at, _ in answers if at is not None] or [told_at] * (told == "paid")
+        promised = min((at for _, at, _ in answers if at is not None),
+                       default=told_at if told == "paid" else None)
         if arrivals:
-            self.weigh_paid(key, arrivals, answers, refused, told)
+            self.weigh_paid(key, arrivals, answers, promised, told)
         elif not answers:
-            pass
-        elif told == "failed" or refused and not since:
-            self.refused += 1
-            self.open += [key.key] * (told == "open")
-        elif since and self.is_overdue(max(min(since), self.last_return)):
+            self.settle(key.key, None, False)
+        elif told == "failed" or refused and promised is None:
+            self.weigh_declined(key.key, told)
+        elif promised is not None and self.is_lost(max(promised, self.last_return)):
             self.found.add(("lost", key.key))
         else:
             self.unresolved += 1
             self.doubts.append("order %s is not paid, and may still be" % key.key)
 
-    def is_overdue(self, since: int) -> bool:
-        within = self.terms["paid_within_us"]
-        return bool(within) and self.end - since - self.held(since, self.end) >= within
+    def weigh_declined(self, key: str, told: str) -> None:
+        self.refused += 1
+        self.open += [key] * (told == "open")
+        if told != "failed":
+            self.settle(key, min(one.ended for one in self.by_key()[key]
+                                 if self.outcome(one) == "refused"), False)
+        elif self.rules >= CLAIM_RULES and key in self.ever_paid and key not in self.taken_back():
+            self.found.add(("paid-then-told-failed", key))
+        else:
+            self.settle(key, self.ever_failed[key], False)
 
-    def weigh_paid(self, key: Key, arrivals: Tuple[int, int], answers: List[Answer], refused: bool,
-                   told: str) -> None:
+    @remembered
+    def has_worked(self) -> bool:
+        """Faults wait for a payment, even if one of them takes it back."""
+        return bool(self.fired()) or any(script in self.arrived for script in self.ordered())
+
+    def is_lost(self, since: int) -> bool:
+        if not self.terms["paid_within_us"]:
+            return False
+        overrun = self.clock().counted(since, self.end) - self.terms["paid_within_us"]
+        return overrun >= 0 and (self.rules < CLAIM_RULES or self.has_worked() and
+                                 not deadlines_of(self).is_in_doubt(since, self.end, overrun))
+
+    def weigh_paid(self, key: Key, arrivals: Tuple[int, int], answers: List[Answer],
+                   promised: Optional[int], told: str) -> None:
+        refused, found = bool(answers) and all(no for _, _, no in answers), len(self.found)
         total, last_height = arrivals
         least = key.amount - self.terms["fee_from_amount_sat"]
         if total // least >= 2:
@@ -276,7 +406,12 @@ class System(OwnSystem):
             self.doubts.append("order %s was paid, and no request is recorded" % key.key)
         if self.terms["status"] and told not in ("paid", "failed"):
             self.open.append(key.key)
-        if self.height - last_height + 1 < self.terms["confirmations"]:
+        is_deep = self.height - last_height + 1 >= self.terms["confirmations"]
+        if found == len(self.found) and (not self.weigh_time(key.key, promised) or is_deep):
+            seen = self.node.arrivals.get(key.key) if self.node else None
+            accepted = min((at for _, at, _ in answers if at is not None), default=None)
+            self.settle(key.key, seen[1] if seen else accepted, True)
+        if not is_deep:
             self.doubts.append("order %s has too few confirmations" % key.key)
             return
         self.paid += 1
@@ -331,8 +466,7 @@ def stated_violations(verdict: Verdict, rules: int) -> Set[Tuple[str, Any]]:
 
 def result_of(system: System) -> Tuple[str, List[str]]:
     """(result, why) by the rules that this file checks."""
-    violated = ["%s: %s" % one for one in sorted(system.found)] + \
-        sorted(name for name, state in system.claims.items() if state == "violated")
+    violated = ["%s: %s" % one for one in sorted(system.found)] + system.breaches
     if violated:
         return "fail", violated
     return "inconclusive" if system.doubts else "pass", list(system.doubts[:MOST_LISTED])
@@ -353,7 +487,9 @@ def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
     if unsaid and len(stated) < MOST_LISTED and \
             max(verdict.get("violation_counts", {}).values(), default=0) <= MOST_LISTED:
         report.find("%s: %s, yet verdict.json does not say so" % unsaid[0])
-    check_result(system, report, verdict, ["%s: %s" % one for one in sorted(system.found)])
+    check_result(system, report, verdict,
+                 ["%s: %s" % one for one in sorted(system.found)] + system.breaches)
     report.count("payments of the system under test", len(system.keys))
     report.count("blocks of its chain", system.blocks)
+    report.unchecked.append("that each endpoint of the service served again")
     return None

@@ -81,6 +81,9 @@ class Terms(TypedDict, total=False):
     fee_from_amount_sat: int
     paid_within_us: int
     hold_blocks_s: int
+    success_percent: int
+    max_fee_sat: int
+    wallet: str
     # Signing:
     signing: SigningTerms
     endpoint_members: Dict[str, List[str]]

@@ -66,7 +66,11 @@ constexpr std::string_view kPaymentRest =
         # return 409 for an id that they already have: add it to `accepted` if that order is paid.
         accepted: [200, 202]        # HTTP statuses with which your service promises to pay
         refused: [400, 422]         # statuses with which it promises never to pay
-        paid_within_s: 30           # an accepted payment not made by then is lost
+        paid_within_s: 30           # an accepted payment not made by then is late or lost
+        # Without these two, change and fees are not checked. The wallet is one of the node,
+        # or {descriptors: [...]}. See docs/YOUR_SYSTEM.md.
+        # wallet: {name: payouts}
+        # max_fee_sat: 100000
 )";
 
 constexpr std::string_view kExampleFault =

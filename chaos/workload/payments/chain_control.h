@@ -29,6 +29,8 @@ class ChainControl : public fault::WorkloadControl {
 
 // Whether the kind of fault with this name makes the chain one block longer.
 [[nodiscard]] bool adds_a_block(std::string_view name);
+// Whether it takes payments out of blocks or the mempool.
+[[nodiscard]] bool takes_payments_back(std::string_view name);
 
 // The payments that the fault hit, and their orders.
 inline constexpr char kSeenTransactions[] = "transactions";

@@ -178,6 +178,11 @@ bool adds_a_block(std::string_view name) {
          (kind->action() == ChainAction::Reorganise || kind->action() == ChainAction::Orphan);
 }
 
+bool takes_payments_back(std::string_view name) {
+  const auto* kind = dynamic_cast<const ChainFaultKind*>(fault::find_fault(name));
+  return kind != nullptr && kind->action() != ChainAction::HoldBlocks;
+}
+
 experiment::ExploreKinds chain_scope() {
   return {{.name = kHoldBlocks, .longest_ms = experiment::kLongestWaitMs},
           {kEvict},

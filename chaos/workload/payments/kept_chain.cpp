@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/json/json.h"
+#include "common/runtime/clock.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -33,6 +34,7 @@ std::optional<std::size_t> KeptChain::place_of(const std::string& hash) const {
 
 // With `shared_` locked.
 void KeptChain::keep_scripts(const std::string& txid, const bitcoin::Transaction& transaction) {
+  sightings_.fetched(txid, transaction, runtime::monotonic_us());
   const auto [kept, is_new] = scripts_.try_emplace(txid);
   if (!is_new) return;
   for (const bitcoin::TxOut& output : transaction.outputs) kept->second.push_back(output.script);
@@ -140,9 +142,11 @@ Status KeptChain::follow(bool reorganised) {
 }
 
 Result<Txids> KeptChain::read_mempool(const std::function<bool()>& in_a_hurry) {
+  const std::int64_t asked_us = runtime::monotonic_us();
   const Result<json> pool = node_.ask("getrawmempool", json::array());
   if (!pool) return pool.error();
   Txids now = texts_in(*pool);
+  sightings_.listed(now, asked_us, runtime::monotonic_us());
   for (const std::string& txid : now) {
     if (in_a_hurry && in_a_hurry()) break;
     if (known_.contains(txid)) continue;
@@ -226,7 +230,10 @@ Status KeptChain::mark_dropped(const Txids& txids) {
 
 void KeptChain::forget(const Txids& txids) {
   std::erase_if(payments_, [&](const Payment& one) { return txids.contains(one.txid); });
-  for (const std::string& txid : txids) known_.erase(txid);
+  for (const std::string& txid : txids) {
+    known_.erase(txid);
+    sightings_.forget(txid);
+  }
 }
 
 std::int64_t KeptChain::arrived(const Bytes& script) const {

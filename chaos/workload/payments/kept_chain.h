@@ -17,6 +17,7 @@
 
 #include "chaos/workload/payments/judge/who_was_paid.h"
 #include "chaos/workload/payments/node_rpc.h"
+#include "chaos/workload/payments/sightings.h"
 #include "common/bitcoin/chain_facts.h"
 
 namespace roulette::chaos::workload::payments {
@@ -51,6 +52,7 @@ class KeptChain {
   void forget(const Txids& txids);
 
   [[nodiscard]] const std::vector<KeptBlock>& blocks() const { return blocks_; }
+  [[nodiscard]] const Sightings& sightings() const { return sightings_; }
   // How far the chain's time was ahead of the clock at the last follow().
   [[nodiscard]] Duration lead() const { return lead_; }
 
@@ -86,6 +88,7 @@ class KeptChain {
   std::vector<KeptBlock> blocks_;
   std::map<std::string, std::size_t> places_;  // see place_of()
   Duration lead_;
+  Sightings sightings_;
   std::vector<Payment> payments_;                      // in the order in which they were seen
   std::map<std::string, bitcoin::Transaction> known_;  // each of `payments_`
   std::set<bitcoin::OutPoint> spent_in_blocks_;

@@ -1,9 +1,13 @@
 // See payment_plan.h.
 #include "chaos/workload/payments/payment_plan.h"
 
+#include <algorithm>
+#include <functional>
 #include <memory>
+#include <string_view>
 
 #include "chaos/base/text/secret_text.h"
+#include "chaos/base/text/words.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/chain_faults.h"
@@ -23,6 +27,37 @@ ChainPlan read_chain_plan(const json& object) {
   experiment::read_key(object, "confirmations", out.confirmations);
   experiment::read_key(object, "hold_blocks_s", out.hold_blocks_s);
   return out;
+}
+
+WalletPlan read_wallet_plan(const json& object) {
+  WalletPlan out;
+  experiment::read_key(object, "name", out.name);
+  experiment::read_key(object, "descriptors", out.descriptors);
+  experiment::read_key(object, "shared", out.shared);
+  experiment::read_key(object, "destinations", out.destinations);
+  experiment::read_key(object, "range", out.range);
+  return out;
+}
+
+// A key is a word of its own in a descriptor. BIP 32 and WIF fix how a private one begins.
+bool has_private_key(std::string descriptor) {
+  std::ranges::replace_if(descriptor, std::not_fn(is_alphanumeric), ' ');
+  return std::ranges::any_of(split_at(descriptor, ' '), [](const std::string& word) {
+    const bool is_wif = (word.size() == 51 || word.size() == 52) &&
+                        std::string_view("59KLc").find(word.front()) != std::string_view::npos;
+    return is_wif || word.starts_with("xprv") || word.starts_with("tprv");
+  });
+}
+
+Found wallet_defect(const WalletPlan& wallet) {
+  if ((wallet.name ? 1 : 0) + (wallet.descriptors.empty() ? 0 : 1) + (wallet.shared ? 1 : 0) > 1)
+    return PlanDefect{"/payment/wallet", "give only one of `name`, `descriptors` and `shared`"};
+  if (std::ranges::none_of(wallet.descriptors, has_private_key) &&
+      std::ranges::none_of(wallet.destinations, has_private_key))
+    return std::nullopt;
+  return PlanDefect{"/payment/wallet",
+                    "a descriptor has a private key, which every reader of the run's records would "
+                    "see: use the public form that `listdescriptors` prints"};
 }
 
 std::shared_ptr<experiment::SystemWorkload> read_payout(const json& system) {
@@ -61,6 +96,11 @@ experiment::WorkloadKind payment_kind() {
           .keys_defect = missing_chain_defect,
           .foreign_keys_defect = bitcoin_keys_defect,
           .named_in_terms = false};
+}
+
+WalletUse WalletPlan::use() const {
+  if (shared) return WalletUse::Shared;
+  return name || !descriptors.empty() ? WalletUse::Named : WalletUse::Unnamed;
 }
 
 bool PayoutPlan::is_witness(const experiment::PartPlan& part) const {
@@ -105,6 +145,10 @@ std::string PayoutPlan::own_terms(const experiment::SystemPlan& /*system*/) cons
     out["hold_blocks_s"] = chain.hold_blocks_s;
   if (payment.paid_within_s)
     out["paid_within_us"] = std::int64_t{*payment.paid_within_s} * 1'000'000;
+  if (payment.success_percent) out["success_percent"] = *payment.success_percent;
+  if (payment.max_fee_sat) out["max_fee_sat"] = *payment.max_fee_sat;
+  if (payment.wallet.use() != WalletUse::Unnamed)
+    out["wallet"] = payment.wallet.shared ? "shared" : "named";
   return out.dump();
 }
 
@@ -126,11 +170,15 @@ PaymentPlan read_payment(const json& object) {
   experiment::read_key(object, "paid_within_s", out.paid_within_s);
   experiment::read_key(object, "wait_for_open_s", out.wait_for_open_s);
   experiment::read_key(object, "fee_from_amount_sat", out.fee_from_amount_sat);
+  experiment::read_key(object, "success_percent", out.success_percent);
+  experiment::read_key(object, "max_fee_sat", out.max_fee_sat);
+  if (object.contains("wallet")) out.wallet = read_wallet_plan(object.at("wallet"));
   return out;
 }
 
 std::optional<PlanDefect> payment_defect(const PaymentPlan& plan) {
   if (auto defect = experiment::client_defect(plan, "/payment")) return defect;
+  if (Found defect = wallet_defect(plan.wallet)) return defect;
   bool has_address = plan.driver.has_value();
   for (std::size_t i = 0; i < plan.steps(); ++i)
     has_address = has_address || has_placeholder(plan.step(i).url + plan.step(i).body, "address");

@@ -8,8 +8,10 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "chaos/experiment/system_plan.h"
+#include "chaos/workload/payments/judge/who_was_paid.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::workload::payments {
@@ -25,11 +27,25 @@ struct ChainPlan {
   std::uint32_t hold_blocks_s = kDefaultHoldBlocksS;  // after recovery from a fault; 0: no holds
 };
 
+// At most one of `name`, `descriptors` and `shared` is set.
+struct WalletPlan {
+  std::optional<std::string> name;  // of a wallet of the node
+  std::vector<std::string> descriptors;
+  bool shared = false;
+  std::vector<std::string> destinations;  // addresses or descriptors that it may also pay
+  std::uint32_t range = 10'000;           // addresses of each ranged descriptor
+
+  [[nodiscard]] WalletUse use() const;
+};
+
 struct PaymentPlan : experiment::ClientPlan {
   std::string node_cookie;  // of ChainPlan: the service's errors can quote it
   std::optional<std::uint32_t> paid_within_s;
   std::uint32_t wait_for_open_s = 120;   // after the load, for orders that are still open
   std::int64_t fee_from_amount_sat = 0;  // most that the service may keep back
+  std::optional<std::uint32_t> success_percent;
+  std::optional<std::int64_t> max_fee_sat;
+  WalletPlan wallet;
 };
 
 struct PayoutPlan final : experiment::SystemWorkload {

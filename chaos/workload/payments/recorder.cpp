@@ -15,10 +15,20 @@ void write_point(record::RecordWriter& blocks, std::string_view kind, std::int64
   blocks.write(kind, at_us, ChainPointLine{bitcoin::txid_to_hex(point.hash), point.height});
 }
 
+void write_node_facts(record::RecordWriter& payments, std::int64_t at_us, const NodeFacts& node) {
+  for (const auto& [order, seen] : node.arrivals)
+    payments.write(ArrivalLine::kKind, at_us, ArrivalLine{order, seen.absent_us, seen.seen_us});
+  for (const auto& [txid, facts] : node.transactions) {
+    payments.write(TransactionLine::kKind, at_us,
+                   TransactionLine{txid, facts.seen_us, facts.spent_sat, facts.from_wallet,
+                                   facts.own, facts.declared});
+  }
+}
+
 }  // namespace
 
 struct Recorder::State {
-  record::RecordWriter blocks, statuses, taps;
+  record::RecordWriter blocks, statuses, payments, taps;
 };
 
 Recorder::Recorder(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -29,6 +39,7 @@ Result<std::unique_ptr<Recorder>> Recorder::create(const std::string& run_dir) {
   const std::pair<record::RecordWriter*, const record::RecordFile*> files[] = {
       {&state->blocks, &kBlocksRecord},
       {&state->statuses, &kStatusesRecord},
+      {&state->payments, &kPaymentsRecord},
       {&state->taps, &record::kTapsRecord}};
   for (const auto& [file, kind] : files) {
     if (const Status made = file->create(run_dir, *kind); !made) return made.error();
@@ -45,7 +56,7 @@ void Recorder::message(const record::TapMessage& message) {
   record::write_tap_message(state_->taps, message);
 }
 
-Status Recorder::close(const RecordedChain& chain, std::int64_t at_us) {
+Status Recorder::close(const RecordedChain& chain, const NodeFacts& node, std::int64_t at_us) {
   record::RecordWriter& blocks = state_->blocks;
   write_point(blocks, ChainPointLine::kStart, at_us, chain.start);
   for (const Bytes& raw : chain.blocks)
@@ -57,8 +68,10 @@ Status Recorder::close(const RecordedChain& chain, std::int64_t at_us) {
                  HoldLine{hold.from_us, hold.until_us, hold.from_height, hold.until_height});
   }
   write_point(blocks, ChainPointLine::kTip, at_us, chain.tip);
+  write_node_facts(state_->payments, at_us, node);
   Status first;
-  for (record::RecordWriter* file : {&blocks, &state_->statuses, &state_->taps}) {
+  for (record::RecordWriter* file :
+       {&blocks, &state_->statuses, &state_->payments, &state_->taps}) {
     const Status ended = file->end(at_us);
     if (first && !ended) first = ended;
   }

@@ -25,7 +25,7 @@ class Recorder {
   void status(const StatusAnswer& answer);
   void message(const record::TapMessage& message);
   // The chain as it was exported, and the last line of every file.
-  [[nodiscard]] Status close(const RecordedChain& chain, std::int64_t at_us);
+  [[nodiscard]] Status close(const RecordedChain& chain, const NodeFacts& node, std::int64_t at_us);
 
  private:
   struct State;

@@ -330,4 +330,8 @@ Result<RecordedChain> RegtestChain::finish(std::uint32_t depth, Duration limit) 
   return state_->finish(depth, limit);
 }
 
+const Sightings& RegtestChain::sightings() const {
+  return state_->kept->sightings();
+}
+
 }  // namespace roulette::chaos::workload::payments

@@ -23,6 +23,7 @@
 namespace roulette::chaos::workload::payments {
 
 class NodeFault;
+class Sightings;
 
 class RegtestChain {
  public:
@@ -78,6 +79,8 @@ class RegtestChain {
   // Ends the steady mining, gives the node back what it forgot, mines until nothing waits and then
   // `depth` more blocks, and exports. What still waits after `limit` is in `unmined`.
   [[nodiscard]] Result<RecordedChain> finish(std::uint32_t depth, Duration limit);
+  // Only after finish().
+  [[nodiscard]] const Sightings& sightings() const;
 
  private:
   struct State;

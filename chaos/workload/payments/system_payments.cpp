@@ -14,11 +14,13 @@
 #include "chaos/workload/payments/answer_hold.h"
 #include "chaos/workload/payments/block_hold.h"
 #include "chaos/workload/payments/chain_fault_queue.h"
+#include "chaos/workload/payments/node_facts.h"
 #include "chaos/workload/payments/open_orders.h"
 #include "chaos/workload/payments/order_outcomes.h"
 #include "chaos/workload/payments/recorder.h"
 #include "chaos/workload/payments/regtest_chain.h"
 #include "chaos/workload/payments/service_payer.h"
+#include "chaos/workload/payments/wallet_addresses.h"
 #include "chaos/workload/payments/which_node.h"
 #include "common/bitcoin/address.h"
 
@@ -109,6 +111,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   void look_for_payment();
   void follow_recent_orders();
   bool ask_open(const std::vector<Order>& open);
+  NodeFacts node_facts(const RecordedChain& chain, const targets::Say& say);
 
   runtime::EventLoop& loop_;
   targets::SystemSubject& system_;
@@ -142,6 +145,7 @@ Status SystemPayments::start(const targets::Say& say) {
   chain_ = std::move(chain).value();
   say("chain: regtest at " + without_secrets(plan_.chain.rpc) + ", block " +
       std::to_string(chain_->start().height));
+  if (Status valid = WalletAddresses(plan_).check_descriptors(); !valid) return valid;
   // Only now: a request may need the node's cookie, which it writes after it has opened its port.
   Result<std::unique_ptr<ServicePayer>> payer =
       ServicePayer::create(loop_, plan_.payment, driver_log_);
@@ -372,7 +376,22 @@ Status SystemPayments::export_records(const targets::Say& say) {
   }
   if (!chain) return chain.error();
   chain->holds = std::move(holds);
-  return recorder_->close(*chain, loop_.now().us);
+  const std::int64_t end_us = loop_.now().us;  // nothing is watched while the node is asked
+  return recorder_->close(*chain, node_facts(*chain, say), end_us);
+}
+
+// A node that has no wallet, or does not allow these calls, serves a file that names no wallet.
+NodeFacts SystemPayments::node_facts(const RecordedChain& chain, const targets::Say& say) {
+  AskedFacts asked = ask_node_facts(plan_, payer_->asked(), chain, chain_->sightings());
+  if (!asked.complete) {
+    const std::string why = "the node did not say whose coins the transactions moved: " +
+                            asked.complete.error().message;
+    if (plan_.payment.wallet.use() == WalletUse::Named)
+      system_.trouble(why);
+    else
+      say(why);
+  }
+  return std::move(asked.facts);
 }
 
 targets::Checked check_payment_setup(runtime::EventLoop& /*loop*/,
@@ -393,6 +412,7 @@ targets::Checked check_chain(runtime::EventLoop& /*loop*/, const experiment::Sys
     return quoted_command({plan.chain.rpc}) + ", of a part that would be started";
   const auto chain = RegtestChain::open(plan.chain, {});
   if (!chain) return chain.error();
+  if (const Status valid = WalletAddresses(plan).check_descriptors(); !valid) return valid.error();
   return "regtest at " + quoted_command({plan.chain.rpc}) + ", block " +
          std::to_string((*chain)->start().height);
 }

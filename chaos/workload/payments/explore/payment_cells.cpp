@@ -81,17 +81,25 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
   out.watch_s =
       payout_plan(*system).chain.hold_blocks_s +
       std::max<double>(kLeastWatchS, payout_plan(*system).payment.paid_within_s.value_or(0));
-  out.unfinished_doubts = {"never-answered",           "no-order",
-                           "nothing-accepted",         "nothing-paid",
-                           "nothing-paid-after-fault", "orders-still-open",
-                           "refused-after-no-answer",  "status-never-final",
-                           "too-few-confirmations",    "transactions-unmined",
-                           "unpaid-before-deadline",   "unpaid-without-deadline"};
+  out.unfinished_doubts = {"never-answered",
+                           "no-order",
+                           "nothing-accepted",
+                           "nothing-paid",
+                           "nothing-paid-after-fault",
+                           "orders-still-open",
+                           "refused-after-no-answer",
+                           "status-never-final",
+                           "too-few-confirmations",
+                           "transactions-unmined",
+                           "unpaid-before-deadline",
+                           "unpaid-without-deadline",
+                           "nothing-paid-after-recovery"};
   out.hold = block_hold();
   out.operation_argument = "order";
   out.effect_argument = "txid";
-  out.harmless_doubts = {"floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures",
-                         "watch-too-short"};
+  out.harmless_doubts = {"floor-paid",          "hold-missing",    "mined-during-hold",
+                         "too-few-signatures",  "watch-too-short", "perhaps-paid-late",
+                         "missed-while-stalled"};
   out.required = required_chain_kinds;
   return out;
 }

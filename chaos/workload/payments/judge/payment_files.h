@@ -1,8 +1,10 @@
-// The two files below state/ that only the payment workload writes (docs/RECORDS.md).
+// The files below state/ that only the payment workload writes (docs/RECORDS.md).
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
+#include <vector>
 
 #include "chaos/record/fields.h"
 #include "chaos/record/run_files.h"
@@ -11,6 +13,7 @@ namespace roulette::chaos::workload::payments {
 
 inline constexpr record::RecordFile kBlocksRecord{"state/blocks.ndjson", "roulette-blocks"};
 inline constexpr record::RecordFile kStatusesRecord{"state/statuses.ndjson", "roulette-statuses"};
+inline constexpr record::RecordFile kPaymentsRecord{"state/payments.ndjson", "roulette-payments"};
 
 // The tip of the chain before the first payment, or at the end.
 struct ChainPointLine {
@@ -53,6 +56,35 @@ struct PaymentStatusLine {
   void fields(record::FieldVisitor& field) {
     field("key", &key);
     field("told", &reported);
+  }
+};
+
+// The two kinds of line in kPaymentsRecord. See Sighting and TransactionFacts in who_was_paid.h.
+struct ArrivalLine {
+  static constexpr std::string_view kKind = "arrival";
+  std::string_view key = {};
+  std::int64_t absent_us = 0, seen_us = 0;
+  void fields(record::FieldVisitor& field) {
+    field("key", &key);
+    field("absent_us", &absent_us, record::kRequired.not_negative());
+    field("seen_us", &seen_us, record::kRequired.not_negative());
+  }
+};
+
+struct TransactionLine {
+  static constexpr std::string_view kKind = "transaction";
+  std::string_view txid = {};
+  std::int64_t seen_us = 0;
+  std::optional<std::int64_t> spent_sat = {};
+  bool from_wallet = false;
+  std::vector<std::int64_t> own = {}, declared = {};
+  void fields(record::FieldVisitor& field) {
+    field("txid", &txid, record::kRequired.hex(32));
+    field("seen_us", &seen_us, record::kRequired.not_negative());
+    field("spent_sat", &spent_sat, record::kIfSet);
+    field("from_wallet", &from_wallet, record::kIfSet);
+    field("own", &own, record::kIfSet);
+    field("declared", &declared, record::kIfSet);
   }
 };
 

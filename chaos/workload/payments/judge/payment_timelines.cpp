@@ -30,9 +30,14 @@ constexpr const char* kLateRetryRemedy =
     "share, and look it up before you pay.";
 
 const char* title_of(Wrong rule) {
-  constexpr std::array kNames{"paid more than once", "accepted and never paid",
-                              "refused but paid",    "paid but reported as failed",
-                              "paid a wrong amount", "did not recover in time"};
+  constexpr std::array kNames{"paid more than once",
+                              "accepted and never paid",
+                              "refused but paid",
+                              "paid but reported as failed",
+                              "paid a wrong amount",
+                              "did not recover in time",
+                              "reported as paid, then as failed",
+                              "paid late"};
   return kNames.at(static_cast<std::size_t>(rule));
 }
 
@@ -63,6 +68,7 @@ class TimelineBuilder {
       add_messages();
       add_faults("");
       add_state();
+      if (finding_.rule == Wrong::Late) add_arrival();
       if (was_hit_by_chain_fault()) out.remedy += kRemedyForChain;
     }
     steps_ = judge::readable_timeline(std::move(steps_));
@@ -174,6 +180,11 @@ class TimelineBuilder {
            std::string("reports this payment as ") + payment_status_name(answer.reported),
            kStatusesRecord.path});
     }
+  }
+
+  void add_arrival() {
+    steps_.push_back({payments_.node->arrivals.at(finding_.order).seen_us, "chain",
+                      "first has the payment", kPaymentsRecord.path});
   }
 
   // Blocks have no time of this clock: they are the end of the story.

@@ -8,13 +8,16 @@
 #include "chaos/judge/client_proof.h"
 #include "chaos/judge/involved_parts.h"
 #include "chaos/judge/own_system.h"
+#include "chaos/workload/payments/judge/after_faults.h"
+#include "chaos/workload/payments/judge/coins.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
 
-// Which invariant each wrong breaks, and what the headline and the summary call it.
+// Which invariant each wrong breaks, and what the headline and the summary call it. A late payment
+// breaks none, but a claim of its own.
 struct Breach {
   Wrong wrong;
   std::string_view invariant;
@@ -26,8 +29,20 @@ constexpr Breach kBreaches[] = {
     {Wrong::RefusedAndPaid, "answers-match-payments", "REFUSED AND PAID", "refused but made"},
     {Wrong::PaidButReportedFailed, "answers-match-payments", "PAID BUT TOLD FAILED",
      "made but reported as failed"},
+    {Wrong::PaidThenReportedFailed, "answers-match-payments", "TOLD PAID AND THEN FAILED",
+     "reported as paid, then as failed, and never made"},
     {Wrong::OtherAmount, "exact-amounts", "OF ANOTHER AMOUNT", "made with another amount"},
-    {Wrong::NotBackInTime, "parts-return", "NOT BACK IN TIME", nullptr}};
+    {Wrong::NotBackInTime, "parts-return", "NOT BACK IN TIME", nullptr},
+    {Wrong::Late, "", "PAID LATE", "made late"}};
+
+// The states that no finding is about.
+constexpr std::pair<OrderState, const char*> kStateWords[] = {
+    {OrderState::Paid, "paid"},
+    {OrderState::MaybeLate, "paid but perhaps late"},
+    {OrderState::Refused, "refused"},
+    {OrderState::Failed, "given up by the service"},
+    {OrderState::NotSent, "never delivered"},
+    {OrderState::Open, "still open"}};
 
 const Breach& breach_of(Wrong wrong) {
   return *std::ranges::find(kBreaches, wrong, &Breach::wrong);
@@ -60,6 +75,9 @@ Terms system_terms(const SystemHistory& history) {
   out.confirmations = plan.chain.confirmations;
   out.fee_from_amount_sat = plan.payment.fee_from_amount_sat;
   out.asks_status = plan.payment.status.has_value();
+  out.success_percent = plan.payment.success_percent;
+  out.wallet = plan.payment.wallet.use();
+  out.max_fee_sat = plan.payment.max_fee_sat;
   if (plan.payment.paid_within_s)
     out.paid_within_us = std::int64_t{*plan.payment.paid_within_s} * 1'000'000;
   return out;
@@ -88,13 +106,79 @@ std::string outcome_text(const SystemHistory& history, const Judgement& judged) 
   std::string out = counted(judged.orders, "payment") + ": " +
                     clause(Wrong::Lost, "none was lost") + ", " +
                     clause(Wrong::PaidTwice, "none was paid twice");
-  if (judged.failed > 0) out += ", " + std::to_string(judged.failed) + " given up by the service";
+  if (judged.failed > 0 && history.rules < judge::kClaimRules)
+    out += ", " + std::to_string(judged.failed) + " given up by the service";
   for (const Breach& other : std::span(kBreaches).subspan(2)) {
     if (count_of(judged, other.wrong) > 0) out += ", " + clause(other.wrong);
   }
-  if (judged.findings.empty() && !history.plan().payment.status)
-    out += "; later retries were not observed (the file has no `status`)";
   return out;
+}
+
+// "; 15 paid, 91 refused"
+std::string states_text(const Judgement& judged) {
+  std::string out;
+  for (const auto& [state, words] : kStateWords) {
+    const auto count = std::ranges::count(judged.accounts, state, &OrderAccount::state);
+    if (count > 0) out += (out.empty() ? "; " : ", ") + std::to_string(count) + " " + words;
+  }
+  return out;
+}
+
+std::string coins_text(const CoinAccount& coins) {
+  std::string out;
+  if (!coins.outputs.violations.empty())
+    out += "; " + std::to_string(coins.stray_sat) + " sat PAID TO STRANGERS";
+  else if (!coins.outputs.doubts.empty())
+    out += "; UNEXPLAINED OUTPUTS";
+  if (!coins.fees.violations.empty())
+    out += "; " + counted(coins.fees.violation_count, "fee") + " ABOVE THE BOUND";
+  else if (!coins.fees.doubts.empty())
+    out += "; UNEXPLAINED FEES";
+  std::vector<std::string> unchecked;
+  if (coins.outputs.state() == judge::ClaimState::Waived) unchecked.emplace_back("change");
+  if (coins.fees.state() == judge::ClaimState::Waived) unchecked.emplace_back("fees");
+  return unchecked.empty() ? out : out + "; " + joined(unchecked, " and ") + " not checked";
+}
+
+void add_harm(const std::string& what, judge::Verdict& verdict) {
+  verdict.harm += (verdict.harm.empty() ? "" : "; ") + what;
+}
+
+// Without a deadline, or without the times, every payment that arrived counts.
+judge::Claim time_claim(const Payments& payments, const Terms& terms, const Judgement& judged) {
+  const std::string id = "paid-in-time", key = "system.payment.paid_within_s";
+  if (!terms.paid_within_us) return judge::Claim::waived(id, key, judge::Finding("no-deadline"));
+  if (!payments.node) return judge::Claim::waived(id, key, judge::Finding("times-not-recorded"));
+  judge::Claim out = judge::Claim::shown(id, judged.orders);
+  for (const PaymentFinding& finding : judged.findings) {
+    if (finding.rule == Wrong::Late) out.add(judge::Claim::violated(id, finding.stated));
+  }
+  const std::vector<OrderAccount>& all = judged.accounts;
+  const auto first = std::ranges::find(all, OrderState::MaybeLate, &OrderAccount::state);
+  if (first == all.end()) return out;
+  out.doubts.push_back(judge::Finding(
+      "perhaps-paid-late",
+      {{"count", std::ranges::count(all, OrderState::MaybeLate, &OrderAccount::state)},
+       {"order", payments.orders[first - all.begin()].id}}));
+  return out;
+}
+
+// Every order and every coin is accounted for, or leaves a claim open.
+void state_accounts(const Payments& payments, const Terms& terms, const Judgement& judged,
+                    judge::Assessment& out) {
+  if (terms.rules < judge::kClaimRules || judged.accounts.empty()) return;
+  const CoinAccount coins = judge_coins(payments, terms);
+  out.outcome += states_text(judged) + coins_text(coins);
+  if (coins.stray_sat > 0)
+    add_harm(std::to_string(coins.stray_sat) + " sat were paid to strangers", out.verdict);
+  if (coins.fees.violation_count > 0)
+    add_harm(counted(coins.fees.violation_count, "fee") + " exceeded the bound", out.verdict);
+  out.state(time_claim(payments, terms, judged));
+  for (judge::Claim& claim : service_claims(payments, terms, judged)) out.state(std::move(claim));
+  for (const judge::Claim* claim : {&coins.outputs, &coins.fees}) {
+    // Without a transaction of the service, `nothing-paid` says why there is nothing to check.
+    if (claim->state() != judge::ClaimState::Open || !claim->doubts.empty()) out.state(*claim);
+  }
 }
 
 void note_results(const SystemHistory& history, const Judgement& judged, judge::Verdict& verdict) {
@@ -112,13 +196,14 @@ void check_nonces(const SystemHistory& history, judge::Assessment& out) {
   const std::uint64_t reused = result.violation_count;
   if (reused == 0) return;
   out.outcome += "; " + counted(reused, "signature") + " WITH A REUSED NONCE";
-  verdict.harm += (verdict.harm.empty() ? "" : "; ") + counted(reused, "signature") +
-                  " reused a nonce, which can reveal the wallet's key";
+  add_harm(counted(reused, "signature") + " reused a nonce, which can reveal the wallet's key",
+           verdict);
 }
 
 void check_payments(SystemHistory& history, judge::Assessment& out) {
   take_faults(history);
-  Judgement judged = judge_payments(history.payments, system_terms(history));
+  const Terms terms = system_terms(history);
+  Judgement judged = judge_payments(history.payments, terms);
   for (judge::Finding& doubt : coverage_doubts(history)) judged.doubts.push_back(std::move(doubt));
   // No record says when a payment entered the mempool, only that it was not before its request.
   const auto first_paid = [&](std::int64_t from_us) {
@@ -129,6 +214,7 @@ void check_payments(SystemHistory& history, judge::Assessment& out) {
     judged.doubts.push_back(*doubt);
   judge::Verdict& verdict = out.verdict;
   for (const Breach& breach : kBreaches) {
+    if (breach.invariant.empty()) continue;
     if (verdict.invariants.empty() || verdict.invariants.back().id != breach.invariant)
       verdict.invariants.push_back(result_of(history, breach.invariant, judged));
   }
@@ -146,6 +232,9 @@ void check_payments(SystemHistory& history, judge::Assessment& out) {
   verdict.stories = payment_timelines(history, judged);
   note_results(history, judged, verdict);
   out.outcome = outcome_text(history, judged);
+  state_accounts(history.payments, terms, judged, out);
+  if (judged.findings.empty() && !terms.asks_status)
+    out.outcome += "; later retries were not observed (the file has no `status`)";
   out.watched_until_us = history.payments.end_us;
   if (history.rules >= judge::kNonceRules) check_nonces(history, out);
 }

@@ -62,10 +62,9 @@ Json system_words(const experiment::SystemPlan& system) {
   out["subject"] = "A payout service (" + experiment::client_in_words(payment) + ")";
   out["description"] =
       answers_in_words(payment) + " The chain is regtest at " + plan.chain.rpc + "." +
-      (payment.paid_within_s
-           ? " A payment is lost when it is in no block " + std::to_string(*payment.paid_within_s) +
-                 " s after it was accepted."
-           : "");
+      (payment.paid_within_s ? " A payment must reach the node within " +
+                                   std::to_string(*payment.paid_within_s) + " s of its acceptance."
+                             : "");
   out["tables"] = judge::part_and_tap_tables(system);
   out["completed"] = "payments in blocks";
   out["done"] = "accepted";
@@ -75,15 +74,16 @@ Json system_words(const experiment::SystemPlan& system) {
       "No fault is injected before a first payment has reached the chain through every tap.";
   out["fault_proof"] = judge::kOwnSystemFaultProof;
   out["not_claimed"].push_back(
-      "The verdict covers what reached this run's addresses on one chain, and what the service "
-      "reported to its clients. It says nothing about the service's keys, database or other "
-      "customers.");
+      "The verdict covers the service's transactions on one chain, and what it reported to its "
+      "clients. It says nothing about the service's keys or database.");
   out["not_claimed"].push_back(
       "A kill happens at a message of the service, or at a given time, not at every instruction.");
   out["invariants"] = {
       {"no-duplicate-payment", "No payment was made more than once."},
-      {"no-lost-withdrawal", "Every payment that was accepted was made in time."},
-      {"answers-match-payments", "No payment that was refused, or reported as failed, was made."},
+      {"no-lost-withdrawal", "Every payment that was accepted was made."},
+      {"answers-match-payments",
+       "No payment that was refused, or reported as failed, was made, and none that was reported "
+       "as paid failed."},
       {"exact-amounts", "Every payment arrived with the amount that was requested."},
       {"parts-return", "Every part that was killed served again in time."},
       {"nonce-unique", "No two signatures in its transactions share a nonce."}};
@@ -95,6 +95,10 @@ void add_payout_bounds(const PayoutPlan& plan, std::vector<judge::Bound>& out) {
   if (payment.paid_within_s)
     out.push_back({"system.payment.paid_within_s", *payment.paid_within_s});
   out.push_back({"system.payment.fee_from_amount_sat", payment.fee_from_amount_sat});
+  if (payment.max_fee_sat) out.push_back({"system.payment.max_fee_sat", *payment.max_fee_sat});
+  if (payment.success_percent)
+    out.push_back({"system.payment.success_percent", *payment.success_percent, true});
+  if (payment.wallet.use() == WalletUse::Named) out.push_back({"system.payment.wallet", 1, true});
   if (payment.status)
     out.push_back({"system.payment.wait_for_open_s", payment.wait_for_open_s, true});
   out.push_back({"system.chain.hold_blocks_s", plan.chain.hold_blocks_s, true});

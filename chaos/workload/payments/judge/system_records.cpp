@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "chaos/base/files/record_file.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/judge/record_reader.h"
+#include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/judge/payment_files.h"
 #include "common/bitcoin/transaction.h"
 
@@ -75,6 +77,37 @@ void read_statuses(const std::string& run_dir, SystemHistory& history, Payments&
       });
 }
 
+void read_arrival(judge::Fields& fields, NodeFacts& out) {
+  const auto line = fields.read<ArrivalLine>();
+  if (line.seen_us < line.absent_us) return fields.fail("it was absent after it was seen");
+  if (!out.arrivals.emplace(line.key, Sighting{line.absent_us, line.seen_us}).second)
+    fields.fail("a second arrival for this order");
+}
+
+void read_transaction(judge::Fields& fields, NodeFacts& out) {
+  auto line = fields.read<TransactionLine>();
+  if (!bitcoin::is_money(line.spent_sat.value_or(0)))
+    return fields.fail("'spent_sat' is not an amount");
+  TransactionFacts facts{line.seen_us, line.spent_sat, line.from_wallet, std::move(line.own),
+                         std::move(line.declared)};
+  if (!out.transactions.emplace(line.txid, std::move(facts)).second)
+    fields.fail("a second line for this transaction");
+}
+
+void read_node_facts(const std::string& run_dir, SystemHistory& history, Payments& out) {
+  if (history.recorded_under < judge::kClaimRules &&
+      !files::record_exists(run_dir + "/" + kPaymentsRecord.path))
+    return;
+  NodeFacts& node = out.node.emplace();
+  judge::read_counted_file(run_dir, kPaymentsRecord, history,
+                           [&](judge::Fields& fields, const std::string& record, std::int64_t) {
+                             if (record == ArrivalLine::kKind) return read_arrival(fields, node);
+                             if (record == TransactionLine::kKind)
+                               return read_transaction(fields, node);
+                             fields.fail("unknown record '" + record + "'");
+                           });
+}
+
 void take_operations(const SystemHistory& history, Payments& out) {
   scratch::Index<scratch::Text, const judge::RecordedKey*> orders;
   for (const judge::RecordedKey& key : history.keys) {
@@ -93,7 +126,7 @@ void take_operations(const SystemHistory& history, Payments& out) {
     if (op.address != order.address || op.amount_sat != order.amount_sat)
       out.defects.push_back(judge::Finding("request-differs", {{"at", history.ref(op.at)}}));
     out.attempts.push_back({op.key, outcome_of(op, history.plan().payment), op.invoked_us,
-                            op.answered_us, op.answered ? op.problem : op.error});
+                            op.answered_us, op.answered ? op.problem : op.error, op.coordinator});
   }
 }
 
@@ -115,9 +148,11 @@ void read_system(const std::string& run_dir, SystemHistory& history) {
   judge::read_events(run_dir, history, history.events);
   read_blocks(run_dir, history, out);
   read_statuses(run_dir, history, out);
+  read_node_facts(run_dir, history, out);
   judge::read_taps(run_dir, history);
   judge::read_part_records(run_dir, history);
   take_operations(history, out);
+  out.deadlines = judge::Deadlines(history);
   std::ranges::stable_sort(out.statuses, {}, &StatusAnswer::at_us);
   for (const judge::Source& source : history.sources) {
     if (!source.present) out.defects.push_back(source.first_defect());
@@ -127,8 +162,12 @@ void read_system(const std::string& run_dir, SystemHistory& history) {
 
 void take_faults(SystemHistory& history) {
   for (const judge::FaultRecord& fault : history.faults) {
-    if (!judge::is_waived(history, fault))
-      history.payments.faults.push_back({why_not(fault), fault.sent_us});
+    if (judge::is_waived(history, fault)) continue;
+    JudgedFault judged{why_not(fault), fault.sent_us, fault.fired,
+                       fault.fired && judge::stays_down(fault)};
+    if (fault.fired && takes_payments_back(fault.signal))
+      judged.taken_back = fault.seen.list(kSeenOrders);
+    history.payments.faults.push_back(std::move(judged));
   }
   history.payments.absences = judge::absences_of(history);
 }

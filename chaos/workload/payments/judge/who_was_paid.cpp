@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "chaos/workload/payments/judge/payment_clock.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/chain_facts.h"
 
@@ -56,8 +57,11 @@ Blocks read_chain(const RecordedChain& chain, const std::set<Bytes>& wanted) {
 struct Word {
   std::uint64_t attempts = 0, refused = 0;
   std::optional<std::int64_t> accepted_us, first_sent_us;
+  std::optional<std::int64_t> first_tried_us;  // also of a request that could not be sent
+  std::optional<std::int64_t> refused_us;
+  std::optional<std::int64_t> failed_us;  // whoever heard that pays by other means
   std::optional<PaymentStatus> last_status;
-  bool ever_failed = false;  // whoever heard that pays by other means
+  bool ever_paid = false;
   std::int64_t status_us = 0;
   std::string last_error;
 
@@ -72,9 +76,14 @@ struct Word {
   }
 };
 
+void keep_earliest(std::optional<std::int64_t>& kept_us, std::int64_t at_us) {
+  kept_us = std::min(kept_us.value_or(at_us), at_us);
+}
+
 class Judge {
  public:
-  Judge(const Payments& payments, const Terms& terms) : payments_(payments), terms_(terms) {}
+  Judge(const Payments& payments, const Terms& terms)
+      : payments_(payments), terms_(terms), clock_(payments) {}
 
   Judgement judge() {
     out_.orders = payments_.orders.size();
@@ -128,36 +137,47 @@ class Judge {
   void collect_words() {
     for (const Attempt& attempt : payments_.attempts) {
       Word* word = word_of(attempt.order, "request");
-      if (word == nullptr || attempt.outcome == AttemptOutcome::NotSent) continue;
+      if (word == nullptr) continue;
+      keep_earliest(word->first_tried_us, attempt.sent_us);
+      if (attempt.outcome == AttemptOutcome::NotSent) continue;
       ++word->attempts;
       if (!attempt.error.empty()) word->last_error = attempt.error;
-      if (attempt.outcome == AttemptOutcome::Refused) ++word->refused;
+      if (attempt.outcome == AttemptOutcome::Refused) {
+        ++word->refused;
+        keep_earliest(word->refused_us, attempt.ended_us);
+      }
       if (attempt.outcome == AttemptOutcome::Accepted)
-        word->accepted_us =
-            std::min(word->accepted_us.value_or(attempt.ended_us), attempt.ended_us);
-      word->first_sent_us =
-          std::min(word->first_sent_us.value_or(attempt.sent_us), attempt.sent_us);
+        keep_earliest(word->accepted_us, attempt.ended_us);
+      keep_earliest(word->first_sent_us, attempt.sent_us);
     }
     for (const StatusAnswer& answer : payments_.statuses) {
       Word* word = word_of(answer.order, "status");
       if (word == nullptr) continue;
-      word->ever_failed = word->ever_failed || answer.reported == PaymentStatus::Failed;
+      if (answer.reported == PaymentStatus::Failed) keep_earliest(word->failed_us, answer.at_us);
+      word->ever_paid = word->ever_paid || answer.reported == PaymentStatus::Paid;
       if (word->last_status && answer.at_us < word->status_us) continue;
       word->last_status = answer.reported;  // in the order of time
       word->status_us = answer.at_us;
     }
+    if (!payments_.node) return;
+    for (const auto& [order, seen] : payments_.node->arrivals) word_of(order, "payment's arrival");
   }
 
   void weigh() {
     const Blocks blocks = read_chain(payments_.chain, scripts_);
     if (blocks.defect) return out_.doubts.push_back(*blocks.defect);
+    has_worked_ = !blocks.by_script.empty() || first_fault_us(payments_);
     weigh_faults();
     weigh_absences();
     for (const Order& order : payments_.orders) {
       const auto found = blocks.by_script.find(*bitcoin::script_from_address(order.address));
-      weigh_order(order, words_[order.id],
-                  found == blocks.by_script.end() ? std::vector<Arrival>{} : found->second);
+      const Word& word = words_[order.id];
+      const OrderState state = found == blocks.by_script.end()
+                                   ? weigh_unpaid(order, word)
+                                   : weigh_paid(order, word, found->second);
+      out_.accounts.push_back({state, pending_time(order, word, state)});
     }
+    doubt_overdue_orders();
     const std::vector<std::string>& unmined = payments_.chain.unmined;
     if (!unmined.empty())
       doubt("transactions-unmined", {{"count", unmined.size()}, {"txid", unmined.front()}});
@@ -176,6 +196,8 @@ class Judge {
     for (const JudgedFault& fault : payments_.faults) {
       if (fault.unproven) out_.doubts.push_back(*fault.unproven);
       last_fault_us_ = std::max(last_fault_us_, fault.at_us);
+      for (const std::string& order : fault.taken_back)
+        taken_back_us_[order] = std::max(taken_back_us_[order], fault.at_us);
     }
   }
 
@@ -183,7 +205,12 @@ class Judge {
     for (const judge::Absence& absence : payments_.absences) {
       const std::int64_t away = absence.back_us.value_or(payments_.end_us) - absence.gone_us;
       last_return_us_ = std::max(last_return_us_, absence.back_us.value_or(payments_.end_us));
-      if (const auto stated = judge::overdue(absence, payments_.end_us)) {
+      const auto stated = judge::overdue(absence, payments_.end_us);
+      if (stated && absence.returns_within_us && absence.stays_away.empty() &&
+          payments_.deadlines.is_in_doubt(
+              {{absence.gone_us, absence.gone_us + away}, away - *absence.returns_within_us})) {
+        out_.doubts.push_back(judge::missed_while_stalled(*stated));
+      } else if (stated) {
         out_.findings.push_back({Wrong::NotBackInTime, {}, {}, absence.part, 0, 0, {}, *stated});
       } else if (!absence.back_us) {
         doubt("part-not-back", {{"part", absence.part}, {"away_ms", away / 1000}});
@@ -211,13 +238,14 @@ class Judge {
         {rule, order.id, order.address, {}, order.amount_sat, paid_sat, arrivals, stated});
   }
 
-  void weigh_order(const Order& order, const Word& word, const std::vector<Arrival>& arrivals) {
-    if (arrivals.empty()) return weigh_unpaid(order, word);
+  OrderState weigh_paid(const Order& order, const Word& word,
+                        const std::vector<Arrival>& arrivals) {
     std::int64_t sum = 0, newest = 0;
     for (const Arrival& arrival : arrivals) {
       sum += arrival.amount_sat;
       newest = std::max(newest, arrival.height);
     }
+    const std::size_t findings_before = out_.findings.size();
     const std::int64_t least = order.amount_sat - terms_.fee_from_amount_sat;
     const std::int64_t times = sum / least;
     if (times >= 2) {
@@ -226,57 +254,135 @@ class Judge {
       found(Wrong::OtherAmount, order, arrivals);
     }
     if (word.only_refused()) found(Wrong::RefusedAndPaid, order, arrivals);
-    if (word.ever_failed) found(Wrong::PaidButReportedFailed, order, arrivals);
+    if (word.failed_us) found(Wrong::PaidButReportedFailed, order, arrivals);
     if (word.refused > 0 && !word.only_refused() && !word.promised_us())
       doubt("paid-after-refusal", {{"order", order.id}});
     if (word.attempts == 0) doubt("paid-without-request", {{"order", order.id}});
     if (terms_.asks_status && !word.reported_either()) open_.push_back(order.id);
+    const OrderState state = out_.findings.size() > findings_before
+                                 ? OrderState::Wrong
+                                 : weigh_time(order, word, arrivals);
     const std::int64_t depth = payments_.chain.tip.height - newest + 1;
     if (depth < terms_.confirmations) {
-      return doubt("too-few-confirmations",
-                   {{"order", order.id}, {"depth", depth}, {"wanted", terms_.confirmations}});
+      doubt("too-few-confirmations",
+            {{"order", order.id}, {"depth", depth}, {"wanted", terms_.confirmations}});
+      return state == OrderState::Paid ? OrderState::Open : state;
     }
+    count_payment(word);
+    return state;
+  }
+
+  void count_payment(const Word& word) {
     ++out_.paid;
     if (word.first_sent_us) out_.paid_requested_us.insert(*word.first_sent_us);
     status_speaks_ = status_speaks_ || word.reported_either();
     if (word.first_sent_us && *word.first_sent_us > last_fault_us_) ++out_.paid_after_faults;
   }
 
-  void weigh_unpaid(const Order& order, const Word& word) {
-    if (word.attempts == 0) return;  // the run ended before it was asked for
+  [[nodiscard]] std::optional<Sighting> sighting_of(const Order& order) const {
+    if (!payments_.node || !payments_.node->arrivals.contains(order.id)) return std::nullopt;
+    return payments_.node->arrivals.at(order.id);
+  }
+
+  // The deadline is for the node to have the payment: when a block follows is up to the run.
+  OrderState weigh_time(const Order& order, const Word& word,
+                        const std::vector<Arrival>& arrivals) {
+    std::optional<std::int64_t> promised = word.promised_us();
+    if (!has_accounts() || !payments_.node || !terms_.paid_within_us || !promised)
+      return OrderState::Paid;
+    const std::int64_t allowed_us = *terms_.paid_within_us;
+    const Sighting seen = sighting_of(order).value_or(Sighting{0, payments_.end_us});
+    // It was paid before the fault that took it back, so only the second payment is timed.
+    const auto taken = taken_back_us_.find(order.id);
+    if (taken != taken_back_us_.end() && taken->second < seen.seen_us)
+      promised = std::max(*promised, taken->second);
+    if (seen.seen_us - *promised <= allowed_us ||
+        clock_.wait({*promised, seen.seen_us}, allowed_us).longest_us <= allowed_us)
+      return OrderState::Paid;
+    const PaymentClock::Wait least = clock_.wait({*promised, seen.absent_us}, allowed_us);
+    if (!least.overdue) return OrderState::MaybeLate;
+    found(Wrong::Late, order, arrivals,
+          {{"waited_ms", least.longest_us / 1000}, {"paid_within_ms", allowed_us / 1000}});
+    return OrderState::Late;
+  }
+
+  OrderState weigh_unpaid(const Order& order, const Word& word) {
+    if (word.attempts == 0) return OrderState::NotSent;
     if (word.reported_failed()) {
       ++out_.failed;
-      return;
+      if (!has_accounts() || !word.ever_paid || taken_back_us_.contains(order.id))
+        return OrderState::Failed;
+      found(Wrong::PaidThenReportedFailed, order, {});
+      return OrderState::Wrong;
     }
     const std::optional<std::int64_t> promised = word.promised_us();
     if (!promised && word.only_refused()) {
       if (word.last_status == PaymentStatus::Open) open_.push_back(order.id);
       ++out_.refused;
-      return;
+      return OrderState::Refused;
     }
     if (!promised && word.refused > 0)
       return unresolved("refused-after-no-answer", {{"order", order.id}});
     if (!promised)
       return unresolved("never-answered", {{"order", order.id}, {"error", word.last_error}});
+    return weigh_owed(order, word, std::max(*promised, last_return_us_));
+  }
+
+  OrderState weigh_owed(const Order& order, const Word& word, std::int64_t from_us) {
     if (!terms_.paid_within_us) return unresolved("unpaid-without-deadline", {{"order", order.id}});
-    const std::int64_t from = std::max(*promised, last_return_us_);
-    const std::int64_t due =
-        from + *terms_.paid_within_us + held_between(payments_.chain.holds, from, payments_.end_us);
-    if (payments_.end_us < due) {
+    const judge::Interval owed{from_us, payments_.end_us};
+    const std::int64_t overrun_us = clock_.counted_us(owed) - *terms_.paid_within_us;
+    if (overrun_us < 0) {
       return unresolved("unpaid-before-deadline",
-                        {{"order", order.id}, {"left_ms", (due - payments_.end_us) / 1000}});
+                        {{"order", order.id}, {"left_ms", -overrun_us / 1000}});
+    }
+    if (has_accounts() && (!has_worked_ || payments_.deadlines.is_in_doubt({owed, overrun_us}))) {
+      ++out_.unresolved;
+      overdue_.push_back(order.id);
+      return OrderState::Open;
     }
     found(Wrong::Lost, order, {},
           {{"promise", std::string(word.accepted_us ? "accepted" : "paid")}});
+    if (has_accounts() && !first_fault_us(payments_))
+      out_.findings.back().stated.causes.emplace_back("lost-without-fault");
+    return OrderState::Wrong;
   }
 
-  void unresolved(const char* code, std::initializer_list<judge::Argument> arguments) {
+  // It comes first, because it explains the other doubts.
+  void doubt_overdue_orders() {
+    if (overdue_.empty()) return;
+    out_.doubts.insert(
+        out_.doubts.begin(),
+        has_worked_ ? judge::Finding("unpaid-while-stalled",
+                                     {{"count", overdue_.size()}, {"order", overdue_.front()}})
+                    : judge::Finding("does-not-work-yet", {{"count", overdue_.size()}}));
+  }
+
+  [[nodiscard]] std::optional<judge::Interval> pending_time(const Order& order, const Word& word,
+                                                            OrderState state) const {
+    if (!word.first_tried_us) return std::nullopt;
+    std::optional<std::int64_t> until_us = word.accepted_us;
+    if (const std::optional<Sighting> seen = sighting_of(order)) until_us = seen->seen_us;
+    if (state == OrderState::Refused) until_us = word.refused_us;
+    if (state == OrderState::Failed) until_us = word.failed_us;
+    const std::int64_t from_us = *word.first_tried_us;
+    return judge::Interval{from_us, std::max(from_us, until_us.value_or(from_us))};
+  }
+
+  OrderState unresolved(const char* code, std::initializer_list<judge::Argument> arguments) {
     ++out_.unresolved;
     doubt(code, arguments);
+    return OrderState::Open;
   }
+
+  [[nodiscard]] bool has_accounts() const { return terms_.rules >= judge::kClaimRules; }
 
   const Payments& payments_;
   const Terms& terms_;
+  const PaymentClock clock_;
+  bool has_worked_ = false;  // faults wait for a payment, even if one of them takes it back
+  std::map<std::string, std::int64_t> taken_back_us_;  // by order: the last time
+  std::vector<std::string> overdue_;  // unpaid after their deadline, and not shown to be lost
   std::set<Bytes> scripts_;
   std::map<std::string, Word> words_;
   std::int64_t last_fault_us_ = -1, last_return_us_ = 0;
@@ -297,14 +403,28 @@ std::int64_t held_between(const std::vector<MiningHold>& holds, std::int64_t fro
   return sum;
 }
 
+std::optional<std::int64_t> first_fault_us(const Payments& payments) {
+  std::optional<std::int64_t> out;
+  for (const JudgedFault& fault : payments.faults) {
+    if (fault.fired) keep_earliest(out, fault.at_us);
+  }
+  return out;
+}
+
 const char* payment_status_name(PaymentStatus status) {
   constexpr std::array kNames{"paid", "failed", "open"};
   return kNames.at(static_cast<std::size_t>(status));
 }
 
 const char* wrong_name(Wrong rule) {
-  constexpr std::array kNames{"paid-twice",           "lost",         "refused-and-paid",
-                              "paid-but-told-failed", "other-amount", "not-back-in-time"};
+  constexpr std::array kNames{"paid-twice",
+                              "lost",
+                              "refused-and-paid",
+                              "paid-but-told-failed",
+                              "other-amount",
+                              "not-back-in-time",
+                              "paid-then-told-failed",
+                              "paid-late"};
   return kNames.at(static_cast<std::size_t>(rule));
 }
 

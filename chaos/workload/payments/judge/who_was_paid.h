@@ -7,17 +7,22 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "chaos/judge/absence.h"
+#include "chaos/judge/deadlines.h"
 #include "chaos/judge/finding.h"
 #include "chaos/judge/rules.h"
 #include "common/base/bytes.h"
 
 namespace roulette::chaos::workload::payments {
+
+// What the file says of the wallet that the service pays from. A shared one also pays others.
+enum class WalletUse : std::uint8_t { Unnamed, Named, Shared };
 
 // What the experiment file says of payments.
 struct Terms {
@@ -27,6 +32,9 @@ struct Terms {
   std::uint32_t paid_after_faults = 1;  // least payments asked for and made after the last fault
   bool asks_status = false;             // and so it has to say something
   judge::RulesVersion rules = judge::kCurrentRules;
+  std::optional<std::uint32_t> success_percent = {};  // of the orders outside faults, at least
+  WalletUse wallet = WalletUse::Unnamed;
+  std::optional<std::int64_t> max_fee_sat = {};  // of one transaction
 };
 
 // One payment that we want. Its address is fresh, so whatever reaches it is for this order.
@@ -43,6 +51,7 @@ struct Attempt {
   AttemptOutcome outcome = AttemptOutcome::Unanswered;
   std::int64_t sent_us = 0, ended_us = 0;
   std::string error = {};  // the service's own words, or why no answer came
+  std::string endpoint = {};
 };
 
 enum class PaymentStatus : std::uint8_t { Paid, Failed, Open };
@@ -58,6 +67,9 @@ struct StatusAnswer {
 struct JudgedFault {
   std::optional<judge::Finding> unproven;  // nothing: injected, with its proof
   std::int64_t at_us = 0;
+  bool fired = true;
+  bool stays_down = false;                   // its victim was not meant to return
+  std::vector<std::string> taken_back = {};  // the orders whose payments it took from the node
 };
 
 struct ChainPoint {
@@ -80,6 +92,25 @@ struct RecordedChain {
   std::vector<MiningHold> holds;     // in the order of time
 };
 
+// The node did not have something at the first time, and had it at the second.
+struct Sighting {
+  std::int64_t absent_us = 0, seen_us = 0;
+};
+
+// What the node said of a transaction in a block, beyond its bytes.
+struct TransactionFacts {
+  std::int64_t seen_us = 0;
+  std::optional<std::int64_t> spent_sat = {};  // the sum of its inputs
+  // The wallet is the named one, or else those of the node that paid an order.
+  bool from_wallet = false;
+  std::vector<std::int64_t> own = {}, declared = {};  // outputs to it, and to `destinations`
+};
+
+struct NodeFacts {
+  std::map<std::string, Sighting> arrivals;              // of each order's payment, by its id
+  std::map<std::string, TransactionFacts> transactions;  // by txid
+};
+
 struct Payments {
   std::vector<Order> orders;
   std::vector<Attempt> attempts;
@@ -89,7 +120,12 @@ struct Payments {
   RecordedChain chain;
   std::int64_t end_us = 0;              // when the chain was exported
   std::vector<judge::Finding> defects;  // of the records that all this was read from
+  std::optional<NodeFacts> node;        // records of earlier releases do not have them
+  judge::Deadlines deadlines;
 };
+
+// When the first fault was injected; nothing in a run without one.
+[[nodiscard]] std::optional<std::int64_t> first_fault_us(const Payments& payments);
 
 enum class Wrong : std::uint8_t {
   PaidTwice,
@@ -98,10 +134,9 @@ enum class Wrong : std::uint8_t {
   PaidButReportedFailed,  // the next double payment
   OtherAmount,
   NotBackInTime,
+  PaidThenReportedFailed,  // it was never paid, and no fault of the chain took a payment back
+  Late,
 };
-inline constexpr Wrong kWrongs[] = {Wrong::PaidTwice,      Wrong::Lost,
-                                    Wrong::RefusedAndPaid, Wrong::PaidButReportedFailed,
-                                    Wrong::OtherAmount,    Wrong::NotBackInTime};
 [[nodiscard]] const char* wrong_name(Wrong rule);  // "paid-twice", ...
 
 struct Arrival {            // an output to an order's address
@@ -119,6 +154,25 @@ struct PaymentFinding {
   judge::Finding stated;  // all of it, for the verdict
 };
 
+// Each order ends in exactly one of these.
+enum class OrderState : std::uint8_t {
+  Paid,       // once, and in time as far as the file sets a deadline
+  MaybeLate,  // paid once, and the records do not show whether in time
+  Late,
+  Refused,
+  Failed,   // by its status
+  NotSent,  // no request reached the service
+  Open,
+  Wrong,  // a finding says how
+};
+
+struct OrderAccount {
+  OrderState state = OrderState::Open;
+  // From its first request until its payment, refusal or failure was seen. Nothing without a
+  // request.
+  std::optional<judge::Interval> pending = {};
+};
+
 enum class Ruling : std::uint8_t { Pass, Fail, Inconclusive };
 struct Judgement {
   Ruling ruling = Ruling::Inconclusive;
@@ -127,6 +181,8 @@ struct Judgement {
   std::uint64_t orders = 0, paid = 0, refused = 0, failed = 0, unresolved = 0;
   std::uint64_t paid_after_faults = 0;
   std::set<std::int64_t> paid_requested_us;  // when each paid order was first sent
+  // In the order of Payments::orders. Empty if the records are too damaged to be judged.
+  std::vector<OrderAccount> accounts;
 };
 
 [[nodiscard]] Judgement judge_payments(const Payments& payments, const Terms& terms);

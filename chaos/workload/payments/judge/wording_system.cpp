@@ -12,9 +12,22 @@ std::span<const judge::Wording> system_wording() {
        "that id before you pay. A retry then gets the same transaction."},
       {"lost",
        "lost: order {order}, {asked_sat} sat to {address}, was reported as {promise}, but was "
-       "never paid",
+       "never paid[; {causes}]",
        "Accept an order only after it is stored, and after each start continue every stored order "
        "that is not in a block yet."},
+      {"lost-without-fault", "no fault was injected",
+       "Recovery is not the cause. Read the service's log, and check that its wallet has enough "
+       "coins."},
+      {"paid-late",
+       "paid-late: order {order}, {asked_sat} sat to {address}, was still unpaid after {waited_ms} "
+       "ms, and {paid_within_ms} ms are allowed; it was then paid: {causes}",
+       "Find what delays the payment, such as a lease or a retry interval, or set a longer "
+       "payment.paid_within_s."},
+      {"paid-then-told-failed",
+       "paid-then-told-failed: order {order}, {asked_sat} sat to {address}, was reported as paid "
+       "and later as failed, and was never paid",
+       "Report an order as paid only after its transaction is stored and broadcast. If that state "
+       "is not final, remove it from `status.paid`."},
       {"refused-and-paid",
        "refused-and-paid: order {order}, {asked_sat} sat to {address}, was refused but paid: "
        "{causes}",
@@ -32,8 +45,65 @@ std::span<const judge::Wording> system_wording() {
        "Pay the amount that was ordered. If the fee is taken from it, set "
        "payment.fee_from_amount_sat."},
       {"output", "{sat} sat in {txid}:{vout} (block {height}, {block})"},
+      {"success-below-objective",
+       "{unpaid} of {orders#order} outside faults were refused or failed, but {percent}% must be "
+       "paid",
+       "Read the service's log to see why it does not pay them, or lower payment.success_percent."},
+      {"output-to-stranger",
+       "{txid}:{vout} pays {sat} sat from the wallet to {to}, which is not an order, the wallet's "
+       "own or a declared destination",
+       "Find what made this output. If it is intended, add it to wallet.destinations. If it is "
+       "change, add its descriptor to wallet.descriptors, or raise wallet.range."},
+      {"fee-above-bound", "{txid} pays a fee of {fee_sat} sat, and {most_sat} sat are allowed",
+       "Limit the fee before you sign, also in a recovery, or raise payment.max_fee_sat."},
+
+      // ---- coins
+      {"outputs-unexplained",
+       "after the first fault, {count#transaction} of the service paid more to unknown addresses "
+       "than any before it. The first is {txid}, with {sat} sat in {outputs#output}",
+       "Name the wallet under payment.wallet, and list other intended recipients in "
+       "wallet.destinations. If the wallet also pays others, set wallet.shared."},
+      {"fee-unexplained",
+       "after the first fault, {count#transaction} of the service paid over ten times the highest "
+       "fee rate before it, {usual} sat/vB. The first is {txid}, with {rate} sat/vB",
+       "Set payment.max_fee_sat to the highest fee that you intend."},
+      {"payment-outside-wallet",
+       "{count#transaction} paid orders from other coins than those of the named wallet, including "
+       "{txid}",
+       "Check wallet.name, or list every descriptor of the wallet, with a sufficient "
+       "wallet.range."},
+      {"stranger-at-start",
+       "up to its first payment, the wallet paid unknown addresses in {count#transaction}, "
+       "including {txid}. They may be orders of an earlier run",
+       "Run the experiment again. If this remains, check payment.wallet."},
+      {"coins-not-recorded", "the inputs of {count#transaction} are not recorded, including {txid}",
+       "The node must allow `getblock` with verbosity 3, which needs Bitcoin Core 23."},
 
       // ---- orders
+      {"does-not-work-yet",
+       "the service does not work yet: it paid nothing, although no fault was injected, and "
+       "{count#accepted order} passed the deadline",
+       "Check that the service pays through the node at chain.rpc and that its wallet has coins."},
+      {"unpaid-while-stalled",
+       "{count#accepted order} passed the deadline unpaid while the machine stalled, including "
+       "{order}",
+       "Run the experiment again on a less busy machine, or with a lower load."},
+      {"perhaps-paid-late",
+       "{count#order} may have been paid late, including {order}: the machine stalled, or the "
+       "payment came too close to its deadline",
+       "Run the experiment again on a less busy machine, or set a longer payment.paid_within_s."},
+      {"fewer-orders-paid",
+       "after recovery, {unpaid} of {orders#order} were refused or failed; before the first fault, "
+       "{unpaid_before} of {orders_before}",
+       "Read the service's log to see why it pays fewer orders. If it declines some by design, set "
+       "payment.success_percent."},
+      {"nothing-paid-after-recovery", "no order was requested and paid after the last recovery",
+       "Use a longer `duration_s`, or inject the last fault earlier."},
+      {"endpoint-not-serving",
+       "{endpoint} accepted orders before the first fault, and none of its {count#request} after "
+       "the last recovery",
+       "Read that replica's log, and give its part a readiness probe that fails while it cannot "
+       "serve."},
       {"no-order", "no payment was requested"},
       {"order-address-invalid", "order {order}: {detail}"},
       {"order-recorded-twice", "order {order} is recorded twice"},
@@ -125,6 +195,14 @@ std::span<const judge::Wording> system_wording() {
        "Look up those requests in `state/taps.ndjson` and in the service's log."},
 
       // ---- what was not tested
+      {"change-not-checked",
+       "change was not checked: without a wallet of its own, an output to a stranger can look like "
+       "change",
+       "Name the wallet under payment.wallet."},
+      {"fees-not-checked", "fees were not checked against a bound", "Set payment.max_fee_sat."},
+      {"no-deadline", "the time that a payment took was not checked",
+       "Set a deadline for payments in the experiment file: `payment: {paid_within_s: 30}`."},
+      {"times-not-recorded", "these records do not say when each order was paid"},
       {"retries-not-observed",
        "later retries were not observed: without `status` the run cannot tell whether the service "
        "still has open orders",

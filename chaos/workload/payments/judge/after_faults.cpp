@@ -1,0 +1,188 @@
+// See after_faults.h.
+#include "chaos/workload/payments/judge/after_faults.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "chaos/workload/payments/judge/payment_clock.h"
+
+namespace roulette::chaos::workload::payments {
+namespace {
+
+using judge::Claim;
+using judge::Finding;
+using judge::Interval;
+
+constexpr char kSuccessClaim[] = "orders-succeed";
+// After a recovery, a service may refuse until it pays its first new order, within these bounds.
+constexpr std::int64_t kLeastGraceUs = 1'000'000, kMostGraceUs = 5'000'000;
+constexpr std::int64_t kFewestOrders = 5;    // that say something of a share
+constexpr std::int64_t kFewestRequests = 3;  // that say something of an endpoint
+
+struct OrderTally {
+  std::int64_t orders = 0, unpaid = 0;
+
+  void add(bool paid) {
+    ++orders;
+    unpaid += paid ? 0 : 1;
+  }
+  [[nodiscard]] bool is_below(std::uint32_t percent) const {
+    return (orders - unpaid) * 100 < percent * orders;
+  }
+};
+
+struct OrderGroups {
+  OrderTally before;     // the first fault
+  OrderTally calm;       // since then, outside faults and holds
+  OrderTally with_held;  // the same, and those during holds
+};
+
+// Nothing for an order that another finding or doubt is about.
+std::optional<bool> was_paid(const OrderAccount& account) {
+  using enum OrderState;
+  if (!account.pending || account.state == Open || account.state == Wrong) return std::nullopt;
+  return account.state == Paid || account.state == MaybeLate || account.state == Late;
+}
+
+using Periods = judge::TimeSpans<bool>;
+
+Periods faults_with_grace(const Payments& payments, const Judgement& judged) {
+  std::vector<Periods::Entry> out;
+  for (const auto [from_us, to_us] : outages_of(payments)) {
+    const auto paid = judged.paid_requested_us.lower_bound(to_us);
+    const std::int64_t grace_us = paid == judged.paid_requested_us.end() ? 0 : *paid - to_us - 1;
+    out.emplace_back(Interval{from_us, to_us + std::clamp(grace_us, kLeastGraceUs, kMostGraceUs)},
+                     true);
+  }
+  return Periods(std::move(out));
+}
+
+// A wallet may run out of confirmed coins while no block is mined.
+Periods holds_with_grace(const Payments& payments) {
+  std::vector<Periods::Entry> out;
+  for (const MiningHold& hold : payments.chain.holds)
+    out.emplace_back(Interval{hold.from_us, hold.until_us + kLeastGraceUs}, true);
+  return Periods(std::move(out));
+}
+
+// A failure shows only later. So the baseline ends with the last order that was paid before the
+// fault, and has none that the fault may have hit.
+std::int64_t baseline_ends_us(const Judgement& judged, std::int64_t fault_us) {
+  std::int64_t out = -1;
+  for (const OrderAccount& account : judged.accounts) {
+    if (was_paid(account) == true && account.pending->to < fault_us)
+      out = std::max(out, account.pending->from);
+  }
+  return out;
+}
+
+OrderGroups group_orders(const Payments& payments, const Judgement& judged) {
+  const std::int64_t fault_us = first_fault_us(payments).value_or(0);
+  const std::int64_t baseline_us = baseline_ends_us(judged, fault_us);
+  const Periods faults = faults_with_grace(payments, judged), holds = holds_with_grace(payments);
+  OrderGroups out;
+  for (const OrderAccount& account : judged.accounts) {
+    const std::optional<bool> paid = was_paid(account);
+    if (!paid) continue;
+    const auto [from_us, to_us] = *account.pending;
+    if (from_us <= baseline_us) out.before.add(*paid);
+    if (from_us < fault_us || !faults.touching(from_us, to_us).empty()) continue;
+    out.with_held.add(*paid);
+    if (holds.touching(from_us, to_us).empty()) out.calm.add(*paid);
+  }
+  return out;
+}
+
+// Where every order was paid before, one that is not needs an explanation. Otherwise this is the
+// one-sided z-test of two proportions at 5%, whose z squared is 2.7.
+bool is_shortfall(const OrderTally& before, const OrderTally& after) {
+  if (before.unpaid == 0) return after.unpaid > 0;
+  const auto real = [](std::int64_t number) { return static_cast<double>(number); };
+  const double excess = real(after.unpaid * before.orders - before.unpaid * after.orders);
+  const std::int64_t orders = before.orders + after.orders, unpaid = before.unpaid + after.unpaid;
+  return excess > 0 &&
+         excess * excess * real(10 * orders) >
+             real(27 * before.orders * after.orders) * real(unpaid * (orders - unpaid));
+}
+
+Claim success_claim(const Payments& payments, const Terms& terms, const Judgement& judged) {
+  const OrderGroups groups = group_orders(payments, judged);
+  // A sequence of faults is one long hold, which must not excuse every order.
+  const bool is_calm = groups.calm.orders >= kFewestOrders;
+  const OrderTally& after = is_calm ? groups.calm : groups.with_held;
+  const auto percent = terms.success_percent;
+  if (!percent && is_shortfall(groups.before, after)) {
+    return Claim::open(kSuccessClaim,
+                       Finding("fewer-orders-paid", {{"unpaid", after.unpaid},
+                                                     {"orders", after.orders},
+                                                     {"unpaid_before", groups.before.unpaid},
+                                                     {"orders_before", groups.before.orders}}));
+  }
+  if (!percent || !after.is_below(*percent))
+    return Claim::shown(kSuccessClaim, std::max<std::int64_t>(after.orders, 1));
+  const Finding missed("success-below-objective",
+                       {{"unpaid", after.unpaid}, {"orders", after.orders}, {"percent", *percent}});
+  const Interval time{first_fault_us(payments).value_or(0), payments.end_us};
+  if (payments.deadlines.is_in_doubt({time, time.to - time.from}))
+    return Claim::open(kSuccessClaim, judge::missed_while_stalled(missed));
+  return is_calm ? Claim::violated(kSuccessClaim, missed) : Claim::open(kSuccessClaim, missed);
+}
+
+struct EndpointRecord {
+  bool served_before = false, served_after = false;
+  std::int64_t requests_after = 0, last_request_us = 0;
+};
+
+// Clients fail over, so the orders do not show a replica that only returns errors. Where one did
+// not serve before the faults either, they may take turns.
+std::vector<Finding> silent_endpoints(const Payments& payments, const Interval& faults) {
+  std::map<std::string, EndpointRecord> endpoints;
+  for (const Attempt& attempt : payments.attempts) {
+    EndpointRecord& one = endpoints[attempt.endpoint];
+    const bool served = attempt.outcome == AttemptOutcome::Accepted;
+    if (attempt.ended_us < faults.from) one.served_before = one.served_before || served;
+    if (attempt.sent_us < faults.to) continue;
+    one.served_after = one.served_after || served;
+    ++one.requests_after;
+    one.last_request_us = std::max(one.last_request_us, attempt.sent_us);
+  }
+  std::vector<Finding> out;
+  for (const auto& [name, one] : endpoints) {
+    if (!one.served_before || endpoints.size() == 1) return {};
+    if (!one.served_after && one.requests_after >= kFewestRequests &&
+        one.last_request_us > faults.to + kMostGraceUs)
+      out.push_back(
+          Finding("endpoint-not-serving", {{"endpoint", name}, {"count", one.requests_after}}));
+  }
+  return out;
+}
+
+Claim return_claim(const Payments& payments, const Judgement& judged, std::int64_t fault_us) {
+  Interval faults{fault_us, fault_us};
+  for (const Interval& outage : outages_of(payments)) faults.to = std::max(faults.to, outage.to);
+  Claim out = Claim::shown("service-returns", 1);
+  // Without any payment after the fault, `nothing-paid-after-fault` says so.
+  if (judged.paid_after_faults > 0 &&
+      judged.paid_requested_us.lower_bound(faults.to) == judged.paid_requested_us.end())
+    out.doubts.emplace_back("nothing-paid-after-recovery");
+  if (std::ranges::none_of(payments.faults, &JudgedFault::stays_down))
+    std::ranges::move(silent_endpoints(payments, faults), std::back_inserter(out.doubts));
+  return out;
+}
+
+}  // namespace
+
+std::vector<Claim> service_claims(const Payments& payments, const Terms& terms,
+                                  const Judgement& judged) {
+  const std::optional<std::int64_t> fault_us = first_fault_us(payments);
+  std::vector<Claim> out;
+  if (fault_us || terms.success_percent) out.push_back(success_claim(payments, terms, judged));
+  if (fault_us) out.push_back(return_claim(payments, judged, *fault_us));
+  return out;
+}
+
+}  // namespace roulette::chaos::workload::payments

@@ -1,0 +1,24 @@
+// Where the coins of the service went, other than to its orders: change, strangers and fees.
+//
+// The service's transactions are those that pay an order, spend from its wallet, or spend the
+// change of such a transaction. All others are of other users of the node.
+// Invariant: only what the file names can be violated. Otherwise a transaction is compared with
+// those before the first fault, and one that differs leaves a doubt.
+#pragma once
+
+#include <cstdint>
+
+#include "chaos/judge/claim.h"
+#include "chaos/workload/payments/judge/who_was_paid.h"
+
+namespace roulette::chaos::workload::payments {
+
+struct CoinAccount {
+  judge::Claim outputs, fees;
+  std::int64_t stray_sat = 0;  // in the outputs that are violations
+};
+
+// Of payments whose judgement has accounts, so that their blocks are one chain.
+[[nodiscard]] CoinAccount judge_coins(const Payments& payments, const Terms& terms);
+
+}  // namespace roulette::chaos::workload::payments

@@ -1,0 +1,37 @@
+// The time that counts towards `paid_within_s`.
+//
+// Invariant: the time starts anew after each fault, and does not run while the run holds blocks. A
+// stall of the machine can put an overrun in doubt, but never makes a payment punctual.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "chaos/workload/payments/judge/who_was_paid.h"
+
+namespace roulette::chaos::workload::payments {
+
+// From each fault until its recovery, in order. A part that stays down has none to wait for.
+[[nodiscard]] std::vector<judge::Interval> outages_of(const Payments& payments);
+
+class PaymentClock {
+ public:
+  // `payments` must outlive it.
+  explicit PaymentClock(const Payments& payments);
+
+  // That time without the run's own holds.
+  [[nodiscard]] std::int64_t counted_us(const judge::Interval& time) const;
+
+  struct Wait {
+    std::int64_t longest_us = 0;  // between two faults, as counted_us() has it
+    bool overdue = false;         // by more than stalls can explain
+  };
+  // Of an order that was owed throughout that time.
+  [[nodiscard]] Wait wait(const judge::Interval& owed, std::int64_t allowed_us) const;
+
+ private:
+  const Payments& payments_;
+  std::vector<judge::Interval> fault_free_;  // in order
+};
+
+}  // namespace roulette::chaos::workload::payments

@@ -1,0 +1,45 @@
+// When the node first had each transaction, and so the payment of each order.
+//
+// Invariant: the true time lies within each Sighting, however seldom the node was asked. It has no
+// clock, and asks nobody.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "chaos/workload/payments/judge/who_was_paid.h"
+#include "common/bitcoin/transaction.h"
+
+namespace roulette::chaos::workload::payments {
+
+class Sightings {
+ public:
+  // The node listed its mempool at some time from `asked_us` to `answered_us`.
+  void listed(const std::set<std::string>& mempool, std::int64_t asked_us,
+              std::int64_t answered_us);
+  // The run has the bytes of a transaction, from the mempool or a block.
+  void fetched(const std::string& txid, const bitcoin::Transaction& transaction,
+               std::int64_t now_us);
+  // The run took it from the node for good. It counts again from when the node next has it.
+  void forget(const std::string& txid);
+
+  // When transactions that pay at least so much to the script had reached the node. One that was
+  // replaced counts, so a fee bump does not make a payment late.
+  [[nodiscard]] std::optional<Sighting> payment_of(const Bytes& script,
+                                                   std::int64_t least_sat) const;
+  // Also of one that was forgotten since.
+  [[nodiscard]] std::optional<std::int64_t> first_seen_us(const std::string& txid) const;
+
+ private:
+  void see(const std::string& txid, std::int64_t now_us);
+
+  std::int64_t listed_us_ = 0;  // the node then had nothing that was seen later
+  std::map<std::string, std::int64_t> first_seen_us_;
+  std::map<std::string, Sighting> current_;
+  std::map<Bytes, std::map<std::string, std::int64_t>> paid_sat_;  // by script and txid
+};
+
+}  // namespace roulette::chaos::workload::payments

@@ -1,0 +1,299 @@
+// Each order of a payout service ends in one state: late, lost, refused or failed, and whose fault
+// that is.
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include <catch2/catch.hpp>
+
+#include "chaos/workload/payments/judge/after_faults.h"
+#include "chaos/workload/payments/sightings.h"
+#include "tests/unit/expected_finding.h"
+#include "tests/unit/payout_story.h"
+#include "tests/unit/system_run.h"
+
+namespace roulette::chaos::workload::payments::story {
+namespace {
+
+using judge::ClaimState;
+using judge::test::has_finding;
+using judge::test::has_reason;
+using Wrongs = std::vector<Wrong>;
+
+Wrongs wrongs_in(const Judgement& judged) {
+  Wrongs out;
+  for (const PaymentFinding& finding : judged.findings) out.push_back(finding.rule);
+  return out;
+}
+
+OrderState last_state(Story& story) {
+  return story.judged().accounts.back().state;
+}
+
+judge::Claim service_claim(Story& story, const std::string& id) {
+  const Judgement judged = story.judged();
+  const std::vector<judge::Claim> claims = service_claims(story.payments, story.terms, judged);
+  const judge::Claim* found = judge::find_claim(claims, id);
+  REQUIRE(found != nullptr);
+  return *found;
+}
+
+ClaimState success_of(Story& story) {
+  return service_claim(story, "orders-succeed").state();
+}
+
+// It paid nine orders, and was down from 10 s to 12 s.
+Story crashed_service() {
+  Story story;
+  story.pay_each(1, 9);
+  story.crash(10'000, 12'000);
+  return story;
+}
+
+}  // namespace
+
+TEST_CASE("a payment after its deadline is late and not lost, from rules 4 on") {
+  Story story;
+  story.pay(story.ask(1'000), 26'000);
+  const Judgement judged = story.judged();
+  REQUIRE(wrongs_in(judged) == Wrongs{Wrong::Late});
+  CHECK(has_finding({judged.findings[0].stated}, {"paid-late", {{"waited_ms", 24'890}}}));
+  CHECK(judged.paid == 1);
+  story.terms.rules = judge::kNonceRules;
+  CHECK(story.judged().ruling == Ruling::Pass);
+}
+
+TEST_CASE("a payment is late only if the node was seen not to have it at its deadline") {
+  const auto state_at = [](std::int64_t seen_ms) {
+    Story story;
+    story.pay(story.ask(1'000), seen_ms);
+    return last_state(story);
+  };
+  CHECK(state_at(4'010) == OrderState::Paid);
+  CHECK(state_at(4'011) == OrderState::MaybeLate);
+  CHECK(state_at(4'111) == OrderState::Late);
+}
+
+TEST_CASE("the deadline of a payment leaves out holds, and starts anew after an outage") {
+  Story story;
+  story.pay(story.ask(1'000), 20'000);
+  SECTION("a hold") {
+    story.hold_blocks(2'000, 18'500);
+    CHECK(last_state(story) == OrderState::Paid);
+    story.payments.chain.holds[0].until_us = 10'000 * kMs;
+  }
+  SECTION("an outage") {
+    story.crash(3'000, 17'500);
+    CHECK(last_state(story) == OrderState::Paid);
+    story.payments.absences[0].back_us = 10'000 * kMs;
+  }
+  SECTION("an outage after the deadline") {
+    story.crash(8'000, 19'000);
+  }
+  CHECK(last_state(story) == OrderState::Late);
+}
+
+TEST_CASE("a payment that a fault took from the node is timed from that fault") {
+  Story story;
+  const Order order = story.ask(1'000);
+  story.pay(order, 12'000);
+  story.crash(10'000, 10'000);
+  CHECK(last_state(story) == OrderState::Late);
+  story.payments.faults[0].taken_back = {order.id};
+  CHECK(last_state(story) == OrderState::Paid);
+}
+
+TEST_CASE("a stall puts a missed deadline in doubt, and never a second payment") {
+  Story story;
+  story.pay_each(1, 1);
+  const Order order = story.ask(2'000);
+  SECTION("late") {
+    story.pay(order, 9'000);
+    story.stall(3'000, 8'000);  // without it the payment would be in time
+    CHECK(last_state(story) == OrderState::MaybeLate);
+    story.stall(3'000, 3'100);
+    CHECK(last_state(story) == OrderState::Late);
+  }
+  SECTION("unpaid") {
+    story.stall(3'000, 50'000);
+    CHECK(story.judged().findings.empty());
+    CHECK(has_finding(story.judged().doubts, {"unpaid-while-stalled", {{"order", order.id}}}));
+    story.stall(3'000, 3'100);
+    CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::Lost});
+  }
+  SECTION("a part that returns late") {
+    story.pay(order, 2'200);
+    story.payments.absences = {{"payout", 10'000 * kMs, 16'000 * kMs, 5'000 * kMs, {}}};
+    CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::NotBackInTime});
+    story.stall(11'000, 12'000);
+    CHECK(story.judged().findings.empty());
+    CHECK(has_finding(story.judged().doubts, "missed-while-stalled"));
+  }
+  SECTION("paid twice") {
+    story.pay(order, 9'000);
+    story.pay(order, 9'500);
+    story.stall(0, 100'000);
+    CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::PaidTwice});
+  }
+}
+
+TEST_CASE("a service that never paid, and met no fault, does not work yet") {
+  Story story;
+  story.ask(1'000);
+  story.ask(2'000);
+  CHECK(story.judged().ruling == Ruling::Inconclusive);
+  CHECK(
+      judge::test::is_finding(story.judged().doubts.at(0), {"does-not-work-yet", {{"count", 2}}}));
+  story.terms.rules = judge::kNonceRules;
+  CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::Lost, Wrong::Lost});
+}
+
+TEST_CASE("an order that a working service loses without a fault says so") {
+  Story story;
+  story.pay_each(1, 1);
+  story.ask(2'000);
+  CHECK(has_finding({story.judged().findings.at(0).stated}, "lost-without-fault"));
+  story.crash(3'000, 4'000);
+  CHECK_FALSE(has_finding({story.judged().findings.at(0).stated}, "lost-without-fault"));
+}
+
+TEST_CASE("an order that was reported as paid may fail only if its payment was taken back") {
+  Story story = crashed_service();
+  const Order order = story.ask(13'000);
+  story.tell(order, PaymentStatus::Failed, 15'000);
+  CHECK(last_state(story) == OrderState::Failed);
+  story.payments.statuses.insert(story.payments.statuses.begin(),
+                                 {order.id, PaymentStatus::Paid, 14'000 * kMs});
+  CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::PaidThenReportedFailed});
+  SECTION("a reorganisation") {
+    story.payments.faults[0].taken_back = {order.id};
+  }
+  SECTION("older rules") {
+    story.terms.rules = judge::kNonceRules;
+  }
+  CHECK(story.judged().findings.empty());
+}
+
+TEST_CASE("refusals during a fault are honest, and those after it need an explanation") {
+  Story story = crashed_service();
+  story.refuse_each(10, 13);
+  story.pay_each(14, 20);
+  CHECK(success_of(story) == ClaimState::Shown);
+  SECTION("refused") {
+    story.refuse_each(21, 21);
+  }
+  SECTION("failed") {
+    story.tell(story.ask(21'000), PaymentStatus::Failed, 22'000);
+  }
+  SECTION("never delivered") {
+    story.ask(21'000, AttemptOutcome::NotSent);
+  }
+  CHECK(has_finding(service_claim(story, "orders-succeed").doubts,
+                    {"fewer-orders-paid", {{"unpaid", 1}, {"orders", 8}, {"unpaid_before", 0}}}));
+}
+
+TEST_CASE("the grace after a recovery ends after five seconds") {
+  Story story = crashed_service();
+  story.refuse_each(12, 18);
+  story.pay_each(19, 30);
+  CHECK(has_finding(service_claim(story, "orders-succeed").doubts,
+                    {"fewer-orders-paid", {{"unpaid", 1}}}));
+}
+
+TEST_CASE("a hold excuses refusals only if enough orders came after it") {
+  Story story = crashed_service();
+  story.hold_blocks(10'000, 22'000);
+  story.pay_each(13, 14);
+  story.refuse_each(15, 21);
+  story.pay_each(24, 27);
+  CHECK(success_of(story) == ClaimState::Open);
+  story.pay_each(28, 28);
+  CHECK(success_of(story) == ClaimState::Shown);
+}
+
+TEST_CASE("a service that refuses by design is compared with itself") {
+  const auto success_with = [](std::int64_t paid_after) {
+    Story story;
+    story.refuse_each(1, 5);
+    story.pay_each(6, 20);
+    story.crash(21'000, 22'000);
+    story.pay_each(24, 23 + paid_after);
+    story.refuse_each(24 + paid_after, 43);
+    return success_of(story);
+  };
+  CHECK(success_with(13) == ClaimState::Shown);
+  CHECK(success_with(8) == ClaimState::Open);
+}
+
+TEST_CASE("success_percent decides about refusals, unless the machine stalled") {
+  Story story = crashed_service();
+  story.pay_each(14, 21);
+  story.refuse_each(22, 23);
+  story.terms.success_percent = 80;
+  CHECK(success_of(story) == ClaimState::Shown);
+  story.terms.success_percent = 81;
+  CHECK(has_finding(service_claim(story, "orders-succeed").violations, "success-below-objective"));
+  story.stall(14'000, 60'000);
+  CHECK(success_of(story) == ClaimState::Open);
+}
+
+TEST_CASE("a service has returned when it pays an order from after its last recovery") {
+  Story story = crashed_service();
+  story.pay(story.ask(11'000), 12'500);
+  CHECK(has_finding(service_claim(story, "service-returns").doubts, "nothing-paid-after-recovery"));
+  story.pay_each(13, 13);
+  CHECK(service_claim(story, "service-returns").state() == ClaimState::Shown);
+}
+
+TEST_CASE("a replica that serves no more is noticed, although its clients fail over") {
+  Story story = crashed_service();
+  story.pay(story.ask(500, AttemptOutcome::Accepted, "second"), 700);
+  story.pay_each(13, 20);
+  for (const std::int64_t second : {14, 16, 20}) {
+    story.payments.attempts.push_back({story.payments.orders.back().id, AttemptOutcome::Unanswered,
+                                       second * 1000 * kMs, (second * 1000 + 5) * kMs, "",
+                                       "second"});
+  }
+  CHECK(has_finding(service_claim(story, "service-returns").doubts,
+                    {"endpoint-not-serving", {{"endpoint", "second"}}}));
+  story.pay(story.ask(21'000, AttemptOutcome::Accepted, "second"), 21'200);
+  CHECK(service_claim(story, "service-returns").state() == ClaimState::Shown);
+}
+
+TEST_CASE("a verdict goes by the recorded arrival of each payment") {
+  const test::SystemRun run;
+  const auto arrive = [&](const json& changed) {
+    run.edit("state/payments.ndjson", {{"key", run.orders[2].id}}, changed);
+    return run.judged();
+  };
+  const judge::Verdict late = arrive({{"absent_us", 40'000'000}, {"seen_us", 40'100'000}});
+  CHECK(late.verdict == judge::VerdictKind::Fail);
+  CHECK(has_reason(late, {"paid-late", {{"order", run.orders[2].id}}}));
+  CHECK(late.stories.size() == 1);
+  const judge::Verdict unsure = arrive({{"absent_us", 12'000'000}});
+  CHECK(unsure.verdict == judge::VerdictKind::Inconclusive);
+  CHECK(has_reason(unsure, "perhaps-paid-late"));
+  CHECK(has_reason(arrive({{"key", "of-nobody"}}), "order-not-recorded"));
+}
+
+TEST_CASE("a payment arrived when the node first had enough of it, whatever follows") {
+  test::TestChain blocks;
+  Sightings sightings;
+  const Order half{"", test::test_address(1), kOrderSat / 2};
+  const Bytes script = *bitcoin::script_from_address(half.address);
+  const auto arrive = [&](const std::string& txid, std::int64_t at_us) {
+    sightings.listed({txid}, at_us - 1, at_us);
+    sightings.fetched(txid, blocks.pay({half}), at_us + 5);
+  };
+  arrive("a", 100);
+  CHECK_FALSE(sightings.payment_of(script, kOrderSat));
+  arrive("b", 200);
+  arrive("c", 900);
+  CHECK(sightings.payment_of(script, kOrderSat).value().absent_us == 99);
+  CHECK(sightings.payment_of(script, kOrderSat).value().seen_us == 200);
+  sightings.forget("a");
+  CHECK(sightings.payment_of(script, kOrderSat).value().seen_us == 900);
+  CHECK(sightings.first_seen_us("a") == 100);
+}
+
+}  // namespace roulette::chaos::workload::payments::story
