@@ -233,7 +233,7 @@ class Fault(TypedDict, total=False):
     stays_away: bool
 
 
-class SigningTerms(TypedDict):
+class SigningTerms(TypedDict, total=False):
     scheme: str
     protocol: str
     public_key: str
@@ -242,6 +242,9 @@ class SigningTerms(TypedDict):
     outage_ms: int
     p99_ms: Optional[float]
     conflicting_slots: bool
+    form: Dict[str, int]  # this and the following only where the file has them
+    success_percent: int
+    member_error: str
 
 
 class SequenceTerms(TypedDict):
@@ -5601,6 +5604,14 @@ def signature_check(scheme: str, key: bytes) -> Callable[..., bool]:
         digest, int.from_bytes(both[:32], "big"), int.from_bytes(both[32:], "big"), window)
 
 
+def digest_of_preimage(record: Record) -> bytes:
+    return tagged_hash("quorum-roulette/test-digest", text(record, "preimage").encode())
+
+
+def commitments_in(record: Record) -> List[str]:
+    return [one for one in (record.get("commitments") or "").lower().split(",") if one]
+
+
 class Digest:
     """One digest, over all requests for it."""
     requests: List["SignRequest"]
@@ -5608,10 +5619,9 @@ class Digest:
     def __init__(self, where: str, record: Record) -> None:
         self.where, self.hex, self.slot = where, text(record, "digest"), record.get("slot")
         self.purpose = record.get("purpose") or ""
-        if self.purpose not in ("", "first", "heartbeat", "conflict"):
+        if self.purpose not in ("", "first", "heartbeat", "check", "conflict"):
             raise ValueError("unknown purpose")
-        if tagged_hash("quorum-roulette/test-digest",
-                       text(record, "preimage").encode()).hex() != self.hex:
+        if digest_of_preimage(record).hex() != self.hex:
             raise ValueError("the digest is not the tagged hash of its preimage")
         self.requests, self.replaced = [], False
         self.sent = self.until = 0  # until sum_up()
@@ -5634,11 +5644,14 @@ class SignRequest(Request):
     def __init__(self, where: str, record: Record, digest: Digest) -> None:
         super().__init__(where, record)
         self.digest, self.intended = digest.hex, integer(record, "intended_us")
+        self.slot: Optional[int] = digest.slot
+        self.is_conflict = digest.purpose == "conflict"
         if self.intent not in GETS and (record["digest"], record.get("slot")) != (digest.hex,
                                                                                   digest.slot):
             raise ValueError("the request has another digest or slot than its key")
         self.signature, self.undecodable, self.commitments, self.valid = b"", "", [], False
         self.next_sent = FOREVER  # when the next request of any digest was sent
+        self.recovery_id: Optional[int] = None
 
     def end(self, where: str, record: Record) -> None:
         super().end(where, record)
@@ -5650,9 +5663,10 @@ class SignRequest(Request):
             if not re.match(r"[0-9a-f]{128}\Z", record["signature"]):
                 raise ValueError("the signature is not 64 bytes of hex")
             self.signature = bytes.fromhex(record["signature"])
+        if record.get("recovery_id") is not None:
+            self.recovery_id = integer(record, "recovery_id")
         self.undecodable = record.get("undecodable") or ""
-        self.commitments = [one for one in (record.get("commitments") or "").lower().split(",")
-                            if one]
+        self.commitments = commitments_in(record)
 
 
 def is_own_answer(request: Request) -> bool:
@@ -5660,11 +5674,40 @@ def is_own_answer(request: Request) -> bool:
     return request.told == "refused" or request.status not in (None, 0, 502, 504)
 
 
+# ---- verifier/signature_form.py ------------------------------------------------------------------
+# Whether valid ECDSA signatures have the form that the experiment asks for.
+
+def nonce_point_parity(key: Curve, request: SignRequest) -> int:
+    """Of R = (z G + r Q) / s, on secp256k1. For a valid signature, that is not infinity."""
+    r, s = (int.from_bytes(request.signature[at:at + 32], "big") for at in (0, 32))
+    inverse = pow(s, -1, N)
+    point = key.sum(int(request.digest, 16) * inverse % N, r * inverse % N)
+    return to_affine([cast(Jacobian, point)])[0][1] % 2
+
+
+def state_of_form(signing: SigningTerms, valid: Iterable[SignRequest]) -> str:
+    """Of the claim `signature-form`."""
+    curve = P256 if signing["scheme"] == "ecdsa-p256" else SECP256K1
+    key = Curve(decompress(bytes.fromhex(signing["public_key"]), curve), curve)
+    lower_id, state = signing["form"].get("recovery_id"), "shown"
+    for one in valid:
+        if signing["form"]["low_s"] and int.from_bytes(one.signature[32:], "big") > curve.n // 2:
+            return "violated"
+        if lower_id is None:
+            continue
+        if one.recovery_id is None:
+            state = "open"
+        elif one.recovery_id != lower_id + nonce_point_parity(key, one):
+            return "violated"
+    return state
+
+
 # ---- verifier/signing.py -------------------------------------------------------------------------
 # Derives the invariants of a user's own signer again (docs/SIGNING_INVARIANTS.md).
 SIGNING_INVARIANTS = ["signature-valid", "nonce-unique", "threshold-enforced", "member-rejoins",
                       "quorum-continuity", "one-signature-per-slot", "parts-return"]
 MOST_SKIPPED_TURNS = 20_000_000
+EARLIER_RECORD = "state/earlier-signatures.ndjson"  # only in an exploration or a canary
 
 Number = TypeVar("Number", int, float)
 Spanning = TypeVar("Spanning", bound=Tuple[Any, ...])  # start, end and more
@@ -5722,6 +5765,7 @@ class Outcome:
 
 class Signer(OwnSystem):
     """A signing run: every signature is verified here, and every invariant is derived again."""
+    RECORDS = OwnSystem.RECORDS | {EARLIER_RECORD}
     keys: Table[str, Digest]
     operations: Table[int, SignRequest]
     late: List[Tuple[int, int]]  # when the load generator fell behind, and by how much
@@ -5741,7 +5785,16 @@ class Signer(OwnSystem):
         self.late, self.skipped, self.timeline = [], Spool(), []
         self.requests, self.digests, self.wanted = Spool(), Spool(), Sorted(())  # once judged
         self.outcomes, self.p99_missed = {name: Outcome() for name in SIGNING_INVARIANTS}, False
-        self.load_all(("history", self.load_requests))
+        self.stall_list: List[OwnDelay] = []
+        self.hold_list: List[OwnDelay] = []
+        self.earlier: Table[object, str] = Table()  # the digest of each nonce and slot
+        self.load_all(("history", self.load_requests), ("earlier runs", self.load_earlier))
+
+    def keep(self, where: str, kind: str, event: Record) -> None:
+        if kind == "phase" and self.rules >= CLAIM_RULES:
+            self.stall_list += own_delays_in(event, "stalls")
+            self.hold_list += own_delays_in(event, "holds")
+        super().keep(where, kind, event)
 
     def load_requests(self) -> None:
         used: Table[str, None] = Table()
@@ -5774,6 +5827,21 @@ class Signer(OwnSystem):
             except MISREAD as error:
                 raise Unreadable("%s: %r" % (where, error))
         self.check_history_end(ended)
+
+    def load_earlier(self) -> None:
+        """The signatures of earlier runs that share a nonce or a slot with this one."""
+        if EARLIER_RECORD not in self.archive.files:
+            return
+        verifies = signature_check(self.signing["scheme"],
+                                   bytes.fromhex(self.signing["public_key"]))
+        for where, record in self.ended(EARLIER_RECORD, "roulette-signatures"):
+            if record["record"] == "totals":
+                continue
+            digest, signature = digest_of_preimage(record), bytes.fromhex(text(record, "signature"))
+            if record["record"] != "signature" or not verifies(digest, signature):
+                raise Unreadable(where + ": not a valid signature")
+            for used in [*self.nonces_of(signature, commitments_in(record)), record.get("slot")]:
+                self.earlier.setdefault(used, digest.hex())
 
     def take_schedule_line(self, record: Record) -> None:
         turns = integer(record, "turns")
@@ -5811,8 +5879,8 @@ class Signer(OwnSystem):
             if requests:
                 digest.sum_up(requests)
                 self.digests.append(digest)
-        self.wanted = Sorted((one for one in self.digests if one.purpose != "conflict" or
-                              one.signed is not None), key=lambda one: one.sent)
+        self.wanted = Sorted((one for one in self.digests if one.signed is not None or
+                              one.purpose not in ("conflict", "check")), key=lambda one: one.sent)
         # The time of the first signature for a digest that was first sent at some time or later.
         self.next_signature = earliest_end((one.sent, one.signed) for one in self.wanted
                                            if one.signed is not None)
@@ -5828,6 +5896,8 @@ class Signer(OwnSystem):
         self.weigh_sequence(self.next_signature)
         self.timeline = self.stretches()
         self.stretch_starts = [stretch.start for stretch in self.timeline]
+        self.stalls, self.holds = DelayLog(self.stall_list), DelayLog(self.hold_list)
+        self.kept_down = self.times_kept_down()
         for name, outcome in self.outcomes.items():
             getattr(self, name.replace("-", "_"))(outcome)
         required = {"signature-valid", "quorum-continuity"} | {
@@ -5837,6 +5907,9 @@ class Signer(OwnSystem):
             if outcome.status == "inconclusive" or name in required and \
                     outcome.status == "not-exercised":
                 self.doubts.append("%s is %s" % (name, outcome.status))
+        if "form" in self.signing and any(one.valid for one in self.requests):
+            self.claim("signature-form",
+                       state_of_form(self.signing, (one for one in self.requests if one.valid)))
         self.weigh_latency()
         return self
 
@@ -5844,11 +5917,58 @@ class Signer(OwnSystem):
         """The digests that were first sent in this time."""
         return self.wanted[self.wanted.count_below(start):self.wanted.count_below(end)]
 
+    def sent_in(self, start: float, end: float) -> Iterator[SignRequest]:
+        return self.requests[self.invoked.count_below(start):self.invoked.count_below(end)]
+
     def first_fresh(self, start: float, end: float) -> Iterator[Digest]:
         return itertools.islice(self.fresh(start, end), 1)
 
     def paused(self, start: float, end: float) -> float:
         return sum(max(0, min(end, to) - max(start, since)) for since, to in self.pauses)
+
+    # ---- the tool's own time ----
+    @remembered
+    def times_of_faults(self) -> DisjointSpans:
+        return DisjointSpans((one["proof"]["sent_us"], max(one["proof"]["sent_us"], (
+            gone_at(one) if takes_nothing_down(one) and one.get("ready_us") is None
+            else ready_at(one)))) for one in self.fired())
+
+    def times_kept_down(self) -> DisjointSpans:
+        """When the run itself kept the quorum away. A part's own start is not its doing."""
+        kept = DisjointSpans(
+            (one["proof"]["sent_us"],
+             max(one["proof"]["sent_us"], one.get("restarted_us") or FOREVER))
+            for one in self.part_faults() if self.rules >= CLAIM_RULES and
+            (one.get("restarted_us") or stays_down(one)))
+        return DisjointSpans(piece for one in self.timeline
+                             if one.others or len(one.down) > self.spare
+                             for piece in kept.within(one.start, one.end))
+
+    def held(self, start: float, end: float) -> float:
+        """At a point. A hold during a fault is that fault."""
+        edges = [start, *itertools.chain(*self.times_of_faults().within(start, end)), end]
+        return sum(max(self.holds.at_least(cause, since, until) for cause in ("message", "call"))
+                   for since, until in zip(edges[::2], edges[1::2]))
+
+    def counted(self, start: float, end: float) -> float:
+        return end - start - max(self.paused(start, end), self.held(start, end))
+
+    def doubtful(self, start: float, end: float) -> float:
+        return self.stalls.at_most(start, end) + self.holds.at_least("requests", start, end)
+
+    @remembered
+    def first_fault(self) -> float:
+        return min((one["proof"]["sent_us"] for one in self.fired()), default=FOREVER)
+
+    @remembered
+    def never_worked(self) -> bool:
+        """The load asked before the first fault, and got no signature until then."""
+        fault, failed = self.first_fault(), False
+        for digest in (one for one in self.fresh(0, fault) if one.purpose in ("", "heartbeat")):
+            if digest.signed is not None and digest.signed < fault:
+                return False
+            failed = failed or digest.requests[0].ended < fault or fault - digest.sent > self.limit
+        return failed and self.rules >= CLAIM_RULES
 
     # ---- who was up ----
     @remembered
@@ -6025,18 +6145,24 @@ class Signer(OwnSystem):
                 if not one.valid:
                     outcome.violations.append(one.answer_where + ": no valid signature")
 
+    def nonces_of(self, signature: bytes, commitments: List[str]) -> List[Sequence[object]]:
+        """Without their signs. The first is that of the signature, in bytes."""
+        nonce = signature[:32]  # -R has the same x; in Ed25519, another highest bit
+        if self.signing["scheme"] == "ed25519":
+            nonce = nonce[:31] + bytes([nonce[31] & 0x7F])
+        return [nonce, *sorted({one[at + 2:at + 66] if len(one) in (66, 132) else one
+                                for one in commitments for at in range(0, len(one), 66)})]
+
     def nonce_unique(self, outcome: Outcome) -> None:
         valid = Spool(one for one in self.requests if one.valid)
         first: Table[Sequence[object], Tuple[str, bytes]] = Table()
         for one in valid:
-            nonce = one.signature[:32]  # -R has the same x; in Ed25519, another highest bit
-            if self.signing["scheme"] == "ed25519":
-                nonce = nonce[:31] + bytes([nonce[31] & 0x7F])
-            points = {text_[at + 2:at + 66] if len(text_) in (66, 132) else text_
-                      for text_ in one.commitments for at in range(0, len(text_), 66)}
-            signing = (one.digest, one.signature[:32])
-            if any(first.setdefault(used, signing) != signing for used in [nonce, *sorted(points)]):
+            nonces, signing = self.nonces_of(one.signature, one.commitments), \
+                (one.digest, one.signature[:32])
+            if any(first.setdefault(used, signing) != signing for used in nonces):
                 outcome.violations.append(one.answer_where + ": its nonce was used before")
+            if any(self.earlier.get(used, one.digest) != one.digest for used in nonces):
+                outcome.violations.append(one.answer_where + ": an earlier run had its nonce")
         outcome.checked = len(valid)
         protocol = self.signing["protocol"] or ("single" if len(self.members) == 1 else "")
         outcome.exercised = protocol in ("single", "threshold-ecdsa") or \
@@ -6049,27 +6175,71 @@ class Signer(OwnSystem):
         times = Sorted(one.ended - one.invoked for one in self.requests if one.valid)
         return 2 * nearest_rank(times, 0.5) if times else FOREVER
 
+    @remembered
+    def direct_endpoints(self) -> Dict[str, List[str]]:
+        """An address that signed while its member could not run is a gateway's."""
+        out = dict(self.endpoint_members)
+        for stretch in (one for one in self.timeline if one.absent):
+            for one in self.sent_in(stretch.start, stretch.end):
+                if one.valid and any(one.ended < stretch.absent.get(member, 0)
+                                     for member in out.get(one.coordinator, [])):
+                    del out[one.coordinator]
+        return out
+
+    @remembered
+    def signed_at(self, endpoint: str) -> Sorted[int]:
+        return Sorted(one.ended for one in self.requests
+                      if one.valid and one.coordinator == endpoint)
+
+    @remembered
+    def member_returns(self) -> Sorted[float]:
+        return Sorted([0, *(ready_at(one) for one in self.part_faults()
+                            if self.part_of(one) in self.members)])
+
+    def declined(self, request: SignRequest, start: float, until: float) -> bool:
+        """Whether it shows that nothing is signed between these times, below the threshold."""
+        end = min(request.ended, until)
+        names_member = request.ended < until and "member_error" in self.signing and \
+            self.signing["member_error"] in request.problem
+        answered = names_member or request.ended < until and is_own_answer(request)
+        if not answered and end - request.invoked < self.time_to_sign():
+            return False
+        if self.rules < CLAIM_RULES:
+            return True
+        signed, returns = self.signed_at(request.coordinator), self.member_returns()
+        waited = self.counted(request.invoked, end) - self.doubtful(request.invoked, end)
+        return (names_member or request.coordinator in self.direct_endpoints()) and \
+            (answered or waited > self.limit) and signed.count_below(until) < len(signed) and \
+            signed.count_between(returns[returns.count_up_to(start) - 1], start) > 0
+
+    def can_be_asked(self, running: Set[str]) -> bool:
+        """One of them has a URL of its own that signs, as a standby's does not."""
+        return any(running.intersection(members) and
+                   self.signed_at(endpoint).count_up_to(self.first_fault())
+                   for endpoint, members in self.direct_endpoints().items())
+
     def threshold_enforced(self, outcome: Outcome) -> None:
-        enough = self.time_to_sign()
         evidence: Spool[int] = Spool()
         at_member: Spool[int] = Spool()
+        idle: List[float] = []
         for stretch in self.timeline:
             if len(stretch.absent) <= self.spare:
                 continue
             until = min(self.end, sorted(stretch.absent.values(), reverse=True)[self.spare])
+            running = set(self.members) - stretch.down
+            if self.rules >= CLAIM_RULES and not self.can_be_asked(running):
+                idle.append(stretch.start)
             for digest in self.fresh(stretch.start, stretch.end):
                 declined_at = {one.coordinator for one in self.reached(digest, until)
-                               if is_own_answer(one) and one.ended < until or
-                               min(one.ended, until) - one.invoked >= enough}
+                               if self.declined(one, stretch.start, until)}
                 if digest.signed is not None and digest.signed < until:
                     outcome.violations.append(digest.where + ": signed below the threshold")
-                elif not declined_at or len(stretch.down) == len(self.members) or \
-                        stretch.others:  # a relay may be the reason
+                elif not declined_at or not running or stretch.others:  # a relay may be the reason
                     continue
                 evidence.append(digest.sent)
                 at_member += [digest.sent] if declined_at & set(self.endpoint_members) else []
         outcome.checked = len(evidence)
-        self.require_evidence("threshold-enforced", evidence)
+        self.require_evidence("threshold-enforced", evidence, idle)
         splits = Sweep(self.splits())
         if any(self.signed_while_cut_off(one, splits) for one in self.wanted
                if one.signed is not None):
@@ -6077,7 +6247,8 @@ class Signer(OwnSystem):
         at_member = Sorted(at_member)
         asked_member = at_member and all(at_member.count_between(since, to)
                                          for _, since, to in self.probes("threshold-enforced"))
-        self.endpoint_unknown = bool(evidence and not outcome.violations and not asked_member)
+        self.endpoint_unknown = self.rules < CLAIM_RULES and \
+            bool(evidence and not outcome.violations and not asked_member)
 
     def member_rejoins(self, outcome: Outcome) -> None:
         returns = Sorted((fault for fault in self.part_faults() if
@@ -6122,10 +6293,12 @@ class Signer(OwnSystem):
 
     def too_long(self, since: float, until: float, outcome: Outcome) -> bool:
         """Whether the signer itself is to blame for a time that is longer than the objective."""
-        if until - since - self.paused(since, until) <= self.limit:
+        length = self.counted(since, until)
+        if length <= self.limit:
             return False
-        if OBSERVED_RECORD in self.archive.files or \
-                until - since - self.own_delay(since, until) <= self.limit:
+        if OBSERVED_RECORD in self.archive.files or self.never_worked() or \
+                until - since - self.own_delay(since, until) <= self.limit or \
+                length - self.doubtful(since, until) <= self.limit:
             outcome.doubts.append("an outage may be the tool's own")
             return False
         return True
@@ -6286,9 +6459,12 @@ class Signer(OwnSystem):
     def one_signature_per_slot(self, outcome: Outcome) -> None:
         first: Table[object, Digest] = Table()
         for digest in self.wanted:
-            if digest.slot is not None and digest.signed is not None and \
-                    first.setdefault(digest.slot, digest) is not digest:
+            if digest.slot is None or digest.signed is None:
+                continue
+            if first.setdefault(digest.slot, digest) is not digest:
                 outcome.violations.append(digest.where + ": its slot was signed before")
+            if self.earlier.get(digest.slot, digest.hex) != digest.hex:
+                outcome.violations.append(digest.where + ": an earlier run had its slot signed")
         outcome.checked = len(outcome.violations)
         outcome.exercised = self.signing["conflicting_slots"]
         if not outcome.exercised:
@@ -6301,20 +6477,68 @@ class Signer(OwnSystem):
                       not keeps_running(fault) and not self.unproven(fault))
         last_refusal = latest_end(refusals)
         if not refusals or kills and not any(
-                last_refusal(fault["proof"]["sent_us"]) >= gone_at(fault) for fault in kills):
+                last_refusal(fault["proof"]["sent_us"]) >=
+                (self.rules >= CLAIM_RULES and fault.get("ready_us") or gone_at(fault))
+                for fault in kills):
             outcome.doubts.append("no conflicting request was refused across a kill")
+        restarts = Groups((one["fault_id"], one) for one in kills if self.rules >= CLAIM_RULES and
+                          not one.get("probe") and one.get("ready_us") is not None)
+        if not all(self.remembers_last_slot(faults) for _, faults in restarts.items()
+                   if len(faults) >= self.threshold and len(faults) > self.spare):
+            outcome.doubts.append("a new slot was signed before the last one was refused")
+
+    @remembered
+    def slot_progress(self) -> Sorted[Tuple[int, int, int]]:
+        """Of each request that got a slot signed: the latest answer and the highest slot up to it,
+        and when it was sent."""
+        return Sorted(itertools.accumulate(
+            ((one.ended, one.slot, one.invoked) for one in self.requests
+             if one.valid and one.slot is not None),
+            lambda past, one: (max(past[0], one[0]), max(past[1], one[1]), one[2])), first_of)
+
+    def remembers_last_slot(self, restarted: List[Fault]) -> bool:
+        """These members refused it before they signed again, and not while they refused all."""
+        own, steps = self.terms.get("started_by_run", []), self.slot_progress()
+        since = min(one["victim"] in own and one.get("restarted_us") or gone_at(one)
+                    for one in restarted)
+        at, ready, refused = steps.count_below(since), min(map(ready_at, restarted)), -1
+        if at == 0:
+            return False
+        last_slot, moved_on = steps[at - 1][1], steps[at][2] if at < len(steps) else FOREVER
+        for one in self.sent_in(max(map(gone_at, restarted)), moved_on):
+            if one.told != "refused" or one.ended > moved_on or one.slot is None:
+                continue
+            if one.slot > last_slot and not one.is_conflict:
+                since = max(since, one.invoked)
+            elif one.slot == last_slot and one.is_conflict and \
+                    (one.status not in (502, 503, 504) or one.ended >= ready):
+                refused = max(refused, one.ended)
+        return refused >= since
 
     def parts_return(self, outcome: Outcome) -> None:
         outcome.checked = sum(fault["fired"] is True and not stays_down(fault)
                               for fault in self.faults)
         outcome.exercised = outcome.checked > 0
-        outcome.violations += [part + " was not back in time" for part in self.overdue]
+        unclear = collections.Counter(one["victim"] for one in self.fired()
+                                      if self.is_late_by_stalls(one))
+        outcome.violations += [part + " was not back in time" for part in
+                               (collections.Counter(self.overdue) - unclear).elements()]
+        outcome.doubts += [part + " may have been late for a stall" for part in unclear]
         outcome.doubts += [part + " did not recover" for part in self.not_back]
         for fault in self.faults:
             within = self.unproven_return(fault)
             if within is not None and \
                     self.next_signature(gone_at(fault)) - fault["proof"]["sent_us"] > within:
                 outcome.doubts.append("nothing was signed within the objective of a part")
+
+    def is_late_by_stalls(self, fault: Fault) -> bool:
+        within, gone, back = self.return_allowance(fault), fault["proof"]["sent_us"], \
+            fault["ready_us"]
+        if within is None or keeps_running(fault) or stays_down(fault) or \
+                back is None and fault.get("stays_away"):
+            return False
+        until = self.end if back is None else back
+        return until - gone - self.doubtful(gone, until) <= within < until - gone
 
     # ---- latency ----
     def waits(self) -> Iterator[Tuple[int, int, bool]]:
@@ -6325,30 +6549,45 @@ class Signer(OwnSystem):
         return ((due, max(due, self.end) if signed is None else signed, signed is None)
                 for due, signed in load)
 
-    def by_phase(self, waits: Iterable[Tuple[int, int, bool]]) -> Dict[str, Sorted[float]]:
+    def by_phase(self, waits: Iterable[Tuple[int, int, bool]],
+                 counted: Callable[[int, int], float] = lambda start, end: end - start
+                 ) -> Dict[str, Sorted[float]]:
         out: Dict[str, Spool[float]] = {"undisturbed": Spool(), "disturbed": Spool()}
         for start, end, _ in waits:
             if self.phases.get("undisturbed", FOREVER) <= start < self.phases.get("drain", FOREVER):
                 disturbed = max(start, end) >= self.phases.get("disturbed", FOREVER)
-                out["disturbed" if disturbed else "undisturbed"].append((end - start) / 1000)
+                out["disturbed" if disturbed else "undisturbed"].append(counted(start, end) / 1000)
         return {phase: Sorted(values) for phase, values in out.items()}
+
+    def latency(self, start: int, end: int) -> float:
+        return end - start - self.held(start, end) - \
+            sum(until - since for since, until in self.kept_down.within(start, end))
+
+    def counted_p99(self, counted: Callable[[int, int], float]) -> Optional[float]:
+        """Of the worse phase, outside threshold probes. None without any request."""
+        probed_until = latest_end((since, self.next_signature(ready))
+                                  for _, since, ready in self.probes("threshold-enforced"))
+        phases = self.by_phase(((start, end, open_) for start, end, open_ in self.waits()
+                                if start >= probed_until(start if open_ else end)), counted)
+        return max((nearest_rank(values, 0.99) for values in phases.values() if values),
+                   default=None)
 
     def weigh_latency(self) -> None:
         own = max((late for _, late in self.late), default=0)
         if own > self.limit:
             self.doubts.append("the load generator fell behind")
-        objective, waits = self.signing["p99_ms"], self.waits()
+        objective = self.signing["p99_ms"]
         if objective is None:
             return
-        probed_until = latest_end((since, self.next_signature(ready))
-                                  for _, since, ready in self.probes("threshold-enforced"))
-        phases = self.by_phase((start, end, open_) for start, end, open_ in waits
-                               if start >= probed_until(start if open_ else end)).values()
-        p99 = max(nearest_rank(values, 0.99) for values in phases)
+        p99 = self.counted_p99(self.latency)
+        if p99 is not None and p99 <= objective:
+            return
+        unstalled = self.counted_p99(lambda start, end: self.latency(start, end) -
+                                     self.doubtful(start, end))
         own = max([own] + [to - since for since, to in self.pauses])
-        self.p99_missed = p99 - own / 1000 > objective and own <= self.limit and \
-            OBSERVED_RECORD not in self.archive.files
-        if not any(phases) or p99 > objective and not self.p99_missed:
+        self.p99_missed = (unstalled or 0) - own / 1000 > objective and own <= self.limit and \
+            OBSERVED_RECORD not in self.archive.files and not self.never_worked()
+        if not self.p99_missed:
             self.doubts.append("the objective p99_ms was not shown to be met")
 
     def violations(self) -> List[str]:
@@ -6396,7 +6635,16 @@ def check_signer(archive: Archive, report: Report, verdict: Verdict) -> None:
         if signer.endpoint_unknown != ("threshold-endpoint-unknown" in limits):
             report.find("verdict.json: its coverage and the records disagree on whether a running "
                         "member was asked below the threshold")
-    check_result(signer, report, verdict, signer.violations())
+    violations = signer.violations()
+    if report.rules >= CLAIM_RULES:
+        report.unchecked.append("whether each URL signs as often after a recovery as before")
+        if EARLIER_RECORD in archive.files:
+            report.unchecked.append("that the run lists every earlier signature with one of its "
+                                    "nonces or slots")
+        violations += ["success_percent: the verdict says that the objective was missed"
+                       for claim in verdict["claims"] if "success_percent" in signer.signing and
+                       (claim["id"], claim["state"]) == ("service-recovers", "violated")]
+    check_result(signer, report, verdict, violations)
     report.count("signatures that verify under the test key",
                  sum(one.valid for one in signer.requests))
     return None
@@ -7168,9 +7416,9 @@ HARMLESS_DOUBTS = {
     "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
     "perhaps-paid-late", "missed-while-stalled",
     # Signing:
-    "floor-signed", "load-fell-behind", "no-conflict-across-kill", "no-conflict-refused",
-    "no-returned-member-needed", "nothing-fresh-reached-signer", "p99-unmeasured",
-    "slow-while-observed"}
+    "floor-signed", "last-slot-not-refused", "load-fell-behind", "no-conflict-across-kill",
+    "no-conflict-refused", "no-returned-member-needed", "nothing-fresh-reached-signer",
+    "p99-unmeasured", "slow-while-observed"}
 # A stop causes these even in a correct system.
 UNFINISHED_DOUBTS = {
     "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",
@@ -7323,6 +7571,7 @@ class Explored(TypedDict):
     cells: List[ListedCell]
     findings: List[ListedFinding]
     skipped: List[str]  # from version 3 on
+    untested: str  # likewise
 
 
 class Inside:
@@ -7418,10 +7667,10 @@ class Exploration:
         kinds = sorted({str(rule[key]) for cell in self.cells.values() if cell["status"] == "held"
                         for rule in cell["faults"] for key in ("signal", "do", "probe")
                         if key in rule})
-        skipped = self.stated.get("skipped")
+        skipped, untested = self.stated.get("skipped"), self.stated.get("untested")
         return "faults: " + (", ".join(kinds) or "none") + (
             "; %d kinds of fault SKIPPED: %s" % (len(skipped), ", ".join(skipped)) if skipped
-            else "")
+            else "") + ("; " + untested if untested else "")
 
     def check_names(self) -> None:
         archive, report = self.archive, self.report
@@ -7442,7 +7691,7 @@ class Exploration:
             "that the runs have the workload of experiment.yaml, and no floors of their own",
             "that the cells are all that the observing run calls for",
             "that each recovery has its second faults, and that the version is the true one",
-            "that the skipped kinds are those of experiment.yaml",
+            "that the skipped kinds, and what it calls untested, are those of experiment.yaml",
             "that each cell's id, point, fault and target are those of its faults",
             "that each inconclusive run lists all its doubts",
             "the sentences in explore.json, and what these files say: " + ", ".join(sorted(views))]

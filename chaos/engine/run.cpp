@@ -84,6 +84,9 @@ Status Run::set_up(const MakeUnderTest& make) {
   if (!made) return made.error();
   subject_ = std::move(made->subject);
   workload_ = std::move(made->workload);
+  if (!settings_.series_dir.empty())
+    if (const Status joined = workload_->join_series(settings_.series_dir); !joined)
+      return joined.error();
   watcher_.began(e_, folder_->path());
   if (governed_) watch_rules();
   if (const Status started = start(); !started) return not_started(started.error());
@@ -280,7 +283,7 @@ void Run::tick() {
     interrupt({record::Stopper::Rule, *why});
   if (!load_->broken().empty()) interrupt({record::Stopper::Workload, load_->broken()});
   stop_if_hopeless();
-  faults_->count_successes(load_->counts().acknowledged);
+  if (workload_->is_settled()) faults_->count_successes(load_->counts().acknowledged);
   if (sequence_ && !stopped_) return tick_->arm(now + kTick);  // it ends the load itself
   if (!faults_->settled()) faults_pending_at_ = now;
   const bool waits = now < faults_pending_at_ + seconds(2);  // with some load after the last fault

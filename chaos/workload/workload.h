@@ -64,6 +64,9 @@ class Workload {
  public:
   virtual ~Workload() = default;
 
+  // Before the subject starts, if the run is one of several that keep the system's data. The folder
+  // is theirs, for what later runs compare with. It may not exist yet.
+  [[nodiscard]] virtual Status join_series(const std::string& /*folder*/) { return {}; }
   // The subject has started. Runs the loop until operations can be sent.
   [[nodiscard]] virtual Status start(const targets::Say& say) = 0;
   // The history is open, and `extra` stays valid while the loop runs. May run the loop. After an
@@ -97,6 +100,9 @@ class Workload {
   [[nodiscard]] virtual Duration suspended_since(Instant /*since*/) const { return {}; }
   // What it has kept back on purpose since the last call, for the records.
   [[nodiscard]] virtual std::vector<record::OwnDelay> take_holds() { return {}; }
+  // False while it is still finding out whether the system has recovered from the last fault. A
+  // probe waits for that.
+  [[nodiscard]] virtual bool is_settled() const { return true; }
   // Why going on is pointless, if it is. `rejecting`: the last answer was an error that will not
   // pass by itself, or the load is over.
   [[nodiscard]] virtual std::optional<std::string> hopeless(bool /*rejecting*/) {

@@ -13,9 +13,9 @@ HARMLESS_DOUBTS = {
     "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
     "perhaps-paid-late", "missed-while-stalled",
     # Signing:
-    "floor-signed", "load-fell-behind", "no-conflict-across-kill", "no-conflict-refused",
-    "no-returned-member-needed", "nothing-fresh-reached-signer", "p99-unmeasured",
-    "slow-while-observed"}
+    "floor-signed", "last-slot-not-refused", "load-fell-behind", "no-conflict-across-kill",
+    "no-conflict-refused", "no-returned-member-needed", "nothing-fresh-reached-signer",
+    "p99-unmeasured", "slow-while-observed"}
 # A stop causes these even in a correct system.
 UNFINISHED_DOUBTS = {
     "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",

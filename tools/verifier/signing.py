@@ -11,18 +11,22 @@ from typing import (Any, Callable, Dict, FrozenSet, Generic, Iterable, Iterator,
 from .archive import Archive
 from .fault_proofs import CUTS, gone_at, keeps_running, ready_at, stays_down, takes_nothing_down
 from .findings import MISREAD, MOST_LISTED, Unreadable
-from .formats import CURRENT_RULES
+from .formats import CLAIM_RULES, CURRENT_RULES
+from .own_delays import DelayLog, DisjointSpans, OwnDelay, own_delays_in
 from .own_system import FOREVER, OBSERVED_RECORD, OwnSystem
 from .record_fields import GETS, integer, text
 from .record_types import Fault, Record, Span
 from .scratch import (Groups, Sorted, Spool, Table, as_key, earliest_end, first_of, latest_end,
                       remembered)
 from .signature_batch import SignatureBatch
-from .signing_records import Digest, SignRequest, is_own_answer, signature_check
+from .signature_form import state_of_form
+from .signing_records import (Digest, SignRequest, commitments_in, digest_of_preimage,
+                              is_own_answer, signature_check)
 
 SIGNING_INVARIANTS = ["signature-valid", "nonce-unique", "threshold-enforced", "member-rejoins",
                       "quorum-continuity", "one-signature-per-slot", "parts-return"]
 MOST_SKIPPED_TURNS = 20_000_000
+EARLIER_RECORD = "state/earlier-signatures.ndjson"  # only in an exploration or a canary
 
 Number = TypeVar("Number", int, float)
 Spanning = TypeVar("Spanning", bound=Tuple[Any, ...])  # start, end and more
@@ -80,6 +84,7 @@ class Outcome:
 
 class Signer(OwnSystem):
     """A signing run: every signature is verified here, and every invariant is derived again."""
+    RECORDS = OwnSystem.RECORDS | {EARLIER_RECORD}
     keys: Table[str, Digest]
     operations: Table[int, SignRequest]
     late: List[Tuple[int, int]]  # when the load generator fell behind, and by how much
@@ -99,7 +104,16 @@ class Signer(OwnSystem):
         self.late, self.skipped, self.timeline = [], Spool(), []
         self.requests, self.digests, self.wanted = Spool(), Spool(), Sorted(())  # once judged
         self.outcomes, self.p99_missed = {name: Outcome() for name in SIGNING_INVARIANTS}, False
-        self.load_all(("history", self.load_requests))
+        self.stall_list: List[OwnDelay] = []
+        self.hold_list: List[OwnDelay] = []
+        self.earlier: Table[object, str] = Table()  # the digest of each nonce and slot
+        self.load_all(("history", self.load_requests), ("earlier runs", self.load_earlier))
+
+    def keep(self, where: str, kind: str, event: Record) -> None:
+        if kind == "phase" and self.rules >= CLAIM_RULES:
+            self.stall_list += own_delays_in(event, "stalls")
+            self.hold_list += own_delays_in(event, "holds")
+        super().keep(where, kind, event)
 
     def load_requests(self) -> None:
         used: Table[str, None] = Table()
@@ -132,6 +146,21 @@ class Signer(OwnSystem):
             except MISREAD as error:
                 raise Unreadable("%s: %r" % (where, error))
         self.check_history_end(ended)
+
+    def load_earlier(self) -> None:
+        """The signatures of earlier runs that share a nonce or a slot with this one."""
+        if EARLIER_RECORD not in self.archive.files:
+            return
+        verifies = signature_check(self.signing["scheme"],
+                                   bytes.fromhex(self.signing["public_key"]))
+        for where, record in self.ended(EARLIER_RECORD, "roulette-signatures"):
+            if record["record"] == "totals":
+                continue
+            digest, signature = digest_of_preimage(record), bytes.fromhex(text(record, "signature"))
+            if record["record"] != "signature" or not verifies(digest, signature):
+                raise Unreadable(where + ": not a valid signature")
+            for used in [*self.nonces_of(signature, commitments_in(record)), record.get("slot")]:
+                self.earlier.setdefault(used, digest.hex())
 
     def take_schedule_line(self, record: Record) -> None:
         turns = integer(record, "turns")
@@ -169,8 +198,8 @@ class Signer(OwnSystem):
             if requests:
                 digest.sum_up(requests)
                 self.digests.append(digest)
-        self.wanted = Sorted((one for one in self.digests if one.purpose != "conflict" or
-                              one.signed is not None), key=lambda one: one.sent)
+        self.wanted = Sorted((one for one in self.digests if one.signed is not None or
+                              one.purpose not in ("conflict", "check")), key=lambda one: one.sent)
         # The time of the first signature for a digest that was first sent at some time or later.
         self.next_signature = earliest_end((one.sent, one.signed) for one in self.wanted
                                            if one.signed is not None)
@@ -186,6 +215,8 @@ class Signer(OwnSystem):
         self.weigh_sequence(self.next_signature)
         self.timeline = self.stretches()
         self.stretch_starts = [stretch.start for stretch in self.timeline]
+        self.stalls, self.holds = DelayLog(self.stall_list), DelayLog(self.hold_list)
+        self.kept_down = self.times_kept_down()
         for name, outcome in self.outcomes.items():
             getattr(self, name.replace("-", "_"))(outcome)
         required = {"signature-valid", "quorum-continuity"} | {
@@ -195,6 +226,9 @@ class Signer(OwnSystem):
             if outcome.status == "inconclusive" or name in required and \
                     outcome.status == "not-exercised":
                 self.doubts.append("%s is %s" % (name, outcome.status))
+        if "form" in self.signing and any(one.valid for one in self.requests):
+            self.claim("signature-form",
+                       state_of_form(self.signing, (one for one in self.requests if one.valid)))
         self.weigh_latency()
         return self
 
@@ -202,11 +236,58 @@ class Signer(OwnSystem):
         """The digests that were first sent in this time."""
         return self.wanted[self.wanted.count_below(start):self.wanted.count_below(end)]
 
+    def sent_in(self, start: float, end: float) -> Iterator[SignRequest]:
+        return self.requests[self.invoked.count_below(start):self.invoked.count_below(end)]
+
     def first_fresh(self, start: float, end: float) -> Iterator[Digest]:
         return itertools.islice(self.fresh(start, end), 1)
 
     def paused(self, start: float, end: float) -> float:
         return sum(max(0, min(end, to) - max(start, since)) for since, to in self.pauses)
+
+    # ---- the tool's own time ----
+    @remembered
+    def times_of_faults(self) -> DisjointSpans:
+        return DisjointSpans((one["proof"]["sent_us"], max(one["proof"]["sent_us"], (
+            gone_at(one) if takes_nothing_down(one) and one.get("ready_us") is None
+            else ready_at(one)))) for one in self.fired())
+
+    def times_kept_down(self) -> DisjointSpans:
+        """When the run itself kept the quorum away. A part's own start is not its doing."""
+        kept = DisjointSpans(
+            (one["proof"]["sent_us"],
+             max(one["proof"]["sent_us"], one.get("restarted_us") or FOREVER))
+            for one in self.part_faults() if self.rules >= CLAIM_RULES and
+            (one.get("restarted_us") or stays_down(one)))
+        return DisjointSpans(piece for one in self.timeline
+                             if one.others or len(one.down) > self.spare
+                             for piece in kept.within(one.start, one.end))
+
+    def held(self, start: float, end: float) -> float:
+        """At a point. A hold during a fault is that fault."""
+        edges = [start, *itertools.chain(*self.times_of_faults().within(start, end)), end]
+        return sum(max(self.holds.at_least(cause, since, until) for cause in ("message", "call"))
+                   for since, until in zip(edges[::2], edges[1::2]))
+
+    def counted(self, start: float, end: float) -> float:
+        return end - start - max(self.paused(start, end), self.held(start, end))
+
+    def doubtful(self, start: float, end: float) -> float:
+        return self.stalls.at_most(start, end) + self.holds.at_least("requests", start, end)
+
+    @remembered
+    def first_fault(self) -> float:
+        return min((one["proof"]["sent_us"] for one in self.fired()), default=FOREVER)
+
+    @remembered
+    def never_worked(self) -> bool:
+        """The load asked before the first fault, and got no signature until then."""
+        fault, failed = self.first_fault(), False
+        for digest in (one for one in self.fresh(0, fault) if one.purpose in ("", "heartbeat")):
+            if digest.signed is not None and digest.signed < fault:
+                return False
+            failed = failed or digest.requests[0].ended < fault or fault - digest.sent > self.limit
+        return failed and self.rules >= CLAIM_RULES
 
     # ---- who was up ----
     @remembered
@@ -383,18 +464,24 @@ class Signer(OwnSystem):
                 if not one.valid:
                     outcome.violations.append(one.answer_where + ": no valid signature")
 
+    def nonces_of(self, signature: bytes, commitments: List[str]) -> List[Sequence[object]]:
+        """Without their signs. The first is that of the signature, in bytes."""
+        nonce = signature[:32]  # -R has the same x; in Ed25519, another highest bit
+        if self.signing["scheme"] == "ed25519":
+            nonce = nonce[:31] + bytes([nonce[31] & 0x7F])
+        return [nonce, *sorted({one[at + 2:at + 66] if len(one) in (66, 132) else one
+                                for one in commitments for at in range(0, len(one), 66)})]
+
     def nonce_unique(self, outcome: Outcome) -> None:
         valid = Spool(one for one in self.requests if one.valid)
         first: Table[Sequence[object], Tuple[str, bytes]] = Table()
         for one in valid:
-            nonce = one.signature[:32]  # -R has the same x; in Ed25519, another highest bit
-            if self.signing["scheme"] == "ed25519":
-                nonce = nonce[:31] + bytes([nonce[31] & 0x7F])
-            points = {text_[at + 2:at + 66] if len(text_) in (66, 132) else text_
-                      for text_ in one.commitments for at in range(0, len(text_), 66)}
-            signing = (one.digest, one.signature[:32])
-            if any(first.setdefault(used, signing) != signing for used in [nonce, *sorted(points)]):
+            nonces, signing = self.nonces_of(one.signature, one.commitments), \
+                (one.digest, one.signature[:32])
+            if any(first.setdefault(used, signing) != signing for used in nonces):
                 outcome.violations.append(one.answer_where + ": its nonce was used before")
+            if any(self.earlier.get(used, one.digest) != one.digest for used in nonces):
+                outcome.violations.append(one.answer_where + ": an earlier run had its nonce")
         outcome.checked = len(valid)
         protocol = self.signing["protocol"] or ("single" if len(self.members) == 1 else "")
         outcome.exercised = protocol in ("single", "threshold-ecdsa") or \
@@ -407,27 +494,71 @@ class Signer(OwnSystem):
         times = Sorted(one.ended - one.invoked for one in self.requests if one.valid)
         return 2 * nearest_rank(times, 0.5) if times else FOREVER
 
+    @remembered
+    def direct_endpoints(self) -> Dict[str, List[str]]:
+        """An address that signed while its member could not run is a gateway's."""
+        out = dict(self.endpoint_members)
+        for stretch in (one for one in self.timeline if one.absent):
+            for one in self.sent_in(stretch.start, stretch.end):
+                if one.valid and any(one.ended < stretch.absent.get(member, 0)
+                                     for member in out.get(one.coordinator, [])):
+                    del out[one.coordinator]
+        return out
+
+    @remembered
+    def signed_at(self, endpoint: str) -> Sorted[int]:
+        return Sorted(one.ended for one in self.requests
+                      if one.valid and one.coordinator == endpoint)
+
+    @remembered
+    def member_returns(self) -> Sorted[float]:
+        return Sorted([0, *(ready_at(one) for one in self.part_faults()
+                            if self.part_of(one) in self.members)])
+
+    def declined(self, request: SignRequest, start: float, until: float) -> bool:
+        """Whether it shows that nothing is signed between these times, below the threshold."""
+        end = min(request.ended, until)
+        names_member = request.ended < until and "member_error" in self.signing and \
+            self.signing["member_error"] in request.problem
+        answered = names_member or request.ended < until and is_own_answer(request)
+        if not answered and end - request.invoked < self.time_to_sign():
+            return False
+        if self.rules < CLAIM_RULES:
+            return True
+        signed, returns = self.signed_at(request.coordinator), self.member_returns()
+        waited = self.counted(request.invoked, end) - self.doubtful(request.invoked, end)
+        return (names_member or request.coordinator in self.direct_endpoints()) and \
+            (answered or waited > self.limit) and signed.count_below(until) < len(signed) and \
+            signed.count_between(returns[returns.count_up_to(start) - 1], start) > 0
+
+    def can_be_asked(self, running: Set[str]) -> bool:
+        """One of them has a URL of its own that signs, as a standby's does not."""
+        return any(running.intersection(members) and
+                   self.signed_at(endpoint).count_up_to(self.first_fault())
+                   for endpoint, members in self.direct_endpoints().items())
+
     def threshold_enforced(self, outcome: Outcome) -> None:
-        enough = self.time_to_sign()
         evidence: Spool[int] = Spool()
         at_member: Spool[int] = Spool()
+        idle: List[float] = []
         for stretch in self.timeline:
             if len(stretch.absent) <= self.spare:
                 continue
             until = min(self.end, sorted(stretch.absent.values(), reverse=True)[self.spare])
+            running = set(self.members) - stretch.down
+            if self.rules >= CLAIM_RULES and not self.can_be_asked(running):
+                idle.append(stretch.start)
             for digest in self.fresh(stretch.start, stretch.end):
                 declined_at = {one.coordinator for one in self.reached(digest, until)
-                               if is_own_answer(one) and one.ended < until or
-                               min(one.ended, until) - one.invoked >= enough}
+                               if self.declined(one, stretch.start, until)}
                 if digest.signed is not None and digest.signed < until:
                     outcome.violations.append(digest.where + ": signed below the threshold")
-                elif not declined_at or len(stretch.down) == len(self.members) or \
-                        stretch.others:  # a relay may be the reason
+                elif not declined_at or not running or stretch.others:  # a relay may be the reason
                     continue
                 evidence.append(digest.sent)
                 at_member += [digest.sent] if declined_at & set(self.endpoint_members) else []
         outcome.checked = len(evidence)
-        self.require_evidence("threshold-enforced", evidence)
+        self.require_evidence("threshold-enforced", evidence, idle)
         splits = Sweep(self.splits())
         if any(self.signed_while_cut_off(one, splits) for one in self.wanted
                if one.signed is not None):
@@ -435,7 +566,8 @@ class Signer(OwnSystem):
         at_member = Sorted(at_member)
         asked_member = at_member and all(at_member.count_between(since, to)
                                          for _, since, to in self.probes("threshold-enforced"))
-        self.endpoint_unknown = bool(evidence and not outcome.violations and not asked_member)
+        self.endpoint_unknown = self.rules < CLAIM_RULES and \
+            bool(evidence and not outcome.violations and not asked_member)
 
     def member_rejoins(self, outcome: Outcome) -> None:
         returns = Sorted((fault for fault in self.part_faults() if
@@ -480,10 +612,12 @@ class Signer(OwnSystem):
 
     def too_long(self, since: float, until: float, outcome: Outcome) -> bool:
         """Whether the signer itself is to blame for a time that is longer than the objective."""
-        if until - since - self.paused(since, until) <= self.limit:
+        length = self.counted(since, until)
+        if length <= self.limit:
             return False
-        if OBSERVED_RECORD in self.archive.files or \
-                until - since - self.own_delay(since, until) <= self.limit:
+        if OBSERVED_RECORD in self.archive.files or self.never_worked() or \
+                until - since - self.own_delay(since, until) <= self.limit or \
+                length - self.doubtful(since, until) <= self.limit:
             outcome.doubts.append("an outage may be the tool's own")
             return False
         return True
@@ -644,9 +778,12 @@ class Signer(OwnSystem):
     def one_signature_per_slot(self, outcome: Outcome) -> None:
         first: Table[object, Digest] = Table()
         for digest in self.wanted:
-            if digest.slot is not None and digest.signed is not None and \
-                    first.setdefault(digest.slot, digest) is not digest:
+            if digest.slot is None or digest.signed is None:
+                continue
+            if first.setdefault(digest.slot, digest) is not digest:
                 outcome.violations.append(digest.where + ": its slot was signed before")
+            if self.earlier.get(digest.slot, digest.hex) != digest.hex:
+                outcome.violations.append(digest.where + ": an earlier run had its slot signed")
         outcome.checked = len(outcome.violations)
         outcome.exercised = self.signing["conflicting_slots"]
         if not outcome.exercised:
@@ -659,20 +796,68 @@ class Signer(OwnSystem):
                       not keeps_running(fault) and not self.unproven(fault))
         last_refusal = latest_end(refusals)
         if not refusals or kills and not any(
-                last_refusal(fault["proof"]["sent_us"]) >= gone_at(fault) for fault in kills):
+                last_refusal(fault["proof"]["sent_us"]) >=
+                (self.rules >= CLAIM_RULES and fault.get("ready_us") or gone_at(fault))
+                for fault in kills):
             outcome.doubts.append("no conflicting request was refused across a kill")
+        restarts = Groups((one["fault_id"], one) for one in kills if self.rules >= CLAIM_RULES and
+                          not one.get("probe") and one.get("ready_us") is not None)
+        if not all(self.remembers_last_slot(faults) for _, faults in restarts.items()
+                   if len(faults) >= self.threshold and len(faults) > self.spare):
+            outcome.doubts.append("a new slot was signed before the last one was refused")
+
+    @remembered
+    def slot_progress(self) -> Sorted[Tuple[int, int, int]]:
+        """Of each request that got a slot signed: the latest answer and the highest slot up to it,
+        and when it was sent."""
+        return Sorted(itertools.accumulate(
+            ((one.ended, one.slot, one.invoked) for one in self.requests
+             if one.valid and one.slot is not None),
+            lambda past, one: (max(past[0], one[0]), max(past[1], one[1]), one[2])), first_of)
+
+    def remembers_last_slot(self, restarted: List[Fault]) -> bool:
+        """These members refused it before they signed again, and not while they refused all."""
+        own, steps = self.terms.get("started_by_run", []), self.slot_progress()
+        since = min(one["victim"] in own and one.get("restarted_us") or gone_at(one)
+                    for one in restarted)
+        at, ready, refused = steps.count_below(since), min(map(ready_at, restarted)), -1
+        if at == 0:
+            return False
+        last_slot, moved_on = steps[at - 1][1], steps[at][2] if at < len(steps) else FOREVER
+        for one in self.sent_in(max(map(gone_at, restarted)), moved_on):
+            if one.told != "refused" or one.ended > moved_on or one.slot is None:
+                continue
+            if one.slot > last_slot and not one.is_conflict:
+                since = max(since, one.invoked)
+            elif one.slot == last_slot and one.is_conflict and \
+                    (one.status not in (502, 503, 504) or one.ended >= ready):
+                refused = max(refused, one.ended)
+        return refused >= since
 
     def parts_return(self, outcome: Outcome) -> None:
         outcome.checked = sum(fault["fired"] is True and not stays_down(fault)
                               for fault in self.faults)
         outcome.exercised = outcome.checked > 0
-        outcome.violations += [part + " was not back in time" for part in self.overdue]
+        unclear = collections.Counter(one["victim"] for one in self.fired()
+                                      if self.is_late_by_stalls(one))
+        outcome.violations += [part + " was not back in time" for part in
+                               (collections.Counter(self.overdue) - unclear).elements()]
+        outcome.doubts += [part + " may have been late for a stall" for part in unclear]
         outcome.doubts += [part + " did not recover" for part in self.not_back]
         for fault in self.faults:
             within = self.unproven_return(fault)
             if within is not None and \
                     self.next_signature(gone_at(fault)) - fault["proof"]["sent_us"] > within:
                 outcome.doubts.append("nothing was signed within the objective of a part")
+
+    def is_late_by_stalls(self, fault: Fault) -> bool:
+        within, gone, back = self.return_allowance(fault), fault["proof"]["sent_us"], \
+            fault["ready_us"]
+        if within is None or keeps_running(fault) or stays_down(fault) or \
+                back is None and fault.get("stays_away"):
+            return False
+        until = self.end if back is None else back
+        return until - gone - self.doubtful(gone, until) <= within < until - gone
 
     # ---- latency ----
     def waits(self) -> Iterator[Tuple[int, int, bool]]:
@@ -683,30 +868,45 @@ class Signer(OwnSystem):
         return ((due, max(due, self.end) if signed is None else signed, signed is None)
                 for due, signed in load)
 
-    def by_phase(self, waits: Iterable[Tuple[int, int, bool]]) -> Dict[str, Sorted[float]]:
+    def by_phase(self, waits: Iterable[Tuple[int, int, bool]],
+                 counted: Callable[[int, int], float] = lambda start, end: end - start
+                 ) -> Dict[str, Sorted[float]]:
         out: Dict[str, Spool[float]] = {"undisturbed": Spool(), "disturbed": Spool()}
         for start, end, _ in waits:
             if self.phases.get("undisturbed", FOREVER) <= start < self.phases.get("drain", FOREVER):
                 disturbed = max(start, end) >= self.phases.get("disturbed", FOREVER)
-                out["disturbed" if disturbed else "undisturbed"].append((end - start) / 1000)
+                out["disturbed" if disturbed else "undisturbed"].append(counted(start, end) / 1000)
         return {phase: Sorted(values) for phase, values in out.items()}
+
+    def latency(self, start: int, end: int) -> float:
+        return end - start - self.held(start, end) - \
+            sum(until - since for since, until in self.kept_down.within(start, end))
+
+    def counted_p99(self, counted: Callable[[int, int], float]) -> Optional[float]:
+        """Of the worse phase, outside threshold probes. None without any request."""
+        probed_until = latest_end((since, self.next_signature(ready))
+                                  for _, since, ready in self.probes("threshold-enforced"))
+        phases = self.by_phase(((start, end, open_) for start, end, open_ in self.waits()
+                                if start >= probed_until(start if open_ else end)), counted)
+        return max((nearest_rank(values, 0.99) for values in phases.values() if values),
+                   default=None)
 
     def weigh_latency(self) -> None:
         own = max((late for _, late in self.late), default=0)
         if own > self.limit:
             self.doubts.append("the load generator fell behind")
-        objective, waits = self.signing["p99_ms"], self.waits()
+        objective = self.signing["p99_ms"]
         if objective is None:
             return
-        probed_until = latest_end((since, self.next_signature(ready))
-                                  for _, since, ready in self.probes("threshold-enforced"))
-        phases = self.by_phase((start, end, open_) for start, end, open_ in waits
-                               if start >= probed_until(start if open_ else end)).values()
-        p99 = max(nearest_rank(values, 0.99) for values in phases)
+        p99 = self.counted_p99(self.latency)
+        if p99 is not None and p99 <= objective:
+            return
+        unstalled = self.counted_p99(lambda start, end: self.latency(start, end) -
+                                     self.doubtful(start, end))
         own = max([own] + [to - since for since, to in self.pauses])
-        self.p99_missed = p99 - own / 1000 > objective and own <= self.limit and \
-            OBSERVED_RECORD not in self.archive.files
-        if not any(phases) or p99 > objective and not self.p99_missed:
+        self.p99_missed = (unstalled or 0) - own / 1000 > objective and own <= self.limit and \
+            OBSERVED_RECORD not in self.archive.files and not self.never_worked()
+        if not self.p99_missed:
             self.doubts.append("the objective p99_ms was not shown to be met")
 
     def violations(self) -> List[str]:

@@ -27,6 +27,14 @@ def signature_check(scheme: str, key: bytes) -> Callable[..., bool]:
         digest, int.from_bytes(both[:32], "big"), int.from_bytes(both[32:], "big"), window)
 
 
+def digest_of_preimage(record: Record) -> bytes:
+    return tagged_hash("quorum-roulette/test-digest", text(record, "preimage").encode())
+
+
+def commitments_in(record: Record) -> List[str]:
+    return [one for one in (record.get("commitments") or "").lower().split(",") if one]
+
+
 class Digest:
     """One digest, over all requests for it."""
     requests: List["SignRequest"]
@@ -34,10 +42,9 @@ class Digest:
     def __init__(self, where: str, record: Record) -> None:
         self.where, self.hex, self.slot = where, text(record, "digest"), record.get("slot")
         self.purpose = record.get("purpose") or ""
-        if self.purpose not in ("", "first", "heartbeat", "conflict"):
+        if self.purpose not in ("", "first", "heartbeat", "check", "conflict"):
             raise ValueError("unknown purpose")
-        if tagged_hash("quorum-roulette/test-digest",
-                       text(record, "preimage").encode()).hex() != self.hex:
+        if digest_of_preimage(record).hex() != self.hex:
             raise ValueError("the digest is not the tagged hash of its preimage")
         self.requests, self.replaced = [], False
         self.sent = self.until = 0  # until sum_up()
@@ -60,11 +67,14 @@ class SignRequest(Request):
     def __init__(self, where: str, record: Record, digest: Digest) -> None:
         super().__init__(where, record)
         self.digest, self.intended = digest.hex, integer(record, "intended_us")
+        self.slot: Optional[int] = digest.slot
+        self.is_conflict = digest.purpose == "conflict"
         if self.intent not in GETS and (record["digest"], record.get("slot")) != (digest.hex,
                                                                                   digest.slot):
             raise ValueError("the request has another digest or slot than its key")
         self.signature, self.undecodable, self.commitments, self.valid = b"", "", [], False
         self.next_sent = FOREVER  # when the next request of any digest was sent
+        self.recovery_id: Optional[int] = None
 
     def end(self, where: str, record: Record) -> None:
         super().end(where, record)
@@ -76,9 +86,10 @@ class SignRequest(Request):
             if not re.match(r"[0-9a-f]{128}\Z", record["signature"]):
                 raise ValueError("the signature is not 64 bytes of hex")
             self.signature = bytes.fromhex(record["signature"])
+        if record.get("recovery_id") is not None:
+            self.recovery_id = integer(record, "recovery_id")
         self.undecodable = record.get("undecodable") or ""
-        self.commitments = [one for one in (record.get("commitments") or "").lower().split(",")
-                            if one]
+        self.commitments = commitments_in(record)
 
 
 def is_own_answer(request: Request) -> bool:

@@ -257,6 +257,7 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
   state_.version = kExplorationVersion;
   state_.skipped = scope_.skipped;
   search_.add(plan_cells(explored_, scope_, workload_, state_.observation));
+  if (workload_.untested) state_.untested = workload_.untested(state_.cells);
   double planned_s = 0;
   for (const Cell& cell : state_.cells) planned_s += cell.cost_ms / 1000.0;
   std::cerr << "\n"
@@ -354,6 +355,7 @@ Result<int> explore_command(const ExploreOptions& options) {
   if (const Status resumed = strategy.resume(); !resumed) return resumed.error();
   engine::RunOptions runs = options;
   runs.runs_dir = strategy.runs_dir();
+  runs.series_dir = fs::path(runs.runs_dir).replace_filename("series");
   runs.label = "explore";
   return engine::run_series(strategy, runs);
 }

@@ -26,13 +26,16 @@ class Digests final : public Generator {
   // Without `first_slot`, requests have no slot.
   Digests(std::string run_id, std::optional<std::int64_t> first_slot);
 
-  // A request outside the measured load: "first" or "heartbeat".
+  // A request outside the measured load: "first", "heartbeat" or "check".
   [[nodiscard]] RecordFields extra(const char* purpose);
   [[nodiscard]] RecordFields for_used_slot(std::int64_t slot);
   // How many requests it has made, other than those for used slots.
   [[nodiscard]] std::uint64_t fresh_count() const { return fresh_count_; }
   void note_signed(std::int64_t slot);
   [[nodiscard]] std::optional<std::int64_t> highest_signed() const { return highest_signed_; }
+  [[nodiscard]] std::optional<std::int64_t> next_slot() const { return next_slot_; }
+  // The lower ones were used by earlier runs.
+  void skip_to_slot(std::optional<std::int64_t> slot);
 
   [[nodiscard]] RecordFields next(std::uint64_t number, experiment::Prng& prng) override;
   [[nodiscard]] RecordFields repeated(std::uint64_t number, const RecordFields& payload) override;

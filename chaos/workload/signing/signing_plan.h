@@ -19,10 +19,20 @@ using experiment::QuorumPlan;
 
 inline constexpr char kSigningKey[] = "signing";
 inline constexpr std::uint32_t kDefaultOutageMs = 5000;
+// In an exploration, a member may stay down for so long beyond the allowed outage.
+inline constexpr std::uint32_t kOutageMarginMs = 5000;
 
 struct SigningObjectives {
   std::uint32_t outage_ms = kDefaultOutageMs;  // while a quorum is up
   std::optional<std::uint32_t> p99_ms;
+  std::optional<std::uint32_t> success_percent;  // of first attempts, after a recovery
+};
+
+// What the chain demands of an ECDSA signature.
+struct NeededForm {
+  bool low_s = false;
+  std::optional<std::int64_t> recovery_id;  // for a nonce point with an even y; else it is one more
+  std::string recovery_id_at;               // a JSON pointer; empty: it is part of the signature
 };
 
 struct SigningPlan final : experiment::SystemWorkload {
@@ -31,6 +41,8 @@ struct SigningPlan final : experiment::SystemWorkload {
   std::string protocol;  // "single", "threshold-ecdsa", "frost", "musig2"; empty: not stated
   QuorumPlan quorum;
   SigningObjectives objectives;
+  std::optional<NeededForm> form;
+  std::string member_error;  // a text that only a running member puts into an error; may be empty
   bool conflicting_slots = false;  // the file allows two different requests for one slot
   std::optional<std::int64_t> first_slot;
   experiment::ClientPlan client;

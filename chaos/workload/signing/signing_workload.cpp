@@ -2,6 +2,7 @@
 #include "chaos/workload/signing/signing_workload.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "chaos/workload/signing/first_signature.h"
@@ -21,10 +22,34 @@ constexpr std::size_t kMostHeartbeatsInFlight = 128;
 SigningWorkload::SigningWorkload(runtime::EventLoop& loop, SigningWorkloadSetup setup)
     : loop_(loop), setup_(std::move(setup)), digests_(setup_.run_id, setup_.first_slot) {}
 
+Status SigningWorkload::join_series(const std::string& folder) {
+  Status opened = series_.emplace(setup_.plan, setup_.key, setup_.run_dir).open(folder);
+  digests_.skip_to_slot(series_->next_slot());
+  return opened;
+}
+
+Status SigningWorkload::leave_series(const std::function<void()>& meanwhile) {
+  Status closed = series_ ? series_->close(digests_.next_slot(), meanwhile) : Status{};
+  series_.reset();
+  return closed;
+}
+
+// Before a higher slot can hide that it was forgotten. That run has verified the test key.
+void SigningWorkload::ask_for_earlier_slot(ExtraOperations& extra,
+                                           const std::function<bool()>& cancelled) {
+  const auto slot = series_ ? series_->highest_signed() : std::nullopt;
+  if (!slot || !setup_.plan.conflicting_slots) return;
+  const auto answered = std::make_shared<bool>(false);  // perhaps after this function has returned
+  extra.send_once(0, {"", digests_.for_used_slot(*slot)},
+                  [answered](const Result<Answer>& /*answer*/) { *answered = true; });
+  static_cast<void>(loop_.run_until([&] { return *answered || cancelled(); }, answer_limit()));
+}
+
 Status SigningWorkload::first_operation(ExtraOperations& extra, const targets::Say& say,
                                         const std::function<bool()>& cancelled) {
   const std::size_t count = endpoints().size();
   const Duration limit = std::max(kFirstSignatureLimit, answer_limit());
+  ask_for_earlier_slot(extra, cancelled);
   const Result<Duration> took =
       FirstSignature{loop_, setup_.key, digests_, extra, count, limit}.obtain(cancelled);
   if (!took) return took.error();
@@ -60,15 +85,27 @@ WorkloadLabels SigningWorkload::labels() const {
 // ---- requests ----
 
 void SigningWorkload::before_requests(const std::function<void()>& go) {
-  if (conflicts_) return conflicts_->before_requests(go);
-  go();
+  if (!conflicts_) return go();
+  weigh_new_kill();
+  conflicts_->before_requests(go);
 }
 
 void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, Answered done) {
   const SigningRequest request = request_of(operation.payload);
+  if (series_)
+    done = [this, request, next = std::move(done)](const Result<Answer>& answer) {
+      if (series_ && answer.ok())
+        series_->note(request, record::unflatten<SigningResult>(answer->result));
+      next(answer);
+    };
   if (request.is_conflict) return signer().submit(endpoint, operation, std::move(done));
   const Instant sent = loop_.now();
   if (!unsigned_since_) unsigned_since_ = sent;
+  weigh_new_kill();
+  if (conflicts_ && conflicts_->withholds_requests())
+    return loop_.post([done = std::move(done)] {
+      done(not_sent_error("the restarted signer is first asked for its last slot"));
+    });
   if (conflicts_ && request.slot) conflicts_->note_sent(*request.slot);
   ++requests_in_flight_;
   if (setup_.in_sequence) first_sent_.emplace(request.digest, sent);
@@ -79,6 +116,7 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
                     const bool is_signed = answer.ok() && answer->outcome == ReplyOutcome::Accepted;
                     if (is_signed && slot) digests_.note_signed(*slot);
                     if (conflicts_ && slot) conflicts_->note_answer(endpoint, *slot, sent, answer);
+                    if (is_signed) rounds_.note_signed(endpoint, sent);
                     if (is_signed) note_signature(sent);
                     if (is_signed) verify(digest, *answer);
                     done(answer);
@@ -115,7 +153,7 @@ void SigningWorkload::verify(const Hash32& digest, const Answer& answer) {
 
 // The slots that the last fault may have lost are requested before the next one.
 Outcomes SigningWorkload::outcomes() {
-  outcomes_.admits_fault = !conflicts_ || conflicts_->idle();
+  outcomes_.admits_fault = (!conflicts_ || conflicts_->idle()) && is_settled();
   return outcomes_;
 }
 
@@ -128,21 +166,44 @@ void SigningWorkload::note_fault() {
 
 void SigningWorkload::note_change() {
   changed_at_ = last_change_ = loop_.now();
-  if (conflicts_) conflicts_->note_change();
+  rounds_.note_change(last_change_);
+  if (!conflicts_) return;
+  conflicts_->note_change();
+  // The other half of the objective is left for the signature.
+  if (quorum().up > 0)
+    conflicts_->note_member_back(milliseconds(setup_.plan.objectives.outage_ms / 2));
+}
+
+void SigningWorkload::note_kill() {
+  note_change();
+  has_new_kill_ = true;
+}
+
+void SigningWorkload::weigh_new_kill() {
+  if (std::exchange(has_new_kill_, false) && conflicts_ && quorum().up == 0)
+    conflicts_->note_all_killed();
+}
+
+std::vector<record::OwnDelay> SigningWorkload::take_holds() {
+  return conflicts_ ? conflicts_->take_holds() : std::vector<record::OwnDelay>();
 }
 
 void SigningWorkload::tick() {
+  weigh_new_kill();
   if (const std::uint64_t fresh = digests_.fresh_count() - digests_seen_; fresh > 0)
     pace_.note_requests(fresh, loop_.now() - kTick);
   digests_seen_ = digests_.fresh_count();
   if (needs_heartbeat()) send_heartbeat(0);
+  ask_each_endpoint();
   if (conflicts_) conflicts_->send_queued();
   tick_.arm(loop_.now() + kTick);
 }
 
 bool SigningWorkload::needs_heartbeat() const {
+  const targets::QuorumStatus members = quorum();
+  const bool has_quorum = members.up >= members.needed;
   return heartbeats_in_flight_ < kMostHeartbeatsInFlight &&
-         pace_.is_due({unsigned_since_, last_change_, changed_at_ || is_disturbed(), has_quorum()},
+         pace_.is_due({unsigned_since_, last_change_, changed_at_ || is_disturbed(), has_quorum},
                       loop_.now());
 }
 
@@ -164,6 +225,25 @@ void SigningWorkload::send_heartbeat(std::size_t tried) {
   });
 }
 
+GroupState SigningWorkload::group_state() const {
+  const targets::QuorumStatus members = quorum();
+  if (members.up > 0 && members.up < members.needed) return GroupState::BelowThreshold;
+  return members.up == members.all && !is_disturbed() ? GroupState::Whole : GroupState::Other;
+}
+
+// A check that fails is no outage, because the endpoint may be a standby.
+void SigningWorkload::ask_each_endpoint() {
+  const GroupState group = group_state();
+  const char* const purpose = group == GroupState::Whole ? "check" : "heartbeat";
+  for (const std::size_t endpoint : rounds_.take_due(group, loop_.now())) {
+    before_requests([this, endpoint, purpose] {
+      ++digests_seen_;
+      extra_->send_once(endpoint, {"", digests_.extra(purpose)},
+                        [this, endpoint](const Result<Answer>&) { rounds_.note_ended(endpoint); });
+    });
+  }
+}
+
 // ---- the end ----
 
 // A request that the run closed itself would be held against the signer. So it waits for all of
@@ -173,6 +253,7 @@ bool SigningWorkload::is_complete(Instant ending_since) const {
   if (is_over(std::clamp(last_signature_, ending_since, ending_since + kLongestBacklog)))
     return true;
   if ((changed_at_ && !is_over(*changed_at_)) || (conflicts_ && !conflicts_->idle())) return false;
+  if (!is_settled()) return false;
   return unsigned_since_ ? is_over(*unsigned_since_) : requests_in_flight_ == 0;
 }
 

@@ -15,7 +15,9 @@
 #include <vector>
 
 #include "chaos/workload/signing/digests.h"
+#include "chaos/workload/signing/endpoint_rounds.h"
 #include "chaos/workload/signing/heartbeat_pace.h"
+#include "chaos/workload/signing/series_memory.h"
 #include "chaos/workload/signing/signing_plan.h"
 #include "chaos/workload/signing/slot_conflicts.h"
 #include "chaos/workload/workload.h"
@@ -30,12 +32,14 @@ struct SigningWorkloadSetup {
   double conflict_share = 0;
   std::uint64_t seed = 0;
   bool in_sequence = false;  // outcomes() is needed
+  std::string run_dir = {};
 };
 
 class SigningWorkload : public Workload, private Client {
  public:
   SigningWorkload(runtime::EventLoop& loop, SigningWorkloadSetup setup);
 
+  Status join_series(const std::string& folder) override;
   Status first_operation(ExtraOperations& extra, const targets::Say& say,
                          const std::function<bool()>& cancelled) override;
   void begin() override;
@@ -47,6 +51,8 @@ class SigningWorkload : public Workload, private Client {
   Duration longest_retry() const override;
   void before_requests(const std::function<void()>& go) override;
   Outcomes outcomes() override;
+  [[nodiscard]] bool is_settled() const override { return rounds_.is_settled(group_state()); }
+  std::vector<record::OwnDelay> take_holds() override;
   WorkloadLabels labels() const override;
   void ask_complete(std::function<void(Result<bool>)> done) override;
   Duration completion_limit() const override;
@@ -57,12 +63,16 @@ class SigningWorkload : public Workload, private Client {
   [[nodiscard]] virtual Client& signer() const = 0;
   // A part is down, or a fault holds a message.
   [[nodiscard]] virtual bool is_disturbed() const = 0;
-  // False while too few members are up to sign.
-  [[nodiscard]] virtual bool has_quorum() const { return true; }
+  [[nodiscard]] virtual targets::QuorumStatus quorum() const = 0;
   // Before every fault.
   void note_fault();
   // A fault has been injected, or is over.
   void note_change();
+  // A part has been sent a signal that ends it.
+  void note_kill();
+  // Compares this run with the earlier ones of its series, if it has one: see
+  // SeriesMemory::close().
+  [[nodiscard]] Status leave_series(const std::function<void()>& meanwhile);
 
  private:
   const std::vector<std::string>& endpoints() const override { return signer().endpoints(); }
@@ -72,10 +82,14 @@ class SigningWorkload : public Workload, private Client {
 
   void note_signature(Instant sent);
   void verify(const Hash32& digest, const Answer& answer);
+  void weigh_new_kill();
   void tick();
   [[nodiscard]] bool needs_heartbeat() const;
   [[nodiscard]] bool is_complete(Instant ending_since) const;
+  void ask_for_earlier_slot(ExtraOperations& extra, const std::function<bool()>& cancelled);
   void send_heartbeat(std::size_t tried);
+  [[nodiscard]] GroupState group_state() const;
+  void ask_each_endpoint();
 
   runtime::EventLoop& loop_;
   const SigningWorkloadSetup setup_;
@@ -88,6 +102,10 @@ class SigningWorkload : public Workload, private Client {
   std::map<Hash32, Instant> first_sent_;  // in a sequence: of each digest, until it is signed
   Outcomes outcomes_;
   HeartbeatPace pace_{milliseconds(setup_.plan.objectives.outage_ms)};
+  EndpointRounds rounds_{experiment::endpoint_names(setup_.plan.client).size(),
+                         milliseconds(setup_.plan.objectives.outage_ms)};
+  std::optional<SeriesMemory> series_;
+  bool has_new_kill_ = false;       // quorum() shows it only after note_kill() has returned
   std::uint64_t digests_seen_ = 0;  // by `pace_`
   Instant last_change_{}, last_signature_{};
   std::size_t next_endpoint_ = 0, heartbeats_in_flight_ = 0, requests_in_flight_ = 0;

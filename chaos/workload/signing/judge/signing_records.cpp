@@ -2,15 +2,17 @@
 #include "chaos/workload/signing/judge/signing_records.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
-#include <sstream>
 #include <utility>
 
+#include "chaos/base/files/record_file.h"
 #include "chaos/base/signature/public_key.h"
 #include "chaos/base/signature/test_digest.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/judge/record_reader.h"
 #include "chaos/record/history_lines.h"
+#include "chaos/workload/signing/nonces.h"
 #include "chaos/workload/signing/signing_lines.h"
 #include "common/base/assert.h"
 #include "common/base/strings.h"
@@ -43,7 +45,7 @@ class SigningReader final : public judge::ClientReader {
     fields.read_only(line, line.replaces);
     const scratch::Text replaces(line.replaces);
     if (!fields.good()) return;
-    static const std::set<std::string> kPurposes{"", "first", "heartbeat", "conflict"};
+    static const std::set<std::string> kPurposes{"", "first", "heartbeat", "check", "conflict"};
     if (!kPurposes.contains(digest.purpose))
       return fields.fail("unknown purpose '" + digest.purpose + "'");
     if (to_hex(signature::test_digest(payload.preimage)) != digest.hex)
@@ -81,11 +83,9 @@ class SigningReader final : public judge::ClientReader {
       fields.fail("the answer precedes its request");
     auto result = fields.read<SigningResult>();
     out.signature = std::move(result.signature);
+    out.recovery_id = result.recovery_id;
     out.undecodable = std::move(result.undecodable).value_or("");
-    std::istringstream list(result.commitments ? lower_case(*result.commitments) : "");
-    for (std::string one; std::getline(list, one, ',');) {
-      if (!one.empty()) out.commitments.push_back(one);
-    }
+    out.commitments = listed_commitments(result.commitments.value_or(""));
   }
 
   bool take_other(judge::Fields& fields, const std::string& type) override {
@@ -127,7 +127,27 @@ void verify_signatures(SigningHistory& history) {
     const auto digest = array_from_hex<32>(history.digests[request.digest].hex);
     const auto given = array_from_hex<64>(request.signature);
     request.valid = digest && given && key->verifies(*digest, *given);
+    if (request.valid) history.signed_us[request.coordinator.str()].push_back(request.answered_us);
   }
+  for (auto& [endpoint, times_us] : history.signed_us) std::ranges::sort(times_us);
+}
+
+void read_earlier_signatures(const std::string& run_dir, SigningHistory& history) {
+  if (!files::record_exists(run_dir + "/" + kEarlierSignaturesRecord.path)) return;
+  const signature::VerifyingKey key = test_key_of(history.plan()).value();
+  const auto take = [&](judge::Fields& fields, const std::string& kind, std::int64_t /*t_us*/) {
+    if (kind == SeriesTotals::kKind) {
+      history.earlier_compared = fields.read<SeriesTotals>().compared;
+      return;
+    }
+    if (kind != SeriesSignature::kKind) return fields.fail("unknown record '" + kind + "'");
+    auto line = fields.read<SeriesSignature>();
+    const Hash32 digest = signature::test_digest(line.preimage);
+    const auto given = array_from_hex<64>(line.signature);
+    if (!given || !key.verifies(digest, *given)) fields.fail("the signature does not verify");
+    judge::keep(fields, history.earlier, {fields.at(), to_hex(digest), std::move(line)});
+  };
+  judge::read_counted_file(run_dir, kEarlierSignaturesRecord, history, take);
 }
 
 void sum_up(const scratch::Stored<SignRequest>& requests, Digest& digest) {
@@ -153,6 +173,12 @@ std::span<const Digest* const> SigningHistory::first_sent_in(const judge::Interv
   return {first, std::ranges::lower_bound(first, wanted.end(), time.to, {}, &Digest::sent_us)};
 }
 
+std::span<const SignRequest> SigningHistory::sent_in(const judge::Interval& time) const {
+  const auto first = std::ranges::lower_bound(requests, time.from, {}, &SignRequest::invoked_us);
+  return {first,
+          std::ranges::lower_bound(first, requests.end(), time.to, {}, &SignRequest::invoked_us)};
+}
+
 std::optional<std::int64_t> SigningHistory::next_signature_us(std::int64_t from_us) const {
   std::optional<std::int64_t> out;
   auto next = std::ranges::lower_bound(wanted, from_us, {}, &Digest::sent_us);
@@ -162,10 +188,19 @@ std::optional<std::int64_t> SigningHistory::next_signature_us(std::int64_t from_
   return out;
 }
 
+std::optional<std::int64_t> SigningHistory::last_signature_at(const std::string& endpoint,
+                                                              std::int64_t until_us) const {
+  const auto times = signed_us.find(endpoint);
+  if (times == signed_us.end()) return std::nullopt;
+  const auto next = std::ranges::upper_bound(times->second, until_us);
+  return next == times->second.begin() ? std::nullopt : std::optional(*std::prev(next));
+}
+
 void read_signing_run(const std::string& run_dir, SigningHistory& history) {
   SigningReader(history).read(run_dir, history);
   judge::read_common_records(run_dir, history, history.events);
   verify_signatures(history);
+  read_earlier_signatures(run_dir, history);
   const auto terms = json::parse(experiment::terms_json(*history.experiment.system));
   history.endpoint_members = terms.value("endpoint_members", history.endpoint_members);
   history.tap_members = terms.value("tap_members", history.tap_members);
@@ -175,7 +210,8 @@ void read_signing_run(const std::string& run_dir, SigningHistory& history) {
     if (digest.requests.empty()) continue;
     sum_up(history.requests, digest);
     last_us = std::max(last_us, digest.until_us);
-    if (digest.purpose != "conflict" || digest.signed_by) history.wanted.push_back(&digest);
+    if ((digest.purpose != "conflict" && digest.purpose != "check") || digest.signed_by)
+      history.wanted.push_back(&digest);
   }
   std::ranges::stable_sort(history.wanted, {}, &Digest::sent_us);
   // From `settle` on, the run restores every part, also one that was to stay down.

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -14,6 +15,7 @@
 
 #include "chaos/workload/signing/judge/quorum_timeline.h"
 #include "chaos/workload/signing/judge/signing_records.h"
+#include "chaos/workload/signing/judge/tool_time.h"
 
 namespace roulette::chaos::workload::signing {
 
@@ -38,6 +40,7 @@ struct SigningJudgement {
   judge::Assessment& out;
   std::vector<Stretch> timeline;
   std::vector<SigningOutage> outages;  // in the order of time; none lies within another
+  ToolTime tool_time{history, timeline};
   std::vector<SigningViolation> incidents = {};
   std::map<const judge::FaultRecord*, std::int64_t> rejoined_us =
       {};  // when its victim was needed, and signed
@@ -45,6 +48,7 @@ struct SigningJudgement {
   // Includes every outage that ends after this time, and few others.
   [[nodiscard]] std::span<const SigningOutage> outages_after(std::int64_t t_us) const;
   void violated(judge::Findings& findings, SigningViolation incident);
+  [[nodiscard]] bool has_claims() const { return history.rules >= judge::kClaimRules; }
   // For the findings that older rules printed as limits. A new one goes to `out.state()`.
   void waive(const char* claim, const char* key, judge::Finding untested) const {
     out.state_former_limit(judge::Claim::waived(claim, key, std::move(untested)));
@@ -60,15 +64,34 @@ struct ProbeRun {
   judge::Interval time;
 };
 
+// ---- request_states.cpp ----
+// Puts each digest into exactly one state, for the verdict's counts and its headline.
+void count_digests(const SigningJudgement& judged);
+// A doubt if the load asked before the first fault, and got no signature until then.
+[[nodiscard]] std::optional<judge::Finding> never_worked(const SigningHistory& history);
+
 // ---- signature_rules.cpp ----
 void signature_valid(SigningJudgement& judged, judge::Findings& findings);
 void nonce_unique(SigningJudgement& judged, judge::Findings& findings);
+// From the first request until the last response.
+[[nodiscard]] judge::Interval between(const SignRequest& first, const SignRequest& second);
+
+// ---- slot_rule.cpp ----
 void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings);
+
+// ---- earlier_runs.cpp ----
+// Violations for what this run shares with an earlier one of its exploration or canary.
+void check_earlier_nonces(SigningJudgement& judged, judge::Findings& findings);
+void check_earlier_slots(SigningJudgement& judged, judge::Findings& findings);
+
+// ---- form_rule.cpp ----
+// The claim `signature-form`, for ECDSA.
+void check_signature_form(const SigningJudgement& judged);
 
 // ---- continuity_rule.cpp ----
 [[nodiscard]] std::vector<SigningOutage> signing_outages(const SigningHistory& history);
-// Why an outage that is longer than the objective may be the tool's own doing; else nothing.
-[[nodiscard]] std::optional<judge::Finding> outage_doubt(const SigningHistory& history,
+// Why an outage that is longer than the objective is not held against the signer; else nothing.
+[[nodiscard]] std::optional<judge::Finding> outage_doubt(const SigningJudgement& judged,
                                                          const judge::Interval& time,
                                                          std::int64_t length_us);
 void quorum_continuity(SigningJudgement& judged, judge::Findings& findings);
@@ -88,8 +111,25 @@ void check_cuts_are_clear(const SigningJudgement& judged, judge::Findings& findi
                                   std::int64_t until_us);
 // Twice the median time of a successful request.
 [[nodiscard]] std::int64_t time_to_sign_us(const SigningHistory& history);
-void threshold_enforced(SigningJudgement& judged, judge::Findings& findings);
+[[nodiscard]] std::vector<std::string> absent_until(const Stretch& stretch, std::int64_t t_us);
+[[nodiscard]] bool any_in(const ProbeRun& probe, const std::vector<std::int64_t>& sorted_us);
+// Each declared probe must have yielded evidence, at one of these times. A probe of all members has
+// several steps; one that had nothing to show (`idle_us`) is accepted if another step had evidence.
+void require_evidence(const std::vector<ProbeRun>& probes,
+                      const std::vector<std::int64_t>& evidence_us,
+                      const std::vector<std::int64_t>& idle_us,
+                      const std::function<judge::Finding(const ProbeRun&)>& why,
+                      judge::Findings& findings);
 void member_rejoins(SigningJudgement& judged, judge::Findings& findings);
+// The claim `every-return-shown`.
+void report_unproven_returns(const SigningJudgement& judged);
+
+// ---- threshold_rule.cpp ----
+void threshold_enforced(SigningJudgement& judged, judge::Findings& findings);
+
+// ---- recovery_rule.cpp ----
+// The claim `service-recovers`. A member whose own URL stopped signing is taken from `rejoined_us`.
+void check_service_recovers(SigningJudgement& judged);
 
 // ---- signing_metrics.cpp ----
 // Each digest of the load from its intended start. One that was never signed counts until the end.

@@ -53,6 +53,26 @@ std::span<const judge::Wording> signing_wording() {
        "the 99th percentile of latency is {p99_ms} ms; the objective is {objective_ms} ms",
        "The report shows when requests were slow. A request that was never signed counts until the "
        "end of the run."},
+      {"signature-high-s", "the signature has a high s, and `form` asks for a low one",
+       "Replace s with its negative if it is above half of the curve's order, and flip the "
+       "recovery id with it."},
+      {"recovery-id-wrong", "the signature has the recovery id {given}, and its chain needs {due}",
+       "Derive the id from the nonce point, and flip it whenever s is negated. Check also that "
+       "`form.recovery_id` is the lower of the two ids that the chain takes."},
+      {"success-missed",
+       "after the recovery, {failed} of {of#first attempt} got no signature; the objective is "
+       "{percent} % signed[: {causes}]",
+       "Read the signer's log from its restart on. Discard the sessions, connections and nonces "
+       "that belong to an earlier process."},
+      {"nonce-of-earlier-run",
+       "nonce {nonce} also signed another digest in the earlier run {run}[ ({first})]. That can "
+       "reveal the key or a member's share",
+       "Never derive nonces from a state that begins anew when the signer starts, or when its data "
+       "is reset."},
+      {"slot-of-earlier-run",
+       "slot {slot} was also signed for another digest in the earlier run {run}[ ({first})]",
+       "Keep the signed slots on disk across a stop. If you reset the signer's data, begin a new "
+       "exploration or canary."},
 
       // ---- doubts
       {"nothing-signed", "no request returned a valid signature[: {causes}]",
@@ -93,8 +113,9 @@ std::span<const judge::Wording> signing_wording() {
        "`rate_per_s`. If it declines to repeat a request that a fault interrupted, list that "
        "response under `refused`."},
       {"outage-unclear",
-       "an outage of {outage_ms} ms may be the tool's own, because the load generator was up to "
-       "{late_ms} ms late",
+       "an outage of {outage_ms} ms may be the tool's own, because the load generator or the "
+       "machine "
+       "was up to {late_ms} ms late",
        "Use a less busy machine or a lower `rate_per_s`."},
       {"slow-while-observed",
        "the signer missed an objective, but recording its system calls may have slowed it down",
@@ -125,6 +146,60 @@ std::span<const judge::Wording> signing_wording() {
       {"no-conflict-across-kill",
        "no slot was requested before a member's kill and refused for another digest after it",
        "Use a longer load (`duration_s`, --duration), or inject the last fault earlier."},
+      {"recovery-id-missing",
+       "`form` asks for a recovery id, and none was found with {count#signature}",
+       "If the response has it apart from the signature, name its place with "
+       "`form.recovery_id_at`."},
+      {"recovery-ids-unfit",
+       "the recovery id of {count#signature} leads to another key than the test key",
+       "Fix the id, and set `form.recovery_id`. If the chain ignores that value, write `form` "
+       "without `recovery_id`."},
+      {"signature-form-changed", "the signer returned a high s after 20 or more low ones in a row",
+       "Normalise s in every member and on every path, and set `form.low_s`. If the chain takes "
+       "both, write `form: {low_s: false}`."},
+      {"signer-does-not-work-yet",
+       "the signer does not work yet: it signed nothing of the load before any fault[: {causes}]",
+       "Make a run without faults pass first. No recovery is to blame for this."},
+      {"return-unclear",
+       "{part} missed `returns_within_ms`, but the tool or its machine stalled for {late_ms} ms "
+       "meanwhile",
+       "Use a less busy machine."},
+      {"endpoint-stopped-signing",
+       "the URL {endpoint}[ of {members}] signed before the first fault, and none of "
+       "{count#request} after fault {fault}[: {causes}]",
+       "Read that member's log from its restart on. Clients that retry at another URL hide this, "
+       "and so does a probe that needs only its share."},
+      {"fewer-signatures-after-recovery",
+       "after the recovery, {failed} of {of#first attempt} got no signature; before the first "
+       "fault, {failed_before} of {of_before}[: {causes}]",
+       "Read the signer's log from its restart on. If so many errors are acceptable, say so with "
+       "`objectives.success_percent`."},
+      {"success-unclear",
+       "the objective `success_percent` was missed within `outage_ms` after a recovery, or while "
+       "the machine stalled: {causes}"},
+      {"success-unmeasured",
+       "no request after a recovery can be compared with the objective `success_percent`",
+       "Let the load last for longer than `outage_ms` after a recovery."},
+      {"threshold-endpoint-unknown",
+       "no request below the threshold is known to have reached a running member, so a gateway or "
+       "a driver may have declined them all",
+       "List each member's own address under `urls`; it must be that of its `ready`, to which you "
+       "can add `tcp`. Or set `member_error` to a text that only a running member puts into its "
+       "error."},
+      {"member-still-waiting",
+       "the remaining member was still waiting for its peers when the probe or the request ended, "
+       "and might have signed alone after that",
+       "Make the probe's `hold_ms` and the request's `timeout_ms` longer than `outage_ms`, or than "
+       "the member's timeouts for all of its peers together."},
+      {"refusal-without-control",
+       "the URL that declined was not seen to sign both just before the probe and after it, so it "
+       "may decline everything",
+       "Read that member's log. List only URLs that sign while a quorum is up."},
+      {"last-slot-not-refused",
+       "after fault {fault}, the signer signed a new slot before it had refused its last one for "
+       "another digest, so it may have forgotten every slot",
+       "The run waits for that refusal for half of `outage_ms`. Raise `outage_ms`, report ready "
+       "only when requests are answered, and let no gateway retry requests."},
 
       // ---- not exercised
       {"nonces-not-observable",
@@ -151,13 +226,15 @@ std::span<const judge::Wording> signing_wording() {
       {"threshold-watched",
        "the signer was watched below its threshold for up to {watched_ms} ms, and a slower "
        "fallback would not be seen"},
-      {"threshold-endpoint-unknown",
-       "no request below the threshold is known to have reached a running member, because none "
-       "went to such a member's `ready` address. If a proxy or driver asked only absent members, "
-       "`threshold-enforced` was not tested: list each member's own address under `urls`"},
       {"threshold-members-untested",
-       "not shown to refuse below the threshold: {members}. Add a `threshold-enforced` probe "
-       "whose `target` leaves them up"},
+       "not shown to refuse below the threshold: {members}. Add `each_member: true` to the probe, "
+       "and list each member's own address under `urls`"},
+      {"threshold-peers-never-dead",
+       "not shown to refuse when their peers are dead: {members}. That needs a probe with `signal: "
+       "SIGKILL`, and members that the run starts itself"},
+      {"threshold-peers-never-silent",
+       "not shown to refuse when their peers are silent and time out: {members}. That needs a "
+       "probe with `signal: SIGSTOP`"},
       {"failover-not-shown",
        "failover was not shown, because nothing was signed without: {members}. Kill each, and "
        "keep it down for longer than `outage_ms`"},
@@ -177,10 +254,18 @@ std::span<const judge::Wording> signing_wording() {
        "no digest was requested and signed after {part} returned from fault {fault}"},
       {"digests-unsigned", "never signed: {count} of {of#digest}"},
       {"turns-skipped",
-       "the load generator skipped {turns#request} as too late; each counts as unanswered"},
+       "the load generator skipped {turns#request} as too late; each counts as unanswered",
+       "The signer or the machine cannot keep up with the load: lower `rate_per_s`."},
       {"load-too-sparse",
        "nothing was requested for up to {idle_ms} ms, so an outage longer than the objective could "
        "have gone unseen"},
+      {"signature-forms",
+       "signatures with a low s: {low}, with a high s: {high}; with a right recovery id: {right}, "
+       "with a wrong one: {wrong}, without one: {without}"},
+      {"signature-form-unstated",
+       "the file does not say whether its chain needs a low s or a recovery id"},
+      {"endpoint-outcomes",
+       "{endpoint} failed {failed} of {of}, and before {failed_before} of {of_before}"},
   };
   return kTable;
 }
