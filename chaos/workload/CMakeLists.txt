@@ -1,2 +1,2 @@
 # What a run asks of any workload.
-chaos_module(payer.cpp)
+chaos_module(payer.cpp series_files.cpp)

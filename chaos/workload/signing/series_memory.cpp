@@ -7,6 +7,7 @@
 
 #include "chaos/base/signature/test_digest.h"
 #include "chaos/record/tolerant_reader.h"
+#include "chaos/workload/series_files.h"
 #include "chaos/workload/signing/nonces.h"
 
 namespace roulette::chaos::workload::signing {
@@ -44,32 +45,14 @@ SeriesMemory::SeriesMemory(const SigningPlan& plan, signature::VerifyingKey key,
 Status SeriesMemory::open(const fs::path& series) {
   const fs::path folder =
       series / ("signatures-" + to_hex(key_.bytes()).substr(0, kKeyDigitsInName));
-  if (Status listed = list_earlier(folder); !listed) return listed;
+  auto files = series_files(folder);
+  if (!files) return files.error();
+  earlier_ = std::move(files).value();
   if (Status found = plan_.uses_slots() ? find_slots() : Status{}; !found) return found;
   const std::string name = run_name_ + ".ndjson";
   own_path_ = folder / name;
   const Status made = own_.create(folder, {name.c_str(), kEarlierSignaturesRecord.format});
   return made ? made : Error{ErrorKind::Preflight, made.error().message};
-}
-
-// The name of a run begins with its time. The newest is kept whatever its size.
-Status SeriesMemory::list_earlier(const fs::path& folder) {
-  std::error_code error;
-  fs::create_directories(folder, error);
-  std::vector<fs::path> files;
-  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
-    if (at->path().extension() == ".ndjson") files.push_back(at->path());
-  }
-  std::ranges::sort(files, std::greater{});
-  std::uintmax_t bytes = 0;
-  for (auto file = files.begin(); !error && file != files.end(); ++file) {
-    bytes += fs::file_size(*file, error);
-    if (error || bytes <= kMaxSeriesBytes || earlier_.empty())
-      earlier_.push_back(*file);
-    else
-      fs::remove(*file, error);
-  }
-  return error ? Error{ErrorKind::Preflight, folder.string() + ": " + error.message()} : Status{};
 }
 
 Status SeriesMemory::find_slots() {

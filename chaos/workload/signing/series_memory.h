@@ -19,8 +19,7 @@
 
 namespace roulette::chaos::workload::signing {
 
-inline constexpr std::uintmax_t kMaxSeriesBytes = std::uintmax_t{64} << 20;  // 250,000 signatures
-inline constexpr std::size_t kMaxEarlierSignatures = 100;                    // in a run's record
+inline constexpr std::size_t kMaxEarlierSignatures = 100;  // in a run's record
 
 class SeriesMemory {
  public:
@@ -38,7 +37,6 @@ class SeriesMemory {
                              const std::function<void()>& meanwhile);
 
  private:
-  [[nodiscard]] Status list_earlier(const std::filesystem::path& folder);
   [[nodiscard]] Status find_slots();
   [[nodiscard]] std::vector<std::size_t> marks_of(const SeriesSignature& one) const;
   [[nodiscard]] bool is_valid(const SeriesSignature& one) const;

@@ -1,0 +1,30 @@
+// See series_files.h.
+#include "chaos/workload/series_files.h"
+
+#include <algorithm>
+#include <functional>
+
+namespace roulette::chaos::workload {
+
+Result<std::vector<std::filesystem::path>> series_files(const std::filesystem::path& folder) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  fs::create_directories(folder, error);
+  std::vector<fs::path> files, kept;
+  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
+    if (at->path().extension() == ".ndjson") files.push_back(at->path());
+  }
+  std::ranges::sort(files, std::greater{});
+  std::uintmax_t bytes = 0;
+  for (auto file = files.begin(); !error && file != files.end(); ++file) {
+    bytes += fs::file_size(*file, error);
+    if (error || bytes <= kMaxSeriesBytes || kept.empty())
+      kept.push_back(*file);
+    else
+      fs::remove(*file, error);
+  }
+  if (error) return Error{ErrorKind::Preflight, folder.string() + ": " + error.message()};
+  return kept;
+}
+
+}  // namespace roulette::chaos::workload

@@ -1,0 +1,21 @@
+// The files in which a workload keeps what the earlier runs of a series did, one for each run.
+//
+// Invariant: a file has the name of its run's folder, which begins with its time. The oldest are
+// deleted beyond `kMaxSeriesBytes`, but never the newest.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <vector>
+
+#include "common/base/result.h"
+
+namespace roulette::chaos::workload {
+
+inline constexpr std::uintmax_t kMaxSeriesBytes = std::uintmax_t{64} << 20;  // 250,000 lines
+
+// The newest first. Creates the folder.
+[[nodiscard]] Result<std::vector<std::filesystem::path>> series_files(
+    const std::filesystem::path& folder);
+
+}  // namespace roulette::chaos::workload
