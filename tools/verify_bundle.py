@@ -352,67 +352,6 @@ EXPLORATION = "explore.json"
 CEREMONIES = "ceremonies.json"
 
 
-# ---- verifier/report.py --------------------------------------------------------------------------
-# What a verification found, counted and did not check.
-
-class LaterRules(Exception):
-    """The bundle has rules, a plug-in or an explore.json that this file does not know."""
-
-
-class TooLarge(Exception):
-    """The bundle exceeds a limit, so it is not verified."""
-
-
-class Report:
-    def __init__(self, first: bool) -> None:
-        self.first = first
-        self.findings: List[str] = []
-        self.violations: List[str] = []
-        self.unchecked: List[str] = []
-        self.counts: Dict[str, int] = collections.OrderedDict()
-        self.other_views: Optional[int] = None  # their number, where it is later than ours
-        self.rules = CURRENT_RULES  # that verdict.json names
-        self.older_wording = False
-        # (result, why) under today's rules, where that is another
-        self.today: Optional[Tuple[str, List[str]]] = None
-        self.changed_today: List[str] = []  # the same of the runs in it, by name
-        self.kind_of_rules = "money"  # that the last line counts violations of
-        self.own_system = False  # its user's, which has other invariants
-        self.allowed = ""  # by whose rules
-        # Of an own system's `faults`, by index: each fault is proven.
-        self.proven_rules: Set[int] = set()
-        # The states of claims other than invariants, as a workload's module derived them.
-        self.claims: Dict[str, str] = {}
-        self.waived: List[str] = []  # the verdict's claims, with their keys
-        self.strength = ""  # of a pass, in words
-        self.audit_log: List[Record] = []  # the entries of --audit-log
-        self.unconfirmed: List[str] = []  # why an authentic bundle does not show what it states
-        self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
-        self.segments: List[str] = []  # the lines to print for a canary's folder
-        self.unverified: List[str] = []  # its bundles that could not be verified, and why
-
-    def find(self, what: str) -> None:
-        self.findings.append(what)
-        if self.first:
-            raise FirstFinding
-
-    def count(self, what: str, more: int = 1) -> None:
-        self.counts[what] = self.counts.get(what, 0) + more
-
-    def include(self, name: str, inner: "Report") -> None:
-        """Adds the report on one authentic run of several."""
-        self.violations += ["%s: %s" % (name, what) for what in inner.violations]
-        self.unchecked += [one for one in ["of each run: " + what for what in inner.unchecked]
-                           if one not in self.unchecked]
-        for what, count in [("runs", 1), *inner.counts.items()]:
-            self.count(what, count)
-        self.other_views = self.other_views or inner.other_views
-        self.kind_of_rules = inner.kind_of_rules
-        self.rules = min(self.rules, inner.rules)
-        if inner.today:
-            self.changed_today += ["%s: %s" % (name, inner.today[0])]
-
-
 # ---- verifier/scratch.py -------------------------------------------------------------------------
 # Collections that move to disk as they grow.
 #
@@ -787,6 +726,124 @@ def scratch_file(parts: Iterable[bytes]) -> BinaryIO:
                 part = part[checked(file.write, part):]
         file.seek(0)
         return open(os.dup(file.fileno()), "rb")
+
+
+# ---- verifier/earlier_orders.py ------------------------------------------------------------------
+# What the orders of earlier runs are still owed, and the payments that exceed it.
+ChainPoint = Tuple[int, str]  # height and hash
+
+
+class OwedOrder(NamedTuple):
+    run: str
+    key: str
+    owed: int  # its amount less what it got; nothing once it was refused or reported as failed
+    txids: List[str]  # that have paid it
+
+
+class RunPayments(NamedTuple):
+    """What a run on a payout service adds to its series."""
+    start: ChainPoint
+    tip: ChainPoint
+    orders: Iterable[Tuple[bytes, str, int]]  # script, key, and what it was owed at first
+    payees: Iterable[Tuple[str, bytes, int]]  # txid, script, and the sum paid to it
+
+
+class OrderBook:
+    def __init__(self) -> None:
+        self.orders: Table[bytes, OwedOrder] = Table()  # by script
+        self.tip: Optional[ChainPoint] = None
+
+    def take_run(self, run: str, payments: RunPayments) -> Iterator[str]:
+        """Yields its violations. If the chain was replaced, what the old one paid is gone."""
+        if self.tip and payments.start[0] <= self.tip[0] and payments.start[1] != self.tip[1]:
+            self.orders = Table()
+        self.tip = payments.tip
+        for script, key, owed in payments.orders:
+            self.orders[script] = OwedOrder(run, key, owed, [])
+        for txid, script, sat in payments.payees:
+            order = self.orders.get(script)
+            if order is None or txid in order.txids:
+                continue
+            if order.run != run and sat > order.owed:
+                yield "%s pays %d sat for order %s of the earlier run %s, which was owed %d sat" % (
+                    txid, sat, order.key, order.run, order.owed)
+            self.orders[script] = order._replace(owed=max(0, order.owed - sat),
+                                                 txids=order.txids + [txid])
+
+
+# ---- verifier/report.py --------------------------------------------------------------------------
+# What a verification found, counted and did not check.
+
+class LaterRules(Exception):
+    """The bundle has rules, a plug-in or an explore.json that this file does not know."""
+
+
+class TooLarge(Exception):
+    """The bundle exceeds a limit, so it is not verified."""
+
+
+class Report:
+    def __init__(self, first: bool) -> None:
+        self.first = first
+        self.findings: List[str] = []
+        self.violations: List[str] = []
+        self.unchecked: List[str] = []
+        self.counts: Dict[str, int] = collections.OrderedDict()
+        self.other_views: Optional[int] = None  # their number, where it is later than ours
+        self.rules = CURRENT_RULES  # that verdict.json names
+        self.older_wording = False
+        # (result, why) under today's rules, where that is another
+        self.today: Optional[Tuple[str, List[str]]] = None
+        self.changed_today: List[str] = []  # the same of the runs in it, by name
+        self.kind_of_rules = "money"  # that the last line counts violations of
+        self.own_system = False  # its user's, which has other invariants
+        self.allowed = ""  # by whose rules
+        # Of an own system's `faults`, by index: each fault is proven.
+        self.proven_rules: Set[int] = set()
+        # The states of claims other than invariants, as a workload's module derived them.
+        self.claims: Dict[str, str] = {}
+        self.waived: List[str] = []  # the verdict's claims, with their keys
+        self.strength = ""  # of a pass, in words
+        self.audit_log: List[Record] = []  # the entries of --audit-log
+        self.unconfirmed: List[str] = []  # why an authentic bundle does not show what it states
+        self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
+        self.segments: List[str] = []  # the lines to print for a canary's folder
+        self.unverified: List[str] = []  # its bundles that could not be verified, and why
+        self.payments: Optional[RunPayments] = None  # of a run on a payout service
+        self.earlier_orders: Optional[OrderBook] = None  # of the runs that it includes
+
+    def find(self, what: str) -> None:
+        self.findings.append(what)
+        if self.first:
+            raise FirstFinding
+
+    def count(self, what: str, more: int = 1) -> None:
+        self.counts[what] = self.counts.get(what, 0) + more
+
+    def contradicts_earlier_runs(self, name: str, inner: "Report", verdict: str) -> bool:
+        """Takes the runs of a series in their order. One that failed anyway is only remembered."""
+        if inner.payments is None:
+            return False
+        self.earlier_orders = self.earlier_orders or OrderBook()
+        found = list(self.earlier_orders.take_run(name, inner.payments))
+        if not found or verdict == "fail":
+            return False
+        self.violations += ["%s: %s" % (name, what) for what in found[:MOST_LISTED]]
+        inner.today = ("fail", found)
+        return True
+
+    def include(self, name: str, inner: "Report") -> None:
+        """Adds the report on one authentic run of several."""
+        self.violations += ["%s: %s" % (name, what) for what in inner.violations]
+        self.unchecked += [one for one in ["of each run: " + what for what in inner.unchecked]
+                           if one not in self.unchecked]
+        for what, count in [("runs", 1), *inner.counts.items()]:
+            self.count(what, count)
+        self.other_views = self.other_views or inner.other_views
+        self.kind_of_rules = inner.kind_of_rules
+        self.rules = min(self.rules, inner.rules)
+        if inner.today:
+            self.changed_today += ["%s: %s" % (name, inner.today[0])]
 
 
 # ---- verifier/signature_batch.py -----------------------------------------------------------------
@@ -5023,9 +5080,11 @@ class NodeFacts:
     def __init__(self, records: Iterable[Tuple[str, Record]]) -> None:
         self.arrivals: Table[str, Tuple[int, int]] = Table()  # by order: absent, seen
         self.transactions: Table[str, NodeWord] = Table()
+        self.earlier = OrderBook()  # of the earlier runs' orders, those that the blocks pay
+        take = {"arrival": self.take_arrival, "transaction": self.take_transaction,
+                "earlier": self.take_earlier, "compared": lambda one: is_whole(one["orders"])}
         for where, record in records:
             integer(record, "t_us")
-            take = {"arrival": self.take_arrival, "transaction": self.take_transaction}
             if not take[record["record"]](record):
                 raise Unreadable(where + ": not a valid record of a payment")
 
@@ -5034,6 +5093,12 @@ class NodeFacts:
         is_new = key not in self.arrivals
         self.arrivals[key] = times
         return is_new and 0 <= times[0] <= times[1]
+
+    def take_earlier(self, record: Record) -> bool:
+        order = OwedOrder(text(record, "run"), text(record, "key"), integer(record, "owed_sat"),
+                          record.get("txids") or [])
+        self.earlier.orders[script_of_address(text(record, "address"))] = order
+        return order.owed >= 0 and bool(order.run)
 
     def take_transaction(self, record: Record) -> bool:
         txid, spent = text(record, "txid"), record.get("spent_sat")
@@ -5048,8 +5113,8 @@ class NodeFacts:
 class Coins:
     """The service's transactions pay an order, spend from its wallet, or spend their change."""
 
-    def __init__(self, terms: Terms, ordered: Table[bytes, str]) -> None:
-        self.terms, self.ordered = terms, ordered
+    def __init__(self, terms: Terms, ordered: Table[bytes, str], earlier: OrderBook) -> None:
+        self.terms, self.ordered, self.earlier = terms, ordered, earlier.orders
         self.spends: Spool[Spend] = Spool()
         self.change: Table[str, None] = Table()  # perhaps: no wallet says whose they are
 
@@ -5058,7 +5123,8 @@ class Coins:
         if not (pays_order or word.from_wallet or any(one in self.change for one in tx.inputs)):
             return
         others = {vout: amount for vout, (amount, script) in enumerate(tx.outputs)
-                  if amount and script not in self.ordered and vout not in word.explained}
+                  if amount and script not in self.ordered and script not in self.earlier and
+                  vout not in word.explained}
         for vout in () if word.from_wallet else others:
             self.change.add("%s:%d" % (tx.txid, vout))
         fee = -1 if word.spent is None else word.spent - sum(amount for amount, _ in tx.outputs)
@@ -5158,6 +5224,7 @@ class System(OwnSystem):
         self.signatures = Table()  # of all transactions, as input_signatures() gives them
         self.own_nonces = Table()  # of those that pay an order; any other may be a stranger's
         self.ever_paid, self.transactions, self.node = Table(), Spool(), None
+        self.start = self.tip = (0, "")
         self.settled, self.breaches, self.first_held_height = Spool(), [], 0
         self.load_all(("history", self.load_history), ("blocks", self.load_blocks),
                       ("statuses", self.load_statuses), ("payments", self.load_node_facts))
@@ -5234,6 +5301,7 @@ class System(OwnSystem):
                 raise Unreadable(where + ": a record follows the tip")
             if record["record"] == "start" and last is None:
                 last, self.height = text(record, "hash"), integer(record, "height")
+                self.start = (self.height, last)
             elif record["record"] == "block":
                 block = Block(bytes.fromhex(record["hex"]))
                 if block.prev != last or block.defect():
@@ -5257,7 +5325,7 @@ class System(OwnSystem):
                                    integer(record, "from_height")))
             elif record["record"] == "tip" and \
                     (last, self.height) == (record["hash"], record["height"]):
-                self.end, tips = at, tips + 1
+                self.end, self.tip, tips = at, (self.height, record["hash"]), tips + 1
             else:
                 raise Unreadable(where + ": the blocks do not reach the tip")
         if tips != 1:
@@ -5359,7 +5427,8 @@ class System(OwnSystem):
             self.doubts.append(what + ", which is more than before the first fault")
 
     def weigh_coins(self) -> None:
-        coins, fault = Coins(self.terms, self.ordered()), self.first_fault()
+        earlier = self.node.earlier if self.node else OrderBook()
+        coins, fault = Coins(self.terms, self.ordered(), earlier), self.first_fault()
         unknown = NodeWord(0, None, False, [])
         for tx in self.transactions:
             if self.node is None:  # only the first hold shows which blocks came before the fault
@@ -5372,6 +5441,24 @@ class System(OwnSystem):
             coins.take(tx, word, fault is None or word.seen < fault)
         self.weigh_claim("outputs-accounted", coins.outputs())
         self.weigh_claim("fees-bounded", coins.fees())
+        paid = earlier.take_run("", self.for_series()._replace(orders=[])) if earlier.orders else []
+        self.weigh_claim("earlier-orders-settled", ((True, what) for what in paid))
+
+    def payees(self) -> Iterator[Tuple[str, bytes, int]]:
+        for tx in self.transactions:
+            sums: Dict[bytes, int] = collections.Counter()
+            for amount, script in tx.outputs:
+                sums[script] += amount
+            yield from ((tx.txid, script, sat) for script, sat in sums.items())
+
+    def is_declined(self, key: str) -> bool:
+        return key in self.ever_failed or {no for _, _, no in self.answers(key)} == {True}
+
+    def for_series(self) -> RunPayments:
+        """It can be read once."""
+        orders = ((key.script, key.key, 0 if self.is_declined(key.key) else key.amount)
+                  for key in self.keys.values())
+        return RunPayments(self.start, self.tip, orders, self.payees())
 
     # ---- what a pass has to have covered, from rules 2 on ----
     def weigh_coverage(self) -> None:
@@ -5573,6 +5660,7 @@ def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
         if today[0] not in (result_of(system)[0], verdict["verdict"]):
             report.today = today
     check_system_weights(system, report, verdict)
+    report.payments = system.for_series() if system.whole else None
     stated = stated_violations(verdict, report.rules)
     for rule, whom in sorted(stated - system.found):
         report.find("verdict.json says %s of %s, and no record shows it" % (rule, whom))
@@ -7712,6 +7800,8 @@ class Exploration:
         # Without a finding, the bundle has a number of its views and a verdict.
         if (self.archive.views or 0) < cast(int, archive.views):
             report.find("%s: it claims views that are older than those of %s" % (MANIFEST, name))
+        if report.contradicts_earlier_runs(name, inner, cast(Verdict, verdict)["verdict"]):
+            self.withhold_pass(name + " pays orders of earlier runs that were already settled")
         report.include(name, inner)
         self.allowed.add(inner.allowed)
         for what in self.false_claims(*self.bundles[name], archive, cast(Verdict, verdict), inner):
@@ -8214,8 +8304,13 @@ class Canary:
             pass  # it is passed on below, with the name of the bundle
         for what in inner.findings:
             self.report.find("%s: %s" % (name, what))
-        if not inner.findings:
-            self.report.include(name, inner)
+        if inner.findings:
+            return
+        if self.report.contradicts_earlier_runs(name, inner, link["result"]) and \
+                link["result"] == "pass":
+            self.report.unconfirmed.append("PASS NOT CONFIRMED: %s contradicts an earlier segment"
+                                           % name)
+        self.report.include(name, inner)
 
     def check_run(self, link: Link, file: BinaryIO, report: Report) -> None:
         digest = hashlib.sha256()

@@ -35,7 +35,7 @@ const Registration kRunCommand(Task::Run, "run", [](Command& c) {
          "Accept only baselines signed by this key: a fingerprint or a file");
   add_runs_folder(c, o.runs_dir);
   c.text("--series FOLDER", o.series_dir,
-         "Compare a signer's nonces and slots with those of earlier runs that named this folder");
+         "Compare payments, nonces and slots with those of earlier runs that named this folder");
   add_actor_flags(c, o.govern, o.key);
   add_subject_flags(c, o.subject_flags, engine::FlagLevel::Implementations);
 });

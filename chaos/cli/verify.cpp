@@ -12,6 +12,7 @@
 #include "chaos/evidence/canary/verify_chain.h"
 #include "chaos/evidence/exploration/exploration_bundle.h"
 #include "chaos/evidence/govern/audit_log.h"
+#include "chaos/evidence/series_comparison.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
 #include "chaos/experiment/registry.h"
@@ -255,11 +256,17 @@ Result<int> verify_of_kind(const VerifyOptions& options, const std::string& name
 }
 
 Result<int> verify_segments(const VerifyOptions& options, const evidence::Requirements& required) {
+  evidence::SeriesComparison series;
   const auto verify_one = [&](const fs::path& file) -> Result<evidence::canary::BundleFacts> {
-    const auto found = evidence::verify_bundle_file(file, required);
+    std::string against_earlier;
+    const auto found = evidence::verify_unpacked(
+        evidence::UnpackedRecords::of_file(file), required,
+        [&](const evidence::UnpackedRecords& /*files*/, const evidence::Derived& derived) {
+          against_earlier = series.take(file.filename(), derived);
+        });
     if (!found) return found.error();
     evidence::canary::BundleFacts facts{found->findings, found->run, found->signer, "", 0,
-                                        found->whole(), ""};
+                                        found->whole(), "", against_earlier};
     if (const auto& verdict = found->verdict) {
       facts.verdict = judge::verdict_name(verdict->verdict);
       facts.verdict_today =
@@ -325,7 +332,7 @@ const Registration kVerifyCommand(Task::Evidence, "verify", [](Command& c) {
   c.example = "roulette verify runs/RUN.tar --trust operator.pub.pem";
   c.exit_codes =
       "0: the bundle is intact, whatever its verdict. 1: it is not authentic. 2 also means "
-      "that only a part could be checked, that an exploration's pass is not confirmed, or that "
+      "that only a part could be checked, that a pass is not confirmed, or that "
       "something was left out.";
   auto& o = c.runs(verify_command);
   c.text("BUNDLE", o.bundle, "Bundle file, .tar or .tar.gz, or the folder of a canary").required();

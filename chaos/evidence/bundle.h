@@ -110,9 +110,6 @@ struct Requirements {
   // exploration or a key's history.
   std::string audit_log = {};
 };
-// verify_bundle() for a file of any size, plain or compressed.
-[[nodiscard]] Result<Verification> verify_bundle_file(const std::filesystem::path& file,
-                                                      const Requirements& required);
 
 class UnpackedRecords;
 struct Derived;

@@ -249,10 +249,6 @@ Result<Verification> verify_bundle(std::string_view archive, const std::string& 
                          {trusted, authority, governance, min_rules});
 }
 
-Result<Verification> verify_bundle_file(const fs::path& file, const Requirements& required) {
-  return verify_unpacked(UnpackedRecords::of_file(file), required);
-}
-
 Result<Verification> verify_unpacked(const Result<UnpackedRecords>& bundle,
                                      const Requirements& required, const OnVerifiedRun& on_run) {
   if (bundle) return Verifier(*bundle, required).verify(on_run);

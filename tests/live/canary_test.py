@@ -214,7 +214,7 @@ class Canary(unittest.TestCase):
             f"node.wait_for_coins(); node.call('sendtoaddress', '{address}', '0.001')"))
         output = self.expect(1, *self.command, "--keep-passed", 1, "--stop-on-failure")
         self.assertIn(f"pays {address}, whose order was closed in segment 1", output)
-        self.assertEqual(self.linked("result"), ["pass", "error"])
+        self.assertEqual(self.linked("result"), ["pass", "fail"])
         self.assertTrue((self.out / "segments/00000002.d/00000001.tar.gz").exists())
 
     def test_refused_orders(self) -> None:

@@ -18,6 +18,9 @@ python_test("unit: a signer's URLs and forms, and the tool's own time, are accou
 python_test("unit: both verifiers judge the nonces of a payout service, and one that stays down"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_rules_test.py $<TARGET_FILE:small_bundle>
   $<TARGET_FILE:roulette> Payouts)
+python_test("unit: both verifiers account for the orders, coins and earlier runs of payouts"
+  ${CMAKE_CURRENT_SOURCE_DIR}/verify_payout_test.py $<TARGET_FILE:small_bundle>
+  $<TARGET_FILE:roulette>)
 
 python_test("unit: both verifiers prove network faults, and excuse only one side of a cut"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_network_test.py $<TARGET_FILE:roulette> Network)

@@ -21,7 +21,7 @@ inline constexpr std::int64_t kMs = 1000, kOrderSat = 20'000, kUsualFeeSat = 200
 struct Story {
   Payments payments;
   Terms terms;
-  test::TestChain blocks;
+  roulette::test::TestChain blocks;
 
   Story() {
     payments.node.emplace();
@@ -33,7 +33,7 @@ struct Story {
             const std::string& endpoint = "service") {
     const std::size_t number = payments.orders.size();
     payments.orders.push_back(
-        {"order-" + std::to_string(number), test::test_address(number), kOrderSat});
+        {"order-" + std::to_string(number), roulette::test::test_address(number), kOrderSat});
     payments.attempts.push_back(
         {payments.orders.back().id, outcome, at_ms * kMs, (at_ms + 10) * kMs, "", endpoint});
     return payments.orders.back();

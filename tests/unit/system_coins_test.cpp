@@ -16,7 +16,7 @@ namespace {
 using judge::test::has_finding;
 
 Order stranger(std::int64_t sat = 100'000'000) {
-  return {"", test::test_address(999), sat};
+  return {"", roulette::test::test_address(999), sat};
 }
 
 // It paid two orders, and crashed at 10 s. The last output of each transaction is its change.
@@ -44,7 +44,7 @@ bool is_clear(const judge::Claim& claim) {
 }
 
 std::string wallet_refusal(const std::string& wallet) {
-  std::string text = test::system_experiment();
+  std::string text = roulette::test::system_experiment();
   text.insert(text.find("        paid_within_s"), "        wallet: " + wallet + "\n");
   const auto parsed = experiment::parse_experiment(text, "f.yaml");
   return parsed ? std::string() : parsed.error().message;

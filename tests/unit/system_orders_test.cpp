@@ -261,7 +261,7 @@ TEST_CASE("a replica that serves no more is noticed, although its clients fail o
 }
 
 TEST_CASE("a verdict goes by the recorded arrival of each payment") {
-  const test::SystemRun run;
+  const roulette::test::SystemRun run;
   const auto arrive = [&](const json& changed) {
     run.edit("state/payments.ndjson", {{"key", run.orders[2].id}}, changed);
     return run.judged();
@@ -277,9 +277,9 @@ TEST_CASE("a verdict goes by the recorded arrival of each payment") {
 }
 
 TEST_CASE("a payment arrived when the node first had enough of it, whatever follows") {
-  test::TestChain blocks;
+  roulette::test::TestChain blocks;
   Sightings sightings;
-  const Order half{"", test::test_address(1), kOrderSat / 2};
+  const Order half{"", roulette::test::test_address(1), kOrderSat / 2};
   const Bytes script = *bitcoin::script_from_address(half.address);
   const auto arrive = [&](const std::string& txid, std::int64_t at_us) {
     sightings.listed({txid}, at_us - 1, at_us);

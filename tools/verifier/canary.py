@@ -184,8 +184,13 @@ class Canary:
             pass  # it is passed on below, with the name of the bundle
         for what in inner.findings:
             self.report.find("%s: %s" % (name, what))
-        if not inner.findings:
-            self.report.include(name, inner)
+        if inner.findings:
+            return
+        if self.report.contradicts_earlier_runs(name, inner, link["result"]) and \
+                link["result"] == "pass":
+            self.report.unconfirmed.append("PASS NOT CONFIRMED: %s contradicts an earlier segment"
+                                           % name)
+        self.report.include(name, inner)
 
     def check_run(self, link: Link, file: BinaryIO, report: Report) -> None:
         digest = hashlib.sha256()

@@ -200,6 +200,8 @@ class Exploration:
         # Without a finding, the bundle has a number of its views and a verdict.
         if (self.archive.views or 0) < cast(int, archive.views):
             report.find("%s: it claims views that are older than those of %s" % (MANIFEST, name))
+        if report.contradicts_earlier_runs(name, inner, cast(Verdict, verdict)["verdict"]):
+            self.withhold_pass(name + " pays orders of earlier runs that were already settled")
         report.include(name, inner)
         self.allowed.add(inner.allowed)
         for what in self.false_claims(*self.bundles[name], archive, cast(Verdict, verdict), inner):

@@ -1,11 +1,13 @@
 """Derives the verdict on a user's own payout service again."""
+import collections
 import re
-from typing import Any, Callable, Iterable, Iterator, List, Optional, Set, Tuple, cast
+from typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Set, Tuple, cast
 
 from .archive import Archive
 from .bitcoin import Block, Transaction, parse_transaction
 from .cluster_records import Key
 from .deadlines import deadlines_of
+from .earlier_orders import OrderBook, RunPayments
 from .fault_proofs import (ADDS_A_BLOCK, CHAIN_FAULTS, NEAR_US, gone_at, stays_down,
                            takes_nothing_down)
 from .findings import MISREAD, MOST_LISTED, Unreadable
@@ -65,6 +67,7 @@ class System(OwnSystem):
         self.signatures = Table()  # of all transactions, as input_signatures() gives them
         self.own_nonces = Table()  # of those that pay an order; any other may be a stranger's
         self.ever_paid, self.transactions, self.node = Table(), Spool(), None
+        self.start = self.tip = (0, "")
         self.settled, self.breaches, self.first_held_height = Spool(), [], 0
         self.load_all(("history", self.load_history), ("blocks", self.load_blocks),
                       ("statuses", self.load_statuses), ("payments", self.load_node_facts))
@@ -141,6 +144,7 @@ class System(OwnSystem):
                 raise Unreadable(where + ": a record follows the tip")
             if record["record"] == "start" and last is None:
                 last, self.height = text(record, "hash"), integer(record, "height")
+                self.start = (self.height, last)
             elif record["record"] == "block":
                 block = Block(bytes.fromhex(record["hex"]))
                 if block.prev != last or block.defect():
@@ -164,7 +168,7 @@ class System(OwnSystem):
                                    integer(record, "from_height")))
             elif record["record"] == "tip" and \
                     (last, self.height) == (record["hash"], record["height"]):
-                self.end, tips = at, tips + 1
+                self.end, self.tip, tips = at, (self.height, record["hash"]), tips + 1
             else:
                 raise Unreadable(where + ": the blocks do not reach the tip")
         if tips != 1:
@@ -266,7 +270,8 @@ class System(OwnSystem):
             self.doubts.append(what + ", which is more than before the first fault")
 
     def weigh_coins(self) -> None:
-        coins, fault = Coins(self.terms, self.ordered()), self.first_fault()
+        earlier = self.node.earlier if self.node else OrderBook()
+        coins, fault = Coins(self.terms, self.ordered(), earlier), self.first_fault()
         unknown = NodeWord(0, None, False, [])
         for tx in self.transactions:
             if self.node is None:  # only the first hold shows which blocks came before the fault
@@ -279,6 +284,24 @@ class System(OwnSystem):
             coins.take(tx, word, fault is None or word.seen < fault)
         self.weigh_claim("outputs-accounted", coins.outputs())
         self.weigh_claim("fees-bounded", coins.fees())
+        paid = earlier.take_run("", self.for_series()._replace(orders=[])) if earlier.orders else []
+        self.weigh_claim("earlier-orders-settled", ((True, what) for what in paid))
+
+    def payees(self) -> Iterator[Tuple[str, bytes, int]]:
+        for tx in self.transactions:
+            sums: Dict[bytes, int] = collections.Counter()
+            for amount, script in tx.outputs:
+                sums[script] += amount
+            yield from ((tx.txid, script, sat) for script, sat in sums.items())
+
+    def is_declined(self, key: str) -> bool:
+        return key in self.ever_failed or {no for _, _, no in self.answers(key)} == {True}
+
+    def for_series(self) -> RunPayments:
+        """It can be read once."""
+        orders = ((key.script, key.key, 0 if self.is_declined(key.key) else key.amount)
+                  for key in self.keys.values())
+        return RunPayments(self.start, self.tip, orders, self.payees())
 
     # ---- what a pass has to have covered, from rules 2 on ----
     def weigh_coverage(self) -> None:
@@ -480,6 +503,7 @@ def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
         if today[0] not in (result_of(system)[0], verdict["verdict"]):
             report.today = today
     check_system_weights(system, report, verdict)
+    report.payments = system.for_series() if system.whole else None
     stated = stated_violations(verdict, report.rules)
     for rule, whom in sorted(stated - system.found):
         report.find("verdict.json says %s of %s, and no record shows it" % (rule, whom))

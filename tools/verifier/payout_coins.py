@@ -1,7 +1,8 @@
 """Where the coins of a payout service went, other than to its orders: strangers and fees."""
 from typing import Dict, Iterable, Iterator, List, NamedTuple, Optional, Tuple
 
-from .bitcoin import Transaction
+from .bitcoin import Transaction, script_of_address
+from .earlier_orders import OrderBook, OwedOrder
 from .findings import Unreadable
 from .record_fields import integer, is_whole, text
 from .record_types import Record, Terms
@@ -50,9 +51,11 @@ class NodeFacts:
     def __init__(self, records: Iterable[Tuple[str, Record]]) -> None:
         self.arrivals: Table[str, Tuple[int, int]] = Table()  # by order: absent, seen
         self.transactions: Table[str, NodeWord] = Table()
+        self.earlier = OrderBook()  # of the earlier runs' orders, those that the blocks pay
+        take = {"arrival": self.take_arrival, "transaction": self.take_transaction,
+                "earlier": self.take_earlier, "compared": lambda one: is_whole(one["orders"])}
         for where, record in records:
             integer(record, "t_us")
-            take = {"arrival": self.take_arrival, "transaction": self.take_transaction}
             if not take[record["record"]](record):
                 raise Unreadable(where + ": not a valid record of a payment")
 
@@ -61,6 +64,12 @@ class NodeFacts:
         is_new = key not in self.arrivals
         self.arrivals[key] = times
         return is_new and 0 <= times[0] <= times[1]
+
+    def take_earlier(self, record: Record) -> bool:
+        order = OwedOrder(text(record, "run"), text(record, "key"), integer(record, "owed_sat"),
+                          record.get("txids") or [])
+        self.earlier.orders[script_of_address(text(record, "address"))] = order
+        return order.owed >= 0 and bool(order.run)
 
     def take_transaction(self, record: Record) -> bool:
         txid, spent = text(record, "txid"), record.get("spent_sat")
@@ -75,8 +84,8 @@ class NodeFacts:
 class Coins:
     """The service's transactions pay an order, spend from its wallet, or spend their change."""
 
-    def __init__(self, terms: Terms, ordered: Table[bytes, str]) -> None:
-        self.terms, self.ordered = terms, ordered
+    def __init__(self, terms: Terms, ordered: Table[bytes, str], earlier: OrderBook) -> None:
+        self.terms, self.ordered, self.earlier = terms, ordered, earlier.orders
         self.spends: Spool[Spend] = Spool()
         self.change: Table[str, None] = Table()  # perhaps: no wallet says whose they are
 
@@ -85,7 +94,8 @@ class Coins:
         if not (pays_order or word.from_wallet or any(one in self.change for one in tx.inputs)):
             return
         others = {vout: amount for vout, (amount, script) in enumerate(tx.outputs)
-                  if amount and script not in self.ordered and vout not in word.explained}
+                  if amount and script not in self.ordered and script not in self.earlier and
+                  vout not in word.explained}
         for vout in () if word.from_wallet else others:
             self.change.add("%s:%d" % (tx.txid, vout))
         fee = -1 if word.spent is None else word.spent - sum(amount for amount, _ in tx.outputs)

@@ -2,7 +2,8 @@
 import collections
 from typing import Dict, List, Optional, Set, Tuple
 
-from .findings import FirstFinding
+from .earlier_orders import OrderBook, RunPayments
+from .findings import MOST_LISTED, FirstFinding
 from .formats import CURRENT_RULES
 from .record_types import Record
 
@@ -42,6 +43,8 @@ class Report:
         self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
         self.segments: List[str] = []  # the lines to print for a canary's folder
         self.unverified: List[str] = []  # its bundles that could not be verified, and why
+        self.payments: Optional[RunPayments] = None  # of a run on a payout service
+        self.earlier_orders: Optional[OrderBook] = None  # of the runs that it includes
 
     def find(self, what: str) -> None:
         self.findings.append(what)
@@ -50,6 +53,18 @@ class Report:
 
     def count(self, what: str, more: int = 1) -> None:
         self.counts[what] = self.counts.get(what, 0) + more
+
+    def contradicts_earlier_runs(self, name: str, inner: "Report", verdict: str) -> bool:
+        """Takes the runs of a series in their order. One that failed anyway is only remembered."""
+        if inner.payments is None:
+            return False
+        self.earlier_orders = self.earlier_orders or OrderBook()
+        found = list(self.earlier_orders.take_run(name, inner.payments))
+        if not found or verdict == "fail":
+            return False
+        self.violations += ["%s: %s" % (name, what) for what in found[:MOST_LISTED]]
+        inner.today = ("fail", found)
+        return True
 
     def include(self, name: str, inner: "Report") -> None:
         """Adds the report on one authentic run of several."""

@@ -38,7 +38,7 @@ class ChainCheck {
 
   int exit_code() const {
     if (!findings_.empty()) return kExitFail;
-    return unchecked_.empty() ? kExitPass : kExitInconclusive;
+    return unchecked_.empty() && against_pass_.empty() ? kExitPass : kExitInconclusive;
   }
 
   void print_json() const {
@@ -52,6 +52,7 @@ class ChainCheck {
                    {"results", results_},
                    {"not_passed", not_passed_},
                    {"under_current_rules", changed_today_},
+                   {"against_pass", against_pass_},
                    {"changes", changes_},
                    {"pruned", pruned_},
                    {"longest_pause_s", longest_pause_s_},
@@ -74,6 +75,7 @@ class ChainCheck {
     print("", not_passed_);
     for (const auto& [result, count] : results_) std::cout << result << ": " << count << "\n";
     print("under today's rules, where the worse result counts: ", changed_today_);
+    print("PASS NOT CONFIRMED: ", against_pass_);
     print("CHECKED IN PART: ", unchecked_);
   }
 
@@ -128,8 +130,12 @@ class ChainCheck {
     const bool states_verdict = link.result != "error" && link.result != "interrupted";
     if (states_verdict ? bundle->verdict != link.result : bundle->verdict == "fail")
       find(link.segment, "its link says " + link.result + ", its records " + bundle->verdict);
-    if (bundle->verdict_today != bundle->verdict)
+    if (!bundle->against_earlier.empty())
+      changed_today_.push_back(about(link.segment, "fail: " + bundle->against_earlier));
+    else if (bundle->verdict_today != bundle->verdict)
       changed_today_.push_back(about(link.segment, bundle->verdict_today));
+    if (!bundle->against_earlier.empty() && link.result == "pass")
+      against_pass_.push_back(about(link.segment, "it contradicts an earlier segment"));
     if (!bundle->complete)
       unchecked_.push_back(about(link.segment, "verify " + file.string() + " for the details"));
   }
@@ -140,7 +146,8 @@ class ChainCheck {
   bool has_head_ = false;
   std::uint64_t newest_absent_ = 0, pruned_ = 0, longest_pause_s_ = 0;
   std::map<std::string, std::uint64_t> results_;
-  std::vector<std::string> findings_, unchecked_, not_passed_, changes_, changed_today_;
+  std::vector<std::string> findings_, unchecked_, not_passed_, changes_, changed_today_,
+      against_pass_;
 };
 
 }  // namespace

@@ -18,6 +18,7 @@ struct BundleFacts {
   std::uint64_t seed = 0;
   bool complete = true;  // false: only a part could be checked
   std::string verdict_today;
+  std::string against_earlier = {};  // a violation that only the earlier segments reveal
 };
 
 struct ChainRequest {

@@ -46,11 +46,12 @@ class Claims {
   // After all runs: a run without records could have failed, unless `logged` says otherwise.
   void weigh_errors(const std::vector<LoggedTrial>& logged);
 
+  void withhold_pass(const std::string& why);
+
   // Of the checks so far.
   [[nodiscard]] const Caveats& caveats() const { return caveats_; }
 
  private:
-  void withhold_pass(const std::string& why);
   void take_lacking(const std::vector<std::string>& lacking, std::vector<std::string>& out);
   void check_held(const explore::Cell& cell, const explore::RunEntry& entry,
                   const Verification& run, const std::filesystem::path& records,

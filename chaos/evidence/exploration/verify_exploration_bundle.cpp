@@ -10,6 +10,7 @@
 #include "chaos/evidence/exploration/exploration_bundle.h"
 #include "chaos/evidence/known_faults.h"
 #include "chaos/evidence/seal.h"
+#include "chaos/evidence/series_comparison.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
 #include "chaos/judge/stated_verdict.h"
@@ -171,7 +172,11 @@ class ExplorationVerifier {
     const Result<UnpackedRecords> records = bundle_.inner_bundle(name);
     const Requirements of_run{out_.signer, "", required_.governance,
                               std::max(required_.min_rules, kFirstExplorationRules)};
-    const auto run = verify_unpacked(records, of_run, on_run_);
+    const auto run =
+        verify_unpacked(records, of_run, [&](const UnpackedRecords& files, const Derived& derived) {
+          if (on_run_) on_run_(files, derived);
+          compare_with_earlier_runs(name, derived, claims);
+        });
     if (!run && run.error().kind == ErrorKind::Usage)
       out_.find(name + " is not the bundle of a run");
     if (!run) return run.error();
@@ -194,6 +199,13 @@ class ExplorationVerifier {
     for (const std::string& what : claims.check_run(index, *run, records->path()))
       out_.find("explore.json and " + name + ": " + what);
     return {};
+  }
+
+  void compare_with_earlier_runs(const std::string& name, const Derived& derived, Claims& claims) {
+    const std::string violations = series_.take(name, derived);
+    if (violations.empty()) return;
+    claims.withhold_pass(violations);
+    result_.worse_today = judge::VerdictKind::Fail;
   }
 
   static void keep_longer(std::string& kept, std::string_view log) {
@@ -239,6 +251,7 @@ class ExplorationVerifier {
   std::set<std::string> runs_;                   // that are still to be checked
   std::map<std::size_t, std::string> journals_;  // their SHA-256, by the run's index
   std::map<std::string, std::string> logs_;      // the longest bundled copy, by fingerprint
+  SeriesComparison series_;
   ExplorationVerification result_;
   Verification& out_ = result_.bundle;
 };

@@ -1,4 +1,5 @@
-// Finds a payment for an order of a canary's earlier segment, which no run's judge can see.
+// Raises a canary's alarm at a payment for an order of an earlier segment, and keeps that segment's
+// bundle. Unlike series_orders.h it also knows the segments of earlier releases.
 //
 // Invariant: when a run passes, each of its orders is paid or has failed for good, and an order's
 // address is used for nothing else. So any later payment to such an address is wrong.

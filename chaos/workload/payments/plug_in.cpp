@@ -5,6 +5,7 @@
 #include "chaos/evidence/canary/segment_check.h"
 #include "chaos/judge/run_judge.h"
 #include "chaos/workload/payments/explore/payment_cells.h"
+#include "chaos/workload/payments/judge/earlier_orders.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "chaos/workload/payments/late_payments.h"
 #include "chaos/workload/payments/payment_plan.h"
@@ -15,7 +16,7 @@ namespace roulette::chaos::workload::payments {
 void register_payments(experiment::Registry& registry) {
   const std::string key = "payment";
   registry.add(key, payment_kind());
-  registry.add(key, judge::RunJudge{system_checkers, system_wording()});
+  registry.add(key, judge::RunJudge{system_checkers, system_wording(), payment_series});
   registry.add(key, engine::WorkloadRunner{.make = make_system_payments,
                                            .checks = payout_checks(),
                                            .violation_alarm = "wrong-payment"});

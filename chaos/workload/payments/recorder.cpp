@@ -10,11 +10,6 @@
 namespace roulette::chaos::workload::payments {
 namespace {
 
-void write_point(record::RecordWriter& blocks, std::string_view kind, std::int64_t at_us,
-                 const ChainPoint& point) {
-  blocks.write(kind, at_us, ChainPointLine{bitcoin::txid_to_hex(point.hash), point.height});
-}
-
 void write_node_facts(record::RecordWriter& payments, std::int64_t at_us, const NodeFacts& node) {
   for (const auto& [order, seen] : node.arrivals)
     payments.write(ArrivalLine::kKind, at_us, ArrivalLine{order, seen.absent_us, seen.seen_us});
@@ -23,9 +18,18 @@ void write_node_facts(record::RecordWriter& payments, std::int64_t at_us, const 
                    TransactionLine{txid, facts.seen_us, facts.spent_sat, facts.from_wallet,
                                    facts.own, facts.declared});
   }
+  if (node.earlier_compared > 0)
+    payments.write(ComparedLine::kKind, at_us, ComparedLine{node.earlier_compared});
+  for (const EarlierOrder& order : node.earlier)
+    payments.write(EarlierOrder::kKind, at_us, EarlierOrder(order));
 }
 
 }  // namespace
+
+void write_point(record::RecordWriter& file, std::string_view kind, std::int64_t at_us,
+                 const ChainPoint& point) {
+  file.write(kind, at_us, ChainPointLine{bitcoin::txid_to_hex(point.hash), point.height});
+}
 
 struct Recorder::State {
   record::RecordWriter blocks, statuses, payments, taps;

@@ -7,12 +7,18 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
+#include "chaos/record/record_writer.h"
 #include "chaos/record/system_files.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::workload::payments {
+
+// A ChainPointLine of that kind.
+void write_point(record::RecordWriter& file, std::string_view kind, std::int64_t at_us,
+                 const ChainPoint& point);
 
 class Recorder {
  public:

@@ -59,6 +59,10 @@ void ServicePayer::submit(std::size_t endpoint, const Operation& operation, Answ
   call.own_connection = operation.own_connection;
   service_->submit(
       endpoint, call, [this, order, done = std::move(done)](const Result<Reply>& reply) {
+        if (reply || !reply.error().not_sent) {
+          bool& only_refused = only_refused_.try_emplace(order.id, true).first->second;
+          only_refused = only_refused && reply && reply->outcome == workload::ReplyOutcome::Refused;
+        }
         if (!reply) return done(reply.error());
         if (reply->outcome == workload::ReplyOutcome::Accepted && taken_.insert(order.id).second)
           accepted_.push_back(order);
@@ -68,9 +72,14 @@ void ServicePayer::submit(std::size_t endpoint, const Operation& operation, Answ
       });
 }
 
+bool ServicePayer::is_declined(const Order& order) const {
+  const auto found = only_refused_.find(order.id);
+  return failed_.contains(order.id) || (found != only_refused_.end() && found->second);
+}
+
 void ServicePayer::ask_state(std::size_t endpoint, const Order& order, Answered done) {
   service_->ask_status(endpoint, call_for(order),
-                       [this, done = std::move(done)](const Result<Reply>& reply) {
+                       [this, id = order.id, done = std::move(done)](const Result<Reply>& reply) {
                          if (!reply) return done(reply.error());
                          Answer answer = answer_of(*reply);
                          const std::optional<PaymentStatus> reported =
@@ -81,8 +90,10 @@ void ServicePayer::ask_state(std::size_t endpoint, const Order& order, Answered 
                          }
                          if (reported == PaymentStatus::Paid)
                            answer.outcome = workload::ReplyOutcome::Accepted;
-                         if (reported == PaymentStatus::Failed)
+                         if (reported == PaymentStatus::Failed) {
                            answer.outcome = workload::ReplyOutcome::Refused;
+                           failed_.insert(id);
+                         }
                          done(answer);
                        });
 }

@@ -39,6 +39,8 @@ class ServicePayer final : public Client {
     return requested_.at(listed_.at(order.id));
   }
   [[nodiscard]] bool is_accepted(const Order& order) const { return taken_.contains(order.id); }
+  // Every request that left was refused, or a status has said that it failed.
+  [[nodiscard]] bool is_declined(const Order& order) const;
   // Asks for the state of these payments, a few at a time, and at each status URL until one
   // reports it. `reported` gets each state, and `done` the end.
   void ask_states(std::vector<Order> orders, std::function<void(const StatusAnswer&)> reported,
@@ -64,6 +66,8 @@ class ServicePayer final : public Client {
   std::vector<Instant> requested_;               // of each of `asked_`
   std::map<std::string, std::size_t> listed_;    // id -> its place in `asked_`
   std::set<std::string> taken_;                  // the ids of `accepted_`
+  std::map<std::string, bool> only_refused_;     // by id, once a request has left
+  std::set<std::string> failed_;                 // by a status
   std::map<std::string, std::string> no_state_;  // id -> why
   std::size_t status_endpoint_ = 0;              // the last one that reported a state
   NotSent not_sent_{loop_};

@@ -2,6 +2,7 @@
 #include "chaos/workload/payments/system_payments.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 #include <optional>
 #include <set>
@@ -19,6 +20,7 @@
 #include "chaos/workload/payments/order_outcomes.h"
 #include "chaos/workload/payments/recorder.h"
 #include "chaos/workload/payments/regtest_chain.h"
+#include "chaos/workload/payments/series_orders.h"
 #include "chaos/workload/payments/service_payer.h"
 #include "chaos/workload/payments/wallet_addresses.h"
 #include "chaos/workload/payments/which_node.h"
@@ -46,10 +48,11 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
         system_(system),
         experiment_(experiment),
         seed_(experiment.seed ^ std::hash<std::string>()(run_dir)),
-        driver_log_(run_dir + kDriverLog),
+        run_dir_(run_dir),
         recorder_(std::move(recorder)) {}
 
   // ---- Workload
+  Status join_series(const std::string& folder) override;
   Status start(const targets::Say& say) override;
   void begin() override {
     chain_->mine_steadily(experiment_.sequence ? kSequenceLook : kOrderLook);
@@ -112,15 +115,17 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   void follow_recent_orders();
   bool ask_open(const std::vector<Order>& open);
   NodeFacts node_facts(const RecordedChain& chain, const targets::Say& say);
+  void leave_series(const RecordedChain& chain, NodeFacts& facts);
 
   runtime::EventLoop& loop_;
   targets::SystemSubject& system_;
   const experiment::Experiment experiment_;
   const PayoutPlan& plan_ = payout_plan(*experiment_.system);
   const std::uint64_t seed_;
-  const std::string driver_log_;
+  const std::string run_dir_;
   const std::function<void()> renew_taps_ = [this] { system_.renew_taps(); };
   std::unique_ptr<Recorder> recorder_;
+  std::optional<SeriesOrders> series_;
   std::unique_ptr<RegtestChain> chain_;  // these seven exist once it has started
   std::unique_ptr<ServicePayer> payer_;
   std::optional<PaymentGenerator> generator_;
@@ -138,6 +143,13 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   bool faults_allowed_ = false, asking_ = false, asked_all_ = false, recorded_ = false;
 };
 
+Status SystemPayments::join_series(const std::string& folder) {
+  auto opened = SeriesOrders::open(folder, std::filesystem::path(run_dir_).filename());
+  if (!opened) return opened.error();
+  series_ = std::move(opened).value();
+  return {};
+}
+
 Status SystemPayments::start(const targets::Say& say) {
   Result<std::unique_ptr<RegtestChain>> chain =
       RegtestChain::open(plan_.chain, targets::kSystemStartLimit);
@@ -148,7 +160,7 @@ Status SystemPayments::start(const targets::Say& say) {
   if (Status valid = WalletAddresses(plan_).check_descriptors(); !valid) return valid;
   // Only now: a request may need the node's cookie, which it writes after it has opened its port.
   Result<std::unique_ptr<ServicePayer>> payer =
-      ServicePayer::create(loop_, plan_.payment, driver_log_);
+      ServicePayer::create(loop_, plan_.payment, run_dir_ + kDriverLog);
   if (!payer) return payer.error();
   payer_ = std::move(payer).value();
   generator_.emplace(experiment_.workload, seed_,
@@ -377,7 +389,19 @@ Status SystemPayments::export_records(const targets::Say& say) {
   if (!chain) return chain.error();
   chain->holds = std::move(holds);
   const std::int64_t end_us = loop_.now().us;  // nothing is watched while the node is asked
-  return recorder_->close(*chain, node_facts(*chain, say), end_us);
+  NodeFacts facts = node_facts(*chain, say);
+  if (series_) leave_series(*chain, facts);
+  return recorder_->close(*chain, facts, end_us);
+}
+
+void SystemPayments::leave_series(const RecordedChain& chain, NodeFacts& facts) {
+  std::vector<EarlierOrder> own;
+  for (const Order& order : payer_->asked()) {
+    own.push_back({series_->run(), order.id, order.address,
+                   payer_->is_declined(order) ? 0 : order.amount_sat});
+  }
+  if (const Status closed = series_->close(own, chain, facts); !closed)
+    system_.trouble("the orders of the series were not compared: " + closed.error().message);
 }
 
 // A node that has no wallet, or does not allow these calls, serves a file that names no wallet.

@@ -37,6 +37,8 @@ class SpendFinder {
   explicit SpendFinder(const Payments& payments) : payments_(payments) {
     for (const Order& order : payments.orders)
       ordered_.insert(*bitcoin::script_from_address(order.address));
+    for (std::size_t i = 0; payments.node && i < payments.node->earlier.size(); ++i)
+      earlier_.insert(*bitcoin::script_from_address(payments.node->earlier[i].address));
     std::int64_t height = payments.chain.start.height;
     for (const Bytes& raw : payments.chain.blocks) {
       const bitcoin::Block block = bitcoin::parse_block(raw).value();
@@ -81,7 +83,8 @@ class SpendFinder {
     explained.insert(facts.declared.begin(), facts.declared.end());
     for (std::uint32_t vout = 0; vout < tx.outputs.size(); ++vout) {
       const bitcoin::TxOut& output = tx.outputs[vout];
-      if (output.amount_sat == 0 || ordered_.contains(output.script) || explained.contains(vout))
+      if (output.amount_sat == 0 || ordered_.contains(output.script) ||
+          earlier_.contains(output.script) || explained.contains(vout))
         continue;
       if (!spend.from_wallet) change_.insert({txid, vout});
       spend.others.emplace(vout, output);
@@ -92,7 +95,7 @@ class SpendFinder {
 
   const Payments& payments_;
   const std::optional<std::int64_t> fault_us_ = first_fault_us(payments_);
-  std::set<Bytes> ordered_;
+  std::set<Bytes> ordered_, earlier_;   // by this run, and by earlier ones
   std::set<bitcoin::OutPoint> change_;  // perhaps: no wallet says whose these outputs are
   std::vector<Spend> spends_;
   std::vector<std::string> unrecorded_;

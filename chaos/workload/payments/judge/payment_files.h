@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -59,7 +60,7 @@ struct PaymentStatusLine {
   }
 };
 
-// The two kinds of line in kPaymentsRecord. See Sighting and TransactionFacts in who_was_paid.h.
+// The lines of kPaymentsRecord. See Sighting and TransactionFacts in who_was_paid.h.
 struct ArrivalLine {
   static constexpr std::string_view kKind = "arrival";
   std::string_view key = {};
@@ -85,6 +86,28 @@ struct TransactionLine {
     field("from_wallet", &from_wallet, record::kIfSet);
     field("own", &own, record::kIfSet);
     field("declared", &declared, record::kIfSet);
+  }
+};
+
+// How many orders of earlier runs the run has compared with its blocks.
+struct ComparedLine {
+  static constexpr std::string_view kKind = "compared";
+  std::uint64_t orders = 0;
+  void fields(record::FieldVisitor& field) { field("orders", &orders); }
+};
+
+// One of those that its blocks pay, as it stood before. The files of a series have such lines too.
+struct EarlierOrder {
+  static constexpr std::string_view kKind = "earlier";
+  std::string run = {}, id = {}, address = {};
+  std::int64_t owed_sat = 0;
+  std::vector<std::string> txids = {};  // that have paid it
+  void fields(record::FieldVisitor& field) {
+    field("run", &run);
+    field("key", &id);
+    field("address", &address);
+    field("owed_sat", &owed_sat, record::kRequired.not_negative());
+    field("txids", &txids, record::kIfSet);
   }
 };
 

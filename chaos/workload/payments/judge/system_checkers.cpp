@@ -10,6 +10,7 @@
 #include "chaos/judge/own_system.h"
 #include "chaos/workload/payments/judge/after_faults.h"
 #include "chaos/workload/payments/judge/coins.h"
+#include "chaos/workload/payments/judge/earlier_orders.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "common/base/strings.h"
 
@@ -163,6 +164,18 @@ judge::Claim time_claim(const Payments& payments, const Terms& terms, const Judg
   return out;
 }
 
+void state_earlier_orders(const Payments& payments, judge::Assessment& out) {
+  if (!payments.node || (payments.node->earlier_compared == 0 && payments.node->earlier.empty()))
+    return;
+  judge::Claim claim = earlier_orders_claim(payments);
+  if (claim.violation_count > 0) {
+    const std::string count = counted(claim.violation_count, "payment");
+    out.outcome += "; " + count + " NOT OWED TO ORDERS OF EARLIER RUNS";
+    add_harm(count + " went to orders of earlier runs that were already settled", out.verdict);
+  }
+  out.state(std::move(claim));
+}
+
 // Every order and every coin is accounted for, or leaves a claim open.
 void state_accounts(const Payments& payments, const Terms& terms, const Judgement& judged,
                     judge::Assessment& out) {
@@ -173,6 +186,7 @@ void state_accounts(const Payments& payments, const Terms& terms, const Judgemen
     add_harm(std::to_string(coins.stray_sat) + " sat were paid to strangers", out.verdict);
   if (coins.fees.violation_count > 0)
     add_harm(counted(coins.fees.violation_count, "fee") + " exceeded the bound", out.verdict);
+  state_earlier_orders(payments, out);
   out.state(time_claim(payments, terms, judged));
   for (judge::Claim& claim : service_claims(payments, terms, judged)) out.state(std::move(claim));
   for (const judge::Claim* claim : {&coins.outputs, &coins.fees}) {

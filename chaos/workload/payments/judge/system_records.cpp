@@ -9,6 +9,7 @@
 #include "chaos/judge/record_reader.h"
 #include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/judge/payment_files.h"
+#include "common/bitcoin/address.h"
 #include "common/bitcoin/transaction.h"
 
 namespace roulette::chaos::workload::payments {
@@ -94,6 +95,20 @@ void read_transaction(judge::Fields& fields, NodeFacts& out) {
     fields.fail("a second line for this transaction");
 }
 
+void read_earlier_order(judge::Fields& fields, NodeFacts& out) {
+  out.earlier.push_back(fields.read<EarlierOrder>());
+  if (out.earlier.back().run.empty() || !bitcoin::script_from_address(out.earlier.back().address))
+    fields.fail("an earlier order without its run or address");
+}
+
+void read_node_fact(judge::Fields& fields, const std::string& record, NodeFacts& out) {
+  if (record == ArrivalLine::kKind) return read_arrival(fields, out);
+  if (record == TransactionLine::kKind) return read_transaction(fields, out);
+  if (record == EarlierOrder::kKind) return read_earlier_order(fields, out);
+  if (record != ComparedLine::kKind) return fields.fail("unknown record '" + record + "'");
+  out.earlier_compared = fields.read<ComparedLine>().orders;
+}
+
 void read_node_facts(const std::string& run_dir, SystemHistory& history, Payments& out) {
   if (history.recorded_under < judge::kClaimRules &&
       !files::record_exists(run_dir + "/" + kPaymentsRecord.path))
@@ -101,10 +116,7 @@ void read_node_facts(const std::string& run_dir, SystemHistory& history, Payment
   NodeFacts& node = out.node.emplace();
   judge::read_counted_file(run_dir, kPaymentsRecord, history,
                            [&](judge::Fields& fields, const std::string& record, std::int64_t) {
-                             if (record == ArrivalLine::kKind) return read_arrival(fields, node);
-                             if (record == TransactionLine::kKind)
-                               return read_transaction(fields, node);
-                             fields.fail("unknown record '" + record + "'");
+                             read_node_fact(fields, record, node);
                            });
 }
 

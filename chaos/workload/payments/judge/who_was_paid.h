@@ -17,6 +17,7 @@
 #include "chaos/judge/deadlines.h"
 #include "chaos/judge/finding.h"
 #include "chaos/judge/rules.h"
+#include "chaos/workload/payments/judge/payment_files.h"
 #include "common/base/bytes.h"
 
 namespace roulette::chaos::workload::payments {
@@ -109,6 +110,8 @@ struct TransactionFacts {
 struct NodeFacts {
   std::map<std::string, Sighting> arrivals;              // of each order's payment, by its id
   std::map<std::string, TransactionFacts> transactions;  // by txid
+  std::vector<EarlierOrder> earlier;  // the orders of the series' earlier runs that the blocks pay
+  std::uint64_t earlier_compared = 0;
 };
 
 struct Payments {

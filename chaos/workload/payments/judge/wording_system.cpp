@@ -54,6 +54,11 @@ std::span<const judge::Wording> system_wording() {
        "own or a declared destination",
        "Find what made this output. If it is intended, add it to wallet.destinations. If it is "
        "change, add its descriptor to wallet.descriptors, or raise wallet.range."},
+      {"earlier-order-paid",
+       "{txid} pays {sat} sat to {address} for order {earlier_order} of the earlier run {run}, "
+       "which was owed {owed_sat} sat",
+       "Find what takes up settled orders again, such as a recovery scan or a retry job. To repeat "
+       "this, run the experiment several times with the same `--series FOLDER`."},
       {"fee-above-bound", "{txid} pays a fee of {fee_sat} sat, and {most_sat} sat are allowed",
        "Limit the fee before you sign, also in a recovery, or raise payment.max_fee_sat."},
 

@@ -1,0 +1,118 @@
+// See earlier_orders.h.
+#include "chaos/workload/payments/judge/earlier_orders.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "chaos/workload/payments/judge/system_records.h"
+#include "common/bitcoin/address.h"
+#include "common/bitcoin/chain_facts.h"
+
+namespace roulette::chaos::workload::payments {
+namespace {
+
+// The ids of the orders whose clients were told that no payment would come.
+std::set<std::string> declined_orders(const Payments& payments) {
+  std::set<std::string> out;
+  for (const Attempt& attempt : payments.attempts) {
+    if (attempt.outcome == AttemptOutcome::Refused) out.insert(attempt.order);
+  }
+  for (const Attempt& attempt : payments.attempts) {
+    if (attempt.outcome != AttemptOutcome::Refused && attempt.outcome != AttemptOutcome::NotSent)
+      out.erase(attempt.order);
+  }
+  for (const StatusAnswer& answer : payments.statuses) {
+    if (answer.reported == PaymentStatus::Failed) out.insert(answer.order);
+  }
+  return out;
+}
+
+class PaymentSeries {
+ public:
+  std::vector<judge::Finding> take(const std::string& run, const Payments& payments) {
+    if (!payments.defects.empty()) return {};
+    if (tip_ && !continues_chain(*tip_, payments.chain.start)) book_ = {};
+    tip_ = payments.chain.tip;
+    const std::set<std::string> declined = declined_orders(payments);
+    for (const Order& order : payments.orders)
+      book_.add({run, order.id, order.address, declined.contains(order.id) ? 0 : order.amount_sat});
+    return book_.pay(run, payees_of(payments.chain));
+  }
+
+ private:
+  OrderBook book_;
+  std::optional<ChainPoint> tip_;
+};
+
+}  // namespace
+
+std::vector<Payee> payees_of(const RecordedChain& chain) {
+  std::vector<Payee> out;
+  for (const Bytes& raw : chain.blocks) {
+    const Result<bitcoin::Block> block = bitcoin::parse_block(raw);
+    for (std::size_t i = 1; block && i < block->txids.size(); ++i) {
+      std::map<std::string, std::int64_t> sums;
+      for (const bitcoin::TxOut& output : block->transactions[i].outputs) {
+        if (const Result<std::string> address = bitcoin::address_from_script(output.script))
+          sums[*address] += output.amount_sat;
+      }
+      for (const auto& [address, sat] : sums)
+        out.push_back({bitcoin::txid_to_hex(block->txids[i]), address, sat});
+    }
+  }
+  return out;
+}
+
+bool continues_chain(const ChainPoint& earlier_tip, const ChainPoint& start) {
+  return start.height > earlier_tip.height || start.hash == earlier_tip.hash;
+}
+
+void OrderBook::add(EarlierOrder order) {
+  const std::string address = order.address;
+  orders_.insert_or_assign(address, std::move(order));
+}
+
+std::vector<judge::Finding> OrderBook::pay(const std::string& run,
+                                           const std::vector<Payee>& payees) {
+  std::vector<judge::Finding> out;
+  for (const Payee& payee : payees) {
+    const auto found = orders_.find(payee.address);
+    if (found == orders_.end()) continue;
+    EarlierOrder& order = found->second;
+    if (std::ranges::find(order.txids, payee.txid) != order.txids.end()) continue;
+    if (order.run != run && payee.sat > order.owed_sat) {
+      out.push_back(judge::Finding("earlier-order-paid", {{"txid", payee.txid},
+                                                          {"sat", payee.sat},
+                                                          {"address", payee.address},
+                                                          {"earlier_order", order.id},
+                                                          {"run", order.run},
+                                                          {"owed_sat", order.owed_sat}}));
+    }
+    order.txids.push_back(payee.txid);
+    order.owed_sat -= std::min(order.owed_sat, payee.sat);
+  }
+  return out;
+}
+
+judge::Claim earlier_orders_claim(const Payments& payments) {
+  const NodeFacts& node = payments.node.value();
+  judge::Claim out = judge::Claim::shown("earlier-orders-settled", node.earlier_compared);
+  if (node.earlier.empty()) return out;
+  OrderBook book;
+  for (const EarlierOrder& order : node.earlier) book.add(order);
+  for (judge::Finding& paid : book.pay("", payees_of(payments.chain)))
+    out.add(judge::Claim::violated(out.id, std::move(paid)));
+  return out;
+}
+
+judge::SeriesCheck payment_series() {
+  return [series = std::make_shared<PaymentSeries>()](const std::string& run,
+                                                      const judge::RunRecords& records) {
+    return series->take(run, dynamic_cast<const SystemHistory&>(records).payments);
+  };
+}
+
+}  // namespace roulette::chaos::workload::payments

@@ -1,0 +1,124 @@
+// A run's blocks against the orders of the earlier runs of its series: in the tool, which copies
+// them into its records, and in a verifier, which has the records of every run.
+#include <string>
+#include <vector>
+
+#include <catch2/catch.hpp>
+
+#include "chaos/workload/payments/judge/coins.h"
+#include "chaos/workload/payments/judge/system_records.h"
+#include "chaos/workload/payments/series_orders.h"
+#include "tests/unit/expected_finding.h"
+#include "tests/unit/payout_story.h"
+#include "tests/unit/system_run.h"
+
+namespace roulette::chaos::workload::payments::story {
+namespace {
+
+using Paid = std::vector<bitcoin::Transaction>;
+
+// Runs on one chain. Each is judged in both ways, which must agree.
+class Series {
+ public:
+  roulette::test::TestChain blocks;
+
+  static Order order(std::uint64_t number) {
+    return {"order-" + std::to_string(number), roulette::test::test_address(number), kOrderSat};
+  }
+
+  // The violations of a run that has these orders, and blocks with these transactions.
+  std::vector<judge::Finding> run(const std::vector<Order>& orders, const Paid& paid,
+                                  AttemptOutcome outcome = AttemptOutcome::Accepted) {
+    const std::string name = "run-" + std::to_string(++runs_);
+    SystemHistory history;
+    Payments& payments = history.payments;
+    const ChainPoint start = blocks.chain().tip;
+    blocks.mine(paid);
+    payments.chain = {start, blocks.chain().tip, {blocks.chain().blocks.back()}};
+    payments.orders = orders;
+    std::vector<EarlierOrder> own;
+    for (const Order& one : orders) {
+      payments.attempts.push_back({one.id, outcome});
+      own.push_back(
+          {name, one.id, one.address, outcome == AttemptOutcome::Refused ? 0 : one.amount_sat});
+    }
+    const auto kept = SeriesOrders::open(folder_.path() + "/series", name);
+    REQUIRE(kept.ok());
+    REQUIRE(kept->close(own, payments.chain, payments.node.emplace()).ok());
+    const std::vector<judge::Finding> found = earlier_orders_claim(payments).violations;
+    CHECK(found == verifier_(name, history));
+    return found;
+  }
+
+ private:
+  roulette::test::SystemRun folder_;
+  judge::SeriesCheck verifier_ = payment_series();
+  int runs_ = 0;
+};
+
+}  // namespace
+
+TEST_CASE("an order that any earlier run has paid may not be paid again") {
+  Series series;
+  const Order first = Series::order(1), second = Series::order(2);
+  const bitcoin::Transaction payment = series.blocks.pay({first});
+  CHECK(series.run({first}, {payment}).empty());
+  CHECK(series.run({second}, {series.blocks.pay({second})}).empty());
+  CHECK(series.run({}, {payment}).empty());  // the node had lost its block
+  const auto found = series.run({}, {series.blocks.pay({first, second})});
+  CHECK(found.size() == 2);
+  CHECK(judge::test::has_finding(
+      found, {"earlier-order-paid", {{"earlier_order", first.id}, {"run", "run-1"}}}));
+}
+
+TEST_CASE("an order that its run left unpaid may be paid once, unless it was refused") {
+  Series series;
+  const Order open = Series::order(1), refused = Series::order(2);
+  CHECK(series.run({open}, {}, AttemptOutcome::Unanswered).empty());
+  CHECK(series.run({refused}, {}, AttemptOutcome::Refused).empty());
+  CHECK(series.run({}, {series.blocks.pay({open})}).empty());
+  CHECK(series.run({}, {series.blocks.pay({open})}).size() == 1);
+  CHECK(series.run({}, {series.blocks.pay({refused})}).size() == 1);
+}
+
+TEST_CASE("the orders of a chain that was replaced are forgotten for good") {
+  Series series;
+  const Order order = Series::order(1);
+  CHECK(series.run({order}, {series.blocks.pay({order})}).empty());
+  CHECK(series.blocks.unmine(1).size() == 1);
+  CHECK(series.run({}, {}).empty());
+  CHECK(series.run({}, {}).empty());
+  CHECK(series.run({}, {series.blocks.pay({order})}).empty());
+}
+
+TEST_CASE("what an earlier order was owed is no payment to a stranger") {
+  Story story;
+  story.terms.wallet = WalletUse::Named;
+  const Order earlier = Series::order(100);
+  for (const Order& paid : {story.ask(1'000), earlier}) {
+    TransactionFacts& facts = story.pay(paid, 1'200);
+    facts.from_wallet = true;
+    facts.own = {1};
+  }
+  CHECK(judge_coins(story.recorded(), story.terms).outputs.violation_count == 1);
+  story.payments.node->earlier = {{"run-1", earlier.id, earlier.address, kOrderSat}};
+  CHECK(judge_coins(story.recorded(), story.terms).outputs.state() == judge::ClaimState::Shown);
+}
+
+TEST_CASE("a run fails by the earlier order in its records") {
+  const roulette::test::SystemRun run;
+  const auto verdict_with = [&](const json& changed) {
+    run.edit("state/payments.ndjson", {{"key", run.orders[0].id}}, changed);
+    return run.judged();
+  };
+  const judge::Verdict verdict = verdict_with({{"record", "earlier"},
+                                               {"run", "run-1"},
+                                               {"address", run.orders[0].address},
+                                               {"owed_sat", 0}});
+  CHECK(verdict.verdict == judge::VerdictKind::Fail);
+  CHECK(judge::test::has_reason(verdict, {"earlier-order-paid", {{"txid", run.txids[0]}}}));
+  CHECK(verdict_with({{"txids", json::array({run.txids[0]})}}).findings.fail.empty());
+  CHECK(judge::test::has_reason(verdict_with({{"address", "none"}}), "record-invalid"));
+}
+
+}  // namespace roulette::chaos::workload::payments::story

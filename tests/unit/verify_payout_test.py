@@ -1,0 +1,154 @@
+#!/usr/bin/env python3
+"""The accounts of a payout service in tools/verify_bundle.py: orders, coins and earlier runs.
+
+  verify_payout_test.py SMALL_BUNDLE ROULETTE [TEST ...]
+
+Invariant: where the tool judges changed records, Python accepts its verdict, and refuses a pass in
+the place of any other.
+"""
+import json
+import sys
+import unittest
+
+import verify_bundle_test
+import verify_rules_test
+from verify_bundle_test import auditor
+
+PAYMENTS = "state/payments.ndjson"
+FIRST, LAST = "a" * 32, "c" * 32
+SECOND = 1_000_000
+
+
+class Accounts(verify_rules_test.Verifiers):
+    """In system.tar the service is killed at 7 s. It pays its last order at 12 s."""
+    verdict_on = verify_rules_test.Payouts.verdict_on
+
+    def setUp(self):
+        self.run_of = self.made("system.tar")
+        self.passed = self.run_of.files["verdict.json"]
+
+    def gives(self, word, code=None):
+        forger = self.run_of
+        forger.files["verdict.json"] = self.verdict_on(forger)
+        verdict = json.loads(forger.files["verdict.json"])
+        self.assertEqual(verdict["verdict"], word, verdict["reasons"])
+        self.assertEqual(self.judged(forger.remade().tar())[0], 0)
+        if code:
+            self.assertIn(code, [one["code"] for one in verdict["findings"]])
+            forger.files["verdict.json"] = self.passed
+            self.assertEqual(self.judged(forger.remade().tar())[0], 1)
+
+    def set_key(self, line, **terms):
+        files = self.run_of.files
+        files["experiment.yaml"] = files["experiment.yaml"].replace(
+            b"        paid_within_s", b"        %s\n        paid_within_s" % line.encode())
+        self.run_of.json("environment.json", lambda told: told["terms"].update(terms))
+
+    def change(self, changed, **wanted):
+        lines = self.run_of.lines(PAYMENTS)
+        for line in lines:
+            if wanted.items() <= line.items():
+                line.update(changed)
+        self.run_of.put(PAYMENTS, lines)
+
+    def change_last_transaction(self, **changed):
+        self.change(changed, record="transaction", seen_us=12_100_000)
+
+    def test_a_late_payment(self):
+        self.change({"absent_us": 23 * SECOND, "seen_us": 23 * SECOND}, key=LAST)
+        self.gives("pass")  # blocks were held until 19 s
+        self.change({"seen_us": 40 * SECOND}, key=LAST)
+        self.gives("inconclusive", "perhaps-paid-late")
+        self.change({"absent_us": 39 * SECOND}, key=LAST)
+        self.gives("fail", "paid-late")
+
+    def test_a_fee(self):
+        self.change_last_transaction(spent_sat=1_000_000)
+        self.gives("inconclusive", "fee-unexplained")
+        self.set_key("max_fee_sat: 1000", max_fee_sat=1000)
+        self.gives("fail", "fee-above-bound")
+
+    def test_a_stranger(self):
+        self.change({"from_wallet": True, "own": [1]}, record="transaction")
+        self.gives("pass")
+        self.change_last_transaction(own=[])
+        self.gives("inconclusive", "outputs-unexplained")
+        self.set_key("wallet: {name: payouts}", wallet="named")
+        self.gives("fail", "output-to-stranger")
+        self.change_last_transaction(declared=[1])
+        self.gives("pass")
+
+    def test_an_order_of_an_earlier_run(self):
+        key = next(one for one in self.run_of.lines("history.ndjson") if one.get("key") == FIRST)
+        lines = self.run_of.lines(PAYMENTS)
+        lines[-1:-1] = [{"record": "compared", "t_us": 0, "orders": 1},
+                        {"record": "earlier", "t_us": 0, "run": "one", "key": "old",
+                         "address": key["address"], "owed_sat": key["amount_sat"]}]
+        lines[-1]["records"] += 2
+        self.run_of.put(PAYMENTS, lines)
+        self.gives("pass")
+        self.change({"owed_sat": 0}, record="earlier")
+        self.gives("fail", "earlier-order-paid")
+
+
+class Shares(unittest.TestCase):
+    def shortfall(self, unpaid_before, unpaid_after, holds=()):
+        """One order in each second, around an outage from 20 s to 22 s."""
+        orders = auditor.Spool(
+            auditor.SettledOrder(at * SECOND, at * SECOND + 1,
+                                 at not in (*unpaid_before, *unpaid_after)) for at in range(45))
+        paid = auditor.Sorted(one.sent for one in orders if one.paid)
+        faults = auditor.with_grace([(20 * SECOND, 22 * SECOND)], paid)
+        return auditor.is_shortfall(*auditor.shares_of(orders, 20 * SECOND, faults, holds)[:2])
+
+    def test_refusals_are_honest_during_a_fault_and_shortly_after_it(self):
+        self.assertFalse(self.shortfall([], range(20, 28)))
+        self.assertTrue(self.shortfall([], range(20, 29)))
+        self.assertTrue(self.shortfall([], [40]))
+
+    def test_a_hold_excuses_them_only_if_enough_orders_follow(self):
+        self.assertFalse(self.shortfall([], [30], [(20 * SECOND, 38 * SECOND)]))
+        self.assertTrue(self.shortfall([], [30], [(20 * SECOND, 39 * SECOND)]))
+
+    def test_a_service_that_refuses_by_design_is_compared_with_itself(self):
+        self.assertFalse(self.shortfall(range(5), range(38, 45)))
+        self.assertTrue(self.shortfall(range(5), range(30, 45)))
+
+
+class Series(unittest.TestCase):
+    def setUp(self):
+        self.report, self.height = auditor.Report(False), 0
+
+    def contradicts(self, owed=None, txid=None, verdict="pass"):
+        """One more run. It has the one order if that is `owed` something, and pays it in `txid`."""
+        self.height += 1
+        inner = auditor.Report(False)
+        inner.payments = auditor.RunPayments(
+            (self.height - 1, str(self.height - 1)), (self.height, str(self.height)),
+            [] if owed is None else [(b"script", "order", owed)],
+            [(txid, b"script", 100)] if txid else [])
+        return self.report.contradicts_earlier_runs("run %d" % self.height, inner, verdict)
+
+    def test_an_order_is_paid_once_whatever_the_verdict_of_its_run(self):
+        self.assertFalse(self.contradicts(100, "first", "fail"))
+        self.assertFalse(self.contradicts(txid="first"))
+        self.assertTrue(self.contradicts(txid="second"))
+        self.assertEqual(len(self.report.violations), 1)
+
+    def test_an_open_order_may_be_paid_later_and_a_refused_one_not(self):
+        self.assertFalse(self.contradicts(100))
+        self.assertFalse(self.contradicts(txid="first"))
+        self.assertFalse(self.contradicts(0))
+        self.assertTrue(self.contradicts(txid="second"))
+
+    def test_the_orders_of_a_replaced_chain_are_forgotten(self):
+        self.assertFalse(self.contradicts(100, "first"))
+        self.height = 0
+        self.assertFalse(self.contradicts())
+        self.assertFalse(self.contradicts(txid="second"))
+
+
+if __name__ == "__main__":
+    verify_bundle_test.SMALL_BUNDLE = sys.argv.pop(1)
+    verify_rules_test.ROULETTE = sys.argv.pop(1)
+    unittest.main()
