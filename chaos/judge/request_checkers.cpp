@@ -15,7 +15,8 @@
 namespace roulette::chaos::judge {
 namespace {
 
-constexpr double kPromptSuccessMs = 1000;  // availability: a success within this time
+constexpr double kPromptSuccessMs = 1000;             // availability: a success within this time
+constexpr std::int64_t kSkippedAfterUs = 10'000'000;  // a turn waits so long before it is skipped
 
 class RequestReader final : public ClientReader {
  public:
@@ -48,8 +49,10 @@ class RequestReader final : public ClientReader {
 
   // A request that was sent late needs no count, because its latency includes the delay.
   bool take_other(Fields& fields, const std::string& type) override {
-    if (type == "skipped") records_.skipped_turns += fields.count("turns");
-    return type == "behind" || type == "skipped";
+    if (type != record::SkippedLine::kType) return type == record::LateTurnsLine::kType;
+    records_.skipped.push_back(fields.read<record::SkippedLine>());
+    records_.skipped_turns += records_.skipped.back().turns;
+    return true;
   }
 
   RequestRecords& records_;
@@ -161,9 +164,7 @@ void measure_load(const RequestRecords& records, const KeyedOperations& operatio
   const PhaseSamples samples = samples_by_phase(records.events, waits);
   verdict.withdrawal_undisturbed = quantiles_of(samples.undisturbed);
   verdict.withdrawal_disturbed = quantiles_of(samples.disturbed);
-  if (records.skipped_turns > 0)
-    out.state_former_limit(Claim::noted(
-        claim_of(Topic::Ending), Finding("turns-not-sent", {{"turns", records.skipped_turns}})));
+  if (records.skipped_turns > 0) out.state_former_limit(load_claim(records));
   if (verdict.load_requested == 0) return;
   verdict.availability =
       static_cast<double>(std::ranges::count_if(waits, is_prompt_success)) /
@@ -258,6 +259,19 @@ scratch::Text RequestRecords::value(const RecordedRequest& request, std::string_
   const auto found = std::ranges::find(fields, field);
   ROULETTE_ASSERT(found != fields.end());
   return request.values[static_cast<std::size_t>(found - fields.begin())];
+}
+
+Claim load_claim(const RequestRecords& records) {
+  Claim out = Claim::shown("load-sent", records.requests.size());
+  const Finding skipped("turns-not-sent", {{"turns", records.skipped_turns}});
+  const auto is_explained = [&](const record::SkippedLine& line) {
+    return std::ranges::any_of(records.faults, [&](const FaultRecord& fault) {
+      return fault.fired && line.first_intended_us <= fault.ready_us.value_or(fault.sent_us) &&
+             fault.sent_us - kSkippedAfterUs <= line.last_intended_us;
+    });
+  };
+  (std::ranges::all_of(records.skipped, is_explained) ? out.notes : out.doubts).push_back(skipped);
+  return out;
 }
 
 CheckerList request_checkers(const experiment::Experiment& experiment, const RequestRules& rules) {

@@ -13,6 +13,7 @@
 
 #include "chaos/judge/checker.h"
 #include "chaos/judge/client_record.h"
+#include "chaos/record/history_lines.h"
 
 namespace roulette::chaos::judge {
 
@@ -27,6 +28,7 @@ struct RequestRecords : RunRecords {
   std::vector<std::string> fields;            // those of the payload, then those of the result
   scratch::Stored<RecordedRequest> requests;  // in the order in which they were sent
   std::uint64_t skipped_turns = 0;            // of the load: due, and never sent
+  std::vector<record::SkippedLine> skipped;   // when they were due
 
   [[nodiscard]] const Events& log() const override { return events; }
   // Of one of `fields`. Empty where the request or its answer does not have it.
@@ -47,6 +49,9 @@ struct RequestRules {
   std::string description;
   std::vector<std::string> not_claimed = {};
 };
+
+// Of a run that has skipped turns. Only an outage explains that the system did not keep up.
+[[nodiscard]] Claim load_claim(const RequestRecords& records);
 
 [[nodiscard]] CheckerList request_checkers(const experiment::Experiment& experiment,
                                            const RequestRules& rules);

@@ -78,7 +78,8 @@ std::span<const Wording> own_system_wording() {
        "the pods of {parts} were stopped gracefully and never crashed: use `signal: SIGKILL` to "
        "test a crash"},
       {"turns-not-sent",
-       "the load generator skipped {turns#request} as too late; the latencies do not include them"},
+       "the load generator skipped {turns#request} as too late; the latencies do not include them",
+       "The system or the machine cannot keep up with the load: lower `rate_per_s`."},
       {"too-few-signatures", "fewer than two messages were signed, so no nonces could be compared"},
   };
   return kTable;

@@ -11,7 +11,7 @@ roulette_test(NAME test_workloads TIER unit
   SOURCES curl_client_test.cpp payment_answer_test.cpp payment_client_test.cpp
     service_client_test.cpp signature_test.cpp signing_workload_test.cpp client_proof_test.cpp
     system_clients_test.cpp system_doubts_test.cpp system_nonces_test.cpp system_paid_test.cpp
-    system_orders_test.cpp system_coins_test.cpp system_series_test.cpp
+    system_orders_test.cpp system_coins_test.cpp system_series_test.cpp request_load_test.cpp
     system_paid_property_test.cpp system_answer_hold_test.cpp signing_heartbeat_test.cpp
     signing_rounds_test.cpp
   LINK roulette_test_runs)
