@@ -267,6 +267,9 @@ class Terms(TypedDict, total=False):
     fee_from_amount_sat: int
     paid_within_us: int
     hold_blocks_s: int
+    success_percent: int
+    max_fee_sat: int
+    wallet: str
     # Signing:
     signing: SigningTerms
     endpoint_members: Dict[str, List[str]]
@@ -347,67 +350,6 @@ SINCE_CLAIM_RULES = {"claims", "strength"}
 SINCE_JOURNAL_4 = {"problems_after_stop", "stopped_by"}
 EXPLORATION = "explore.json"
 CEREMONIES = "ceremonies.json"
-
-
-# ---- verifier/report.py --------------------------------------------------------------------------
-# What a verification found, counted and did not check.
-
-class LaterRules(Exception):
-    """The bundle has rules, a plug-in or an explore.json that this file does not know."""
-
-
-class TooLarge(Exception):
-    """The bundle exceeds a limit, so it is not verified."""
-
-
-class Report:
-    def __init__(self, first: bool) -> None:
-        self.first = first
-        self.findings: List[str] = []
-        self.violations: List[str] = []
-        self.unchecked: List[str] = []
-        self.counts: Dict[str, int] = collections.OrderedDict()
-        self.other_views: Optional[int] = None  # their number, where it is later than ours
-        self.rules = CURRENT_RULES  # that verdict.json names
-        self.older_wording = False
-        # (result, why) under today's rules, where that is another
-        self.today: Optional[Tuple[str, List[str]]] = None
-        self.changed_today: List[str] = []  # the same of the runs in it, by name
-        self.kind_of_rules = "money"  # that the last line counts violations of
-        self.own_system = False  # its user's, which has other invariants
-        self.allowed = ""  # by whose rules
-        # Of an own system's `faults`, by index: each fault is proven.
-        self.proven_rules: Set[int] = set()
-        # The states of claims other than invariants, as a workload's module derived them.
-        self.claims: Dict[str, str] = {}
-        self.waived: List[str] = []  # the verdict's claims, with their keys
-        self.strength = ""  # of a pass, in words
-        self.audit_log: List[Record] = []  # the entries of --audit-log
-        self.unconfirmed: List[str] = []  # why an authentic bundle does not show what it states
-        self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
-        self.segments: List[str] = []  # the lines to print for a canary's folder
-        self.unverified: List[str] = []  # its bundles that could not be verified, and why
-
-    def find(self, what: str) -> None:
-        self.findings.append(what)
-        if self.first:
-            raise FirstFinding
-
-    def count(self, what: str, more: int = 1) -> None:
-        self.counts[what] = self.counts.get(what, 0) + more
-
-    def include(self, name: str, inner: "Report") -> None:
-        """Adds the report on one authentic run of several."""
-        self.violations += ["%s: %s" % (name, what) for what in inner.violations]
-        self.unchecked += [one for one in ["of each run: " + what for what in inner.unchecked]
-                           if one not in self.unchecked]
-        for what, count in [("runs", 1), *inner.counts.items()]:
-            self.count(what, count)
-        self.other_views = self.other_views or inner.other_views
-        self.kind_of_rules = inner.kind_of_rules
-        self.rules = min(self.rules, inner.rules)
-        if inner.today:
-            self.changed_today += ["%s: %s" % (name, inner.today[0])]
 
 
 # ---- verifier/scratch.py -------------------------------------------------------------------------
@@ -784,6 +726,124 @@ def scratch_file(parts: Iterable[bytes]) -> BinaryIO:
                 part = part[checked(file.write, part):]
         file.seek(0)
         return open(os.dup(file.fileno()), "rb")
+
+
+# ---- verifier/earlier_orders.py ------------------------------------------------------------------
+# What the orders of earlier runs are still owed, and the payments that exceed it.
+ChainPoint = Tuple[int, str]  # height and hash
+
+
+class OwedOrder(NamedTuple):
+    run: str
+    key: str
+    owed: int  # its amount less what it got; nothing once it was refused or reported as failed
+    txids: List[str]  # that have paid it
+
+
+class RunPayments(NamedTuple):
+    """What a run on a payout service adds to its series."""
+    start: ChainPoint
+    tip: ChainPoint
+    orders: Iterable[Tuple[bytes, str, int]]  # script, key, and what it was owed at first
+    payees: Iterable[Tuple[str, bytes, int]]  # txid, script, and the sum paid to it
+
+
+class OrderBook:
+    def __init__(self) -> None:
+        self.orders: Table[bytes, OwedOrder] = Table()  # by script
+        self.tip: Optional[ChainPoint] = None
+
+    def take_run(self, run: str, payments: RunPayments) -> Iterator[str]:
+        """Yields its violations. If the chain was replaced, what the old one paid is gone."""
+        if self.tip and payments.start[0] <= self.tip[0] and payments.start[1] != self.tip[1]:
+            self.orders = Table()
+        self.tip = payments.tip
+        for script, key, owed in payments.orders:
+            self.orders[script] = OwedOrder(run, key, owed, [])
+        for txid, script, sat in payments.payees:
+            order = self.orders.get(script)
+            if order is None or txid in order.txids:
+                continue
+            if order.run != run and sat > order.owed:
+                yield "%s pays %d sat for order %s of the earlier run %s, which was owed %d sat" % (
+                    txid, sat, order.key, order.run, order.owed)
+            self.orders[script] = order._replace(owed=max(0, order.owed - sat),
+                                                 txids=order.txids + [txid])
+
+
+# ---- verifier/report.py --------------------------------------------------------------------------
+# What a verification found, counted and did not check.
+
+class LaterRules(Exception):
+    """The bundle has rules, a plug-in or an explore.json that this file does not know."""
+
+
+class TooLarge(Exception):
+    """The bundle exceeds a limit, so it is not verified."""
+
+
+class Report:
+    def __init__(self, first: bool) -> None:
+        self.first = first
+        self.findings: List[str] = []
+        self.violations: List[str] = []
+        self.unchecked: List[str] = []
+        self.counts: Dict[str, int] = collections.OrderedDict()
+        self.other_views: Optional[int] = None  # their number, where it is later than ours
+        self.rules = CURRENT_RULES  # that verdict.json names
+        self.older_wording = False
+        # (result, why) under today's rules, where that is another
+        self.today: Optional[Tuple[str, List[str]]] = None
+        self.changed_today: List[str] = []  # the same of the runs in it, by name
+        self.kind_of_rules = "money"  # that the last line counts violations of
+        self.own_system = False  # its user's, which has other invariants
+        self.allowed = ""  # by whose rules
+        # Of an own system's `faults`, by index: each fault is proven.
+        self.proven_rules: Set[int] = set()
+        # The states of claims other than invariants, as a workload's module derived them.
+        self.claims: Dict[str, str] = {}
+        self.waived: List[str] = []  # the verdict's claims, with their keys
+        self.strength = ""  # of a pass, in words
+        self.audit_log: List[Record] = []  # the entries of --audit-log
+        self.unconfirmed: List[str] = []  # why an authentic bundle does not show what it states
+        self.key_history: List[str] = []  # the lines to print for a bundle of ceremonies
+        self.segments: List[str] = []  # the lines to print for a canary's folder
+        self.unverified: List[str] = []  # its bundles that could not be verified, and why
+        self.payments: Optional[RunPayments] = None  # of a run on a payout service
+        self.earlier_orders: Optional[OrderBook] = None  # of the runs that it includes
+
+    def find(self, what: str) -> None:
+        self.findings.append(what)
+        if self.first:
+            raise FirstFinding
+
+    def count(self, what: str, more: int = 1) -> None:
+        self.counts[what] = self.counts.get(what, 0) + more
+
+    def contradicts_earlier_runs(self, name: str, inner: "Report", verdict: str) -> bool:
+        """Takes the runs of a series in their order. One that failed anyway is only remembered."""
+        if inner.payments is None:
+            return False
+        self.earlier_orders = self.earlier_orders or OrderBook()
+        found = list(self.earlier_orders.take_run(name, inner.payments))
+        if not found or verdict == "fail":
+            return False
+        self.violations += ["%s: %s" % (name, what) for what in found[:MOST_LISTED]]
+        inner.today = ("fail", found)
+        return True
+
+    def include(self, name: str, inner: "Report") -> None:
+        """Adds the report on one authentic run of several."""
+        self.violations += ["%s: %s" % (name, what) for what in inner.violations]
+        self.unchecked += [one for one in ["of each run: " + what for what in inner.unchecked]
+                           if one not in self.unchecked]
+        for what, count in [("runs", 1), *inner.counts.items()]:
+            self.count(what, count)
+        self.other_views = self.other_views or inner.other_views
+        self.kind_of_rules = inner.kind_of_rules
+        self.rules = min(self.rules, inner.rules)
+        if inner.today:
+            self.changed_today += ["%s: %s" % (name, inner.today[0])]
 
 
 # ---- verifier/signature_batch.py -----------------------------------------------------------------
@@ -2630,6 +2690,125 @@ class Run:
                 if c["command"] == "signed" and c["outcome"] == "applied")
 
 
+# ---- verifier/own_delays.py ----------------------------------------------------------------------
+# The time that the tool and its machine took from a run: `stalls` and `holds` of its phases.
+
+class OwnDelay(NamedTuple):
+    start: int
+    end: int
+    lost: int
+    cause: str
+
+
+def own_delays_in(phase: Record, name: str) -> List[OwnDelay]:
+    return [OwnDelay(integer(one, "from_us"), integer(one, "to_us"), integer(one, "lost_us"),
+                     text(one, "cause")) for one in phase.get(name) or []]
+
+
+class DelayLog:
+    def __init__(self, delays: Iterable[OwnDelay]) -> None:
+        self.delays = sorted(delays, key=first_of)
+        self.starts = [one.start for one in self.delays]
+        self.ends = list(itertools.accumulate((one.end for one in self.delays), max))
+
+    def touching(self, start: float, end: float) -> List[OwnDelay]:
+        return self.delays[bisect.bisect_left(self.ends, start):
+                           bisect.bisect_right(self.starts, end)]
+
+    def at_most(self, start: float, end: float) -> float:
+        """Stalls of different causes may overlap."""
+        lost, covered, rest = 0.0, 0.0, start
+        for one in self.touching(start, end):
+            covered += max(0, min(one.end, end) - max(one.start, rest))
+            rest = max(rest, one.end)
+            lost += min(one.lost, max(0, min(one.end, end) - max(one.start, start)), covered - lost)
+        return lost
+
+    def at_least(self, cause: str, start: float, end: float) -> float:
+        lost, rest = 0.0, start
+        for one in self.touching(start, end):
+            if one.cause == cause:
+                free = max(0, one.end - one.start - one.lost)
+                lost += max(0, min(one.end, end) - max(one.start, rest) - free)
+                rest = max(rest, one.end)
+        return lost
+
+
+class DisjointSpans:
+    """Spans of time, joined where they touch."""
+
+    def __init__(self, spans: Iterable[Span]) -> None:
+        self.spans: List[Tuple[float, float]] = []
+        for start, end in sorted(spans):
+            if self.spans and self.spans[-1][1] >= start:
+                start, earlier_end = self.spans.pop()
+                end = max(end, earlier_end)
+            self.spans.append((start, end))
+        self.starts, self.ends = [one[0] for one in self.spans], [one[1] for one in self.spans]
+
+    def within(self, start: float, end: float) -> List[Span]:
+        return [(max(since, start), min(until, end)) for since, until in
+                self.spans[bisect.bisect_left(self.ends, start):
+                           bisect.bisect_left(self.starts, end)]]
+
+
+# ---- verifier/deadlines.py -----------------------------------------------------------------------
+# Who is to blame for a missed deadline. A stall only ever turns a violation into a doubt.
+COST_OF_STALL, BACKLOG_US = 4, 30000000  # see chaos/judge/deadlines.cpp
+RECENT_SIGNING_US = 10000000
+
+
+class Deadlines:
+    def __init__(self, run: Run) -> None:
+        self.phases: Dict[str, int] = {}
+        stalls: List[OwnDelay] = []
+        holds: List[OwnDelay] = []
+        if run.rules >= CLAIM_RULES and not run.defects["events"]:
+            for _, event in run.archive.records("events.ndjson", "roulette-events"):
+                if event["event"] == "phase":
+                    self.phases.setdefault(event["name"], integer(event, "t_us"))
+                    stalls += own_delays_in(event, "stalls")
+                    holds += own_delays_in(event, "holds")
+        self.stalls, self.holds = DelayLog(stalls), DelayLog(holds)
+
+    def stalled(self, start: float, end: float) -> float:
+        start = max(start, self.phases.get("undisturbed", 0))
+        return self.stalls.at_most(start, end) if start < end else 0
+
+    def is_in_doubt(self, start: float, end: float, overrun: float) -> bool:
+        cost = COST_OF_STALL * self.stalled(start, end) + self.stalled(start - BACKLOG_US, start)
+        return cost > 0 and cost >= overrun
+
+    def held(self, start: float, end: float) -> float:
+        return max(self.holds.at_least(cause, start, end)
+                   for cause in ("blocks", "message", "call"))
+
+
+@remembered
+def deadlines_of(run: Run) -> Deadlines:
+    return Deadlines(run)
+
+
+@remembered
+def ended_with_backlog(run: Run) -> bool:
+    """Whether unfinished withdrawals of the cluster may only have been waiting for their turn."""
+    deadlines = deadlines_of(run)
+    if not {"drain", "settle"} <= set(deadlines.phases):
+        return False
+    start, end = deadlines.phases["drain"], deadlines.phases["settle"]
+    recently = max(start + RECENT_SIGNING_US, end - RECENT_SIGNING_US)
+    return deadlines.is_in_doubt(start, end, end - start) or \
+        run.by_time("aggregated").count_between(recently, end) > 0
+
+
+def backlog_excuses(run: Run, doubts: List[str]) -> bool:
+    """For an unfinished withdrawal. If so, the doubt takes the place of its violation."""
+    doubt = "the run ended with withdrawals in the queue"
+    if ended_with_backlog(run) and doubt not in doubts:
+        doubts.append(doubt)
+    return ended_with_backlog(run)
+
+
 # ---- verifier/cluster_check.py -------------------------------------------------------------------
 # The result of one of the cluster's invariants, and its comparison with verdict.json.
 
@@ -2758,7 +2937,8 @@ def no_lost_withdrawal(run):
             check.violate(where, "key %s was acknowledged, but the ledger rejected it" % name)
         elif not any(paid.amount == key.amount and run.depth(paid.height) >= run.settle_depth()
                      for paid in payments[name]):
-            if not run.lasting_loss() and not run.interrupted:
+            if not (run.lasting_loss() or run.interrupted or
+                    row["state"] != "settled" and backlog_excuses(run, check.open)):
                 check.violate(where, "key %s was accepted, but no output of %d sat pays it at "
                               "settle depth" % (name, key.amount))
     return check
@@ -2833,7 +3013,7 @@ class PartialTransactions:
         run, check = self.run, self.check
         check.checked += 1
         if replica.closed and row["state"] not in ("settled", "rejected") and \
-                not run.lasting_loss() and not run.interrupted:
+                not (run.lasting_loss() or run.interrupted or backlog_excuses(run, check.open)):
             check.violate(row["where"], "withdrawal %s is stuck in state %s" %
                           (row["withdrawal_id"], row["state"]))
         if not row["signed_tx"]:
@@ -4767,12 +4947,254 @@ def input_signatures(script: bytes, witness: List[bytes]) -> List[Tuple[int, int
     return schnorr or [(*one, False) for one in map(der_signature, pushes + witness) if one]
 
 
+# ---- verifier/payout_time.py ---------------------------------------------------------------------
+# Whether a payout service paid in time, and as often after its faults as before them.
+# chaos/workload/payments/judge/after_faults.cpp explains these.
+LEAST_GRACE_US, MOST_GRACE_US, FEWEST_ORDERS = 1000000, 5000000, 5
+
+
+class PaymentClock:
+    """The time that counts towards paid_within_s. It starts anew after each outage."""
+
+    def __init__(self, outages: Iterable[Span], holds: List[Span], deadlines: Deadlines) -> None:
+        self.holds, self.deadlines = holds, deadlines
+        self.totals = list(itertools.accumulate(until - since for since, until in holds))
+        self.fault_free: List[Span] = []
+        since: float = 0
+        for gone, back in sorted(outages):
+            if gone > since:
+                self.fault_free.append((since, gone))
+            since = max(since, back)
+        self.fault_free.append((since, math.inf))
+        self.ends = [until for _, until in self.fault_free]
+
+    def held(self, start: float, until: float) -> float:
+        def before(at: float) -> float:
+            last = bisect.bisect_left(self.holds, (at,)) - 1
+            return 0 if last < 0 else self.totals[last] - max(0, self.holds[last][1] - at)
+        return max(0, before(until) - before(start))
+
+    def counted(self, start: float, until: float) -> float:
+        return until - start - max(self.held(start, until), self.deadlines.held(start, until))
+
+    def overruns(self, start: float, until: float, allowed: int) -> Iterator[bool]:
+        """For each wait between two outages that was too long: whether no stall explains it."""
+        for index in range(bisect.bisect_left(self.ends, start), len(self.ends)):
+            since, to = max(self.fault_free[index][0], start), min(self.ends[index], until)
+            if since > to:
+                return
+            overrun = self.counted(since, to) - allowed
+            if overrun > 0:
+                yield not self.deadlines.is_in_doubt(since, to, overrun)
+
+
+class SettledOrder(NamedTuple):
+    """An order that was paid once, or that was refused, failed or never delivered."""
+    sent: int
+    settled: int
+    paid: bool
+
+
+class Share(NamedTuple):
+    orders: int
+    unpaid: int
+
+
+def share_of(orders: Iterable[SettledOrder]) -> Share:
+    count = unpaid = 0
+    for one in orders:
+        count, unpaid = count + 1, unpaid + (not one.paid)
+    return Share(count, unpaid)
+
+
+def is_shortfall(before: Share, after: Share) -> bool:
+    """If some were unpaid before too: the one-sided z-test of two proportions at 5%."""
+    if before.unpaid == 0:
+        return after.unpaid > 0
+    excess = float(after.unpaid * before.orders - before.unpaid * after.orders)
+    orders, unpaid = before.orders + after.orders, before.unpaid + after.unpaid
+    return excess > 0 and excess * excess * float(10 * orders) > \
+        float(27 * before.orders * after.orders) * float(unpaid * (orders - unpaid))
+
+
+def touches_none(spans: Iterable[Span]) -> Callable[[SettledOrder], bool]:
+    end = latest_end(spans)
+    return lambda order: end(order.settled) < order.sent
+
+
+def with_grace(outages: Iterable[Span], paid_sent: Sorted[int]) -> Iterator[Span]:
+    """A service may refuse until it pays its first new order, within bounds."""
+    for gone, back in outages:
+        first = paid_sent.count_below(back)
+        grace = paid_sent[first] - back - 1 if first < len(paid_sent) else 0
+        yield gone, back + min(max(grace, LEAST_GRACE_US), MOST_GRACE_US)
+
+
+def shares_of(orders: Spool[SettledOrder], first_fault: Optional[int], faults: Iterable[Span],
+              holds: List[Span]) -> Tuple[Share, Share, bool]:
+    """Before the first fault; since then, outside `faults`; whether that is outside holds too."""
+    fault = first_fault or 0
+    baseline = max((one.sent for one in orders if one.paid and one.settled < fault), default=-1)
+    outside = touches_none(faults)
+    later = Spool(one for one in orders if one.sent >= fault and outside(one))
+    calm = share_of(filter(touches_none((since, until + LEAST_GRACE_US) for since, until in holds),
+                           later))
+    is_calm = calm.orders >= FEWEST_ORDERS
+    return (share_of(one for one in orders if one.sent <= baseline),
+            calm if is_calm else share_of(later), is_calm)
+
+
+# ---- verifier/payout_coins.py --------------------------------------------------------------------
+# Where the coins of a payout service went, other than to its orders: strangers and fees.
+MOST_MONEY_SAT = 21 * 10**14
+MAGNITUDE, ORDINARY_FEE_RATE = 10, 50  # see chaos/workload/payments/judge/coins.cpp
+
+
+class Mined(NamedTuple):
+    txid: str
+    height: int
+    vsize: int
+    inputs: List[str]
+    outputs: List[Tuple[int, bytes]]
+
+
+class NodeWord(NamedTuple):
+    """What the node said of a transaction, beyond its bytes."""
+    seen: int
+    spent: Optional[int]
+    from_wallet: bool
+    explained: List[int]  # the outputs to the wallet and to declared destinations
+
+
+class Spend(NamedTuple):
+    """A transaction of the service."""
+    txid: str
+    height: int
+    vsize: int
+    pays_order: bool
+    from_wallet: bool
+    in_baseline: bool
+    fee: Optional[int]
+    others: List[int]  # the amounts of outputs without a known purpose
+
+
+def mined(tx: Transaction, height: int) -> Mined:
+    return Mined(tx.txid, height, (3 * len(tx.stripped) + len(tx.raw) + 3) // 4,
+                 [one[0] for one in tx.inputs], tx.outputs)
+
+
+class NodeFacts:
+    """state/payments.ndjson"""
+
+    def __init__(self, records: Iterable[Tuple[str, Record]]) -> None:
+        self.arrivals: Table[str, Tuple[int, int]] = Table()  # by order: absent, seen
+        self.transactions: Table[str, NodeWord] = Table()
+        self.earlier = OrderBook()  # of the earlier runs' orders, those that the blocks pay
+        take = {"arrival": self.take_arrival, "transaction": self.take_transaction,
+                "earlier": self.take_earlier, "compared": lambda one: is_whole(one["orders"])}
+        for where, record in records:
+            integer(record, "t_us")
+            if not take[record["record"]](record):
+                raise Unreadable(where + ": not a valid record of a payment")
+
+    def take_arrival(self, record: Record) -> bool:
+        key, times = text(record, "key"), (integer(record, "absent_us"), integer(record, "seen_us"))
+        is_new = key not in self.arrivals
+        self.arrivals[key] = times
+        return is_new and 0 <= times[0] <= times[1]
+
+    def take_earlier(self, record: Record) -> bool:
+        order = OwedOrder(text(record, "run"), text(record, "key"), integer(record, "owed_sat"),
+                          record.get("txids") or [])
+        self.earlier.orders[script_of_address(text(record, "address"))] = order
+        return order.owed >= 0 and bool(order.run)
+
+    def take_transaction(self, record: Record) -> bool:
+        txid, spent = text(record, "txid"), record.get("spent_sat")
+        word = NodeWord(integer(record, "seen_us"), spent, record.get("from_wallet") is True,
+                        (record.get("own") or []) + (record.get("declared") or []))
+        is_new = txid not in self.transactions
+        self.transactions[txid] = word
+        return is_new and word.seen >= 0 and (
+            spent is None or is_whole(spent) and spent <= MOST_MONEY_SAT)
+
+
+class Coins:
+    """The service's transactions pay an order, spend from its wallet, or spend their change."""
+
+    def __init__(self, terms: Terms, ordered: Table[bytes, str], earlier: OrderBook) -> None:
+        self.terms, self.ordered, self.earlier = terms, ordered, earlier.orders
+        self.spends: Spool[Spend] = Spool()
+        self.change: Table[str, None] = Table()  # perhaps: no wallet says whose they are
+
+    def take(self, tx: Mined, word: NodeWord, in_baseline: bool) -> None:
+        pays_order = any(script in self.ordered for _, script in tx.outputs)
+        if not (pays_order or word.from_wallet or any(one in self.change for one in tx.inputs)):
+            return
+        others = {vout: amount for vout, (amount, script) in enumerate(tx.outputs)
+                  if amount and script not in self.ordered and script not in self.earlier and
+                  vout not in word.explained}
+        for vout in () if word.from_wallet else others:
+            self.change.add("%s:%d" % (tx.txid, vout))
+        fee = -1 if word.spent is None else word.spent - sum(amount for amount, _ in tx.outputs)
+        self.spends.append(Spend(tx.txid, tx.height, tx.vsize, pays_order, word.from_wallet,
+                                 in_baseline, fee if fee >= 0 else None, list(others.values())))
+
+    def outputs(self) -> Iterator[Tuple[bool, str]]:
+        """(whether it is a violation and not only a doubt, what), here and in fees()."""
+        if self.terms.get("wallet") == "named":
+            return self.wallet_outputs()
+        return iter(()) if self.terms.get("wallet") == "shared" else self.output_shapes()
+
+    def wallet_outputs(self) -> Iterator[Tuple[bool, str]]:
+        """Up to its first payment, a service may be paying the orders of an earlier run."""
+        first = next((one.height for one in self.spends if one.pays_order), None)
+        for one in self.spends:
+            if not one.from_wallet and (one.pays_order or one.fee is None):
+                yield False, "%s is not shown to spend from the named wallet" % one.txid
+            elif one.from_wallet and one.others:
+                yield first is not None and one.height > first, \
+                    "%s pays %d sat from the wallet to strangers" % (one.txid, sum(one.others))
+
+    def output_shapes(self) -> Iterator[Tuple[bool, str]]:
+        """Without a wallet, one output is taken for change."""
+        usual: Dict[Tuple[bool, bool], Tuple[int, int]] = {
+            (pays, own): (0 if own else 1, 0) for pays in (False, True) for own in (False, True)}
+        for one in (one for one in self.spends if one.in_baseline):
+            count, amount = usual[one.pays_order, one.from_wallet]
+            usual[one.pays_order, one.from_wallet] = (max(count, len(one.others)),
+                                                      max(amount, sum(one.others)))
+        for one in self.spends:
+            count, amount = usual[one.pays_order, one.from_wallet]
+            if len(one.others) > count or one.from_wallet and not one.pays_order and \
+                    sum(one.others) > MAGNITUDE * amount:
+                yield False, "%s pays more to unknown addresses than any before a fault" % one.txid
+
+    def fees(self) -> Iterator[Tuple[bool, str]]:
+        most, wallet = self.terms.get("max_fee_sat"), self.terms.get("wallet")
+        usual = max((one.fee // one.vsize for one in self.spends
+                     if one.in_baseline and one.fee is not None), default=None)
+        for one in self.spends:
+            if wallet == "shared" and not one.pays_order:
+                continue
+            if most and (one.pays_order or one.from_wallet and wallet == "named"):
+                if one.fee is None:
+                    yield False, "the inputs of %s are not recorded" % one.txid
+                elif one.fee > most:
+                    yield True, "%s pays a fee of %d sat" % (one.txid, one.fee)
+            elif usual is not None and \
+                    (one.fee or 0) // one.vsize > max(ORDINARY_FEE_RATE, MAGNITUDE * usual):
+                yield False, "%s pays over ten times the fee rate before a fault" % one.txid
+
+
 # ---- verifier/payout.py --------------------------------------------------------------------------
 # Derives the verdict on a user's own payout service again.
 BROKEN = {"paid-twice": "no-duplicate-payment", "lost": "no-lost-withdrawal",
           "refused-and-paid": "answers-match-payments",
           "paid-but-told-failed": "answers-match-payments", "other-amount": "exact-amounts",
-          "not-back-in-time": "parts-return", "transaction-nonce-reused": "nonce-unique"}
+          "not-back-in-time": "parts-return", "transaction-nonce-reused": "nonce-unique",
+          "paid-then-told-failed": "answers-match-payments"}
+PAYMENTS_RECORD = "state/payments.ndjson"  # from journal.json version 4 on
 DEFAULT_HOLD_BLOCKS_S = 10
 Answer = Tuple[int, Optional[int], bool]  # sent, accepted at, refused
 
@@ -4780,7 +5202,7 @@ Answer = Tuple[int, Optional[int], bool]  # sent, accepted at, refused
 class System(OwnSystem):
     """Who was paid, by the blocks: each order's answers held against what reached its address.
     `found` has (rule, order or part or nonce)."""
-    RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson"}
+    RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson", PAYMENTS_RECORD}
     ENVIRONMENT = OwnSystem.ENVIRONMENT | {"chain"}
     keys: Table[str, Key]
     operations: Table[int, Operation]
@@ -4790,7 +5212,12 @@ class System(OwnSystem):
     holds: List[Tuple[int, int, int]]
     open: Spool[str]
     paid_requested: Spool[int]
-    ever_failed: Table[str, None]
+    ever_failed: Table[str, int]  # order -> when that was first heard
+    ever_paid: Table[str, None]
+    transactions: Spool[Mined]  # without coinbases
+    node: Optional[NodeFacts]
+    settled: Spool[SettledOrder]
+    breaches: List[str]  # the first violations of claims that are not invariants
     signatures: Table[Tuple[int, int, bool], None]
     own_nonces: Table[int, None]
 
@@ -4805,8 +5232,11 @@ class System(OwnSystem):
         self.holds, self.open = [], Spool()  # (from, until, blocks that came meanwhile); orders
         self.signatures = Table()  # of all transactions, as input_signatures() gives them
         self.own_nonces = Table()  # of those that pay an order; any other may be a stranger's
+        self.ever_paid, self.transactions, self.node = Table(), Spool(), None
+        self.start = self.tip = (0, "")
+        self.settled, self.breaches, self.first_held_height = Spool(), [], 0
         self.load_all(("history", self.load_history), ("blocks", self.load_blocks),
-                      ("statuses", self.load_statuses))
+                      ("statuses", self.load_statuses), ("payments", self.load_node_facts))
 
     def judge(self) -> "System":
         if not self.begin_judging():
@@ -4820,7 +5250,10 @@ class System(OwnSystem):
             if operation.payload and operation.payload[1:] != (order.address, order.amount):
                 self.doubts.append(operation.where + ": the request does not match its order")
         for fault in self.faults:
+            listed = len(self.overdue)
             self.weigh_fault(fault)
+            if len(self.overdue) > listed and self.stalled_return(fault):
+                self.doubts.append(self.overdue.pop() + " was late while the machine stalled")
         self.found |= {("not-back-in-time", part) for part in self.overdue}
         self.doubts += [part + " did not recover" for part in self.not_back]
         for key in self.keys.values():
@@ -4836,6 +5269,9 @@ class System(OwnSystem):
             self.weigh_coverage()
         if self.rules >= NONCE_RULES:
             self.weigh_nonces()
+        if self.rules >= CLAIM_RULES and self.keys:
+            self.weigh_success()
+            self.weigh_coins()
         return self
 
     def take_signatures(self, tx: Transaction) -> None:
@@ -4870,13 +5306,17 @@ class System(OwnSystem):
         last, tips = None, 0
         for where, record in self.ended("state/blocks.ndjson", "roulette-blocks"):
             at = integer(record, "t_us")
+            if tips:
+                raise Unreadable(where + ": a record follows the tip")
             if record["record"] == "start" and last is None:
                 last, self.height = text(record, "hash"), integer(record, "height")
+                self.start = (self.height, last)
             elif record["record"] == "block":
                 block = Block(bytes.fromhex(record["hex"]))
                 if block.prev != last or block.defect():
                     raise Unreadable("%s: not the next block: %s" % (where, block.defect()))
                 last, self.height, self.blocks = block.hash, self.height + 1, self.blocks + 1
+                self.transactions += (mined(tx, self.height) for tx in block.transactions[1:])
                 for tx in block.transactions:
                     self.take_signatures(tx)
                     for amount, script in tx.outputs:
@@ -4888,11 +5328,13 @@ class System(OwnSystem):
                 start, until = integer(record, "from_us"), integer(record, "until_us")
                 if not (self.holds[-1][1] if self.holds else 0) <= start <= until:
                     raise Unreadable(where + ": holds are not in the order of time")
+                if not self.holds:
+                    self.first_held_height = integer(record, "from_height")
                 self.holds.append((start, until, integer(record, "until_height") -
                                    integer(record, "from_height")))
             elif record["record"] == "tip" and \
                     (last, self.height) == (record["hash"], record["height"]):
-                self.end, tips = at, tips + 1
+                self.end, self.tip, tips = at, (self.height, record["hash"]), tips + 1
             else:
                 raise Unreadable(where + ": the blocks do not reach the tip")
         if tips != 1:
@@ -4905,23 +5347,129 @@ class System(OwnSystem):
                 raise Unreadable(where + ": not a valid payment state")
             self.hear(record["key"], record["told"], integer(record, "t_us"))
 
+    def load_node_facts(self) -> None:
+        if self.recorded_under >= CLAIM_RULES or PAYMENTS_RECORD in self.archive.files:
+            self.node = NodeFacts(self.ended(PAYMENTS_RECORD, "roulette-payments"))
+            if any(key not in self.keys for key in self.node.arrivals):
+                raise Unreadable(PAYMENTS_RECORD + ": an arrival is of no order")
+
     def hear(self, key: str, state: str, at: int) -> None:
         if state == "failed":
-            self.ever_failed.add(key)
+            self.ever_failed[key] = min(at, self.ever_failed.get(key, at))
+        elif state == "paid":
+            self.ever_paid.add(key)
         if at >= self.told.get(key, (0, ""))[0]:
             self.told[key] = (at, state)
 
-    # ---- what a pass has to have covered, from rules 2 on ----
+    # ---- the accounts, from rules 4 on ----
+    def weigh_claim(self, name: str, found: Iterable[Tuple[bool, str]]) -> None:
+        """Only a violation fixes the claim's state: verdict.json may know of more doubts."""
+        for violated, what in found:
+            if not violated:
+                self.doubts.append(what)
+                continue
+            self.claim(name, "violated")
+            if len(self.breaches) < MOST_LISTED:
+                self.breaches.append("%s: %s" % (name, what))
+
     @remembered
-    def hold_totals(self) -> List[int]:
-        return list(itertools.accumulate(to - since for since, to, _ in self.holds))
+    def first_fault(self) -> Optional[int]:
+        return min((fault["proof"]["sent_us"] for fault in self.fired()), default=None)
 
-    def held(self, start: int, until: int) -> int:
-        def before(at: int) -> int:
-            last = bisect.bisect_left(self.holds, (at,)) - 1
-            return 0 if last < 0 else self.hold_totals()[last] - max(0, self.holds[last][1] - at)
-        return max(0, before(until) - before(start))
+    def outage(self, fault: Fault) -> Span:
+        gone, back = fault["proof"]["sent_us"], fault["ready_us"]
+        return gone, gone if stays_down(fault) else self.end if back is None else back
 
+    @remembered
+    def clock(self) -> PaymentClock:
+        return PaymentClock(map(self.outage, self.fired()), [one[:2] for one in self.holds],
+                            deadlines_of(self))
+
+    @remembered
+    def taken_back(self) -> Table[str, int]:
+        """order -> the last time that a fault took its payment from the node."""
+        found: Table[str, int] = Table()
+        for fault in self.fired():
+            if fault["signal"] in CHAIN_FAULTS and fault["signal"] != "hold-blocks":
+                for key in (fault["proof"].get("seen") or {}).get("orders") or []:
+                    found[key] = max(fault["proof"]["sent_us"], found.get(key, 0))
+        return found
+
+    def stalled_return(self, fault: Fault) -> bool:
+        gone, back = self.outage(fault)
+        overrun = back - gone - (self.return_allowance(fault) or 0)
+        return not fault.get("stays_away") and deadlines_of(self).is_in_doubt(gone, back, overrun)
+
+    def weigh_time(self, key: str, promised: Optional[int]) -> bool:
+        """Whether the payment is in time, as far as the file and the records ask."""
+        within = self.terms["paid_within_us"]
+        if self.rules < CLAIM_RULES or self.node is None or not within or promised is None:
+            return True
+        absent, seen = self.node.arrivals.get(key, (0, self.end))
+        if self.taken_back().get(key, seen) < seen:
+            promised = max(promised, self.taken_back()[key])
+        if not list(self.clock().overruns(promised, seen, within)):
+            return True
+        late = any(self.clock().overruns(promised, absent, within))
+        self.weigh_claim("paid-in-time", [
+            (late, "order %s %s paid late" % (key, "was" if late else "may have been"))])
+        return False
+
+    def settle(self, key: str, at: Optional[int], paid: bool) -> None:
+        sent = min((one.invoked for one in self.by_key()[key]), default=None)
+        if sent is not None:
+            self.settled.append(SettledOrder(sent, max(sent, at or sent), paid))
+
+    def weigh_success(self) -> None:
+        fault, percent = self.first_fault(), self.terms.get("success_percent")
+        outages, paid_sent = [self.outage(one) for one in self.fired()], Sorted(self.paid_requested)
+        if self.paid_after and outages and \
+                paid_sent.count_below(max(back for _, back in outages)) == len(paid_sent):
+            self.doubts.append("no order was requested and paid after the last recovery")
+        before, after, is_calm = shares_of(self.settled, fault, with_grace(outages, paid_sent),
+                                           self.clock().holds)
+        what = "of %d orders outside faults, %d were refused or failed" % after
+        if percent and (after.orders - after.unpaid) * 100 < percent * after.orders:
+            stalled = deadlines_of(self).is_in_doubt(fault or 0, self.end, self.end - (fault or 0))
+            self.weigh_claim("orders-succeed", [(is_calm and not stalled, what)])
+        elif not percent and fault is not None and is_shortfall(before, after):
+            self.doubts.append(what + ", which is more than before the first fault")
+
+    def weigh_coins(self) -> None:
+        earlier = self.node.earlier if self.node else OrderBook()
+        coins, fault = Coins(self.terms, self.ordered(), earlier), self.first_fault()
+        unknown = NodeWord(0, None, False, [])
+        for tx in self.transactions:
+            if self.node is None:  # only the first hold shows which blocks came before the fault
+                coins.take(tx, unknown,
+                           fault is None or not self.holds or tx.height <= self.first_held_height)
+                continue
+            if tx.txid not in self.node.transactions:
+                self.doubts.append("%s does not list %s" % (PAYMENTS_RECORD, tx.txid))
+            word = self.node.transactions.get(tx.txid, unknown)
+            coins.take(tx, word, fault is None or word.seen < fault)
+        self.weigh_claim("outputs-accounted", coins.outputs())
+        self.weigh_claim("fees-bounded", coins.fees())
+        paid = earlier.take_run("", self.for_series()._replace(orders=[])) if earlier.orders else []
+        self.weigh_claim("earlier-orders-settled", ((True, what) for what in paid))
+
+    def payees(self) -> Iterator[Tuple[str, bytes, int]]:
+        for tx in self.transactions:
+            sums: Dict[bytes, int] = collections.Counter()
+            for amount, script in tx.outputs:
+                sums[script] += amount
+            yield from ((tx.txid, script, sat) for script, sat in sums.items())
+
+    def is_declined(self, key: str) -> bool:
+        return key in self.ever_failed or {no for _, _, no in self.answers(key)} == {True}
+
+    def for_series(self) -> RunPayments:
+        """It can be read once."""
+        orders = ((key.script, key.key, 0 if self.is_declined(key.key) else key.amount)
+                  for key in self.keys.values())
+        return RunPayments(self.start, self.tip, orders, self.payees())
+
+    # ---- what a pass has to have covered, from rules 2 on ----
     def weigh_coverage(self) -> None:
         self.doubts += ["order %s was still open by its status" % key for key in self.open[:1]]
         added = Sorted(fault["proof"]["sent_us"] for fault in self.faults
@@ -4939,7 +5487,8 @@ class System(OwnSystem):
             [fault["proof"]["sent_us"] for fault in fired if stays_down(fault)]
         if over and self.terms["paid_within_us"]:
             last = max(over)
-            if self.end - last - self.held(last, self.end) + NEAR_US < self.terms["paid_within_us"]:
+            watched = self.end - last - self.clock().held(last, self.end)
+            if watched + NEAR_US < self.terms["paid_within_us"]:
                 self.doubts.append("the run watched for less than paid_within_s")
         for fault in fired:
             self.weigh_return(fault)
@@ -4989,26 +5538,46 @@ class System(OwnSystem):
             self.doubts.append("order %s is too small to distinguish one payment from "
                                "two" % key.key)
             return
-        since = [at for _, at, _ in answers if at is not None] or [told_at] * (told == "paid")
+        promised = min((at for _, at, _ in answers if at is not None),
+                       default=told_at if told == "paid" else None)
         if arrivals:
-            self.weigh_paid(key, arrivals, answers, refused, told)
+            self.weigh_paid(key, arrivals, answers, promised, told)
         elif not answers:
-            pass
-        elif told == "failed" or refused and not since:
-            self.refused += 1
-            self.open += [key.key] * (told == "open")
-        elif since and self.is_overdue(max(min(since), self.last_return)):
+            self.settle(key.key, None, False)
+        elif told == "failed" or refused and promised is None:
+            self.weigh_declined(key.key, told)
+        elif promised is not None and self.is_lost(max(promised, self.last_return)):
             self.found.add(("lost", key.key))
         else:
             self.unresolved += 1
             self.doubts.append("order %s is not paid, and may still be" % key.key)
 
-    def is_overdue(self, since: int) -> bool:
-        within = self.terms["paid_within_us"]
-        return bool(within) and self.end - since - self.held(since, self.end) >= within
+    def weigh_declined(self, key: str, told: str) -> None:
+        self.refused += 1
+        self.open += [key] * (told == "open")
+        if told != "failed":
+            self.settle(key, min(one.ended for one in self.by_key()[key]
+                                 if self.outcome(one) == "refused"), False)
+        elif self.rules >= CLAIM_RULES and key in self.ever_paid and key not in self.taken_back():
+            self.found.add(("paid-then-told-failed", key))
+        else:
+            self.settle(key, self.ever_failed[key], False)
 
-    def weigh_paid(self, key: Key, arrivals: Tuple[int, int], answers: List[Answer], refused: bool,
-                   told: str) -> None:
+    @remembered
+    def has_worked(self) -> bool:
+        """Faults wait for a payment, even if one of them takes it back."""
+        return bool(self.fired()) or any(script in self.arrived for script in self.ordered())
+
+    def is_lost(self, since: int) -> bool:
+        if not self.terms["paid_within_us"]:
+            return False
+        overrun = self.clock().counted(since, self.end) - self.terms["paid_within_us"]
+        return overrun >= 0 and (self.rules < CLAIM_RULES or self.has_worked() and
+                                 not deadlines_of(self).is_in_doubt(since, self.end, overrun))
+
+    def weigh_paid(self, key: Key, arrivals: Tuple[int, int], answers: List[Answer],
+                   promised: Optional[int], told: str) -> None:
+        refused, found = bool(answers) and all(no for _, _, no in answers), len(self.found)
         total, last_height = arrivals
         least = key.amount - self.terms["fee_from_amount_sat"]
         if total // least >= 2:
@@ -5026,7 +5595,12 @@ class System(OwnSystem):
             self.doubts.append("order %s was paid, and no request is recorded" % key.key)
         if self.terms["status"] and told not in ("paid", "failed"):
             self.open.append(key.key)
-        if self.height - last_height + 1 < self.terms["confirmations"]:
+        is_deep = self.height - last_height + 1 >= self.terms["confirmations"]
+        if found == len(self.found) and (not self.weigh_time(key.key, promised) or is_deep):
+            seen = self.node.arrivals.get(key.key) if self.node else None
+            accepted = min((at for _, at, _ in answers if at is not None), default=None)
+            self.settle(key.key, seen[1] if seen else accepted, True)
+        if not is_deep:
             self.doubts.append("order %s has too few confirmations" % key.key)
             return
         self.paid += 1
@@ -5081,8 +5655,7 @@ def stated_violations(verdict: Verdict, rules: int) -> Set[Tuple[str, Any]]:
 
 def result_of(system: System) -> Tuple[str, List[str]]:
     """(result, why) by the rules that this file checks."""
-    violated = ["%s: %s" % one for one in sorted(system.found)] + \
-        sorted(name for name, state in system.claims.items() if state == "violated")
+    violated = ["%s: %s" % one for one in sorted(system.found)] + system.breaches
     if violated:
         return "fail", violated
     return "inconclusive" if system.doubts else "pass", list(system.doubts[:MOST_LISTED])
@@ -5096,6 +5669,7 @@ def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
         if today[0] not in (result_of(system)[0], verdict["verdict"]):
             report.today = today
     check_system_weights(system, report, verdict)
+    report.payments = system.for_series() if system.whole else None
     stated = stated_violations(verdict, report.rules)
     for rule, whom in sorted(stated - system.found):
         report.find("verdict.json says %s of %s, and no record shows it" % (rule, whom))
@@ -5103,72 +5677,12 @@ def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
     if unsaid and len(stated) < MOST_LISTED and \
             max(verdict.get("violation_counts", {}).values(), default=0) <= MOST_LISTED:
         report.find("%s: %s, yet verdict.json does not say so" % unsaid[0])
-    check_result(system, report, verdict, ["%s: %s" % one for one in sorted(system.found)])
+    check_result(system, report, verdict,
+                 ["%s: %s" % one for one in sorted(system.found)] + system.breaches)
     report.count("payments of the system under test", len(system.keys))
     report.count("blocks of its chain", system.blocks)
+    report.unchecked.append("that each endpoint of the service served again")
     return None
-
-
-# ---- verifier/own_delays.py ----------------------------------------------------------------------
-# The time that the tool and its machine took from a run: `stalls` and `holds` of its phases.
-
-class OwnDelay(NamedTuple):
-    start: int
-    end: int
-    lost: int
-    cause: str
-
-
-def own_delays_in(phase: Record, name: str) -> List[OwnDelay]:
-    return [OwnDelay(integer(one, "from_us"), integer(one, "to_us"), integer(one, "lost_us"),
-                     text(one, "cause")) for one in phase.get(name) or []]
-
-
-class DelayLog:
-    def __init__(self, delays: Iterable[OwnDelay]) -> None:
-        self.delays = sorted(delays, key=first_of)
-        self.starts = [one.start for one in self.delays]
-        self.ends = list(itertools.accumulate((one.end for one in self.delays), max))
-
-    def touching(self, start: float, end: float) -> List[OwnDelay]:
-        return self.delays[bisect.bisect_left(self.ends, start):
-                           bisect.bisect_right(self.starts, end)]
-
-    def at_most(self, start: float, end: float) -> float:
-        """Stalls of different causes may overlap."""
-        lost, covered, rest = 0.0, 0.0, start
-        for one in self.touching(start, end):
-            covered += max(0, min(one.end, end) - max(one.start, rest))
-            rest = max(rest, one.end)
-            lost += min(one.lost, max(0, min(one.end, end) - max(one.start, start)), covered - lost)
-        return lost
-
-    def at_least(self, cause: str, start: float, end: float) -> float:
-        lost, rest = 0.0, start
-        for one in self.touching(start, end):
-            if one.cause == cause:
-                free = max(0, one.end - one.start - one.lost)
-                lost += max(0, min(one.end, end) - max(one.start, rest) - free)
-                rest = max(rest, one.end)
-        return lost
-
-
-class DisjointSpans:
-    """Spans of time, joined where they touch."""
-
-    def __init__(self, spans: Iterable[Span]) -> None:
-        self.spans: List[Tuple[float, float]] = []
-        for start, end in sorted(spans):
-            if self.spans and self.spans[-1][1] >= start:
-                start, earlier_end = self.spans.pop()
-                end = max(end, earlier_end)
-            self.spans.append((start, end))
-        self.starts, self.ends = [one[0] for one in self.spans], [one[1] for one in self.spans]
-
-    def within(self, start: float, end: float) -> List[Span]:
-        return [(max(since, start), min(until, end)) for since, until in
-                self.spans[bisect.bisect_left(self.ends, start):
-                           bisect.bisect_left(self.starts, end)]]
 
 
 # ---- verifier/signing_records.py -----------------------------------------------------------------
@@ -7018,6 +7532,7 @@ HARMLESS_DOUBTS = {
     "sender-unknown",
     # Payments:
     "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
+    "perhaps-paid-late", "missed-while-stalled",
     # Signing:
     "floor-signed", "last-slot-not-refused", "load-fell-behind", "member-still-waiting",
     "no-conflict-across-kill", "no-conflict-refused", "no-returned-member-needed",
@@ -7030,6 +7545,7 @@ UNFINISHED_DOUBTS = {
     "never-answered", "no-order", "nothing-accepted", "nothing-paid", "nothing-paid-after-fault",
     "orders-still-open", "refused-after-no-answer", "status-never-final", "too-few-confirmations",
     "transactions-unmined", "unpaid-before-deadline", "unpaid-without-deadline",
+    "nothing-paid-after-recovery",
     # Signing:
     "ended-during-outage", "nothing-signed", "nothing-signed-after-fault",
     "refusal-without-control", "return-not-watched"}
@@ -7317,6 +7833,8 @@ class Exploration:
         # Without a finding, the bundle has a number of its views and a verdict.
         if (self.archive.views or 0) < cast(int, archive.views):
             report.find("%s: it claims views that are older than those of %s" % (MANIFEST, name))
+        if report.contradicts_earlier_runs(name, inner, cast(Verdict, verdict)["verdict"]):
+            self.withhold_pass(name + " pays orders of earlier runs that were already settled")
         report.include(name, inner)
         self.allowed.add(inner.allowed)
         for what in self.false_claims(*self.bundles[name], archive, cast(Verdict, verdict), inner):
@@ -7819,8 +8337,13 @@ class Canary:
             pass  # it is passed on below, with the name of the bundle
         for what in inner.findings:
             self.report.find("%s: %s" % (name, what))
-        if not inner.findings:
-            self.report.include(name, inner)
+        if inner.findings:
+            return
+        if self.report.contradicts_earlier_runs(name, inner, link["result"]) and \
+                link["result"] == "pass":
+            self.report.unconfirmed.append("PASS NOT CONFIRMED: %s contradicts an earlier segment"
+                                           % name)
+        self.report.include(name, inner)
 
     def check_run(self, link: Link, file: BinaryIO, report: Report) -> None:
         digest = hashlib.sha256()
