@@ -811,6 +811,9 @@ class Report:
         self.unverified: List[str] = []  # its bundles that could not be verified, and why
         self.payments: Optional[RunPayments] = None  # of a run on a payout service
         self.earlier_orders: Optional[OrderBook] = None  # of the runs that it includes
+        # Of a run on a signer: where, a nonce or a slot with its key, and the digest that had it.
+        self.signed: Iterable[Tuple[str, object, str]] = ()
+        self.first_signed: Table[object, Tuple[str, str]] = Table()  # the run, and the digest
 
     def find(self, what: str) -> None:
         self.findings.append(what)
@@ -820,12 +823,18 @@ class Report:
     def count(self, what: str, more: int = 1) -> None:
         self.counts[what] = self.counts.get(what, 0) + more
 
+    def signed_again(self, name: str, inner: "Report") -> Iterator[str]:
+        for where, used, digest in inner.signed:
+            run, first = self.first_signed.setdefault(used, (name, digest))
+            if run != name and first != digest:
+                yield "%s: the earlier run %s had its nonce or its slot" % (where, run)
+
     def contradicts_earlier_runs(self, name: str, inner: "Report", verdict: str) -> bool:
         """Takes the runs of a series in their order. One that failed anyway is only remembered."""
-        if inner.payments is None:
-            return False
-        self.earlier_orders = self.earlier_orders or OrderBook()
-        found = list(self.earlier_orders.take_run(name, inner.payments))
+        found = list(self.signed_again(name, inner))
+        if inner.payments is not None:
+            self.earlier_orders = self.earlier_orders or OrderBook()
+            found += self.earlier_orders.take_run(name, inner.payments)
         if not found or verdict == "fail":
             return False
         self.violations += ["%s: %s" % (name, what) for what in found[:MOST_LISTED]]
@@ -6250,6 +6259,13 @@ class Signer(OwnSystem):
         return [nonce, *sorted({one[at + 2:at + 66] if len(one) in (66, 132) else one
                                 for one in commitments for at in range(0, len(one), 66)})]
 
+    def for_series(self) -> Iterator[Tuple[str, object, str]]:
+        """See Report.signed. Runs of older rules began again at `first_slot`."""
+        for one in (one for one in self.requests if one.valid):
+            slots = [one.slot] if one.slot is not None and self.rules >= CLAIM_RULES else []
+            for used in [*self.nonces_of(one.signature, one.commitments), *slots]:
+                yield one.answer_where, (self.signing["public_key"], used), one.digest
+
     def nonce_unique(self, outcome: Outcome) -> None:
         valid = Spool(one for one in self.requests if one.valid)
         first: Table[Sequence[object], Tuple[str, bytes]] = Table()
@@ -6749,6 +6765,7 @@ def check_signer(archive: Archive, report: Report, verdict: Verdict) -> None:
                         (name, *told, outcome.status, outcome.checked))
     if signer.whole:
         check_signing_figures(signer, report, verdict)
+        report.signed = signer.for_series()
         limits = [one["code"] for one in verdict["coverage"]["limits"]]
         if signer.endpoint_unknown != ("threshold-endpoint-unknown" in limits):
             report.find("verdict.json: its coverage and the records disagree on whether a running "
@@ -6757,8 +6774,8 @@ def check_signer(archive: Archive, report: Report, verdict: Verdict) -> None:
     if report.rules >= CLAIM_RULES:
         report.unchecked.append("whether each URL signs as often after a recovery as before")
         if EARLIER_RECORD in archive.files:
-            report.unchecked.append("that the run lists every earlier signature with one of its "
-                                    "nonces or slots")
+            report.unchecked.append("its nonces and slots against earlier runs that were not "
+                                    "verified with it")
         violations += ["success_percent: the verdict says that the objective was missed"
                        for claim in verdict["claims"] if "success_percent" in signer.signing and
                        (claim["id"], claim["state"]) == ("service-recovers", "violated")]
@@ -7834,7 +7851,7 @@ class Exploration:
         if (self.archive.views or 0) < cast(int, archive.views):
             report.find("%s: it claims views that are older than those of %s" % (MANIFEST, name))
         if report.contradicts_earlier_runs(name, inner, cast(Verdict, verdict)["verdict"]):
-            self.withhold_pass(name + " pays orders of earlier runs that were already settled")
+            self.withhold_pass(name + " contradicts an earlier run")
         report.include(name, inner)
         self.allowed.add(inner.allowed)
         for what in self.false_claims(*self.bundles[name], archive, cast(Verdict, verdict), inner):

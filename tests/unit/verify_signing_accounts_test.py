@@ -6,11 +6,14 @@
 Invariant: as in verify_signing_test.py, the judge and tools/verify_bundle.py must agree on each.
 """
 import sys
+import types
 import unittest
 
+import verify_segments_test
 import verify_signing_test
 from signing_run import (CURVES, FIRST_PORT, PROXY_PORT, SigningRun, digest_of, fault, sign,
                          times_base)
+from verify_bundle_test import Forger, verified
 from verify_signing_test import Judged, killed, rejoin_probe, threshold_probe
 
 ERROR_500 = {"status": 500, "told": "unknown"}
@@ -273,7 +276,40 @@ class Forms(Accounts):
         self.is_open(run, "recovery-ids-unfit")
 
 
+class CanaryFolder:
+    """One passed segment for each of these bundles."""
+    chain = verify_segments_test.Segments.chain
+    link, bundle = verify_segments_test.Segments.link, verify_segments_test.Segments.bundle
+
+    def __init__(self, scratch, *bundles):
+        self.folder = types.SimpleNamespace(name=scratch)
+        self.forger = lambda: Forger(bundles[0])
+        self.runs = {path: Forger(path).remade() for path in bundles}
+        self.chain(*({"of": path} for path in bundles))
+
+
 class EarlierRuns(Accounts):
+    def bundle_of(self, digests=0, nonces=0, slots=0):
+        """A run that passes by itself, with these numbers added to its own."""
+        run, _ = restarted_signer()
+        for request in run.requests:
+            request["digest"] += digests
+            request["nonce"] += nonces
+            request["key"]["slot"] += slots
+        self.passes(run)
+        path = self.folder.with_suffix(".tar")
+        self.assertEqual(self.tool("bundle", self.folder, "--out", path).returncode, 0)
+        return path
+
+    def test_both_verifiers_compare_runs_that_list_no_earlier_signature(self):
+        self.assertEqual(self.tool("key", "new").returncode, 0)
+        first = self.bundle_of()
+        for nonces, slots, code in ((100, 100, 0), (0, 100, 2), (100, 0, 2)):
+            canary = CanaryFolder(self.scratch, first, self.bundle_of(100, nonces, slots)).out
+            done = self.tool("verify", canary)
+            for found, said in (verified(canary), (done.returncode, done.stdout + done.stderr)):
+                self.assertEqual((found, "PASS NOT CONFIRMED" in said), (code, code == 2), said)
+
     @staticmethod
     def after(run, nonce, **more):
         signature = sign(run.scheme, digest_of(999), nonce).hex()

@@ -201,7 +201,7 @@ class Exploration:
         if (self.archive.views or 0) < cast(int, archive.views):
             report.find("%s: it claims views that are older than those of %s" % (MANIFEST, name))
         if report.contradicts_earlier_runs(name, inner, cast(Verdict, verdict)["verdict"]):
-            self.withhold_pass(name + " pays orders of earlier runs that were already settled")
+            self.withhold_pass(name + " contradicts an earlier run")
         report.include(name, inner)
         self.allowed.add(inner.allowed)
         for what in self.false_claims(*self.bundles[name], archive, cast(Verdict, verdict), inner):

@@ -1,11 +1,12 @@
 """What a verification found, counted and did not check."""
 import collections
-from typing import Dict, List, Optional, Set, Tuple
+from typing import Dict, Iterable, Iterator, List, Optional, Set, Tuple
 
 from .earlier_orders import OrderBook, RunPayments
 from .findings import MOST_LISTED, FirstFinding
 from .formats import CURRENT_RULES
 from .record_types import Record
+from .scratch import Table
 
 
 class LaterRules(Exception):
@@ -45,6 +46,9 @@ class Report:
         self.unverified: List[str] = []  # its bundles that could not be verified, and why
         self.payments: Optional[RunPayments] = None  # of a run on a payout service
         self.earlier_orders: Optional[OrderBook] = None  # of the runs that it includes
+        # Of a run on a signer: where, a nonce or a slot with its key, and the digest that had it.
+        self.signed: Iterable[Tuple[str, object, str]] = ()
+        self.first_signed: Table[object, Tuple[str, str]] = Table()  # the run, and the digest
 
     def find(self, what: str) -> None:
         self.findings.append(what)
@@ -54,12 +58,18 @@ class Report:
     def count(self, what: str, more: int = 1) -> None:
         self.counts[what] = self.counts.get(what, 0) + more
 
+    def signed_again(self, name: str, inner: "Report") -> Iterator[str]:
+        for where, used, digest in inner.signed:
+            run, first = self.first_signed.setdefault(used, (name, digest))
+            if run != name and first != digest:
+                yield "%s: the earlier run %s had its nonce or its slot" % (where, run)
+
     def contradicts_earlier_runs(self, name: str, inner: "Report", verdict: str) -> bool:
         """Takes the runs of a series in their order. One that failed anyway is only remembered."""
-        if inner.payments is None:
-            return False
-        self.earlier_orders = self.earlier_orders or OrderBook()
-        found = list(self.earlier_orders.take_run(name, inner.payments))
+        found = list(self.signed_again(name, inner))
+        if inner.payments is not None:
+            self.earlier_orders = self.earlier_orders or OrderBook()
+            found += self.earlier_orders.take_run(name, inner.payments)
         if not found or verdict == "fail":
             return False
         self.violations += ["%s: %s" % (name, what) for what in found[:MOST_LISTED]]

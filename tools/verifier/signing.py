@@ -472,6 +472,13 @@ class Signer(OwnSystem):
         return [nonce, *sorted({one[at + 2:at + 66] if len(one) in (66, 132) else one
                                 for one in commitments for at in range(0, len(one), 66)})]
 
+    def for_series(self) -> Iterator[Tuple[str, object, str]]:
+        """See Report.signed. Runs of older rules began again at `first_slot`."""
+        for one in (one for one in self.requests if one.valid):
+            slots = [one.slot] if one.slot is not None and self.rules >= CLAIM_RULES else []
+            for used in [*self.nonces_of(one.signature, one.commitments), *slots]:
+                yield one.answer_where, (self.signing["public_key"], used), one.digest
+
     def nonce_unique(self, outcome: Outcome) -> None:
         valid = Spool(one for one in self.requests if one.valid)
         first: Table[Sequence[object], Tuple[str, bytes]] = Table()

@@ -54,6 +54,7 @@ def check_signer(archive: Archive, report: Report, verdict: Verdict) -> None:
                         (name, *told, outcome.status, outcome.checked))
     if signer.whole:
         check_signing_figures(signer, report, verdict)
+        report.signed = signer.for_series()
         limits = [one["code"] for one in verdict["coverage"]["limits"]]
         if signer.endpoint_unknown != ("threshold-endpoint-unknown" in limits):
             report.find("verdict.json: its coverage and the records disagree on whether a running "
@@ -62,8 +63,8 @@ def check_signer(archive: Archive, report: Report, verdict: Verdict) -> None:
     if report.rules >= CLAIM_RULES:
         report.unchecked.append("whether each URL signs as often after a recovery as before")
         if EARLIER_RECORD in archive.files:
-            report.unchecked.append("that the run lists every earlier signature with one of its "
-                                    "nonces or slots")
+            report.unchecked.append("its nonces and slots against earlier runs that were not "
+                                    "verified with it")
         violations += ["success_percent: the verdict says that the objective was missed"
                        for claim in verdict["claims"] if "success_percent" in signer.signing and
                        (claim["id"], claim["state"]) == ("service-recovers", "violated")]

@@ -21,7 +21,7 @@ record::LineCheck signing_history_check(const experiment::SystemPlan& system) {
 
 void register_signing(experiment::Registry& registry) {
   registry.add(kSigningKey, signing_kind());
-  registry.add(kSigningKey, judge::RunJudge{signing_checkers, signing_wording()});
+  registry.add(kSigningKey, judge::RunJudge{signing_checkers, signing_wording(), signing_series});
   registry.add(kSigningKey, engine::WorkloadRunner{.make = make_system_signing,
                                                    .tries_first_operation = true,
                                                    .history_check = signing_history_check});

@@ -15,6 +15,7 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/judge/checker.h"
 #include "chaos/judge/client_record.h"
+#include "chaos/judge/run_judge.h"
 #include "chaos/judge/wording.h"
 #include "chaos/workload/signing/signing_lines.h"
 #include "chaos/workload/signing/signing_plan.h"
@@ -100,5 +101,7 @@ void read_signing_run(const std::string& run_dir, SigningHistory& history);
 [[nodiscard]] judge::CheckerList signing_checkers(const experiment::Experiment& experiment);
 
 [[nodiscard]] std::span<const judge::Wording> signing_wording();
+// For a verifier, which has the records of every run and so needs no copies.
+[[nodiscard]] judge::SeriesCheck signing_series();
 
 }  // namespace roulette::chaos::workload::signing
