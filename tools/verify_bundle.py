@@ -5082,7 +5082,7 @@ class NodeFacts:
         self.transactions: Table[str, NodeWord] = Table()
         self.earlier = OrderBook()  # of the earlier runs' orders, those that the blocks pay
         take = {"arrival": self.take_arrival, "transaction": self.take_transaction,
-                "earlier": self.take_earlier, "compared": lambda one: is_whole(one["orders"])}
+                "earlier": self.take_earlier, "compared": self.take_count}
         for where, record in records:
             integer(record, "t_us")
             if not take[record["record"]](record):
@@ -5093,6 +5093,9 @@ class NodeFacts:
         is_new = key not in self.arrivals
         self.arrivals[key] = times
         return is_new and 0 <= times[0] <= times[1]
+
+    def take_count(self, record: Record) -> bool:
+        return integer(record, "orders") >= 0
 
     def take_earlier(self, record: Record) -> bool:
         order = OwedOrder(text(record, "run"), text(record, "key"), integer(record, "owed_sat"),
@@ -5536,17 +5539,17 @@ class System(OwnSystem):
         elif not answers:
             self.settle(key.key, None, False)
         elif told == "failed" or refused and promised is None:
-            self.weigh_declined(key.key, told)
+            self.weigh_declined(key.key, told, refused)
         elif promised is not None and self.is_lost(max(promised, self.last_return)):
             self.found.add(("lost", key.key))
         else:
             self.unresolved += 1
             self.doubts.append("order %s is not paid, and may still be" % key.key)
 
-    def weigh_declined(self, key: str, told: str) -> None:
+    def weigh_declined(self, key: str, told: str, refused: bool) -> None:
         self.refused += 1
         self.open += [key] * (told == "open")
-        if told != "failed":
+        if told != "failed" or refused and key not in self.ever_paid:
             self.settle(key, min(one.ended for one in self.by_key()[key]
                                  if self.outcome(one) == "refused"), False)
         elif self.rules >= CLAIM_RULES and key in self.ever_paid and key not in self.taken_back():

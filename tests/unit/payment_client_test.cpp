@@ -206,6 +206,25 @@ TEST_CASE("the payer reports an error under HTTP 200 as unknown, without the fil
   CHECK(server.requests().at(1).starts_with("GET /1/bc/0.00001500 "));
 }
 
+TEST_CASE("an order is declined if each request was refused, or if its status said failed") {
+  const auto is_declined = [](int first, int second, const std::string& state) {
+    const ScriptedServer server([=](std::size_t number) {
+      const int status = number == 0 ? first : number == 1 ? second : 200;
+      return ScriptedServer::Reply{ScriptedServer::response(status, state), true};
+    });
+    const std::string url = "url: '" + server.url() + "/{id}/{address}'";
+    Client client(experiment_with("{" + url + "}", "      refused: [400]\n      status: {" + url +
+                                                       ", paid: {/a: 1}, failed: {/a: 2}}"));
+    for (int request = 0; request < 2; ++request) REQUIRE(client.pay().ok());
+    REQUIRE(client.wait([&](const auto& done) { client.payer->query(0, "1", "", done); }).ok());
+    return client.payer->is_declined(client.payer->asked().at(0));
+  };
+  CHECK(is_declined(400, 400, "{}"));
+  CHECK_FALSE(is_declined(503, 400, "{}"));
+  CHECK_FALSE(is_declined(200, 200, R"({"a":1})"));
+  CHECK(is_declined(200, 200, R"({"a":2})"));
+}
+
 TEST_CASE("a payment without {id} that may have left is not sent again") {
   const ScriptedServer server([](std::size_t) { return ScriptedServer::Reply{"", true}; });
   Client client(experiment_with("{url: '" + server.url() + "/{address}'}"));

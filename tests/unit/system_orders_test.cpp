@@ -185,6 +185,10 @@ TEST_CASE("refusals during a fault are honest, and those after it need an explan
   SECTION("failed") {
     story.tell(story.ask(21'000), PaymentStatus::Failed, 22'000);
   }
+  SECTION("refused, and reported as failed after a later fault") {
+    story.tell(story.ask(21'000, AttemptOutcome::Refused), PaymentStatus::Failed, 90'000);
+    story.crash(50'000, 51'000);
+  }
   SECTION("never delivered") {
     story.ask(21'000, AttemptOutcome::NotSent);
   }

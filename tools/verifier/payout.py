@@ -379,17 +379,17 @@ class System(OwnSystem):
         elif not answers:
             self.settle(key.key, None, False)
         elif told == "failed" or refused and promised is None:
-            self.weigh_declined(key.key, told)
+            self.weigh_declined(key.key, told, refused)
         elif promised is not None and self.is_lost(max(promised, self.last_return)):
             self.found.add(("lost", key.key))
         else:
             self.unresolved += 1
             self.doubts.append("order %s is not paid, and may still be" % key.key)
 
-    def weigh_declined(self, key: str, told: str) -> None:
+    def weigh_declined(self, key: str, told: str, refused: bool) -> None:
         self.refused += 1
         self.open += [key] * (told == "open")
-        if told != "failed":
+        if told != "failed" or refused and key not in self.ever_paid:
             self.settle(key, min(one.ended for one in self.by_key()[key]
                                  if self.outcome(one) == "refused"), False)
         elif self.rules >= CLAIM_RULES and key in self.ever_paid and key not in self.taken_back():

@@ -53,7 +53,7 @@ class NodeFacts:
         self.transactions: Table[str, NodeWord] = Table()
         self.earlier = OrderBook()  # of the earlier runs' orders, those that the blocks pay
         take = {"arrival": self.take_arrival, "transaction": self.take_transaction,
-                "earlier": self.take_earlier, "compared": lambda one: is_whole(one["orders"])}
+                "earlier": self.take_earlier, "compared": self.take_count}
         for where, record in records:
             integer(record, "t_us")
             if not take[record["record"]](record):
@@ -64,6 +64,9 @@ class NodeFacts:
         is_new = key not in self.arrivals
         self.arrivals[key] = times
         return is_new and 0 <= times[0] <= times[1]
+
+    def take_count(self, record: Record) -> bool:
+        return integer(record, "orders") >= 0
 
     def take_earlier(self, record: Record) -> bool:
         order = OwedOrder(text(record, "run"), text(record, "key"), integer(record, "owed_sat"),

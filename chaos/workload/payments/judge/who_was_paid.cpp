@@ -310,6 +310,7 @@ class Judge {
     if (word.attempts == 0) return OrderState::NotSent;
     if (word.reported_failed()) {
       ++out_.failed;
+      if (word.only_refused() && !word.ever_paid) return OrderState::Refused;  // that came first
       if (!has_accounts() || !word.ever_paid || taken_back_us_.contains(order.id))
         return OrderState::Failed;
       found(Wrong::PaidThenReportedFailed, order, {});
