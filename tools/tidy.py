@@ -106,7 +106,8 @@ class Tidy:
         seen = {path for unit in units for path in with_headers(unit)}
         for header in sorted(files):
             if header not in seen:
-                users = [path for path in self.flags if header in with_headers(path)]
+                users = [path for path in self.flags.keys() | self.files
+                         if path.suffix == ".cpp" and header in with_headers(path)]
                 units.append(min(users, default=header, key=lambda path: (
                     path.stem != header.stem, len(with_headers(path)), path)))
                 seen |= with_headers(units[-1])

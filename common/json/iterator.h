@@ -127,6 +127,7 @@ struct JsonItems {
 
 }  // namespace roulette
 
+// NOLINTBEGIN(bugprone-std-namespace-modification): the standard allows these specializations.
 template <class Value>
 struct std::tuple_size<roulette::JsonItem<Value>> : std::integral_constant<std::size_t, 2> {};
 
@@ -134,3 +135,4 @@ template <std::size_t kPart, class Value>
 struct std::tuple_element<kPart, roulette::JsonItem<Value>> {
   using type = std::conditional_t<kPart == 0, const std::string&, Value&>;
 };
+// NOLINTEND(bugprone-std-namespace-modification)

@@ -157,6 +157,7 @@ bool prevents_a_pass(const Cell& cell) {
 }
 
 using Sentences = std::vector<std::string>;
+const Sentences kNoSentences;  // a failed comparison prints the others
 
 // An exploration in which every planned cell has held, as `verify` sees it.
 struct Planned {
@@ -413,7 +414,7 @@ TEST_CASE("verify notices the removal of any cell") {
   CAPTURE(file);
   const Planned planned{Service(file.c_str())};
   REQUIRE(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
-  CHECK(planned.unnoticed_removals() == Sentences{});
+  CHECK(planned.unnoticed_removals() == kNoSentences);
 }
 
 TEST_CASE("verify notices the removal of any cell, whatever was observed") {
@@ -426,7 +427,7 @@ TEST_CASE("verify notices the removal of any cell, whatever was observed") {
     const Planned planned(service);
     if (verdict_of(planned.state) != chaos::judge::VerdictKind::Pass) continue;
     ++passes;
-    CHECK(planned.unnoticed_removals() == Sentences{});
+    CHECK(planned.unnoticed_removals() == kNoSentences);
   }
   CHECK(passes > 0);
 }
@@ -475,7 +476,7 @@ TEST_CASE("verify notices the removal of any cell of a plug-in's kind, at each s
     const auto lacking = [&](const Exploration& of) {
       return chaos::evidence::RequiredCells(of, service.file, scope, service.workload).lacking();
     };
-    CHECK(lacking(state) == Sentences{});
+    CHECK(lacking(state) == kNoSentences);
     for (std::ptrdiff_t i = 0; i < std::ssize(state.cells); ++i, ++removed) {
       Exploration doctored = state;
       doctored.cells.erase(doctored.cells.begin() + i);
@@ -505,7 +506,7 @@ TEST_CASE("verify requires the second fault of a plug-in's kind") {
 }
 
 TEST_CASE("a poll with the trigger of the effect does not stand for the effect's cells") {
-  CHECK(Planned(polling_service()).unnoticed_removals() == Sentences{});
+  CHECK(Planned(polling_service()).unnoticed_removals() == kNoSentences);
 }
 
 TEST_CASE("no rank excuses the second faults of a kill that has the trigger of the effect") {
@@ -564,7 +565,7 @@ TEST_CASE("to claim version 1 removes network cells only openly, and only all of
   std::erase_if(planned.state.cells,
                 [&](const Cell& cell) { return !old_scope.allows(kind_of(cell.rules)); });
   chaos::evidence::Claims claims = planned.claims(planned.state);
-  CHECK(claims.check_cells() == Sentences{});
+  CHECK(claims.check_cells() == kNoSentences);
   CHECK(claims.caveats().not_covered.back() ==
         "faults of the kinds partition, inbound-partition, black-hole, connection-reset: version 1 "
         "of explore.json has none");

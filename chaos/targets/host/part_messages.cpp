@@ -59,7 +59,8 @@ Result<experiment::PartPlan> read_part_plan(const json& message) {
   auto out = message.get<experiment::PartPlan>();
   json keys = json::object();
   for (const auto& [field, value] : message.items()) {
-    if (value != "" && !value.empty()) keys[field == kUnitField ? kUnitKey : field] = value;
+    if (value.is_string() ? !value.text().empty() : !value.empty())
+      keys[field == kUnitField ? kUnitKey : field] = value;
   }
   std::optional<experiment::PartTarget> target = experiment::read_target(keys, {});
   if (!target || !experiment::registry().at<experiment::PartKind>(target->kind).on_hosts)

@@ -62,7 +62,8 @@ json blank_note() {
 std::optional<bool> is_back(const json& note) {
   json keys = json::object();
   for (const auto& [key, value] : note.items()) {
-    if (value.is_string() && value != "" && key != "part" && key != "start") keys[key] = value;
+    if (value.is_string() && !value.text().empty() && key != "part" && key != "start")
+      keys[key] = value;
   }
   std::optional<experiment::PartTarget> target = experiment::read_target(keys, {});
   if (!target) return std::nullopt;
