@@ -4555,6 +4555,7 @@ class OwnSystem(Run):
     pauses: List[Tuple[int, int]]
     overdue: List[str]
     not_back: List[str]
+    late_by_stalls: List[str]
 
     def __init__(self, archive: Archive, rules: int) -> None:
         self.archive, self.defects = archive, collections.defaultdict(list)
@@ -4571,7 +4572,7 @@ class OwnSystem(Run):
         self.part_records = Spool()
         self.phases, self.pauses = {}, []  # when each began; when the machine did not run
         self.end, self.last_fault, self.last_return = 0, -1, 0
-        self.overdue, self.not_back = [], []  # parts
+        self.overdue, self.not_back, self.late_by_stalls = [], [], []  # parts
         self.claims: Dict[str, str] = {}  # see Report.claims
         self.unread_broadcasts = 0
 
@@ -4799,9 +4800,12 @@ class OwnSystem(Run):
             return
         self.last_return = max(self.last_return, until)
         within = self.return_allowance(fault)
-        late = within is not None and not keeps_running(fault) and until - gone > within
-        if late or back is None and fault.get("stays_away"):
+        overrun = 0 if within is None or keeps_running(fault) else until - gone - within
+        if back is None and fault.get("stays_away"):
             self.overdue.append(fault["victim"])
+        elif overrun > 0:
+            stalled = deadlines_of(self).is_in_doubt(gone, until, overrun)
+            (self.late_by_stalls if stalled else self.overdue).append(fault["victim"])
         elif back is None:
             self.not_back.append(fault["victim"])
 
@@ -5262,10 +5266,8 @@ class System(OwnSystem):
             if operation.payload and operation.payload[1:] != (order.address, order.amount):
                 self.doubts.append(operation.where + ": the request does not match its order")
         for fault in self.faults:
-            listed = len(self.overdue)
             self.weigh_fault(fault)
-            if len(self.overdue) > listed and self.stalled_return(fault):
-                self.doubts.append(self.overdue.pop() + " was late while the machine stalled")
+        self.doubts += [part + " was late during a stall" for part in self.late_by_stalls]
         self.found |= {("not-back-in-time", part) for part in self.overdue}
         self.doubts += [part + " did not recover" for part in self.not_back]
         for key in self.keys.values():
@@ -5406,11 +5408,6 @@ class System(OwnSystem):
                 for key in (fault["proof"].get("seen") or {}).get("orders") or []:
                     found[key] = max(fault["proof"]["sent_us"], found.get(key, 0))
         return found
-
-    def stalled_return(self, fault: Fault) -> bool:
-        gone, back = self.outage(fault)
-        overrun = back - gone - (self.return_allowance(fault) or 0)
-        return not fault.get("stays_away") and deadlines_of(self).is_in_doubt(gone, back, overrun)
 
     def weigh_time(self, key: str, promised: Optional[int]) -> bool:
         """Whether the payment is in time, as far as the file and the records ask."""
@@ -6645,26 +6642,14 @@ class Signer(OwnSystem):
         outcome.checked = sum(fault["fired"] is True and not stays_down(fault)
                               for fault in self.faults)
         outcome.exercised = outcome.checked > 0
-        unclear = collections.Counter(one["victim"] for one in self.fired()
-                                      if self.is_late_by_stalls(one))
-        outcome.violations += [part + " was not back in time" for part in
-                               (collections.Counter(self.overdue) - unclear).elements()]
-        outcome.doubts += [part + " may have been late for a stall" for part in unclear]
+        outcome.violations += [part + " was not back in time" for part in self.overdue]
+        outcome.doubts += [part + " was late during a stall" for part in self.late_by_stalls]
         outcome.doubts += [part + " did not recover" for part in self.not_back]
         for fault in self.faults:
             within = self.unproven_return(fault)
             if within is not None and \
                     self.next_signature(gone_at(fault)) - fault["proof"]["sent_us"] > within:
                 outcome.doubts.append("nothing was signed within the objective of a part")
-
-    def is_late_by_stalls(self, fault: Fault) -> bool:
-        within, gone, back = self.return_allowance(fault), fault["proof"]["sent_us"], \
-            fault["ready_us"]
-        if within is None or keeps_running(fault) or stays_down(fault) or \
-                back is None and fault.get("stays_away"):
-            return False
-        until = self.end if back is None else back
-        return until - gone - self.doubtful(gone, until) <= within < until - gone
 
     # ---- latency ----
     def waits(self) -> Iterator[Tuple[int, int, bool]]:
@@ -7549,10 +7534,10 @@ HARMLESS_DOUBTS = {
     "fault-did-not-happen", "fault-not-fired", "fault-not-proven", "floor-completed",
     "floor-faults", "floor-points", "hit-other-instance", "interrupted", "no-fault-injected",
     "no-fault-tested", "point-never-occurred", "point-too-rare", "required-not-exercised",
-    "sender-unknown",
+    "sender-unknown", "missed-while-stalled",
     # Payments:
     "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
-    "perhaps-paid-late", "missed-while-stalled",
+    "perhaps-paid-late",
     # Signing:
     "floor-signed", "last-slot-not-refused", "load-fell-behind", "member-still-waiting",
     "no-conflict-across-kill", "no-conflict-refused", "no-returned-member-needed",

@@ -14,7 +14,7 @@ constexpr std::string_view kHarmlessDoubts[] = {
     "fault-did-not-happen",   "fault-not-fired", "fault-not-proven",     "floor-completed",
     "floor-faults",           "floor-points",    "hit-other-instance",   "interrupted",
     "no-fault-injected",      "no-fault-tested", "point-never-occurred", "point-too-rare",
-    "required-not-exercised", "sender-unknown"};
+    "required-not-exercised", "sender-unknown",  "missed-while-stalled"};
 
 // A stop causes these even in a correct system: something had no time to happen.
 constexpr std::string_view kUnfinishedDoubts[] = {"cell-not-separated", "nothing-checked",

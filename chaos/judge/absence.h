@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "chaos/judge/deadlines.h"
 #include "chaos/judge/finding.h"
 
 namespace roulette::chaos::judge {
@@ -20,5 +21,8 @@ struct Absence {
 
 // That it was back too late, or will not be started again, as of `end_us`; otherwise nothing.
 [[nodiscard]] std::optional<Finding> overdue(const Absence& absence, std::int64_t end_us);
+// Of one that is overdue: whether stalls of the machine can explain that.
+[[nodiscard]] bool is_late_by_stalls(const Absence& absence, std::int64_t end_us,
+                                     const Deadlines& deadlines);
 
 }  // namespace roulette::chaos::judge

@@ -226,6 +226,12 @@ std::optional<Finding> overdue(const Absence& absence, std::int64_t end_us) {
   return stated;
 }
 
+bool is_late_by_stalls(const Absence& absence, std::int64_t end_us, const Deadlines& deadlines) {
+  if (!absence.returns_within_us || (!absence.back_us && !absence.stays_away.empty())) return false;
+  const Interval away{absence.gone_us, absence.back_us.value_or(end_us)};
+  return deadlines.is_in_doubt({away, away.to - away.from - *absence.returns_within_us});
+}
+
 bool return_is_proven(const RunRecords& records, const FaultRecord& fault) {
   const experiment::PartPlan* part = part_named(records, fault.victim);
   return takes_nothing_down(fault) || keeps_running(fault) ||
@@ -269,9 +275,13 @@ void check_returns(const RunRecords& records, std::int64_t end_us,
                    const std::function<void(const Absence&, const Finding&)>& on_late,
                    Findings& findings) {
   const std::vector<Absence> absences = absences_of(records);
+  const Deadlines deadlines(records);
   for (const Absence& absence : absences) {
     findings.checked();
-    if (const auto late = overdue(absence, end_us)) {
+    const std::optional<Finding> late = overdue(absence, end_us);
+    if (late && is_late_by_stalls(absence, end_us, deadlines)) {
+      findings.inconclusive(missed_while_stalled(*late));
+    } else if (late) {
       on_late(absence, *late);
     } else if (!absence.back_us) {
       findings.inconclusive(

@@ -346,7 +346,9 @@ class OwnTime(Accounts):
             self.is_open(run, doubt)
         run = killed()
         run.returns_within_ms, run.stalls = 500, [("loop", 3100, 3200)]
-        self.is_open(run, "return-unclear")
+        self.is_open(run, "missed-while-stalled")
+        run.stalls = [("loop", 3100, 3110)]
+        self.fails(run, "not-back-in-time")
 
     def test_a_stall_excuses_no_reused_nonce(self):
         run = killed()

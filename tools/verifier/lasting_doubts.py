@@ -8,10 +8,10 @@ HARMLESS_DOUBTS = {
     "fault-did-not-happen", "fault-not-fired", "fault-not-proven", "floor-completed",
     "floor-faults", "floor-points", "hit-other-instance", "interrupted", "no-fault-injected",
     "no-fault-tested", "point-never-occurred", "point-too-rare", "required-not-exercised",
-    "sender-unknown",
+    "sender-unknown", "missed-while-stalled",
     # Payments:
     "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
-    "perhaps-paid-late", "missed-while-stalled",
+    "perhaps-paid-late",
     # Signing:
     "floor-signed", "last-slot-not-refused", "load-fell-behind", "member-still-waiting",
     "no-conflict-across-kill", "no-conflict-refused", "no-returned-member-needed",

@@ -7,6 +7,7 @@ from typing import Callable, Dict, Iterator, List, Optional, Set, Tuple
 
 from .archive import Archive
 from .cluster_records import Run
+from .deadlines import deadlines_of
 from .fault_proofs import (CHAIN_FAULTS, CLIENT_FAULTS, NEAR_US, NETWORK_FAULTS, POD_REMOVALS,
                            PROXY_STATUSES, chain_unproven, gone_at, keeps_running, network_unproven,
                            power_was_lost, ready_at, stays_down, takes_nothing_down)
@@ -39,6 +40,7 @@ class OwnSystem(Run):
     pauses: List[Tuple[int, int]]
     overdue: List[str]
     not_back: List[str]
+    late_by_stalls: List[str]
 
     def __init__(self, archive: Archive, rules: int) -> None:
         self.archive, self.defects = archive, collections.defaultdict(list)
@@ -55,7 +57,7 @@ class OwnSystem(Run):
         self.part_records = Spool()
         self.phases, self.pauses = {}, []  # when each began; when the machine did not run
         self.end, self.last_fault, self.last_return = 0, -1, 0
-        self.overdue, self.not_back = [], []  # parts
+        self.overdue, self.not_back, self.late_by_stalls = [], [], []  # parts
         self.claims: Dict[str, str] = {}  # see Report.claims
         self.unread_broadcasts = 0
 
@@ -283,9 +285,12 @@ class OwnSystem(Run):
             return
         self.last_return = max(self.last_return, until)
         within = self.return_allowance(fault)
-        late = within is not None and not keeps_running(fault) and until - gone > within
-        if late or back is None and fault.get("stays_away"):
+        overrun = 0 if within is None or keeps_running(fault) else until - gone - within
+        if back is None and fault.get("stays_away"):
             self.overdue.append(fault["victim"])
+        elif overrun > 0:
+            stalled = deadlines_of(self).is_in_doubt(gone, until, overrun)
+            (self.late_by_stalls if stalled else self.overdue).append(fault["victim"])
         elif back is None:
             self.not_back.append(fault["victim"])
 

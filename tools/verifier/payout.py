@@ -84,10 +84,8 @@ class System(OwnSystem):
             if operation.payload and operation.payload[1:] != (order.address, order.amount):
                 self.doubts.append(operation.where + ": the request does not match its order")
         for fault in self.faults:
-            listed = len(self.overdue)
             self.weigh_fault(fault)
-            if len(self.overdue) > listed and self.stalled_return(fault):
-                self.doubts.append(self.overdue.pop() + " was late while the machine stalled")
+        self.doubts += [part + " was late during a stall" for part in self.late_by_stalls]
         self.found |= {("not-back-in-time", part) for part in self.overdue}
         self.doubts += [part + " did not recover" for part in self.not_back]
         for key in self.keys.values():
@@ -228,11 +226,6 @@ class System(OwnSystem):
                 for key in (fault["proof"].get("seen") or {}).get("orders") or []:
                     found[key] = max(fault["proof"]["sent_us"], found.get(key, 0))
         return found
-
-    def stalled_return(self, fault: Fault) -> bool:
-        gone, back = self.outage(fault)
-        overrun = back - gone - (self.return_allowance(fault) or 0)
-        return not fault.get("stays_away") and deadlines_of(self).is_in_doubt(gone, back, overrun)
 
     def weigh_time(self, key: str, promised: Optional[int]) -> bool:
         """Whether the payment is in time, as far as the file and the records ask."""

@@ -855,26 +855,14 @@ class Signer(OwnSystem):
         outcome.checked = sum(fault["fired"] is True and not stays_down(fault)
                               for fault in self.faults)
         outcome.exercised = outcome.checked > 0
-        unclear = collections.Counter(one["victim"] for one in self.fired()
-                                      if self.is_late_by_stalls(one))
-        outcome.violations += [part + " was not back in time" for part in
-                               (collections.Counter(self.overdue) - unclear).elements()]
-        outcome.doubts += [part + " may have been late for a stall" for part in unclear]
+        outcome.violations += [part + " was not back in time" for part in self.overdue]
+        outcome.doubts += [part + " was late during a stall" for part in self.late_by_stalls]
         outcome.doubts += [part + " did not recover" for part in self.not_back]
         for fault in self.faults:
             within = self.unproven_return(fault)
             if within is not None and \
                     self.next_signature(gone_at(fault)) - fault["proof"]["sent_us"] > within:
                 outcome.doubts.append("nothing was signed within the objective of a part")
-
-    def is_late_by_stalls(self, fault: Fault) -> bool:
-        within, gone, back = self.return_allowance(fault), fault["proof"]["sent_us"], \
-            fault["ready_us"]
-        if within is None or keeps_running(fault) or stays_down(fault) or \
-                back is None and fault.get("stays_away"):
-            return False
-        until = self.end if back is None else back
-        return until - gone - self.doubtful(gone, until) <= within < until - gone
 
     # ---- latency ----
     def waits(self) -> Iterator[Tuple[int, int, bool]]:

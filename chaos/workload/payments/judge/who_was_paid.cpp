@@ -206,9 +206,7 @@ class Judge {
       const std::int64_t away = absence.back_us.value_or(payments_.end_us) - absence.gone_us;
       last_return_us_ = std::max(last_return_us_, absence.back_us.value_or(payments_.end_us));
       const auto stated = judge::overdue(absence, payments_.end_us);
-      if (stated && absence.returns_within_us && absence.stays_away.empty() &&
-          payments_.deadlines.is_in_doubt(
-              {{absence.gone_us, absence.gone_us + away}, away - *absence.returns_within_us})) {
+      if (stated && judge::is_late_by_stalls(absence, payments_.end_us, payments_.deadlines)) {
         out_.doubts.push_back(judge::missed_while_stalled(*stated));
       } else if (stated) {
         out_.findings.push_back({Wrong::NotBackInTime, {}, {}, absence.part, 0, 0, {}, *stated});

@@ -19,11 +19,6 @@ void parts_return(SigningJudgement& judged, judge::Findings& findings) {
   const auto signed_from = [&](std::int64_t t_us) { return history.next_signature_us(t_us); };
   const auto on_late = [&](const judge::Absence& absence, const judge::Finding& late) {
     const judge::Interval away{absence.gone_us, absence.back_us.value_or(history.end_us)};
-    const std::int64_t stalled_us = judged.tool_time.doubtful_us(away);
-    if (absence.returns_within_us && (absence.back_us || absence.stays_away.empty()) &&
-        away.to - away.from - stalled_us <= *absence.returns_within_us)
-      return findings.inconclusive(
-          {"return-unclear", {{"part", absence.part}, {"late_ms", stalled_us / 1000}}});
     judged.violated(findings, {late, absence.part, "not back in time", {}, away});
   };
   judge::check_returns(history, history.end_us, signed_from, on_late, findings);

@@ -160,10 +160,6 @@ std::span<const judge::Wording> signing_wording() {
       {"signer-does-not-work-yet",
        "the signer does not work yet: it signed nothing of the load before any fault[: {causes}]",
        "Make a run without faults pass first. No recovery is to blame for this."},
-      {"return-unclear",
-       "{part} missed `returns_within_ms`, but the tool or its machine stalled for {late_ms} ms "
-       "meanwhile",
-       "Use a less busy machine."},
       {"endpoint-stopped-signing",
        "the URL {endpoint}[ of {members}] signed before the first fault, and none of "
        "{count#request} after fault {fault}[: {causes}]",
