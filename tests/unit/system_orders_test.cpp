@@ -241,6 +241,16 @@ TEST_CASE("success_percent decides about refusals, unless the machine stalled") 
   CHECK(success_of(story) == ClaimState::Open);
 }
 
+TEST_CASE("without an order outside faults, the share that is paid is not shown") {
+  Story story = crashed_service();
+  story.pay(story.ask(12'500), 12'700);
+  CHECK(success_of(story) == ClaimState::Waived);
+  story.terms.success_percent = 100;
+  CHECK(has_finding(service_claim(story, "orders-succeed").doubts, "no-order-outside-faults"));
+  story.pay_each(14, 14);
+  CHECK(success_of(story) == ClaimState::Shown);
+}
+
 TEST_CASE("a service has returned when it pays an order from after its last recovery") {
   Story story = crashed_service();
   story.pay(story.ask(11'000), 12'500);

@@ -11,7 +11,7 @@ HARMLESS_DOUBTS = {
     "sender-unknown", "missed-while-stalled",
     # Payments:
     "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
-    "perhaps-paid-late",
+    "no-order-outside-faults", "perhaps-paid-late",
     # Signing:
     "floor-signed", "last-slot-not-refused", "load-fell-behind", "member-still-waiting",
     "no-conflict-across-kill", "no-conflict-refused", "no-returned-member-needed",

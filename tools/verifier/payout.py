@@ -256,7 +256,9 @@ class System(OwnSystem):
         before, after, is_calm = shares_of(self.settled, fault, with_grace(outages, paid_sent),
                                            self.clock().holds)
         what = "of %d orders outside faults, %d were refused or failed" % after
-        if percent and (after.orders - after.unpaid) * 100 < percent * after.orders:
+        if percent and not after.orders:
+            self.doubts.append("no order can be compared with success_percent")
+        elif percent and (after.orders - after.unpaid) * 100 < percent * after.orders:
             stalled = deadlines_of(self).is_in_doubt(fault or 0, self.end, self.end - (fault or 0))
             self.weigh_claim("orders-succeed", [(is_calm and not stalled, what)])
         elif not percent and fault is not None and is_shortfall(before, after):

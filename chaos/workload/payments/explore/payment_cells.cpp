@@ -97,8 +97,9 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
   out.hold = block_hold();
   out.operation_argument = "order";
   out.effect_argument = "txid";
-  out.harmless_doubts = {"floor-paid",         "hold-missing",    "mined-during-hold",
-                         "too-few-signatures", "watch-too-short", "perhaps-paid-late"};
+  out.harmless_doubts = {
+      "floor-paid",      "hold-missing",      "mined-during-hold",      "too-few-signatures",
+      "watch-too-short", "perhaps-paid-late", "no-order-outside-faults"};
   out.required = required_chain_kinds;
   return out;
 }

@@ -115,6 +115,11 @@ Claim success_claim(const Payments& payments, const Terms& terms, const Judgemen
   const bool is_calm = groups.calm.orders >= kFewestOrders;
   const OrderTally& after = is_calm ? groups.calm : groups.with_held;
   const auto percent = terms.success_percent;
+  if (after.orders == 0) {
+    const Finding unmeasured("no-order-outside-faults");
+    return percent ? Claim::open(kSuccessClaim, unmeasured)
+                   : Claim::waived(kSuccessClaim, "workload.duration_s", unmeasured);
+  }
   if (!percent && is_shortfall(groups.before, after)) {
     return Claim::open(kSuccessClaim,
                        Finding("fewer-orders-paid", {{"unpaid", after.unpaid},
@@ -122,8 +127,7 @@ Claim success_claim(const Payments& payments, const Terms& terms, const Judgemen
                                                      {"unpaid_before", groups.before.unpaid},
                                                      {"orders_before", groups.before.orders}}));
   }
-  if (!percent || !after.is_below(*percent))
-    return Claim::shown(kSuccessClaim, std::max<std::int64_t>(after.orders, 1));
+  if (!percent || !after.is_below(*percent)) return Claim::shown(kSuccessClaim, after.orders);
   const Finding missed("success-below-objective",
                        {{"unpaid", after.unpaid}, {"orders", after.orders}, {"percent", *percent}});
   const Interval time{first_fault_us(payments).value_or(0), payments.end_us};
