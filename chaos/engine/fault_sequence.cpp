@@ -83,6 +83,8 @@ void FaultSequence::advance(Instant now) {
   if (step_ == Step::Recovery) await_recovery();
   if (step_ == Step::Success) await_success(outcomes);
   if (step_ == Step::Turn) await_turn(outcomes);
+  if (step_ == Step::Watch && (past_.empty() || !workload_.needs_more_load()))
+    enter(Step::Finished);
 }
 
 void FaultSequence::enter(Step step) {
@@ -108,7 +110,7 @@ void FaultSequence::await_success(const workload::Outcomes& outcomes) {
   if (outcomes.newest_success && *outcomes.newest_success >= over_) {
     for (std::size_t i = first_; i < next_; ++i) faults_.note_success_after(i);
     busy_ = now_;
-    return enter(next_ == schedule_.instances.size() ? Step::Finished : Step::Turn);
+    return enter(next_ == schedule_.instances.size() ? Step::Watch : Step::Turn);
   }
   const Duration limit = workload_.success_limit();
   if (waited_since(since_) < limit) return send_when_due(kLongestPause);
@@ -200,7 +202,7 @@ void FaultSequence::stop(const std::string& why, bool is_problem) {
   for (std::size_t i = first_; i < schedule_.instances.size(); ++i) {
     if (faults_.stage(i) == Stage::Pending) faults_.give_up(i, "the sequence had stopped: " + why);
   }
-  enter(Step::Finished);
+  enter(is_problem ? Step::Finished : Step::Watch);
 }
 
 // ---- what they ask ----

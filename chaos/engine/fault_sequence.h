@@ -33,7 +33,7 @@ class FaultSequence {
 
   // Call it every few milliseconds, and after each injection.
   void advance(Instant now);
-  // Every fault is over or given up, and the system has had its chance to work again.
+  // Every fault is over or given up, and the workload has seen how the system works after them.
   [[nodiscard]] bool finished() const { return step_ == Step::Finished; }
   // Why it stopped early, unless it only ran out of time. Such a run must not pass.
   [[nodiscard]] const std::string& problem() const { return problem_; }
@@ -41,7 +41,7 @@ class FaultSequence {
   [[nodiscard]] std::size_t turns() const { return next_; }
 
  private:
-  enum class Step : std::uint8_t { Baseline, Success, Turn, Injection, Recovery, Finished };
+  enum class Step : std::uint8_t { Baseline, Success, Turn, Injection, Recovery, Watch, Finished };
   using Parts = std::set<std::string>;
   struct PastCell {
     Instant over;

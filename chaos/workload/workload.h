@@ -115,6 +115,9 @@ class Workload {
   [[nodiscard]] virtual Duration success_limit() const { return answer_limit(); }
   // As admit(), for an operation that the sequence sends itself.
   [[nodiscard]] virtual bool admit_extra() { return true; }
+  // After the last cell, again and again: whether the load has to go on, so that the judge can see
+  // how often operations succeed after a recovery. It must say no after a bounded time.
+  [[nodiscard]] virtual bool needs_more_load() { return false; }
   // While it is paused, admit() says no.
   void pause_load(bool paused) { load_paused_ = paused; }
 

@@ -83,6 +83,12 @@ class Orders(Service):
         self.assertEqual(verdict["load"]["rejected"], len(self.logged("damage", "refuses")))
         self.assertRegex(verdict["headline"], r"\d+ paid, \d+ refused")
 
+    def test_refuses_after_a_sequence(self):
+        self.serve("refuses")
+        verdict = self.run_it("inconclusive", workload=LOAD, sequence={},
+                              faults=[{"target": {"part": "payout"}, "signal": "SIGKILL"}])
+        self.assertIn("fewer-orders-paid", [one["code"] for one in verdict["findings"]])
+
     def test_gives_up(self):
         self.serve("gives-up", success_percent=90)
         self.finds("fail", "success-below-objective")

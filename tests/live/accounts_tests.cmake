@@ -4,6 +4,7 @@ function(account_test case name)
 endfunction()
 
 account_test(Orders.test_refuses "a service that refuses most orders after a crash is no pass")
+account_test(Orders.test_refuses_after_a_sequence "a sequence ends with orders outside its holds")
 account_test(Orders.test_gives_up "a service that gives up more orders than it may fails" SLOW)
 account_test(Orders.test_paid_then_failed "a service that takes back its paid fails")
 account_test(Orders.test_pays_late "a payment long after its deadline is late, and not lost")

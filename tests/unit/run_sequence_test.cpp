@@ -93,6 +93,7 @@ struct SequenceScene final : Victims, Points, chaos::workload::Workload {
   chaos::workload::WorkloadLabels labels() const override { return {"", "", ""}; }
   void ask_complete(std::function<void(Result<bool>)> /*done*/) override {}
   chaos::workload::Outcomes outcomes() override { return seen; }
+  bool needs_more_load() override { return watches; }
   Duration success_limit() const override { return seconds(30); }
   Duration suspended_since(Instant since) const override { return held ? now - since : Duration{}; }
 
@@ -136,7 +137,7 @@ struct SequenceScene final : Victims, Points, chaos::workload::Workload {
   chaos::workload::Outcomes seen;
   std::vector<Instant> sent;
   std::uint64_t open = 0;
-  bool held = false;
+  bool held = false, watches = false;
 
   runtime::EventLoop loop;
   Instant now = loop.now() + seconds(86'400);  // real time never catches up
@@ -175,6 +176,27 @@ TEST_CASE("sequence: only an operation from after the recovery lets the next fau
   run.recover("db");
   CHECK_FALSE(run.sequence.finished());
   run.succeed();
+  CHECK(run.sequence.finished());
+  CHECK(run.sequence.problem().empty());
+}
+
+TEST_CASE("sequence: the load goes on after the last cell for as long as the workload needs it") {
+  const bool runs_out_of_time = GENERATE(false, true);
+  SequenceScene run(runs_out_of_time ? Names{kKillPayout, kKillDb} : Names{kKillPayout});
+  run.watches = true;
+  run.succeed();
+  run.recover("payout");
+  run.held = true;
+  if (runs_out_of_time) run.wait(seconds(100));
+  run.succeed();
+  const std::size_t sent = run.sent.size();
+  run.wait(seconds(5));
+  CHECK_FALSE(run.sequence.finished());
+  CHECK(run.admit());
+  CHECK(run.sent.size() == sent);
+  CHECK(run.killed == Names{"payout"});
+  run.watches = false;
+  run.wait(milliseconds(20));
   CHECK(run.sequence.finished());
   CHECK(run.sequence.problem().empty());
 }

@@ -1,10 +1,12 @@
-// The requests to each endpoint after a fault, on a clock that the test turns.
+// The requests after a fault, to each endpoint and in all, on a clock that the test turns.
 #include <catch2/catch.hpp>
 
+#include <functional>
 #include <map>
 #include <vector>
 
 #include "chaos/workload/signing/endpoint_rounds.h"
+#include "chaos/workload/signing/recovery_watch.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
@@ -34,7 +36,26 @@ std::map<std::size_t, std::vector<Duration>> asked_in(EndpointRounds& rounds, Gr
   return out;
 }
 
+// How many requests follow the last fault of a sequence, if one is sent in each such time.
+int requests_watched(Duration spacing, const std::function<bool(int)>& is_signed) {
+  RecoveryWatch watch(kRoundsLimit);
+  watch.note_change(kChangeAt);
+  watch.note_ended(kChangeAt - seconds(1), false);
+  int count = 0;
+  for (Instant now = kChangeAt; watch.needs_requests(now); now = now + spacing)
+    watch.note_ended(now, is_signed(count++));
+  return count;
+}
+
 }  // namespace
+
+TEST_CASE("after a sequence, a signer that fails is watched for longer than its outage may last") {
+  const Duration spacing = milliseconds(250);
+  CHECK(requests_watched(spacing, [](int) { return true; }) == 16);
+  CHECK(requests_watched(spacing, [](int number) { return number > 8; }) == 25);
+  CHECK(requests_watched(spacing, [](int number) { return number % 2 == 0; }) == 53);
+  CHECK(requests_watched(seconds(10), [](int) { return true; }) == 4);
+}
 
 TEST_CASE("below the threshold every endpoint is asked, and one that hangs only once") {
   const bool hangs = GENERATE(false, true);

@@ -15,6 +15,7 @@
 #include "chaos/workload/payments/answer_hold.h"
 #include "chaos/workload/payments/block_hold.h"
 #include "chaos/workload/payments/chain_fault_queue.h"
+#include "chaos/workload/payments/judge/after_faults.h"
 #include "chaos/workload/payments/node_facts.h"
 #include "chaos/workload/payments/open_orders.h"
 #include "chaos/workload/payments/order_outcomes.h"
@@ -37,6 +38,9 @@ constexpr Duration kAskAgain = seconds(1);             // about orders that are 
 constexpr Duration kLongestPause = milliseconds(250);  // the resolution of a measured outage
 constexpr Duration kSeenLimit = seconds(8);            // for the node to report what it holds
 constexpr Duration kTransactionLimit = milliseconds(1500);
+// After the last hold of a sequence: so many orders, or as many as the load sends in this time.
+constexpr std::size_t kOrdersAfterSequence = 8;
+constexpr Duration kLoadAfterSequence = seconds(20);
 
 class SystemPayments final : public Workload, public targets::FaultObserver {
  public:
@@ -75,6 +79,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   Outcomes outcomes() override;
   Duration success_limit() const override { return orders_->success_limit(); }
   bool admit_extra() override;
+  bool needs_more_load() override;
   bool has_taken_effect(const std::string& key) const override {
     const auto order = std::ranges::find(payer_->asked(), key, &Order::id);
     return order != payer_->asked().end() && is_in_block(*order);
@@ -140,6 +145,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   runtime::Timer gate_{loop_, [this] { look_for_payment(); }};
   runtime::Timer recent_{loop_, [this] { follow_recent_orders(); }};
   Instant next_question_, no_questions_until_;
+  std::optional<Instant> calm_from_;  // after a sequence: later orders are outside faults and holds
   bool faults_allowed_ = false, asking_ = false, asked_all_ = false, recorded_ = false;
 };
 
@@ -233,6 +239,16 @@ bool SystemPayments::admit_extra() {
   if (!outcomes_->has_room() || (!hold_->active() && !hold_->admit_order())) return false;
   no_questions_until_ = loop_.now() + kOrderLook;
   return true;
+}
+
+// The cells share their holds, so every order until now had an excuse to be refused.
+bool SystemPayments::needs_more_load() {
+  if (!calm_from_ || hold_->active()) calm_from_ = loop_.now() + microseconds(kLeastGraceUs);
+  const std::vector<Order>& asked = payer_->asked();
+  const bool has_enough =
+      asked.size() >= kOrdersAfterSequence &&
+      payer_->first_requested(asked[asked.size() - kOrdersAfterSequence]) > *calm_from_;
+  return !has_enough && loop_.now() < *calm_from_ + kLoadAfterSequence;
 }
 
 Outcomes SystemPayments::outcomes() {

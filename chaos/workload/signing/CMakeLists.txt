@@ -1,8 +1,9 @@
 # The signing workload, on a user's own signer. Its checkers, in judge/, are pure.
 chaos_embed(kSigningSchema schema.json)
 chaos_module(digests.cpp endpoint_rounds.cpp first_signature.cpp heartbeat_pace.cpp nonces.cpp
-  plug_in.cpp probes.cpp series_memory.cpp signer_client.cpp signing_plan.cpp signing_watch.cpp
-  signing_workload.cpp slot_conflicts.cpp system_signing.cpp explore/signing_cells.cpp
+  plug_in.cpp probes.cpp recovery_watch.cpp series_memory.cpp signer_client.cpp signing_plan.cpp
+  signing_watch.cpp signing_workload.cpp slot_conflicts.cpp system_signing.cpp
+  explore/signing_cells.cpp
   judge/continuity_rule.cpp judge/cut_rules.cpp judge/earlier_runs.cpp judge/form_rule.cpp
   judge/probe_rules.cpp judge/quorum_timeline.cpp judge/recovery_rule.cpp judge/request_states.cpp
   judge/signature_rules.cpp judge/signing_checkers.cpp judge/signing_display.cpp

@@ -219,7 +219,7 @@ experiment::ExploreTerms SigningPlan::explore_terms(const experiment::Experiment
                {kRejoinProbe, Default},
                {kThresholdProbe, within_radius ? Default : OnRequest}};
   out.most_down_ms = objectives.outage_ms + kOutageMarginMs;
-  out.dropped_keys = {"/signing/objectives/p99_ms", "/signing/objectives/success_percent"};
+  out.dropped_keys = {"/signing/objectives/p99_ms"};
   return out;
 }
 

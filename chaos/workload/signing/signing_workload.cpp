@@ -116,6 +116,7 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
                     const bool is_signed = answer.ok() && answer->outcome == ReplyOutcome::Accepted;
                     if (is_signed && slot) digests_.note_signed(*slot);
                     if (conflicts_ && slot) conflicts_->note_answer(endpoint, *slot, sent, answer);
+                    recovery_.note_ended(sent, is_signed);
                     if (is_signed) rounds_.note_signed(endpoint, sent);
                     if (is_signed) note_signature(sent);
                     if (is_signed) verify(digest, *answer);
@@ -157,6 +158,10 @@ Outcomes SigningWorkload::outcomes() {
   return outcomes_;
 }
 
+bool SigningWorkload::needs_more_load() {
+  return recovery_.needs_requests(loop_.now());
+}
+
 // ---- faults and outages ----
 
 void SigningWorkload::note_fault() {
@@ -167,6 +172,7 @@ void SigningWorkload::note_fault() {
 void SigningWorkload::note_change() {
   changed_at_ = last_change_ = loop_.now();
   rounds_.note_change(last_change_);
+  recovery_.note_change(last_change_);
   if (!conflicts_) return;
   conflicts_->note_change();
   // The other half of the objective is left for the signature.

@@ -18,6 +18,7 @@
 #include "chaos/workload/signing/digests.h"
 #include "chaos/workload/signing/endpoint_rounds.h"
 #include "chaos/workload/signing/heartbeat_pace.h"
+#include "chaos/workload/signing/recovery_watch.h"
 #include "chaos/workload/signing/series_memory.h"
 #include "chaos/workload/signing/signing_plan.h"
 #include "chaos/workload/signing/slot_conflicts.h"
@@ -52,6 +53,7 @@ class SigningWorkload : public Workload, private Client {
   Duration longest_retry() const override;
   void before_requests(const std::function<void()>& go) override;
   Outcomes outcomes() override;
+  bool needs_more_load() override;
   [[nodiscard]] bool is_settled() const override { return rounds_.is_settled(group_state()); }
   std::vector<record::OwnDelay> take_holds() override;
   WorkloadLabels labels() const override;
@@ -107,6 +109,7 @@ class SigningWorkload : public Workload, private Client {
   HeartbeatPace pace_{milliseconds(setup_.plan.objectives.outage_ms)};
   EndpointRounds rounds_{experiment::endpoint_names(setup_.plan.client).size(),
                          milliseconds(setup_.plan.objectives.outage_ms)};
+  RecoveryWatch recovery_{milliseconds(setup_.plan.objectives.outage_ms)};
   std::optional<SeriesMemory> series_;
   std::uint32_t survivors_ = 0;     // members that were up after the last kill that took a quorum
   bool awaits_restart_ = false;     // of that quorum, if there are survivors

@@ -18,8 +18,9 @@ using judge::Finding;
 using judge::Interval;
 
 constexpr char kSuccessClaim[] = "orders-succeed";
-// After a recovery, a service may refuse until it pays its first new order, within these bounds.
-constexpr std::int64_t kLeastGraceUs = 1'000'000, kMostGraceUs = 5'000'000;
+// After a recovery, a service may refuse until it pays its first new order, but no longer than
+// this.
+constexpr std::int64_t kMostGraceUs = 5'000'000;
 constexpr std::int64_t kFewestOrders = 5;    // that say something of a share
 constexpr std::int64_t kFewestRequests = 3;  // that say something of an endpoint
 

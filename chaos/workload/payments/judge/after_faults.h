@@ -5,12 +5,16 @@
 // `success_percent`. Only that objective can be violated.
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "chaos/judge/claim.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
 
 namespace roulette::chaos::workload::payments {
+
+// A service may refuse for at least so long after a recovery, and after a hold.
+inline constexpr std::int64_t kLeastGraceUs = 1'000'000;
 
 // Of a judgement that has accounts. Empty for a run with neither a fault nor the objective.
 [[nodiscard]] std::vector<judge::Claim> service_claims(const Payments& payments, const Terms& terms,

@@ -24,6 +24,7 @@ using explore::Situation;
 using explore::Topology;
 
 constexpr char kDeadPeers[] = "SIGKILL", kSilentPeers[] = "SIGSTOP";
+constexpr double kUsualWatchS = 4;  // see RecoveryWatch
 
 // Probes take down other members than the one that they are about, so all must be in scope.
 bool can_probe(const experiment::QuorumPlan& quorum, const Topology& topology) {
@@ -170,6 +171,7 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
     return threshold_untested(system, cells);
   };
   out.recognises_repeats = true;
+  out.watch_s = kUsualWatchS;
   out.quorum = quorum_of(*explored.system);
   out.effect_words = "broadcast a payment or to make a signature";
   out.not_planned = [quorum = plan.quorum](const PlanContext& context) {
@@ -179,9 +181,6 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
                            "refusal-without-control", "return-not-watched"};
   if (plan.objectives.p99_ms)
     out.not_judged = {"`objectives.p99_ms`: the runs consist almost only of faults"};
-  if (plan.objectives.success_percent)
-    out.not_judged.emplace_back(
-        "`objectives.success_percent`: the faults follow each other too soon");
   out.harmless_doubts = {"floor-signed",
                          "last-slot-not-refused",
                          "load-fell-behind",
@@ -192,6 +191,7 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
                          "nothing-fresh-reached-signer",
                          "p99-unmeasured",
                          "slow-while-observed",
+                         "success-unmeasured",
                          "threshold-endpoint-unknown",
                          "too-few-signatures"};
   out.summary_doubts = {"probe-without-evidence"};

@@ -1,0 +1,33 @@
+// For how long the load goes on after the last fault of a sequence.
+//
+// The faults of a sequence follow each other within `outage_ms`, in which a signer may fail. So
+// only this time shows one that goes on failing a part of its requests. Invariant: it ends early
+// only if the time that the judge then counts, the later half, has no failure
+// (judge/recovery_rule.cpp). Has no clock: the caller passes the time.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "common/base/time.h"
+
+namespace roulette::chaos::workload::signing {
+
+class RecoveryWatch {
+ public:
+  explicit RecoveryWatch(Duration outage_limit) : outage_limit_(outage_limit) {}
+
+  // A fault has been injected, or is over.
+  void note_change(Instant now);
+  void note_ended(Instant sent, bool is_signed);
+  [[nodiscard]] bool needs_requests(Instant now) const;
+
+ private:
+  Duration outage_limit_;
+  Instant changed_{};
+  // Of the requests that were sent since then and have ended:
+  std::uint64_t ended_ = 0, ended_after_limit_ = 0;
+  std::optional<Duration> last_failure_;  // when it was sent
+};
+
+}  // namespace roulette::chaos::workload::signing
