@@ -42,12 +42,23 @@ class Series {
       own.push_back(
           {name, one.id, one.address, outcome == AttemptOutcome::Refused ? 0 : one.amount_sat});
     }
-    const auto kept = SeriesOrders::open(folder_.path() + "/series", name);
+    auto kept = SeriesOrders::open(folder_.path() + "/series", name);
     REQUIRE(kept.ok());
+    for (const Order& one : orders) REQUIRE(kept->note(one, start).ok());
     REQUIRE(kept->close(own, payments.chain, payments.node.emplace()).ok());
     const std::vector<judge::Finding> found = earlier_orders_claim(payments).violations;
     CHECK(found == verifier_(name, history));
     return found;
+  }
+
+  // A run that sends this order, and then is killed. No verifier has its records.
+  void killed_run(const Order& sent) {
+    auto kept = SeriesOrders::open(folder_.path() + "/series", "run-" + std::to_string(++runs_));
+    REQUIRE(kept.ok());
+    REQUIRE(kept->note(sent, blocks.chain().tip).ok());
+  }
+  [[nodiscard]] SeriesOrders next() const {
+    return SeriesOrders::open(folder_.path() + "/series", "run-last").value();
   }
 
  private:
@@ -79,6 +90,25 @@ TEST_CASE("an order that its run left unpaid may be paid once, unless it was ref
   CHECK(series.run({}, {series.blocks.pay({open})}).empty());
   CHECK(series.run({}, {series.blocks.pay({open})}).size() == 1);
   CHECK(series.run({}, {series.blocks.pay({refused})}).size() == 1);
+}
+
+TEST_CASE("the orders and the blocks of a run that was killed are left to the next one") {
+  Series series;
+  CHECK_FALSE(series.next().compared_until().has_value());
+  const Order first = Series::order(1), second = Series::order(2);
+  CHECK(series.run({first}, {series.blocks.pay({first})}).empty());
+  const ChainPoint compared = series.blocks.chain().tip;
+  series.killed_run(second);
+  Paid paid{series.blocks.pay({second})};
+  const std::uint64_t twice = GENERATE(0U, 1U, 2U);  // the number of that order
+  if (twice > 0) paid.push_back(series.blocks.pay({Series::order(twice)}));
+  series.blocks.mine(paid);
+  const SeriesOrders next = series.next();
+  CHECK(next.compared_until().value().hash == compared.hash);
+  Payments payments;
+  payments.chain = {compared, series.blocks.chain().tip, {series.blocks.chain().blocks.back()}};
+  REQUIRE(next.close({}, payments.chain, payments.node.emplace()).ok());
+  CHECK(earlier_orders_claim(payments).violation_count == (twice > 0 ? 1U : 0U));
 }
 
 TEST_CASE("the orders of a chain that was replaced are forgotten for good") {

@@ -96,6 +96,11 @@ class ModelNode {
     submit(mined_.chain().blocks.back());
   }
 
+  [[nodiscard]] std::string hash_at(std::int64_t height) const {
+    std::string hash = tip_;
+    while (blocks_.at(hash).height > height) hash = blocks_.at(hash).parent;
+    return hash;
+  }
   // Nothing: an error. Only the tip can be hidden.
   std::optional<json> about_block(const std::string& method, const std::string& hash) {
     if (!blocks_.contains(hash)) return std::nullopt;
@@ -116,6 +121,7 @@ class ModelNode {
           {"chain", "regtest"}, {"blocks", blocks_.at(tip_).height}, {"bestblockhash", tip_}};
     }
     if (method == "getbestblockhash") return json(tip_);
+    if (method == "getblockhash") return json(hash_at(params[0].get<std::int64_t>()));
     if (method == "getrawmempool") return json(mempool_);
     if (method == "getrawtransaction") return json(transactions_.at(first));
     if (method == "sendrawtransaction") return json(accept(first));
@@ -271,6 +277,22 @@ TEST_CASE("the blocks that a run keeps are limited for one look at the node, not
   CHECK(kept.blocks().size() == 6);
   CHECK(kept.blocks().back().hash == node.tip());
   CHECK(follow_after(3).error().kind == ErrorKind::Refused);
+}
+
+TEST_CASE_METHOD(FaultyChain, "a run's chain can start where that of an earlier run has ended") {
+  chaos::workload::payments::ChainPlan plan;
+  plan.rpc = node.url();
+  plan.cookie = (folder / "cookie").string();
+  const std::unique_ptr<RegtestChain> later = RegtestChain::open(plan, seconds(60)).value();
+  const ChainPoint earlier = chain->start();
+  CHECK(later->start_at({earlier.height, Hash32{1}}).ok());  // of another chain
+  node.fail("getblock");
+  CHECK_FALSE(later->start_at(earlier).ok());
+  CHECK(later->start().height == earlier.height + 1);
+  node.fail("");
+  CHECK(later->start_at(earlier).ok());
+  CHECK(later->start().hash == earlier.hash);
+  CHECK(later->in_block(mined));
 }
 
 TEST_CASE("mining slows down only when the chain's time is far ahead of the clock") {

@@ -239,6 +239,23 @@ const ChainPoint& RegtestChain::start() const {
   return state_->kept->start();
 }
 
+Status RegtestChain::start_at(const ChainPoint& earlier) {
+  const std::int64_t between = start().height - earlier.height;
+  if (between <= 0) return {};
+  const Result<json> hash = state_->ask("getblockhash", json::array({earlier.height}));
+  if (!hash) return hash.error();
+  if (*hash != json(bitcoin::txid_to_hex(earlier.hash))) return {};
+  if (between > kMostBlocksBetweenRuns) {
+    return Error{ErrorKind::Refused, "there are more than " +
+                                         std::to_string(kMostBlocksBetweenRuns) +
+                                         ": pause less between runs, or stop the other miner"};
+  }
+  auto kept = std::make_unique<KeptChain>(state_->node, earlier);
+  if (Status followed = kept->follow(); !followed) return followed;
+  state_->kept = std::move(kept);
+  return {};
+}
+
 void RegtestChain::mine_steadily(Duration look) {
   state_->steady = std::thread([state = state_.get(), look] { state->go_on(look); });
 }

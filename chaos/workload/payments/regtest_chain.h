@@ -22,6 +22,8 @@
 
 namespace roulette::chaos::workload::payments {
 
+inline constexpr std::int64_t kMostBlocksBetweenRuns = 10'000;
+
 class NodeFault;
 class Sightings;
 
@@ -34,8 +36,11 @@ class RegtestChain {
   RegtestChain(const RegtestChain&) = delete;
   RegtestChain& operator=(const RegtestChain&) = delete;
 
-  // The node's tip, before anything was asked for: the exported chain starts there.
+  // The exported chain starts there: at the node's tip before anything was asked for, or earlier.
   [[nodiscard]] const ChainPoint& start() const;
+  // Before anything else: lets it start at this block, if the node's chain has it. After an error
+  // it starts where it did.
+  [[nodiscard]] Status start_at(const ChainPoint& earlier);
   // `look`: the pause between two readings of the node's blocks and mempool.
   void mine_steadily(Duration look = milliseconds(100));
   // What stands in blocks for this address, in satoshi. Any thread.

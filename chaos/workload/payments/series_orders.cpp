@@ -1,9 +1,10 @@
 // See series_orders.h.
 #include "chaos/workload/payments/series_orders.h"
 
+#include <functional>
+#include <system_error>
 #include <utility>
 
-#include "chaos/record/record_writer.h"
 #include "chaos/record/tolerant_reader.h"
 #include "chaos/workload/payments/judge/payment_files.h"
 #include "chaos/workload/payments/recorder.h"
@@ -15,6 +16,28 @@ namespace {
 
 constexpr char kSeriesFormat[] = "roulette-orders";
 
+std::optional<ChainPoint> series_point(record::FieldReader& line) {
+  const auto read = line.read<ChainPointLine>();
+  if (!line.good()) return std::nullopt;
+  return ChainPoint{read.height, bitcoin::txid_from_hex(read.hash).value_or(Hash32{})};
+}
+
+// A run that was killed has left its last line incomplete, which is passed over.
+Status read_order_file(const std::filesystem::path& file,
+                       const std::function<void(record::FieldReader&)>& take) {
+  if (record::read_each_line(file, take) == record::LinesRead::All) return {};
+  return Error{ErrorKind::Preflight,
+               file.string() + " cannot be read: restore it, or remove it to forget that run"};
+}
+
+Status begin_order_file(record::RecordWriter& file, const std::filesystem::path& folder,
+                        const std::string& name, const ChainPoint& start, const ChainPoint& tip) {
+  if (Status made = file.create(folder, {name.c_str(), kSeriesFormat}); !made) return made;
+  write_point(file, ChainPointLine::kTip, 0, tip);
+  write_point(file, ChainPointLine::kStart, 0, start);
+  return {};
+}
+
 }  // namespace
 
 Result<SeriesOrders> SeriesOrders::open(const std::filesystem::path& series, std::string run) {
@@ -24,11 +47,27 @@ Result<SeriesOrders> SeriesOrders::open(const std::filesystem::path& series, std
   auto files = series_files(out.folder_);
   if (!files) return files.error();
   out.earlier_ = std::move(files).value();
+  const auto take_tip = [&out](record::FieldReader& line) {
+    if (line.read<record::StateLineHead>().kind == ChainPointLine::kTip)
+      out.compared_until_ = series_point(line);
+  };
+  for (const std::filesystem::path& file : out.earlier_) {
+    if (const Status read = read_order_file(file, take_tip); !read) return read.error();
+    if (out.compared_until_) break;
+  }
   return out;
 }
 
-// A file has its tip, its start and its orders, in this order. An order's newest line counts. A run
-// that was killed has left its last line incomplete, which is passed over.
+// Until its export the run has compared no block, so its tip is its start.
+Status SeriesOrders::note(const Order& order, const ChainPoint& start) {
+  const Status begun =
+      sent_ ? Status{} : begin_order_file(sent_.emplace(), folder_, run_ + ".ndjson", start, start);
+  sent_->write(EarlierOrder::kKind, 0,
+               EarlierOrder{run_, order.id, order.address, order.amount_sat});
+  return begun;
+}
+
+// A file has its tip, its start and its orders, in this order. An order's newest line counts.
 Status SeriesOrders::find_orders(std::set<std::string> wanted, ChainPoint start,
                                  NodeFacts& facts) const {
   bool is_same_chain = true;
@@ -40,31 +79,31 @@ Status SeriesOrders::find_orders(std::set<std::string> wanted, ChainPoint start,
       if (!line.good()) return;
       ++facts.earlier_compared;
       if (wanted.erase(order.address) > 0) facts.earlier.push_back(std::move(order));
-    } else if (kind == ChainPointLine::kTip || kind == ChainPointLine::kStart) {
-      const auto read = line.read<ChainPointLine>();
-      const ChainPoint point{read.height, bitcoin::txid_from_hex(read.hash).value_or(Hash32{})};
-      if (line.good() && kind == ChainPointLine::kTip)
-        is_same_chain = continues_chain(point, start);
-      if (line.good() && kind == ChainPointLine::kStart) start = point;
+    } else if (kind == ChainPointLine::kTip) {
+      const std::optional<ChainPoint> tip = series_point(line);
+      is_same_chain = !tip || continues_chain(*tip, start);
+    } else if (kind == ChainPointLine::kStart) {
+      start = series_point(line).value_or(start);
     }
   };
   for (auto file = earlier_.begin(); is_same_chain && file != earlier_.end(); ++file) {
-    if (record::read_each_line(*file, take) != record::LinesRead::All)
-      return Error{ErrorKind::Io,
-                   file->string() + " cannot be read: restore it, or remove it to forget that run"};
+    if (Status read = read_order_file(*file, take); !read) return read;
   }
   return {};
 }
 
 Status SeriesOrders::write(const RecordedChain& chain, const OrderBook& book) const {
-  const std::string name = run_ + ".ndjson";
+  const std::string draft = run_ + ".new";
   record::RecordWriter file;
-  if (Status made = file.create(folder_, {name.c_str(), kSeriesFormat}); !made) return made;
-  write_point(file, ChainPointLine::kTip, 0, chain.tip);
-  write_point(file, ChainPointLine::kStart, 0, chain.start);
+  if (Status begun = begin_order_file(file, folder_, draft, chain.start, chain.tip); !begun)
+    return begun;
   for (const auto& [address, order] : book.orders())
     file.write(EarlierOrder::kKind, 0, EarlierOrder(order));
-  return file.end(0);
+  if (Status ended = file.end(0); !ended) return ended;
+  std::error_code error;
+  std::filesystem::rename(folder_ / draft, folder_ / (run_ + ".ndjson"), error);
+  if (error) return Error{ErrorKind::Io, (folder_ / draft).string() + ": " + error.message()};
+  return {};
 }
 
 Status SeriesOrders::close(const std::vector<EarlierOrder>& own, const RecordedChain& chain,

@@ -54,6 +54,7 @@ void ServicePayer::submit(std::size_t endpoint, const Operation& operation, Answ
   if (listed_.emplace(order.id, asked_.size()).second) {
     asked_.push_back(order);
     requested_.push_back(loop_.now());
+    if (on_new_order_) on_new_order_(order);
   }
   ServiceCall call = call_for(order);
   call.own_connection = operation.own_connection;

@@ -10,6 +10,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "chaos/workload/client/service_client.h"
@@ -31,6 +32,8 @@ class ServicePayer final : public Client {
   void query(std::size_t endpoint, const std::string& key, const std::string& id,
              Answered done) override;
 
+  // `take` gets each order before its first request.
+  void on_new_order(std::function<void(const Order&)> take) { on_new_order_ = std::move(take); }
   // What was asked for, and what of it was accepted, each once.
   [[nodiscard]] const std::vector<Order>& asked() const { return asked_; }
   [[nodiscard]] const std::vector<Order>& accepted() const { return accepted_; }
@@ -62,6 +65,7 @@ class ServicePayer final : public Client {
   PaymentPlan plan_;
   std::unique_ptr<ServiceClient> service_;  // its callbacks end with it
   std::vector<std::string> endpoints_;
+  std::function<void(const Order&)> on_new_order_;
   std::vector<Order> asked_, accepted_;
   std::vector<Instant> requested_;               // of each of `asked_`
   std::map<std::string, std::size_t> listed_;    // id -> its place in `asked_`

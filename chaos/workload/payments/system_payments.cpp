@@ -114,6 +114,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
 
  private:
   bool is_in_block(const Order& order) const { return chain_->arrived(order.address) > 0; }
+  void continue_series();
   void watch_orders();
   void stop_mining();
   void look_for_payment();
@@ -169,6 +170,7 @@ Status SystemPayments::start(const targets::Say& say) {
       ServicePayer::create(loop_, plan_.payment, run_dir_ + kDriverLog);
   if (!payer) return payer.error();
   payer_ = std::move(payer).value();
+  if (series_) continue_series();
   generator_.emplace(experiment_.workload, seed_,
                      std::vector<std::string>{record::kServiceEndpoint});
   watch_orders();
@@ -186,6 +188,17 @@ Status SystemPayments::start(const targets::Say& say) {
                             [this] { return system_.is_disturbed(); },
                             [this] { hold_->allow_orders(1); }});
   return {};
+}
+
+// Another miner, or a run that ended without its export, may have added blocks that pay an order.
+void SystemPayments::continue_series() {
+  const std::optional<ChainPoint>& last = series_->compared_until();
+  if (const Status read = last ? chain_->start_at(*last) : Status{}; !read)
+    system_.trouble("the blocks since the last run were not compared: " + read.error().message);
+  payer_->on_new_order([this](const Order& order) {
+    if (const Status noted = series_->note(order, chain_->start()); !noted)
+      system_.trouble("the orders were not kept for later runs: " + noted.error().message);
+  });
 }
 
 void SystemPayments::watch_orders() {

@@ -16,7 +16,7 @@ inline constexpr record::RecordFile kBlocksRecord{"state/blocks.ndjson", "roulet
 inline constexpr record::RecordFile kStatusesRecord{"state/statuses.ndjson", "roulette-statuses"};
 inline constexpr record::RecordFile kPaymentsRecord{"state/payments.ndjson", "roulette-payments"};
 
-// The tip of the chain before the first payment, or at the end.
+// The start of the exported chain, or its tip.
 struct ChainPointLine {
   static constexpr std::string_view kStart = "start", kTip = "tip";
   std::string_view hash = {};

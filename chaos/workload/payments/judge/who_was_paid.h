@@ -85,7 +85,7 @@ struct MiningHold {
 [[nodiscard]] std::int64_t held_between(const std::vector<MiningHold>& holds, std::int64_t from_us,
                                         std::int64_t until_us);
 
-// Every block of the active chain behind `start` (the tip before the first order), up to `tip`.
+// Every block of the active chain after `start`, which precedes the first order, up to `tip`.
 struct RecordedChain {
   ChainPoint start, tip;
   std::vector<Bytes> blocks;
