@@ -6,6 +6,11 @@
 
 namespace roulette::chaos::explore {
 
+void update_untested(const WorkloadCells& workload, const Cell& held, const judge::Verdict& verdict,
+                     std::string& untested) {
+  if (workload.untested_after) untested = workload.untested_after(held, verdict).value_or(untested);
+}
+
 WorkloadCells workload_cells(const experiment::Experiment& explored) {
   const auto* explorer =
       experiment::registry().find<WorkloadExplorer>(explored.system->workload->key);

@@ -70,9 +70,11 @@ struct WorkloadCells {
   // Sentences: which of its own kinds are left out, and why. May be unset.
   std::function<std::vector<std::string>(const PlanContext&)> not_planned;
   std::vector<std::string> not_judged;  // sentences: objectives that no run is judged by
-  // What a pass with these cells leaves out, for its headline: "threshold not tested". May be
-  // unset.
-  std::function<std::string(const std::vector<Cell>&)> untested;
+  // What a pass leaves out, for its headline, unless a run shows more: "threshold not tested".
+  std::string untested;
+  // What takes its place once this cell has held in the run with this verdict. Nothing for a cell
+  // that has no part in it. May be unset.
+  std::function<std::optional<std::string>(const Cell&, const judge::Verdict&)> untested_after;
 
   // ---- the runs
   double watch_s = 0;  // about how long a run goes on after its last cell
@@ -94,6 +96,10 @@ struct WorkloadCells {
 struct WorkloadExplorer {
   WorkloadCells (*cells)(const experiment::Experiment& explored) = nullptr;
 };
+
+// Updates `untested` for a cell that has held: see WorkloadCells::untested_after.
+void update_untested(const WorkloadCells& workload, const Cell& held, const judge::Verdict& verdict,
+                     std::string& untested);
 
 // Of a file with `system`. The result does not refer to `explored`.
 [[nodiscard]] WorkloadCells workload_cells(const experiment::Experiment& explored);

@@ -342,17 +342,25 @@ TEST_CASE("a killed member stays down for longer than the outage, however fast i
 }
 
 TEST_CASE("the threshold is probed with dead and with silent peers, or said to be untested") {
-  const auto untested = [](const std::string& keys) {
-    const Service service((kSigners + keys).c_str());
-    return service.workload.untested(service.plan().cells);
-  };
+  using chaos::judge::Claim;
   const std::string radius = "    blast_radius: {signers: 2}\n";
-  CHECK(untested("") == "threshold not tested");
-  CHECK(untested(radius) == "threshold not tested for api, third");  // no URL leads to them
-  CHECK_THAT(untested(radius + "    explore: {skip: [SIGSTOP]}\n"),
-             Catch::Contains("silent peers"));
-  const json rules =
-      rules_of(Service((kSigners + radius).c_str()).plan(), "(any time)/threshold-enforced");
+  const Service service((kSigners + radius).c_str());
+  const auto untested_after = [&service](const std::vector<Claim>& claims) {
+    chaos::judge::Verdict verdict;
+    verdict.claims = claims;
+    std::string untested = service.workload.untested;
+    for (const Cell& cell : service.plan().cells)
+      update_untested(service.workload, cell, verdict, untested);
+    return untested;
+  };
+  const std::string id = "threshold-of-every-member";
+  const chaos::judge::Finding standby("threshold-members-untested",
+                                      {{"members", std::vector<std::string>{"third"}}});
+  CHECK(service.workload.untested == "threshold not tested");
+  CHECK(untested_after({}) == "threshold not tested");
+  CHECK(untested_after({Claim::waived(id, "faults", standby)}) == "threshold not tested for third");
+  CHECK(untested_after({Claim::shown(id, 3)}).empty());
+  const json rules = rules_of(service.plan(), "(any time)/threshold-enforced");
   REQUIRE(rules.size() == 2);
   CHECK(rules.at(0).at("signal") == "SIGKILL");
   CHECK(rules.at(1).at("signal") == "SIGSTOP");

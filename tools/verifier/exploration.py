@@ -179,7 +179,7 @@ class Exploration:
             "that the runs have the workload of experiment.yaml, and no floors of their own",
             "that the cells are all that the observing run calls for",
             "that each recovery has its second faults, and that the version is the true one",
-            "that the skipped kinds, and what it calls untested, are those of experiment.yaml",
+            "that the skipped kinds are those of experiment.yaml, and what it calls untested",
             "that each cell's id, point, fault and target are those of its faults",
             "that each inconclusive run lists all its doubts",
             "the sentences in explore.json, and what these files say: " + ", ".join(sorted(views))]

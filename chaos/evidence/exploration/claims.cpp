@@ -158,9 +158,6 @@ void Claims::take_lacking(const Sentences& lacking, Sentences& out) {
 Sentences Claims::check_cells() {
   if (exploration_.cells.empty()) return {};  // it has no plan, and cannot pass
   Sentences out;
-  if (exploration_.version >= explore::kSkippedKindsVersion &&
-      exploration_.untested != (workload_.untested ? workload_.untested(exploration_.cells) : ""))
-    out.emplace_back("`untested` is not what its cells leave out");
   std::map<std::string, std::optional<explore::CellTrigger>> rows;
   for (const Cell& cell : exploration_.cells) {
     const std::string name = "cell " + cell.result.id;
@@ -238,10 +235,19 @@ Sentences Claims::check_recoveries() {
   return out;
 }
 
+// Only of a pass: in any other exploration, a cell that once held may have failed since.
+Sentences Claims::check_untested() const {
+  if (exploration_.version < explore::kSkippedKindsVersion ||
+      verdict_of(exploration_) != judge::VerdictKind::Pass || exploration_.untested == untested_)
+    return {};
+  return {"`untested` is not what its runs leave out"};
+}
+
 void Claims::check_held(const Cell& cell, const explore::RunEntry& entry, const Verification& run,
                         const std::filesystem::path& records, Sentences& out) {
   if (const std::string why = hold_defect(exploration_, cell, entry, run); !why.empty())
     return out.push_back("cell " + cell.result.id + " is listed as held, but " + why);
+  explore::update_untested(workload_, cell, *run.verdict, untested_);
   if (!required_.needs_second_faults(cell)) return;
   const auto recovery = explore::read_recovery(records.string(), cell.rule);
   if (recovery)

@@ -43,6 +43,8 @@ class Claims {
   void take_recovery(const explore::Cell& first, const std::vector<explore::Step>& recovery);
   // After all runs: each recovery must have its second faults.
   [[nodiscard]] std::vector<std::string> check_recoveries();
+  // After all runs: a pass must say what they have left untested.
+  [[nodiscard]] std::vector<std::string> check_untested() const;
   // After all runs: a run without records could have failed, unless `logged` says otherwise.
   void weigh_errors(const std::vector<LoggedTrial>& logged);
 
@@ -64,6 +66,7 @@ class Claims {
   const explore::WorkloadCells workload_ = explore::workload_cells(explored_);
   const RequiredCells required_{exploration_, explored_, scope_, workload_};
   std::map<std::string, std::vector<std::string>> lacking_after_;  // by cell; none is empty
+  std::string untested_ = workload_.untested;                      // by the runs so far
   Caveats caveats_;
 };
 

@@ -121,6 +121,7 @@ class ExplorationVerifier {
         return looked.error().with_context(run_bundle_name(i));
     }
     for (const std::string& what : claims.check_recoveries()) out_.find("explore.json: " + what);
+    for (const std::string& what : claims.check_untested()) out_.find("explore.json: " + what);
     check_logs(exploration, claims);
     for (const std::string& name : runs_)
       out_.find(name + ": explore.json lists no such run with a verdict");

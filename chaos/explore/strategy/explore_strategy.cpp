@@ -240,6 +240,11 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
   }
   if (outcome->interrupted) state_.ending = "a run was stopped: " + outcome->summary;
   search_.record(trial_, *outcome);
+  for (const Cell& cell : state_.cells) {
+    if (cell.result.status == record::CellStatus::Exercised &&
+        cell.result.run_folder == outcome->folder)
+      update_untested(workload_, cell, end.verdict, state_.untested);
+  }
   if (end.verdict.verdict == judge::VerdictKind::Fail) return write_reproduction();
   if (trial_.purpose == Purpose::Observe)
     return outcome->interrupted ? Status{} : plan(end.run_dir);
@@ -257,7 +262,7 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
   state_.version = kExplorationVersion;
   state_.skipped = scope_.skipped;
   search_.add(plan_cells(explored_, scope_, workload_, state_.observation));
-  if (workload_.untested) state_.untested = workload_.untested(state_.cells);
+  state_.untested = workload_.untested;
   double planned_s = 0;
   for (const Cell& cell : state_.cells) planned_s += cell.cost_ms / 1000.0;
   std::cerr << "\n"

@@ -2,15 +2,14 @@
 #include "chaos/workload/signing/explore/signing_cells.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/cell_drafts.h"
+#include "chaos/workload/signing/judge/signing_records.h"
 #include "chaos/workload/signing/probes.h"
 #include "chaos/workload/signing/signing_plan.h"
-#include "common/base/strings.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::workload::signing {
@@ -88,34 +87,12 @@ std::vector<explore::ExploredKind> probe_kinds(const experiment::SystemPlan& sys
           {kThresholdProbe, {explore::Site::Workload}, threshold}};
 }
 
-// Those that no URL is known to lead to. An error names its member only if one is left.
-std::vector<std::string> members_not_asked(const experiment::SystemPlan& system) {
-  const SigningPlan& plan = signing_plan(system);
-  if (!plan.member_error.empty() && plan.quorum.threshold == 2) return {};
-  std::vector<std::string> out = plan.quorum.parts;
-  const json terms = json::parse(experiment::terms_json(system));
-  for (const json& members : terms.value("endpoint_members", json::object())) {
-    for (const json& member : members) std::erase(out, member.get<std::string>());
-  }
-  return out;
-}
-
-std::string threshold_untested(const experiment::SystemPlan& system,
-                               const std::vector<explore::Cell>& cells) {
-  if (signing_plan(system).quorum.threshold == 1) return "";
-  std::set<std::string> signals;
-  for (const explore::Cell& cell : cells) {
-    for (const CellRule& rule : cell.rules) {
-      if (rule.kind == kThresholdProbe && rule.each_member) signals.insert(rule.signal);
-    }
-  }
-  if (signals.empty()) return "threshold not tested";
-  std::vector<std::string> gaps;
-  if (const auto members = members_not_asked(system); !members.empty())
-    gaps.push_back("for " + joined(members, ", "));
-  if (!signals.contains(kDeadPeers)) gaps.emplace_back("with dead peers");
-  if (!signals.contains(kSilentPeers)) gaps.emplace_back("with silent peers");
-  return gaps.empty() ? "" : "threshold not tested " + joined(gaps, ", or ");
+// Only its run shows which members were reached: a URL may be a standby's, or a gateway's.
+std::optional<std::string> untested_after_probe(const explore::Cell& held,
+                                                const judge::Verdict& verdict) {
+  if (std::ranges::count(held.rules, std::string(kThresholdProbe), &CellRule::kind) == 0)
+    return std::nullopt;
+  return threshold_untested(verdict.claims);
 }
 
 std::vector<std::string> probes_not_planned(const experiment::QuorumPlan& quorum,
@@ -167,9 +144,8 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
   const SigningPlan& plan = signing_plan(*explored.system);
   explore::WorkloadCells out;
   out.kinds = probe_kinds(*explored.system);
-  out.untested = [system = *explored.system](const std::vector<explore::Cell>& cells) {
-    return threshold_untested(system, cells);
-  };
+  if (plan.quorum.threshold > 1) out.untested = threshold_untested({});
+  out.untested_after = untested_after_probe;
   out.recognises_repeats = true;
   out.watch_s = kUsualWatchS;
   out.quorum = quorum_of(*explored.system);

@@ -100,6 +100,10 @@ struct SigningHistory : judge::RunRecords {
 void read_signing_run(const std::string& run_dir, SigningHistory& history);
 [[nodiscard]] judge::CheckerList signing_checkers(const experiment::Experiment& experiment);
 
+// For the headline of a group that needs several members: "threshold not tested for m3". Empty if
+// these claims of a run show the threshold of every member.
+[[nodiscard]] std::string threshold_untested(const std::vector<judge::Claim>& claims);
+
 [[nodiscard]] std::span<const judge::Wording> signing_wording();
 // For a verifier, which has the records of every run and so needs no copies.
 [[nodiscard]] judge::SeriesCheck signing_series();

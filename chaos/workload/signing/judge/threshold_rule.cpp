@@ -222,28 +222,28 @@ class ThresholdCheck {
 
   void leave_untested() {
     findings_.not_exercised({"never-below-threshold"}, "faults");
-    if (judged_.has_claims() && history_.plan().quorum.threshold > 1)
-      judged_.out.outcome += "; threshold not tested";
+    if (judged_.has_claims() && history_.plan().quorum.threshold > 1) add_to_headline();
+  }
+
+  void add_to_headline() {
+    const std::string untested = threshold_untested(judged_.out.stated);
+    if (!untested.empty()) judged_.out.outcome += "; " + untested;
   }
 
   void state_coverage() {
     std::set<std::string> tested = with_dead_peers_;
     tested.insert(with_silent_peers_.begin(), with_silent_peers_.end());
     judged_.out.state(judge::Claim::shown(kEveryMemberClaim, tested.size()));
-    std::vector<std::string> gaps;
-    const auto waive = [&](judge::Finding untested, std::string words) {
+    const auto waive = [&](judge::Finding untested) {
       judged_.out.state(judge::Claim::waived(kEveryMemberClaim, "faults", std::move(untested)));
-      gaps.push_back(std::move(words));
     };
     if (const MemberNames members = members_without(tested); !members.empty())
-      waive({"threshold-members-untested", {{"members", members}}}, "for " + joined(members, ", "));
+      waive({"threshold-members-untested", {{"members", members}}});
     if (with_dead_peers_ != tested)
-      waive({"threshold-peers-never-dead", {{"members", members_without(with_dead_peers_)}}},
-            "with dead peers");
+      waive({"threshold-peers-never-dead", {{"members", members_without(with_dead_peers_)}}});
     if (with_silent_peers_ != tested)
-      waive({"threshold-peers-never-silent", {{"members", members_without(with_silent_peers_)}}},
-            "with silent peers");
-    if (!gaps.empty()) judged_.out.outcome += "; threshold not tested " + joined(gaps, ", or ");
+      waive({"threshold-peers-never-silent", {{"members", members_without(with_silent_peers_)}}});
+    add_to_headline();
   }
 
   void state_older_limits(const std::vector<ProbeRun>& probes) const {
@@ -275,6 +275,18 @@ class ThresholdCheck {
 };
 
 }  // namespace
+
+std::string threshold_untested(const std::vector<judge::Claim>& claims) {
+  const judge::Claim* claim = judge::find_claim(claims, kEveryMemberClaim);
+  if (claim == nullptr) return "threshold not tested";
+  const auto words = [](const judge::Finding& gap) -> std::string {
+    if (gap.code == "threshold-peers-never-dead") return "with dead peers";
+    if (gap.code == "threshold-peers-never-silent") return "with silent peers";
+    return "for " + joined(std::get<MemberNames>(gap.arguments.at("members")), ", ");
+  };
+  if (claim->waivers.empty()) return "";
+  return "threshold not tested " + joined(claim->waivers, ", or ", words);
+}
 
 void threshold_enforced(SigningJudgement& judged, judge::Findings& findings) {
   ThresholdCheck(judged, findings).check();
