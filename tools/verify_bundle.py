@@ -5692,7 +5692,7 @@ def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
                  ["%s: %s" % one for one in sorted(system.found)] + system.breaches)
     report.count("payments of the system under test", len(system.keys))
     report.count("blocks of its chain", system.blocks)
-    report.unchecked.append("that each endpoint of the service served again")
+    report.unchecked.append("that each endpoint served again, and refusals in a series of runs")
     return None
 
 

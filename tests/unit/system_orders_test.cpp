@@ -216,8 +216,9 @@ TEST_CASE("a hold excuses refusals only if enough orders came after it") {
 }
 
 TEST_CASE("a service that refuses by design is compared with itself") {
-  const auto success_with = [](std::int64_t paid_after) {
+  const auto success_with = [](std::int64_t paid_after, std::uint64_t earlier_orders = 0) {
     Story story;
+    story.payments.node->earlier_compared = earlier_orders;
     story.refuse_each(1, 5);
     story.pay_each(6, 20);
     story.crash(21'000, 22'000);
@@ -227,6 +228,8 @@ TEST_CASE("a service that refuses by design is compared with itself") {
   };
   CHECK(success_with(13) == ClaimState::Shown);
   CHECK(success_with(8) == ClaimState::Open);
+  CHECK(success_with(13, 1) == ClaimState::Open);  // an earlier run may have broken it
+  CHECK(success_with(20, 1) == ClaimState::Shown);
 }
 
 TEST_CASE("success_percent decides about refusals, unless the machine stalled") {

@@ -318,6 +318,15 @@ class EarlierRuns(Accounts):
                        {"record": "totals", "t_us": 0, "compared": 40}]
         return run
 
+    def test_failures_before_the_first_fault_may_be_an_earlier_run_s_doing(self):
+        run = killed()
+        for request in run.between(1200)[::2]:
+            retry(run, request, "error")
+        self.passes(run)
+        self.is_open(self.after(run, 7), "signatures-fail-in-series")
+        run.signing["success_percent"] = 40
+        self.passes(run)
+
     def test_a_nonce_or_a_slot_of_an_earlier_run_is_a_violation(self):
         run, _ = restarted_signer()
         self.passes(self.after(run, 7, slot=0))

@@ -128,6 +128,12 @@ Claim success_claim(const Payments& payments, const Terms& terms, const Judgemen
                                                      {"unpaid_before", groups.before.unpaid},
                                                      {"orders_before", groups.before.orders}}));
   }
+  // The restarts of earlier runs may have spoilt this run's baseline too.
+  if (!percent && after.unpaid > 0 && payments.node && payments.node->earlier_compared > 0) {
+    return Claim::open(
+        kSuccessClaim,
+        Finding("orders-unpaid-in-series", {{"unpaid", after.unpaid}, {"orders", after.orders}}));
+  }
   if (!percent || !after.is_below(*percent)) return Claim::shown(kSuccessClaim, after.orders);
   const Finding missed("success-below-objective",
                        {{"unpaid", after.unpaid}, {"orders", after.orders}, {"percent", *percent}});

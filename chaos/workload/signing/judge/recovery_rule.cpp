@@ -87,6 +87,9 @@ class RecoveryCheck {
                             {"of", watched_.all},
                             {"failed_before", before_.failed},
                             {"of_before", before_.all}}}));
+    else if (history_.earlier_compared > 0 && falls_short(of_standbys(), watched_))
+      doubt(with_outcomes(
+          {"signatures-fail-in-series", {{"failed", watched_.failed}, {"of", watched_.all}}}));
   }
 
  private:
@@ -133,6 +136,14 @@ class RecoveryCheck {
       endpoint.before.add(!request.valid);
       if (!request.valid) usual_statuses_.insert(request.status);
     }
+  }
+
+  // The restarts of earlier runs may have spoilt the baseline. Then only these failures are usual.
+  [[nodiscard]] Attempts of_standbys() const {
+    Attempts out{before_.all, 0};
+    for (const auto& [name, endpoint] : endpoints_)
+      out.failed += endpoint.served ? 0 : endpoint.before.failed;
+    return out;
   }
 
   // One that answers as the standbys did before is excused by a standby that has taken over.

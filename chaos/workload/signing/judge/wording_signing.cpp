@@ -170,6 +170,11 @@ std::span<const judge::Wording> signing_wording() {
        "fault, {failed_before} of {of_before}[: {causes}]",
        "Read the signer's log from its restart on. If so many errors are acceptable, say so with "
        "`objectives.success_percent`."},
+      {"signatures-fail-in-series",
+       "after the recovery, {failed} of {of#first attempt} got no signature. Some failed before "
+       "the first fault too, but an earlier run may have caused that[: {causes}]",
+       "Read the signer's log from its restart on. If so many errors are acceptable, say so with "
+       "`objectives.success_percent`."},
       {"success-unclear",
        "the objective `success_percent` was missed within `outage_ms` after a recovery, or while "
        "the machine stalled: {causes}"},
