@@ -88,13 +88,23 @@ export class Wallet {
   }
 }
 
-/** Serves POST /payouts {id, address, sat}, GET /payouts/ID and GET /health. An error is a 503. */
+/**
+ * Serves POST /payouts {id, address, sat}, GET /payouts/ID and GET /health. An error is a 503.
+ * tools/hunt compares the lines that begin with ORDER with the node's coins.
+ */
 export function serve(port, { accept, state }) {
   async function respond(asked) {
     if (asked.url === "/health") return [200, {}];
     if (!accept || !asked.url.startsWith("/payouts")) return [404, {}];
-    if (asked.method === "POST") return accept(await json(asked)).then(() => [202, {}]);
-    const found = await state(asked.url.split("/").pop());
+    if (asked.method === "POST") {
+      const order = await json(asked);
+      await accept(order);
+      console.log(`ORDER accepted ${order.id} ${order.address}`);
+      return [202, {}];
+    }
+    const id = asked.url.split("/").pop();
+    const found = await state(id);
+    if (found === "failed") console.log(`ORDER failed ${id}`);
     return found ? [200, { state: found }] : [404, {}];
   }
   createServer(async (asked, response) => {

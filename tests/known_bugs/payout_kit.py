@@ -8,6 +8,7 @@ import contextlib
 import http.client
 import http.server
 import json
+import os
 import pathlib
 import random
 import sqlite3
@@ -157,6 +158,11 @@ def log(*words):
     print(f"{time.time():.3f}", *words, file=sys.stderr, flush=True)
 
 
+def note_order(*words):
+    """tools/hunt compares these lines with the node's coins. One write keeps threads apart."""
+    os.write(sys.stdout.fileno(), (" ".join(["ORDER", *words]) + "\n").encode())
+
+
 def every(seconds, step):
     """Calls `step` in a thread, with this pause between two calls, whatever it raises."""
     def loop():
@@ -183,7 +189,12 @@ def serve(port, accept, state, healthy=lambda: True):
 
         def do_POST(self):
             order = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-            self.respond(lambda: (202, accept(order["id"], order["address"], order["sat"]) or {}))
+            self.respond(lambda: self.submit(order))
+
+        def submit(self, order):
+            answer = accept(order["id"], order["address"], order["sat"]) or {}
+            note_order("accepted", order["id"], order["address"])
+            return 202, answer
 
         def do_GET(self):
             self.respond(self.query)
@@ -191,7 +202,10 @@ def serve(port, accept, state, healthy=lambda: True):
         def query(self):
             if self.path == "/health":
                 return 200 if healthy() else 503, {}
-            found = state(self.path.rsplit("/", 1)[-1])
+            key = self.path.rsplit("/", 1)[-1]
+            found = state(key)
+            if found == "failed":
+                note_order("failed", key)
             return 200 if found else 404, {"state": found}
 
         def respond(self, work):

@@ -70,6 +70,8 @@ async function leadRound(digest) {
   peers.send("sign", from, { round, commitments });
   const own = signShare(member, nonce, commitments, digest);
   const { share } = await reply("share", round);
+  for (const [hiding] of Object.values(commitments))
+    console.log(`SIGNED nonce ${hiding} ${digest}`);
   return { signature: aggregate(own.r, [own.share, share]),
            commitments: Object.values(commitments).flat() };
 }
@@ -84,7 +86,10 @@ async function work() {
   const round = leadRound(queue[0].digest).then(queue[0].close);
   if (await Promise.race([round, sleep(SLOW_ROUND_MS, "slow")]) === "slow") {
     console.error("a round is slow; starting another");
-    if (flaw === "stalled-queue") return;
+    if (flaw === "stalled-queue") {
+      console.log("DAMAGE: the queue stays busy");
+      return;
+    }
   }
   busy = false;
   work();

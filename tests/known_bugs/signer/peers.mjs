@@ -50,6 +50,7 @@ export class Peers {
 
   #write(message) {
     if (this.connected) this.#socket.send(JSON.stringify({ ...message, from: this.member }));
+    else if (this.flaw === "no-reconnect") console.log("DAMAGE: the relay is lost for good");
   }
 
   #read({ type, from, body, mac }) {
@@ -61,6 +62,8 @@ export class Peers {
       this.receive(type, from, body);
     } else {
       console.error(`dropped a message from member ${from} that is not authentic`);
+      if (this.flaw === "stale-peer-key" && this.#sessionKeys.has(from))
+        console.log(`DAMAGE: the key of member ${from} is stale`);
     }
   }
 
