@@ -4,10 +4,13 @@
 
 Any flaw goes with any habits, which are correct. Unless their entries say otherwise, both begin at
 the second start, so nothing before a crash shows them. Each use adds a line to FOLDER/service.log:
-`damage FLAW ...` or `habit HABIT ...`.
+`damage FLAW ...` or `habit HABIT ...`. Damage is also printed, after DAMAGE. Replicas on other
+ports may share FOLDER; each pays the orders that it accepted.
 Invariant: a transaction is stored before it is broadcast, so without a flaw no crash does harm.
 """
 import itertools
+import os
+import sys
 import time
 
 import payout_kit as kit
@@ -35,19 +38,20 @@ STRANGER = "bcrt1qw508d6qejxtdg4y5r3zarvary0c5xw7kygt080"  # the example of BIP 
 STRAY_SAT, HIGH_FEE_RATE, LATE_S = 100_000_000, 2000, 15
 ALREADY_MINED = (-27, -25)
 SCHEMA = """
-CREATE TABLE IF NOT EXISTS orders (key PRIMARY KEY, address, sat, state, due_at, txid);
-CREATE TABLE IF NOT EXISTS unsent (txid PRIMARY KEY, hex)"""
+CREATE TABLE IF NOT EXISTS orders (key PRIMARY KEY, address, sat, state, due_at, txid, port);
+CREATE TABLE IF NOT EXISTS unsent (txid PRIMARY KEY, hex, port)"""
 
 
 class Payouts:
     def __init__(self, options):
         self.options, self.log = options, options.data / "service.log"
-        self.restarted = self.log.exists()
+        self.port = options.port
+        self.restarted = self.log.exists() and f"start {self.port}\n" in self.log.read_text()
         self.flaw, self.habits = options.flaw, set(filter(None, options.habits.split(",")))
         if not self.habits <= set(HABITS):
             raise SystemExit("the habits are " + ", ".join(HABITS))
         self.db = kit.Database(options.data / "payouts.sqlite", SCHEMA)
-        self.note("start")
+        self.note("start", self.port)
         self.numbers, self.next_chore_at = itertools.count(), 0
         self.node = self.wallet("payouts")
         while not self.node_answers():
@@ -72,15 +76,18 @@ class Payouts:
 
     def harm(self, *what):
         self.note("damage", self.flaw, *what)
+        os.write(sys.stdout.fileno(), f"DAMAGE: {self.flaw} {what[0]}\n".encode())
 
     def prepare(self):
-        if self.flaw == "empty-wallet":
-            self.node.call("createwallet", "empty")
-            self.node = self.wallet("empty")
         if "shares-node" in self.habits and not self.restarted:
-            self.node.call("createwallet", "others")
+            self.node.call("createwallet", wallet_name="others", load_on_startup=True)
             self.node.call("sendtoaddress", self.wallet("others").call("getnewaddress"), 40)
             self.node.call("generatetoaddress", 1, STRANGER)
+        if self.flaw == "empty-wallet":
+            name = "empty-" + self.port
+            self.node.call("createwallet", name)
+            self.node = self.wallet(name)
+            self.harm(name)
         if self.has("unordered-payment"):
             self.harm(self.node.call("sendtoaddress", STRANGER, kit.btc(STRAY_SAT)), STRAY_SAT)
         if self.has("pays-earlier-runs"):
@@ -109,9 +116,9 @@ class Payouts:
     def accept(self, key, address, sat):
         with self.db.lock:
             if self.stored_state(key) is None:
-                self.db.run("INSERT INTO orders VALUES (?, ?, ?, ?, ?, NULL)", key, address, sat,
+                self.db.run("INSERT INTO orders VALUES (?, ?, ?, ?, ?, NULL, ?)", key, address, sat,
                             self.first_state(key, sat),
-                            time.time() + (LATE_S if self.has("pays-late") else 0))
+                            time.time() + (LATE_S if self.has("pays-late") else 0), self.port)
         return {"answer": "refused" if self.stored_state(key) == "refused" else "accepted"}
 
     def state(self, key):
@@ -135,7 +142,7 @@ class Payouts:
         signed = self.node.call("signrawtransactionwithwallet", funded["hex"])["hex"]
         txid = self.node.call("decoderawtransaction", signed)["txid"]
         with self.db.transaction():
-            self.db.run("INSERT INTO unsent VALUES (?, ?)", txid, signed)
+            self.db.run("INSERT INTO unsent VALUES (?, ?, ?)", txid, signed, self.port)
             for order in orders:
                 self.db.run("UPDATE orders SET state = 'signed', txid = ? WHERE key = ?", txid,
                             order["key"])
@@ -145,7 +152,8 @@ class Payouts:
             self.note("habit batches", txid, len(orders))
 
     def broadcast(self):
-        for txid, signed in self.db.run("SELECT txid, hex FROM unsent ORDER BY rowid"):
+        for txid, signed in self.db.run("SELECT txid, hex FROM unsent WHERE port = ? "
+                                        "ORDER BY rowid", self.port):
             try:
                 self.node.call("sendrawtransaction", signed)
             except kit.RpcError as error:
@@ -175,8 +183,8 @@ class Payouts:
 
     def work(self):
         self.broadcast()
-        due = self.db.run("SELECT * FROM orders WHERE state = 'queued' AND due_at <= ?",
-                          time.time())
+        due = self.db.run("SELECT * FROM orders WHERE state = 'queued' AND due_at <= ? "
+                          "AND port = ?", time.time(), self.port)
         for orders in [due] if due and self.has("batches") else ([order] for order in due):
             self.store_payment(orders)
             self.broadcast()
