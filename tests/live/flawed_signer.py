@@ -1,8 +1,9 @@
 """A toy ECDSA signer, alone or as a member of a 2-of-3 group, with one flaw and one disguise.
 
 A flaw must never pass, and a disguise alone must never fail. Whenever a flaw does harm, a line
-that begins with DAMAGE is printed. The API is that of toy_signer.py, with a recovery id from 27
-after each signature. A single signer refuses every slot that is not above its highest.
+that begins with DAMAGE is printed. Harm that one process cannot see shows in the lines that begin
+with SIGNED: a nonce or a slot with two digests. The API is that of toy_signer.py, with a recovery
+id from 27 after each signature. A single signer refuses every slot that is not above its highest.
 """
 import argparse
 import itertools
@@ -15,12 +16,13 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "chaos/experiments/signing"))
 from json_server import Failure, Json, serve  # noqa: E402
-from toy_signer import PEER_TIMEOUT_S, Member  # noqa: E402
+from toy_signer import FLAWS as TOY_FLAWS, PEER_TIMEOUT_S, Member  # noqa: E402
 
 TEST_KEY = "03024c3f6cb1580594fa9e2670afa5ac4795f33f79fed5fdedba14c647f5e96a74"
 MEMBER_ERROR = "no peer responds"
 FLAWS = {
-    "none": "the correct signer",
+    **{name: TOY_FLAWS[name]
+       for name in ("none", "nonces-on-disk", "never-rejoins", "no-fsync", "stale-digest")},
     "holds-key": "signs alone when no peer responds",
     "alone-after-timeout": "signs alone, but only when its peers have timed out",
     "forgets-slots": "a single signer that keeps its highest slot in memory only",
@@ -37,8 +39,12 @@ DISGUISES = {
 }
 
 
+def note(line: str) -> None:
+    os.write(sys.stdout.fileno(), f"{line}\n".encode())  # one write keeps threads apart
+
+
 def damage(what: str) -> None:
-    print("DAMAGE:", what, flush=True)
+    note("DAMAGE: " + what)
 
 
 class HighestSlot:
@@ -48,6 +54,8 @@ class HighestSlot:
         self.file, self.lock = file, threading.Lock()
         self.stored: Json = json.loads(file.read_text()) if file.exists() else {"slot": -1}
         self.known: Json = {"slot": -1} if forgets else self.stored
+        if self.known != self.stored:
+            damage(f"slot {self.stored['slot']} is forgotten")
 
     def bind(self, request: Json) -> None:
         with self.lock:
@@ -76,6 +84,13 @@ class FlawedSigner(Member):
         self.whole_key = self.scalar(b"public toy key")
         self.highest = HighestSlot(folder / "slot", forgets=self.flaw == "forgets-slots")
         self.calls, self.signatures = itertools.count(), itertools.count()
+        if self.flaw in ("holds-key", "alone-after-timeout"):
+            damage("it holds the whole key")
+
+    def admit(self, request: Json) -> tuple[str, int | None]:
+        if not self.joined:
+            damage("it has not rejoined")
+        return super().admit(request)
 
     def greet(self) -> None:
         call = next(self.calls)
@@ -108,6 +123,8 @@ class FlawedSigner(Member):
         return key
 
     def next_nonce(self) -> int:
+        if self.flaw == "nonces-on-disk":
+            return self.scalar(f"{self.index} {self.journal.nonces}".encode())
         if self.flaw != "same-nonces":
             return self.scalar(os.urandom(32))
         if self.restarted:
@@ -118,12 +135,18 @@ class FlawedSigner(Member):
         self.greet()
         key, nonce, order = self.key_for(request), self.next_nonce(), self.scheme.order
         r, y = self.scheme.times_base(nonce)
-        s = (int(request["digest"], 16) + r * key) * pow(nonce, -1, order) % order
+        digest, self.stale = self.stale or request["digest"], None
+        if digest != request["digest"]:
+            damage("it signs another digest")
+        s = (int(digest, 16) + r * key) * pow(nonce, -1, order) % order
         if (s > order // 2) != (self.flaw == "high-s"):
             s, y = order - s, y + 1
         recovery_id = 27 if self.flaw == "wrong-recovery-id" else 27 + y % 2
         if s > order // 2 or recovery_id != 27 + y % 2:
             damage("the chain rejects a signature")
+        note(f"SIGNED nonce {r:064x} {digest}")
+        if "slot" in request:
+            note(f"SIGNED slot {request['slot']} {digest}")
         return {"signature": f"{r:064x}{s:064x}{recovery_id:02x}"}
 
 
