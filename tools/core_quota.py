@@ -6,7 +6,7 @@ more; the processes themselves are not touched.
 import contextlib
 import os
 import pathlib
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 PERIOD_US = 20_000  # short: a slow machine, not one that stands still now and then
 
@@ -26,20 +26,25 @@ def cpu_groups() -> pathlib.Path:
 
 
 @contextlib.contextmanager
-def cores_shared(cores: float, pids: Iterable[int]) -> Iterator[None]:
+def cores_shared(cores: float, pids: Iterable[int]) -> Iterator[Callable[[float], None]]:
+    """Yields a function that changes the number of cores. New children share them too."""
     above = cpu_groups()
     group = above / f"roulette-{os.getpid()}"
     group.mkdir()
-    quota = str(int(cores * PERIOD_US))
-    try:
+
+    def allow(share: float) -> None:
+        quota = str(int(share * PERIOD_US))
         if (group / "cpu.max").exists():
             (group / "cpu.max").write_text(f"{quota} {PERIOD_US}")
         else:
             (group / "cpu.cfs_period_us").write_text(str(PERIOD_US))
             (group / "cpu.cfs_quota_us").write_text(quota)
+
+    try:
+        allow(cores)
         for pid in pids:
             (group / "cgroup.procs").write_text(str(pid))
-        yield
+        yield allow
     finally:
         for left in (group / "cgroup.procs").read_text(encoding="utf8").split():
             with contextlib.suppress(ProcessLookupError):
