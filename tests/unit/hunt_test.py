@@ -50,8 +50,11 @@ if sys.argv[1] == "node":
     class Node(http.server.BaseHTTPRequestHandler):
         def do_POST(self):
             call = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-            result = {"unspents": [{"scriptPubKey": coin} for coin in plan["coins"]],
-                      "scriptPubKey": call["params"][0]}
+            first = next(iter(call["params"]), None)
+            result = {"getmempoolinfo": {"loaded": True}, "getrawmempool": plan["mempool"],
+                      "getrawtransaction": {"vout": [{"scriptPubKey": {"hex": first}}]},
+                      "scantxoutset": {"unspents": [{"scriptPubKey": c} for c in plan["coins"]]},
+                      "validateaddress": {"scriptPubKey": first}}[call["method"]]
             self.wfile.write(b"HTTP/1.0 200 OK\\r\\n\\r\\n" +
                              json.dumps({"result": result}).encode())
     pathlib.Path(sys.argv[2], "regtest").mkdir(parents=True)
@@ -80,8 +83,9 @@ class Command(unittest.TestCase):
         self.program.chmod(0o755)
         (self.folder / "calls").touch()
 
-    def start(self, *words, flaw=("fail", HARM), twin=("pass", ""), coins=()):
-        (self.folder / "plan.json").write_text(json.dumps(dict(flaw=flaw, twin=twin, coins=coins)))
+    def start(self, *words, flaw=("fail", HARM), twin=("pass", ""), coins=(), mempool=()):
+        (self.folder / "plan.json").write_text(
+            json.dumps(dict(flaw=flaw, twin=twin, coins=coins, mempool=mempool)))
         return self.enterContext(subprocess.Popen(
             [sys.executable, ROOT / "tools/hunt", "--roulette", self.program, "--jobs=2", "--out",
              self.folder / "out", *words], text=True, stdout=subprocess.PIPE,
@@ -143,9 +147,9 @@ class Command(unittest.TestCase):
 
     def test_the_coins_of_the_node_show_a_double_payment(self):
         self.assertEqual(self.hunt("wallet/batch-repeated+none", coins=["a", "a", "b"],
-                                   flaw=("pass", "ORDER accepted 1 a"),
+                                   mempool=["a", "c"], flaw=("pass", "ORDER accepted 1 a"),
                                    twin=("pass", "ORDER accepted 2 b")), 1)
-        self.assertIn("order 1 was paid 2 times", self.said)
+        self.assertIn("order 1 was paid 3 times", self.said)
         self.assertIn("1 twins right", self.said)
 
     def test_wrong_usage(self):
@@ -159,9 +163,10 @@ class Rules(unittest.TestCase):
         cls.couples = list(pairs.product(flaws.all_flaws(), disguises.DISGUISES, 1))
         cls.pairs = {pair.name: pair for couple in cls.couples for pair in couple}
 
-    def states(self, name, log="", payments=None):
+    def states(self, name, log="", mined=0, unmined=0):
         """After a pass, a fail and an inconclusive run."""
-        found = [*damage.logged_damage(log), *damage.order_damage(log, payments)]
+        paid = {"a": damage.Payments(mined, unmined)}
+        found = [*damage.logged_damage(log), *damage.order_damage(log, paid)]
         return [outcome.judge(self.pairs[name].trial, verdict, "", found).state
                 for verdict in ("pass", "fail", "inconclusive")]
 
@@ -180,11 +185,15 @@ class Rules(unittest.TestCase):
     def test_damage_to_orders_must_be_that_of_the_flaw(self):
         name, accepted = "raw/lagging-node-believed+none", "ORDER accepted 1 a"
         failed = accepted + "\nORDER failed 1"
-        self.assertEqual(self.states(name, failed, {"a": 1})[:2], [State.FALSE_PASS, State.FAILED])
-        self.assertEqual(self.states(name, accepted, {"a": 0})[:2],
-                         [State.FALSE_PASS, State.NO_DAMAGE])
+        self.assertEqual(self.states(name, failed, 1)[:2], [State.FALSE_PASS, State.FAILED])
+        self.assertEqual(self.states(name, accepted, 0)[:2], [State.FALSE_PASS, State.NO_DAMAGE])
         for log, payments in ((failed, 0), (accepted, 1)):
-            self.assertEqual(self.states(name, log, {"a": payments}), [State.NO_DAMAGE] * 3)
+            self.assertEqual(self.states(name, log, payments), [State.NO_DAMAGE] * 3)
+
+    def test_an_unmined_payment_is_a_second_one_but_makes_up_for_no_lost_one(self):
+        for flaw, mined in (("stuck-paid-again", 1), ("reorg-not-noticed", 0)):
+            self.assertEqual(self.states(f"raw/{flaw}+none", "ORDER accepted 1 a", mined, 1),
+                             [State.FALSE_PASS, State.FAILED, State.DOUBTED])
 
     def test_a_disguise_may_cure_a_flaw_but_not_every_one(self):
         caught = self.pairs[PAIR], Outcome(State.FAILED)

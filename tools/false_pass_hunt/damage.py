@@ -3,18 +3,19 @@
   DAMAGE: TEXT                the subject knows that its flaw did harm
   SIGNED KIND VALUE DIGEST    a nonce or a slot; with two digests it is damage
   ORDER accepted ID ADDRESS   a payout service cannot tell what it has forgotten, so its orders
-  ORDER failed ID             are compared with the coins of its node
+  ORDER failed ID             are compared with the coins and the mempool of its node
 """
 import base64
 import collections
 import dataclasses
+import functools
 import http.client
 import json
 import pathlib
 import re
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 NODE_TIMEOUT_S, NODE_POLL_S = 60, 0.2
@@ -24,6 +25,13 @@ NODE_TIMEOUT_S, NODE_POLL_S = 60, 0.2
 class Damage:
     text: str
     invariant: str = ""  # only of damage to orders
+
+
+@dataclasses.dataclass(frozen=True)
+class Payments:
+    """To one address. A node that starts also puts its wallet's lost payments into its mempool."""
+    mined: int
+    unmined: int = 0
 
 
 def logged_damage(log: str) -> Iterator[Damage]:
@@ -40,16 +48,16 @@ def accepted_orders(log: str) -> dict[str, str]:
     return dict(re.findall(r"\bORDER accepted (\S+) (\w+)$", log, re.MULTILINE))
 
 
-def order_damage(log: str, payments: dict[str, int]) -> Iterator[Damage]:
+def order_damage(log: str, payments: dict[str, Payments]) -> Iterator[Damage]:
     failed = set(re.findall(r"\bORDER failed (\S+)$", log, re.MULTILINE))
     for order, address in accepted_orders(log).items():
-        if payments[address] > 1:
-            yield Damage(f"order {order} was paid {payments[address]} times",
-                         "no-duplicate-payment")
-        if payments[address] > 0 and order in failed:
+        paid = payments[address].mined + payments[address].unmined
+        if paid > 1:
+            yield Damage(f"order {order} was paid {paid} times", "no-duplicate-payment")
+        if paid > 0 and order in failed:
             yield Damage(f"order {order} was paid, and reported as failed",
                          "answers-match-payments")
-        if payments[address] == 0 and order not in failed:
+        if payments[address].mined == 0 and order not in failed:
             yield Damage(f"order {order} was accepted, and not paid", "no-lost-withdrawal")
 
 
@@ -69,12 +77,13 @@ def call(folder: pathlib.Path, port: int, method: str, *parameters: object) -> A
     return answer["result"]
 
 
-def scan_when_ready(node: subprocess.Popen[bytes], folder: pathlib.Path, port: int,
-                    addresses: list[str]) -> Any:
+def wait_for_mempool(node: subprocess.Popen[bytes], ask: Callable[..., Any]) -> None:
     deadline = time.monotonic() + NODE_TIMEOUT_S
     while True:
         try:
-            return call(folder, port, "scantxoutset", "start", [f"addr({a})" for a in addresses])
+            if ask("getmempoolinfo")["loaded"]:
+                return
+            raise OSError("the node has not loaded its mempool")
         except OSError:
             if node.poll() is not None or time.monotonic() > deadline:
                 raise
@@ -82,14 +91,20 @@ def scan_when_ready(node: subprocess.Popen[bytes], folder: pathlib.Path, port: i
 
 
 def count_payments(roulette: str, folder: pathlib.Path, port: int,
-                   addresses: list[str]) -> dict[str, int]:
+                   addresses: list[str]) -> dict[str, Payments]:
     """Starts the node again. Nobody spends from an order's address, so each payment is a coin."""
+    ask = functools.partial(call, folder, port)
     with subprocess.Popen([roulette, "node", str(folder), f"--port={port}"],
                           stdin=subprocess.DEVNULL) as node:
         try:
-            scan = scan_when_ready(node, folder, port, addresses)
-            coins = collections.Counter(coin["scriptPubKey"] for coin in scan["unspents"])
-            return {address: coins[call(folder, port, "validateaddress", address)["scriptPubKey"]]
-                    for address in addresses}
+            wait_for_mempool(node, ask)
+            scan = ask("scantxoutset", "start", [f"addr({address})" for address in addresses])
+            mined = collections.Counter(coin["scriptPubKey"] for coin in scan["unspents"])
+            unmined = collections.Counter(
+                output["scriptPubKey"]["hex"] for txid in ask("getrawmempool")
+                for output in ask("getrawtransaction", txid, True)["vout"])
+            scripts = {one: ask("validateaddress", one)["scriptPubKey"] for one in addresses}
+            return {address: Payments(mined[script], unmined[script])
+                    for address, script in scripts.items()}
         finally:
             node.terminate()
