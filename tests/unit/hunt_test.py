@@ -24,7 +24,7 @@ from false_pass_hunt.outcome import Outcome, State  # noqa: E402
 from ports import free_ports  # noqa: E402
 
 # plan.json has the verdict and the subject's log of a flaw and of its twin, and the node's coins.
-STAND_IN = """import http.server, json, pathlib, signal, sys
+STAND_IN = """import http.server, json, pathlib, signal, sys, time
 here = pathlib.Path(__file__).parent
 plan = json.loads((here / "plan.json").read_text())
 if sys.argv[1] == "run":
@@ -40,6 +40,11 @@ if sys.argv[1] == "run":
         sys.exit(70)
     if verdict == "rebuilt":
         pathlib.Path(__file__).write_text("")
+        verdict = "fail"
+    if verdict == "unstorable":
+        while "twin" not in (here / "calls").read_text():
+            time.sleep(0.02)
+        (here / "out/outcomes").rmdir()
         verdict = "fail"
     work = pathlib.Path(sys.argv[5].removeprefix("--runs="), "id/work")
     work.mkdir(parents=True)
@@ -140,6 +145,10 @@ class Command(unittest.TestCase):
     def test_a_program_that_changes_meanwhile_leaves_no_outcome(self):
         self.assertEqual(self.hunt(PAIR, "--jobs=1", flaw=("rebuilt", HARM)), 2)
         self.assertEqual(list(self.folder.glob("out/outcomes/*")), [])
+
+    def test_an_error_ends_the_running_pairs(self):
+        self.assertEqual(self.hunt(PAIR, flaw=("unstorable", HARM), twin=("hang", "")), 2)
+        self.assertEqual(self.kept(), [])
 
     def test_a_series_ends_at_its_damage(self):
         self.assertEqual(self.hunt("toy/same-nonces.series+none"), 0)

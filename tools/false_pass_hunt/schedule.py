@@ -105,10 +105,22 @@ class Hunt:
             self.stopped = f"{MAX_KEPT} pairs went wrong"
 
     def run(self, minutes: float, admits: Callable[[int], bool]) -> Results:
-        """A pair that has started gets its time, so that the limit hides no run that hangs."""
-        deadline = time.monotonic() + 60 * minutes
-        waiting = collections.deque(pair for pair in self.pairs if pair.name not in self.outcomes)
         running: list[Attempt] = []
+        try:
+            self.run_waiting(time.monotonic() + 60 * minutes, admits, running)
+        finally:  # only an error leaves any
+            for attempt in running:
+                attempt.interrupt()
+            for attempt in running:
+                attempt.launcher.wait()
+                shutil.rmtree(attempt.folder)
+        return [(pair, self.outcomes.get(pair.name, Outcome(State.NOT_REACHED)))
+                for pair in self.pairs]
+
+    def run_waiting(self, deadline: float, admits: Callable[[int], bool],
+                    running: list[Attempt]) -> None:
+        """A pair that has started gets its time, so that the limit hides no run that hangs."""
+        waiting = collections.deque(pair for pair in self.pairs if pair.name not in self.outcomes)
         while waiting or running:
             if self.stopped or time.monotonic() > deadline:
                 waiting.clear()
@@ -124,5 +136,3 @@ class Hunt:
                     self.finish(attempt)
                 elif self.stopped:
                     attempt.interrupt()
-        return [(pair, self.outcomes.get(pair.name, Outcome(State.NOT_REACHED)))
-                for pair in self.pairs]
