@@ -21,6 +21,7 @@ using Paid = std::vector<bitcoin::Transaction>;
 class Series {
  public:
   roulette::test::TestChain blocks;
+  bool leaves_doubt = false;  // expected of the next runs
 
   static Order order(std::uint64_t number) {
     return {"order-" + std::to_string(number), roulette::test::test_address(number), kOrderSat};
@@ -45,7 +46,7 @@ class Series {
     auto kept = SeriesOrders::open(folder_.path() + "/series", name);
     REQUIRE(kept.ok());
     for (const Order& one : orders) REQUIRE(kept->note(one, start).ok());
-    REQUIRE(kept->close(own, payments.chain, payments.node.emplace()).ok());
+    CHECK(kept->close(own, payments.chain, payments.node.emplace()).ok() != leaves_doubt);
     const std::vector<judge::Finding> found = earlier_orders_claim(payments).violations;
     CHECK(found == verifier_(name, history));
     return found;
@@ -111,14 +112,21 @@ TEST_CASE("the orders and the blocks of a run that was killed are left to the ne
   CHECK(earlier_orders_claim(payments).violation_count == (twice > 0 ? 1U : 0U));
 }
 
-TEST_CASE("the orders of a chain that was replaced are forgotten for good") {
+TEST_CASE("an order that is paid again after the node lost blocks leaves a doubt") {
   Series series;
-  const Order order = Series::order(1);
-  CHECK(series.run({order}, {series.blocks.pay({order})}).empty());
+  const Order order = Series::order(1), open = Series::order(2);
+  const bitcoin::Transaction payment = series.blocks.pay({order});
+  CHECK(series.run({order, open}, {payment}).empty());
   CHECK(series.blocks.unmine(1).size() == 1);
   CHECK(series.run({}, {}).empty());
   CHECK(series.run({}, {}).empty());
-  CHECK(series.run({}, {series.blocks.pay({order})}).empty());
+  SECTION("by another transaction") {
+    series.leaves_doubt = true;
+    CHECK(series.run({}, {series.blocks.pay({order})}).empty());
+  }
+  SECTION("but not if its payment is mined again, or is its first") {
+    CHECK(series.run({}, {payment, series.blocks.pay({open})}).empty());
+  }
 }
 
 TEST_CASE("what an earlier order was owed is no payment to a stranger") {

@@ -1,6 +1,7 @@
 // See series_orders.h.
 #include "chaos/workload/payments/series_orders.h"
 
+#include <algorithm>
 #include <functional>
 #include <system_error>
 #include <utility>
@@ -38,6 +39,35 @@ Status begin_order_file(record::RecordWriter& file, const std::filesystem::path&
   return {};
 }
 
+std::int64_t newly_paid_sat(const EarlierOrder& order, const std::vector<Payee>& payees) {
+  std::int64_t out = 0;
+  for (const Payee& payee : payees) {
+    if (payee.address == order.address && std::ranges::count(order.txids, payee.txid) == 0)
+      out += payee.sat;
+  }
+  return out;
+}
+
+// What paid these orders may be gone with the old chain, or may still be in a block. So a further
+// payment is neither a violation nor harmless: the order counts as owed, and the result is an
+// error.
+Status take_from_old_chain(std::vector<EarlierOrder> orders, const std::vector<Payee>& payees,
+                           NodeFacts& facts) {
+  Status out;
+  for (EarlierOrder& order : orders) {
+    const std::int64_t paid_sat = newly_paid_sat(order, payees);
+    if (paid_sat > order.owed_sat && !order.txids.empty()) {
+      order.owed_sat = paid_sat;
+      out = Error{ErrorKind::Corrupt,
+                  "order " + order.id + " of " + order.run +
+                      " was paid again after the node had lost blocks: keep the node's chain "
+                      "between runs, or clear the service's data with it"};
+    }
+    facts.earlier.push_back(std::move(order));
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<SeriesOrders> SeriesOrders::open(const std::filesystem::path& series, std::string run) {
@@ -68,26 +98,26 @@ Status SeriesOrders::note(const Order& order, const ChainPoint& start) {
 }
 
 // A file has its tip, its start and its orders, in this order. An order's newest line counts.
-Status SeriesOrders::find_orders(std::set<std::string> wanted, ChainPoint start,
-                                 NodeFacts& facts) const {
+Status SeriesOrders::find_orders(std::set<std::string> wanted, ChainPoint start, NodeFacts& facts,
+                                 std::vector<EarlierOrder>& of_old_chain) const {
   bool is_same_chain = true;
   const auto take = [&](record::FieldReader& line) {
     const std::string_view kind = line.read<record::StateLineHead>().kind;
-    if (!is_same_chain) return;
     if (kind == EarlierOrder::kKind) {
       auto order = line.read<EarlierOrder>();
       if (!line.good()) return;
       ++facts.earlier_compared;
-      if (wanted.erase(order.address) > 0) facts.earlier.push_back(std::move(order));
+      if (wanted.erase(order.address) > 0)
+        (is_same_chain ? facts.earlier : of_old_chain).push_back(std::move(order));
     } else if (kind == ChainPointLine::kTip) {
       const std::optional<ChainPoint> tip = series_point(line);
-      is_same_chain = !tip || continues_chain(*tip, start);
+      is_same_chain = is_same_chain && (!tip || continues_chain(*tip, start));
     } else if (kind == ChainPointLine::kStart) {
       start = series_point(line).value_or(start);
     }
   };
-  for (auto file = earlier_.begin(); is_same_chain && file != earlier_.end(); ++file) {
-    if (Status read = read_order_file(*file, take); !read) return read;
+  for (const std::filesystem::path& file : earlier_) {
+    if (Status read = read_order_file(file, take); !read) return read;
   }
   return {};
 }
@@ -112,13 +142,16 @@ Status SeriesOrders::close(const std::vector<EarlierOrder>& own, const RecordedC
   std::set<std::string> others;
   for (const Payee& payee : payees) others.insert(payee.address);
   for (const EarlierOrder& order : own) others.erase(order.address);
-  const Status read = find_orders(std::move(others), chain.start, facts);
+  std::vector<EarlierOrder> of_old_chain;
+  const Status read = find_orders(std::move(others), chain.start, facts, of_old_chain);
+  const Status settled = take_from_old_chain(std::move(of_old_chain), payees, facts);
   OrderBook book;
   for (const EarlierOrder& order : facts.earlier) book.add(order);
   for (const EarlierOrder& order : own) book.add(order);
   book.pay(run_, payees);
   const Status written = write(chain, book);
-  return read ? written : read;
+  if (!read) return read;
+  return written ? settled : written;
 }
 
 }  // namespace roulette::chaos::workload::payments

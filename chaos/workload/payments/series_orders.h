@@ -28,13 +28,14 @@ class SeriesOrders {
   // `start`: where the chain of this run begins.
   [[nodiscard]] Status note(const Order& order, const ChainPoint& start);
   // Fills the earlier orders of `facts`, and keeps what each of them and of `own` is now owed.
+  // Also an error if an order that was paid on a chain that the node has lost is paid again.
   [[nodiscard]] Status close(const std::vector<EarlierOrder>& own, const RecordedChain& chain,
                              NodeFacts& facts) const;
   [[nodiscard]] const std::string& run() const { return run_; }
 
  private:
-  [[nodiscard]] Status find_orders(std::set<std::string> wanted, ChainPoint start,
-                                   NodeFacts& facts) const;
+  [[nodiscard]] Status find_orders(std::set<std::string> wanted, ChainPoint start, NodeFacts& facts,
+                                   std::vector<EarlierOrder>& of_old_chain) const;
   [[nodiscard]] Status write(const RecordedChain& chain, const OrderBook& book) const;
 
   std::filesystem::path folder_;
