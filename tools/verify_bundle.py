@@ -7658,6 +7658,7 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
 # Verifies the bundle of an exploration, and each run in it.
 FIRST_EXPLORATION_RULES, FIRST_EXPLORATION_VIEWS = 3, 4
 MOST_EXPLORATION_BYTES = 32 << 20
+BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
 # The status of a cell as that of a test in the statement.
 CELL_RESULTS = {"held": "pass", "violated": "fail", "not-repeated": "fail",
                 "not-tried": "inconclusive", "not-reached": "inconclusive",
@@ -7735,6 +7736,15 @@ def by_name(entries: List[Entry], key: str) -> Dict[str, Entry]:
     return named
 
 
+def has_true_id(stated: Explored) -> bool:
+    """The id, which every run has, ends with a digest of the version and the explored file."""
+    random_half = stated["id"][:ID_HALF_DIGITS]
+    if stated["version"] < BOUND_ID_VERSION and stated["id"] == random_half:
+        return True
+    bound = "%s %d %s" % (random_half, stated["version"], stated["experiment_sha256"])
+    return stated["id"] == random_half + hashlib.sha256(bound.encode()).hexdigest()[:ID_HALF_DIGITS]
+
+
 class Exploration:
     """What explore.json claims, compared with each of its runs."""
     stated: Explored
@@ -7775,6 +7785,8 @@ class Exploration:
         """Those that need no records. The runs' verdicts are compared with theirs later."""
         if self.stated["experiment_sha256"] != self.archive.sha256("experiment.yaml"):
             self.find("it names another explored file than experiment.yaml")
+        if not has_true_id(self.stated):
+            self.find("its runs were made for another explored file or version")
         results = {one["id"]: one["status"] for one in self.results["invariants"]}
         for name, result in results.items():
             if result != "inconclusive":

@@ -188,6 +188,16 @@ class Explorations(unittest.TestCase):
         self.refused(forger.signed("pass"), "no cell has SIGSTOP for signer at any time",
                      python=False)
 
+    def test_a_file_or_a_version_that_was_changed_afterwards(self):
+        forger = self.forger("correct")
+        forger.files["experiment.yaml"] += b"\n"
+        forger.stated["experiment_sha256"] = forger.sha256("experiment.yaml")
+        self.refused(forger.signed("pass"), "made for another explored file or version")
+        forger = self.forger("correct")
+        forger.stated["version"] = 1
+        del forger.stated["skipped"], forger.stated["untested"]
+        self.refused(forger.signed("pass"), "made for another explored file or version")
+
     def test_a_changed_status(self):
         forger = self.forger("unreached")
         forger.cells[NEVER]["status"] = "held"

@@ -17,6 +17,7 @@
 #include "chaos/explore/doubts.h"
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/cell_labels.h"
+#include "chaos/explore/record/exploration_id.h"
 #include "chaos/explore/search.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
@@ -597,6 +598,24 @@ TEST_CASE("to claim version 1 removes network cells only openly, and only all of
         "faults of the kinds partition, inbound-partition, black-hole, connection-reset: version 1 "
         "of explore.json has none");
   CHECK_THAT(claims.caveats().not_checked.back(), Catch::Contains("began with version 1"));
+}
+
+TEST_CASE("the id of an exploration fits no other file and no older version") {
+  Exploration state;
+  state.experiment_sha256 = std::string(64, 'a');
+  state.id = "0123456789abcdef";
+  CHECK(needs_bound_id(state));
+  CHECK_FALSE(has_bound_id(state));
+  state.id = bound_id(state.id, state);
+  CHECK(has_bound_id(state));
+  SECTION("another file") {
+    state.experiment_sha256.back() = 'b';
+  }
+  SECTION("an older version") {
+    state.version = GENERATE(1U, 2U);
+  }
+  CHECK(needs_bound_id(state));
+  CHECK_FALSE(has_bound_id(state));
 }
 
 TEST_CASE("to remove what the observation could not see gives no pass") {

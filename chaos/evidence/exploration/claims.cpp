@@ -10,6 +10,7 @@
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/explore/doubts.h"
 #include "chaos/explore/record/cell_labels.h"
+#include "chaos/explore/record/exploration_id.h"
 #include "chaos/record/exploration_tags.h"
 #include "chaos/record/interruption.h"
 #include "common/base/strings.h"
@@ -73,7 +74,7 @@ std::string hold_defect(const Exploration& exploration, const Cell& cell,
   return "";
 }
 
-// No run records the scope. One that was narrowed afterwards shows if a cell is outside it.
+// Before version 3, a scope that was narrowed afterwards shows only if a cell is outside it.
 std::string scope_defect(const experiment::ExploreScope& scope, const explore::CellRule& rule) {
   for (const std::string& kind : {rule.kind, kind_of(rule)}) {
     if (explore::lists(scope.skipped, kind)) return "`explore.skip` lists " + kind;
@@ -101,9 +102,11 @@ Claims::Claims(const Exploration& exploration, const experiment::Experiment& exp
       scope_(experiment::scope_of_version(scope, explored, exploration.version)) {
   caveats_.not_checked = {
       "that no untried cell was removed, apart from those that every exploration must have",
-      "that `explore` in experiment.yaml is what the exploration began with: no run records it",
       "that faults other than pauses and late retries have the lengths that the planner gives",
       "the sentences, times and observed victims in explore.json, which its views repeat"};
+  if (!explore::needs_bound_id(exploration))
+    caveats_.not_checked.emplace_back(
+        "that `explore` in experiment.yaml is what the exploration began with: no run records it");
   for (const std::string& kind : scope.kinds) {
     if (!scope_.allows(kind)) later_kinds_.push_back(kind);
   }

@@ -13,6 +13,7 @@
 #include "chaos/evidence/series_comparison.h"
 #include "chaos/evidence/unpacked_records.h"
 #include "chaos/evidence/views.h"
+#include "chaos/explore/record/exploration_id.h"
 #include "chaos/judge/stated_verdict.h"
 #include "common/json/json.h"
 
@@ -98,6 +99,8 @@ class ExplorationVerifier {
     const std::string text(files_->text(kExploredFile));
     if (sha256_hex(text) != exploration.experiment_sha256)
       out_.find("explore.json: it names another explored file than experiment.yaml");
+    if (explore::needs_bound_id(exploration) && !explore::has_bound_id(exploration))
+      out_.find("explore.json: its runs were made for another explored file or version");
     if (Status known = check_explored_kinds_are_known(text); !known) return known;
     if (Status known = check_cells_are_known(exploration); !known) return known;
     const auto explored = experiment::parse_experiment(text, kExploredFile);

@@ -9,6 +9,7 @@
 
 #include "chaos/engine/strategy/strategy.h"
 #include "chaos/explore/programs.h"
+#include "chaos/explore/record/exploration_id.h"
 #include "chaos/explore/search.h"
 #include "chaos/view/exploration/views.h"
 #include "common/base/utf8.h"
@@ -24,13 +25,13 @@ constexpr std::size_t kMostStemBytes = 100;
 
 Exploration new_exploration(const experiment::Experiment& explored) {
   Exploration out;
-  ByteArray<8> id{};
-  runtime::KernelEntropy().fill(id);
-  out.id = to_hex(id);
   out.title = explored.title;
   out.experiment_sha256 = to_hex(crypto::sha256(as_bytes(explored.text)));
   out.programs_sha256 = programs_digest(*explored.system);
   out.seed = explored.seed;
+  ByteArray<kIdHalfDigits / 2> random_half{};
+  runtime::KernelEntropy().fill(random_half);
+  out.id = bound_id(to_hex(random_half), out);
   return out;
 }
 
