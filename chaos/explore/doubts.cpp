@@ -72,4 +72,12 @@ std::optional<record::Interruption> interruption_of(const judge::Verdict& verdic
   return std::nullopt;
 }
 
+std::string doubt_besides_stop(const experiment::Experiment& file, const judge::Verdict& verdict) {
+  const std::optional<record::Interruption> stop = interruption_of(verdict);
+  if (stop && !record::is_operators_stop(stop->by)) return "interrupted";
+  if (!file.system) return "";
+  const judge::Finding* doubt = lasting_doubt(workload_cells(file), verdict);
+  return doubt == nullptr ? "" : doubt->code;
+}
+
 }  // namespace roulette::chaos::explore

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 
 #include "chaos/explore/workload_cells.h"
 #include "chaos/record/interruption.h"
@@ -18,5 +19,10 @@ namespace roulette::chaos::explore {
 
 // Who stopped the run and why, if it was stopped by a signal, a stop rule or the emergency stop.
 [[nodiscard]] std::optional<record::Interruption> interruption_of(const judge::Verdict& verdict);
+
+// The code of a doubt that no stop by the operator explains; empty if there is none. The built-in
+// cluster has no list of such doubts, so there only who stopped the run is considered.
+[[nodiscard]] std::string doubt_besides_stop(const experiment::Experiment& file,
+                                             const judge::Verdict& verdict);
 
 }  // namespace roulette::chaos::explore

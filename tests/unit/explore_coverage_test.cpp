@@ -460,6 +460,32 @@ TEST_CASE("verify notices the removal of any cell, whatever was observed") {
   CHECK(passes > 0);
 }
 
+TEST_CASE("verify notices a delay, a cut or a fault of the chain that was shortened") {
+  const std::string file = GENERATE(from_range(explored_files()));
+  const Planned planned{Service(file.c_str())};
+  std::size_t shortened = 0;
+  for (std::size_t i = 0; i < planned.state.cells.size(); ++i) {
+    Exploration doctored = planned.state;
+    CellRule& rule = doctored.cells[i].rules.at(0);
+    if (!lists({"delay", "partition", "inbound-partition", "black-hole", "hold-blocks", "evict",
+                "reorganise", "lag"},
+               rule.kind))
+      continue;
+    ++shortened;
+    CAPTURE(file, doctored.cells[i].result.id);
+    rule.parameters.at(rule.kind == "delay" ? kDelayMs : kForMs) = 1;
+    const auto lacking = [&] {
+      return chaos::evidence::RequiredCells(doctored, planned.service.file, planned.scope,
+                                            planned.service.workload)
+          .lacking();
+    };
+    CHECK_FALSE(lacking().empty());
+    doctored.version = 2;
+    CHECK(lacking() == kNoSentences);
+  }
+  CHECK(shortened > 0);
+}
+
 TEST_CASE("verify requires the second faults at each point of a recovery") {
   Planned planned{Service()};
   const Cell first = cell_of(planned.service.plan(), kKillAtPayment);

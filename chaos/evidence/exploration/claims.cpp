@@ -102,7 +102,9 @@ Claims::Claims(const Exploration& exploration, const experiment::Experiment& exp
       scope_(experiment::scope_of_version(scope, explored, exploration.version)) {
   caveats_.not_checked = {
       "that no untried cell was removed, apart from those that every exploration must have",
-      "that faults other than pauses and late retries have the lengths that the planner gives",
+      exploration.version < explore::kSkippedKindsVersion
+          ? "that faults other than pauses and late retries have the lengths that the planner gives"
+          : "that downtimes, probes and second faults have the lengths that the planner gives",
       "the sentences, times and observed victims in explore.json, which its views repeat"};
   if (!explore::needs_bound_id(exploration))
     caveats_.not_checked.emplace_back(

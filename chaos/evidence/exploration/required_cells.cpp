@@ -9,6 +9,7 @@
 
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/places.h"
+#include "chaos/fault/fault_kind.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::evidence {
@@ -28,11 +29,16 @@ constexpr char kTerminate[] = "SIGTERM";
 constexpr char kPowerLoss[] = "power-loss";
 constexpr char kLoseAnswer[] = "lose-answer";
 constexpr std::ptrdiff_t kEnoughSecondFaults = 8;  // points of one recovery
+constexpr std::uint64_t kAllLengthsVersion = 3;    // older ones need only the length of a pause
+constexpr std::uint32_t kEnoughDelayMs = 25'000;
+
+// At least `explore.pause_ms`. A cut or a delay of a signer needs only half of `outage_ms`.
+enum class CellLength : std::uint8_t { Any, Pause, Cut, Delay };
 
 struct BuiltInCell {
   std::string_view kind;
   Site site = Site::Workload;
-  bool lasts_a_pause = false;  // at least `explore.pause_ms`
+  CellLength length = CellLength::Any;
 };
 
 constexpr BuiltInCell kBuiltInCells[] = {
@@ -42,8 +48,8 @@ constexpr BuiltInCell kBuiltInCells[] = {
     {kKill, Site::AnyTime},
     {kKill, Site::Bystander},
     {kTerminate, Site::Sender},
-    {"SIGSTOP", Site::Wait, true},
-    {"SIGSTOP", Site::AnyTime, true},
+    {"SIGSTOP", Site::Wait, CellLength::Pause},
+    {"SIGSTOP", Site::AnyTime, CellLength::Pause},
     {kPowerLoss, Site::Sync},
     {kPowerLoss, Site::TimedSync},
     {kPowerLoss, Site::EarlyPromise},
@@ -52,16 +58,36 @@ constexpr BuiltInCell kBuiltInCells[] = {
     {"wiped", Site::Data},
     {"lose-request", Site::Request},
     {kLoseAnswer, Site::Answer},
-    {"delay", Site::SlowCall},
+    {"delay", Site::SlowCall, CellLength::Delay},
     {"duplicate", Site::Client},
-    {"late-retry", Site::Client, true},
+    {"late-retry", Site::Client, CellLength::Pause},
     {"evict-pod", Site::Pods},
     {"delete-pod", Site::Pods},
-    {"partition", Site::Cut},
-    {"inbound-partition", Site::EffectRequest},
-    {"black-hole", Site::EffectRequest},
+    {"partition", Site::Cut, CellLength::Cut},
+    {"inbound-partition", Site::EffectRequest, CellLength::Cut},
+    {"black-hole", Site::EffectRequest, CellLength::Cut},
     {"connection-reset", Site::EffectAnswer},
 };
+
+std::uint32_t least_length_ms(CellLength length, std::uint32_t pause_ms,
+                              const explore::WorkloadCells& workload, std::uint64_t version) {
+  if (length == CellLength::Pause) return pause_ms;
+  if (length == CellLength::Any || version < kAllLengthsVersion) return 0;
+  const std::uint32_t out =
+      workload.quorum ? std::min(pause_ms, workload.quorum->outage_ms / 2) : pause_ms;
+  return length == CellLength::Delay ? std::min(out, kEnoughDelayMs) : out;
+}
+
+// A workload's own fault that has a length lasts as long as its hold may.
+std::uint32_t least_own_length_ms(const std::string& name, std::uint32_t pause_ms,
+                                  const explore::WorkloadCells& workload, std::uint64_t version) {
+  const fault::FaultKind* kind = fault::find_fault(name);
+  if (version < kAllLengthsVersion || !workload.hold || kind == nullptr) return 0;
+  const bool has_length = std::ranges::any_of(
+      kind->parameters,
+      [](const fault::FaultParameter& one) { return one.name == explore::kForMs; });
+  return has_length ? std::min(pause_ms, workload.hold->most_ms) : 0;
+}
 
 std::vector<const Step*> required_steps(const RequiredSite& site) {
   return site.anywhere ? std::vector<const Step*>() : site.steps;
@@ -103,7 +129,8 @@ RequiredCells::RequiredCells(const explore::Exploration& exploration,
                              const experiment::Experiment& explored,
                              const experiment::ExploreScope& scope,
                              const explore::WorkloadCells& workload)
-    : cells_(exploration.cells),
+    : version_(exploration.version),
+      cells_(exploration.cells),
       observation_(exploration.observation),
       scope_(scope),
       workload_(workload),
@@ -127,15 +154,19 @@ void RequiredCells::add_built_in(const RequiredSite& site, List& out) const {
     if (kind == kTerminate && sites_.place_of(site.steps.back()).background) continue;
     if (kind == kPowerLoss && explore::lists(observation_.not_intercepted, site.victim.name))
       continue;
-    out.push_back(
-        {kind, site.victim, required_steps(site), cell.lasts_a_pause ? scope_.pause_ms : 0});
+    out.push_back({kind, site.victim, required_steps(site),
+                   least_length_ms(cell.length, scope_.pause_ms, workload_, version_)});
   }
 }
 
 void RequiredCells::add_of_workload(const RequiredSite& site, List& out) const {
   for (const explore::RequiredKind& own : workload_kinds_) {
     if (!scope_.allows(own.kind)) continue;
-    if (!own.follows_kill && site.site == Site::Workload) out.push_back({own.kind, own.victim});
+    if (!own.follows_kill && site.site == Site::Workload)
+      out.push_back({own.kind,
+                     own.victim,
+                     {},
+                     least_own_length_ms(own.kind, scope_.pause_ms, workload_, version_)});
     if (own.follows_kill && site.site == Site::AfterEffect && scope_.allows(kKill))
       out.push_back({kKill, site.victim, site.steps, 0, own.kind});
   }

@@ -1,4 +1,4 @@
-// The cells that every explore.json of version 1 or 2 must list at its sites (required_sites.h).
+// The cells that every explore.json of version 1 to 3 must list at its sites (required_sites.h).
 //
 // A cell is recognised by its rules alone: its position, `danger` and labels are never read here,
 // and a planner may add any other cells. The built-in kinds need the cells of a fixed table. Any
@@ -57,6 +57,7 @@ class RequiredCells {
   [[nodiscard]] static bool meets(const explore::Cell& cell, const Required& required);
   [[nodiscard]] static std::size_t cells_needed(const Required& required, const List& all);
 
+  const std::uint64_t version_;
   const std::vector<explore::Cell>& cells_;
   const explore::Observation& observation_;
   const experiment::ExploreScope& scope_;
