@@ -5020,6 +5020,11 @@ def share_of(orders: Iterable[SettledOrder]) -> Share:
     return Share(count, unpaid)
 
 
+def ends_unpaid(orders: Spool[SettledOrder]) -> bool:
+    return max((one.sent for one in orders if not one.paid), default=-1) > \
+        max((one.sent for one in orders if one.paid), default=-1)
+
+
 def is_shortfall(before: Share, after: Share) -> bool:
     """If some were unpaid before too: the one-sided z-test of two proportions at 5%."""
     if before.unpaid == 0:
@@ -5440,6 +5445,8 @@ class System(OwnSystem):
         what = "of %d orders outside faults, %d were refused or failed" % after
         if percent and not after.orders:
             self.doubts.append("no order can be compared with success_percent")
+        elif not after.orders and fault is not None and ends_unpaid(self.settled):
+            self.doubts.append("the last order was not paid, and none was outside faults")
         elif percent and (after.orders - after.unpaid) * 100 < percent * after.orders:
             stalled = deadlines_of(self).is_in_doubt(fault or 0, self.end, self.end - (fault or 0))
             self.weigh_claim("orders-succeed", [(is_calm and not stalled, what)])

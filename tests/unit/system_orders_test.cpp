@@ -254,6 +254,15 @@ TEST_CASE("without an order outside faults, the share that is paid is not shown"
   CHECK(success_of(story) == ClaimState::Shown);
 }
 
+TEST_CASE("a run that ends with refusals is open, even if they are within the grace") {
+  Story story = crashed_service();
+  story.pay(story.ask(12'200), 12'300);
+  story.ask(12'500, AttemptOutcome::Refused);
+  CHECK(has_finding(service_claim(story, "orders-succeed").doubts, "no-order-outside-faults"));
+  story.pay(story.ask(12'700), 12'800);
+  CHECK(success_of(story) == ClaimState::Waived);
+}
+
 TEST_CASE("a service has returned when it pays an order from after its last recovery") {
   Story story = crashed_service();
   story.pay(story.ask(11'000), 12'500);

@@ -16,7 +16,8 @@ from .history import Operation, Request
 from .own_system import OwnSystem
 from .own_verdict import check_counts, check_ending, check_result
 from .payout_coins import Coins, Mined, NodeFacts, NodeWord, mined
-from .payout_time import PaymentClock, SettledOrder, is_shortfall, shares_of, with_grace
+from .payout_time import (PaymentClock, SettledOrder, ends_unpaid, is_shortfall, shares_of,
+                          with_grace)
 from .record_fields import GETS, integer, text
 from .record_types import Fault, Span, Verdict
 from .report import Report
@@ -258,6 +259,8 @@ class System(OwnSystem):
         what = "of %d orders outside faults, %d were refused or failed" % after
         if percent and not after.orders:
             self.doubts.append("no order can be compared with success_percent")
+        elif not after.orders and fault is not None and ends_unpaid(self.settled):
+            self.doubts.append("the last order was not paid, and none was outside faults")
         elif percent and (after.orders - after.unpaid) * 100 < percent * after.orders:
             stalled = deadlines_of(self).is_in_doubt(fault or 0, self.end, self.end - (fault or 0))
             self.weigh_claim("orders-succeed", [(is_calm and not stalled, what)])

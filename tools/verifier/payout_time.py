@@ -66,6 +66,11 @@ def share_of(orders: Iterable[SettledOrder]) -> Share:
     return Share(count, unpaid)
 
 
+def ends_unpaid(orders: Spool[SettledOrder]) -> bool:
+    return max((one.sent for one in orders if not one.paid), default=-1) > \
+        max((one.sent for one in orders if one.paid), default=-1)
+
+
 def is_shortfall(before: Share, after: Share) -> bool:
     """If some were unpaid before too: the one-sided z-test of two proportions at 5%."""
     if before.unpaid == 0:

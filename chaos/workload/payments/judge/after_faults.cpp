@@ -37,9 +37,10 @@ struct OrderTally {
 };
 
 struct OrderGroups {
-  OrderTally before;     // the first fault
-  OrderTally calm;       // since then, outside faults and holds
-  OrderTally with_held;  // the same, and those during holds
+  OrderTally before;         // the first fault
+  OrderTally calm;           // since then, outside faults and holds
+  OrderTally with_held;      // the same, and those during holds
+  bool ends_unpaid = false;  // no order was paid that is as new as the newest unpaid one
 };
 
 // Nothing for an order that another finding or doubt is about.
@@ -86,15 +87,19 @@ OrderGroups group_orders(const Payments& payments, const Judgement& judged) {
   const std::int64_t baseline_us = baseline_ends_us(judged, fault_us);
   const Periods faults = faults_with_grace(payments, judged), holds = holds_with_grace(payments);
   OrderGroups out;
+  std::int64_t last_paid_us = -1, last_unpaid_us = -1;
   for (const OrderAccount& account : judged.accounts) {
     const std::optional<bool> paid = was_paid(account);
     if (!paid) continue;
     const auto [from_us, to_us] = *account.pending;
+    std::int64_t& last_us = *paid ? last_paid_us : last_unpaid_us;
+    last_us = std::max(last_us, from_us);
     if (from_us <= baseline_us) out.before.add(*paid);
     if (from_us < fault_us || !faults.touching(from_us, to_us).empty()) continue;
     out.with_held.add(*paid);
     if (holds.touching(from_us, to_us).empty()) out.calm.add(*paid);
   }
+  out.ends_unpaid = last_unpaid_us > last_paid_us;
   return out;
 }
 
@@ -118,8 +123,9 @@ Claim success_claim(const Payments& payments, const Terms& terms, const Judgemen
   const auto percent = terms.success_percent;
   if (after.orders == 0) {
     const Finding unmeasured("no-order-outside-faults");
-    return percent ? Claim::open(kSuccessClaim, unmeasured)
-                   : Claim::waived(kSuccessClaim, "workload.duration_s", unmeasured);
+    // A fault excuses refusals only if they were seen to end.
+    if (percent || groups.ends_unpaid) return Claim::open(kSuccessClaim, unmeasured);
+    return Claim::waived(kSuccessClaim, "workload.duration_s", unmeasured);
   }
   if (!percent && is_shortfall(groups.before, after)) {
     return Claim::open(kSuccessClaim,
