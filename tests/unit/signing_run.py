@@ -72,6 +72,7 @@ class SigningRun:
         self.returns_within_ms, self.tap_records = None, []
         self.stalls, self.holds, self.earlier = [], [], []  # (cause, from, until) in ms; lines
         self.keys = {}  # further ones of the experiment
+        self.tags = []
         self.ports = [PROXY_PORT]  # of `urls`; a request's `endpoint` is an index into them
         for at_ms in range(LOAD_MS + 50, DRAIN_MS, 250):
             self.ask(at_ms, result="signed" if self.can_sign(at_ms) else "error")
@@ -105,6 +106,8 @@ class SigningRun:
         rule = {"target": {"parts": one["parts"]}, "trigger": {"at_ms": one["at"] - LOAD_MS},
                 "signal": one["signal"]}
         rule.update(one.get("rule", {}))
+        if "sequence" in self.keys:
+            del rule["trigger"]
         if rule.get("each_member"):
             del rule["target"]
         if one["probe"]:
@@ -131,7 +134,9 @@ class SigningRun:
                    "objectives": objectives}
         system = {"parts": parts, "signing": signing, "leader": {"command": ["who-leads"]},
                   "taps": {"link": {"listen": "127.0.0.1:7200", "to": "127.0.0.1:7000"}}}
-        return json.dumps({"title": "A signer", "description": "Made by hand.", "extensions": [{
+        head = {"title": "A signer", "description": "Made by hand."}
+        head.update({"tags": self.tags} if self.tags else {})
+        return json.dumps({**head, "extensions": [{
             "name": "quorum-roulette", "version": 1, "system": system, **self.keys,
             "workload": {"rate_per_s": 4, "duration_s": 10, "undisturbed_s": 1},
             "faults": [self.rule(one) for one in self.faults if "turn" not in one]}]}, indent=1)
@@ -148,6 +153,8 @@ class SigningRun:
                  "returns_within_us": {part: self.returns_within_ms * 1000 for part in parts
                                        if self.returns_within_ms}}
         terms.update({} if self.supervised else {"started_by_run": parts})
+        if "sequence" in self.keys:
+            terms["sequence"] = {"optional": False, "during_recovery": []}
         known = {self.endpoint(index): [self.members[port - FIRST_PORT]]
                  for index, port in enumerate(self.ports) if port != PROXY_PORT}
         terms.update({"endpoint_members": known} if known else {})

@@ -695,6 +695,17 @@ class Signer(OwnSystem):
         if self.many_unsigned():
             outcome.doubts.append("too many digests were never signed")
 
+    def has_other_runs(self) -> bool:
+        """Whether it is a sequence of an exploration, which writes its files as JSON."""
+        if "sequence" not in self.terms or self.rules < CLAIM_RULES:
+            return "sequence" in self.terms
+        try:
+            tags = self.archive.json("experiment.yaml").get("tags", [])
+        except Unreadable:
+            return False
+        return len(tags) == 2 and tags[0].startswith("explore:") and \
+            bool(tags[1].startswith("explore-run:"))
+
     def waited_for_a_member(self) -> bool:
         """A quick restart ends an outage in time even in a group without failover."""
         least, able, shown, awaited = max(250_000, self.time_to_sign()), self.able_to_sign(), [], []
@@ -704,7 +715,7 @@ class Signer(OwnSystem):
             if self.part_of(fault) not in self.members:
                 continue
             if "container_id" in (fault["proof"].get("seen") or {}):  # a pod: both times are late
-                if "sequence" not in self.terms and any(
+                if not self.has_other_runs() and any(
                         min(self.next_signature(one.sent), able_until(one.sent), until) - one.sent >
                         least for one in self.fresh(fault["proof"]["sent_us"], until)):
                     awaited.append(self.part_of(fault))

@@ -5,6 +5,7 @@
 
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/time_search.h"
+#include "chaos/record/exploration_tags.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
 
 namespace roulette::chaos::workload::signing {
@@ -169,6 +170,9 @@ void check_failover(const SigningJudgement& judged, const std::vector<judge::Int
   if (quorum.threshold == quorum.parts.size()) return;
   const std::int64_t least_us = std::max(kLeastFailoverUs, time_to_sign_us(history));
   std::set<std::string> unshown(quorum.parts.begin(), quorum.parts.end()), awaited;
+  const bool has_other_runs =
+      history.experiment.sequence &&
+      (!judged.has_claims() || record::is_explored(history.experiment.tags));
   for (const judge::FaultRecord& fault : history.faults) {
     const std::string part = history.part_of(fault.victim);
     if (!takes_part_down(fault) || !is_member(quorum, part)) continue;
@@ -181,7 +185,7 @@ void check_failover(const SigningJudgement& judged, const std::vector<judge::Int
         return signing_waited(history, {std::max(one.from, fault.sent_us), std::min(one.to, to_us)},
                               least_us);
       };
-      if (!history.experiment.sequence && std::ranges::any_of(able, waited)) awaited.insert(part);
+      if (!has_other_runs && std::ranges::any_of(able, waited)) awaited.insert(part);
       continue;
     }
     if (history.next_signature_us(from_us).value_or(judge::kForever) < to_us) unshown.erase(part);
