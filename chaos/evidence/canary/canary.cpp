@@ -35,6 +35,7 @@ struct Segment {
   SegmentLink link;
   SegmentRecords records;
   bool resumed = false;
+  bool has_doubt = false;                          // that its interruption does not explain
   std::map<std::string, std::string> alarms = {};  // by kind
 
   // A failure is never replaced by another result.
@@ -182,12 +183,21 @@ class Canary {
     if (!is_outage) errors_in_a_row_ = is_error ? errors_in_a_row_ + 1 : 0;
   }
 
+  void take_interruption(Segment& segment) const {
+    segment.link.result = "interrupted";
+    if (!stopping_) return;  // any other interruption is reported anyway
+    const Result<std::string> doubt = segment.records.doubt_besides_stop();
+    if (doubt && doubt->empty()) return;
+    segment.has_doubt = true;
+    segment.set_result("interrupted", doubt ? "a doubt remains: " + *doubt : doubt.error().message);
+  }
+
   void take_verdict(Segment& segment, const SegmentVerdict& verdict) {
     SegmentLink& link = segment.link;
     const fs::path run = segment.records.run();
     metrics_.judged(verdict);
     segment.set_result(verdict.verdict.c_str(), verdict.reason);
-    if (verdict.interruption && link.result != "fail") link.result = "interrupted";
+    if (verdict.interruption && link.result != "fail") take_interruption(segment);
     for (const auto& [name, check] : experiment::registry().all<SegmentCheck>()) {
       const Status compared =
           check->compare(root_, link.segment, run, link.result == "pass", alarms_of(segment));
@@ -218,8 +228,8 @@ class Canary {
       segment.set_result("error", "alarm: " + segment.alarms.begin()->second);
     const bool passed = link.result == "pass";
     // Without a bundle, nobody knows whether the segment was failing when it was stopped.
-    const bool as_ordered =
-        link.result == "interrupted" && stopping_ && !segment.resumed && !link.bundle.empty();
+    const bool as_ordered = link.result == "interrupted" && stopping_ && !segment.resumed &&
+                            !link.bundle.empty() && !segment.has_doubt;
     if (passed && !segment.resumed) ++passed_;
     failed_ = failed_ || link.result == "fail" || link.alarms > 0;
     if (!passed && !as_ordered) {

@@ -3,6 +3,8 @@
 
 #include <sys/stat.h>
 
+#include "chaos/explore/doubts.h"
+#include "chaos/judge/run_journal.h"
 #include "chaos/record/event_lines.h"
 #include "chaos/record/interruption.h"
 #include "chaos/record/tolerant_reader.h"
@@ -96,6 +98,12 @@ Result<SegmentVerdict> SegmentRecords::verdict() const {
   } catch (const json::exception& wrong) {
     return Error{ErrorKind::Corrupt, std::string("the verdict is damaged: ") + wrong.what()};
   }
+}
+
+Result<std::string> SegmentRecords::doubt_besides_stop() const {
+  const Result<judge::JudgedRun> judged = judge::judge_folder_again(run().string());
+  if (!judged) return judged.error();
+  return explore::doubt_besides_stop(judged->records->experiment, judged->verdict);
 }
 
 }  // namespace roulette::chaos::evidence::canary

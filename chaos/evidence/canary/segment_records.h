@@ -38,6 +38,8 @@ class SegmentRecords {
   // further or crashed.
   [[nodiscard]] std::optional<std::string> why_not_started() const;
   [[nodiscard]] Result<SegmentVerdict> verdict() const;
+  // Judges a stopped run again: see explore::doubt_besides_stop().
+  [[nodiscard]] Result<std::string> doubt_besides_stop() const;
 
  private:
   fs::path folder_;

@@ -1,0 +1,35 @@
+// What a canary makes of a segment that was stopped.
+#include <filesystem>
+#include <string>
+
+#include <catch2/catch.hpp>
+
+#include "chaos/evidence/canary/segment_records.h"
+#include "tests/unit/system_run.h"
+
+TEST_CASE("the operator's stop of a segment excuses only the doubts that it can cause") {
+  using roulette::chaos::record::Stopper;
+  roulette::test::SystemRun stopped;
+  const roulette::test::SystemRun holder;
+  stopped.facts.interrupted = true;
+  stopped.facts.interruption = "any words";
+  stopped.facts.stopped_by = Stopper::Signal;
+  std::string due;
+  SECTION("a problem that followed it") {
+    stopped.facts.problems = stopped.facts.problems_after_stop = {"a part did not stop"};
+  }
+  SECTION("an earlier problem") {
+    stopped.facts.problems = {"the node forgot blocks"};
+    due = "run-problem";
+  }
+  SECTION("a stop rule came first") {
+    stopped.facts.stopped_by = Stopper::Rule;
+    due = "interrupted";
+  }
+  stopped.close();
+  const std::filesystem::path segment = holder.path() + "/segment";
+  std::filesystem::create_directory(segment);
+  std::filesystem::copy(stopped.path(), segment / "run", std::filesystem::copy_options::recursive);
+  const roulette::chaos::evidence::canary::SegmentRecords records(segment);
+  CHECK(records.doubt_besides_stop().value() == due);
+}
