@@ -72,7 +72,7 @@ struct ExplorationFinding {
 };
 
 struct Exploration {
-  std::string id;  // random; the `tags` of its runs are "explore:ID" and "explore-run:NUMBER"
+  std::string id;  // see exploration_id.h; its runs have the tags "explore:ID", "explore-run:N"
   std::string title;
   std::string experiment_sha256;  // of experiment.yaml in its folder: the file that was explored
   std::string programs_sha256;    // of the parts' programs; it does not continue after a change

@@ -259,7 +259,6 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
                  "no operation completed although there was no fault; `roulette explain " +
                      shell_word(run_dir) + "` says why"};
   state_.observation = std::move(observation).value();
-  state_.version = kExplorationVersion;
   state_.skipped = scope_.skipped;
   search_.add(plan_cells(explored_, scope_, workload_, state_.observation));
   state_.untested = workload_.untested;
