@@ -117,9 +117,12 @@ void Run::finish() {
     const Status resolved = resolve();
     return targets::both(resolved, workload_->last_questions(say_));
   };
-  const Status finished =
-      subject_->finish({last_questions, [this] { return workload_->export_records(say_); }}, say_);
-  if (!finished) note_unfinished("end of run: " + finished.error().message);
+  Status exported;  // no stop explains an error of this step
+  const auto export_records = [&] { return exported = workload_->export_records(say_); };
+  if (const Status finished = subject_->finish({last_questions, export_records}, say_); !finished) {
+    const std::string problem = "end of run: " + finished.error().message;
+    exported ? note_unfinished(problem) : facts_.problems.push_back(problem);
+  }
   load_->close();
   std::string text;
   for (const std::string& line : faults_->records()) text += line + "\n";

@@ -121,7 +121,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   void follow_recent_orders();
   bool ask_open(const std::vector<Order>& open);
   NodeFacts node_facts(const RecordedChain& chain, const targets::Say& say);
-  void leave_series(const RecordedChain& chain, NodeFacts& facts);
+  Status leave_series(const RecordedChain& chain, NodeFacts& facts);
 
   runtime::EventLoop& loop_;
   targets::SystemSubject& system_;
@@ -132,6 +132,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   const std::function<void()> renew_taps_ = [this] { system_.renew_taps(); };
   std::unique_ptr<Recorder> recorder_;
   std::optional<SeriesOrders> series_;
+  Status series_status_;  // its first error; the export returns it, so that no stop excuses it
   std::unique_ptr<RegtestChain> chain_;  // these seven exist once it has started
   std::unique_ptr<ServicePayer> payer_;
   std::optional<PaymentGenerator> generator_;
@@ -194,10 +195,10 @@ Status SystemPayments::start(const targets::Say& say) {
 void SystemPayments::continue_series() {
   const std::optional<ChainPoint>& last = series_->compared_until();
   if (const Status read = last ? chain_->start_at(*last) : Status{}; !read)
-    system_.trouble("the blocks since the last run were not compared: " + read.error().message);
+    series_status_ = read.error().with_context("the blocks since the last run were not compared");
   payer_->on_new_order([this](const Order& order) {
-    if (const Status noted = series_->note(order, chain_->start()); !noted)
-      system_.trouble("the orders were not kept for later runs: " + noted.error().message);
+    if (const Status noted = series_->note(order, chain_->start()); !noted && series_status_)
+      series_status_ = noted.error().with_context("the orders were not kept for later runs");
   });
 }
 
@@ -415,22 +416,24 @@ Status SystemPayments::export_records(const targets::Say& say) {
         "the node forgot blocks, so its wallet may hold payments that the chain lacks: if a "
         "part is that node, give it the address of chain/rpc as its `ready`");
   }
-  if (!chain) return chain.error();
+  if (!chain) return targets::both(series_status_, chain.error());
   chain->holds = std::move(holds);
   const std::int64_t end_us = loop_.now().us;  // nothing is watched while the node is asked
   NodeFacts facts = node_facts(*chain, say);
-  if (series_) leave_series(*chain, facts);
-  return recorder_->close(*chain, facts, end_us);
+  const Status left = series_ ? leave_series(*chain, facts) : Status{};
+  return targets::both(left, recorder_->close(*chain, facts, end_us));
 }
 
-void SystemPayments::leave_series(const RecordedChain& chain, NodeFacts& facts) {
+Status SystemPayments::leave_series(const RecordedChain& chain, NodeFacts& facts) {
   std::vector<EarlierOrder> own;
   for (const Order& order : payer_->asked()) {
     own.push_back({series_->run(), order.id, order.address,
                    payer_->is_declined(order) ? 0 : order.amount_sat});
   }
-  if (const Status closed = series_->close(own, chain, facts); !closed)
-    system_.trouble("the orders of the series were not compared: " + closed.error().message);
+  const Status closed = series_->close(own, chain, facts);
+  if (closed) return series_status_;
+  return targets::both(series_status_,
+                       closed.error().with_context("the orders of the series were not compared"));
 }
 
 // A node that has no wallet, or does not allow these calls, serves a file that names no wallet.
