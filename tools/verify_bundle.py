@@ -5090,6 +5090,7 @@ class Spend(NamedTuple):
     height: int
     vsize: int
     pays_order: bool
+    pays_any_order: bool  # also one of an earlier run
     from_wallet: bool
     in_baseline: bool
     fee: Optional[int]
@@ -5108,6 +5109,7 @@ class NodeFacts:
         self.arrivals: Table[str, Tuple[int, int]] = Table()  # by order: absent, seen
         self.transactions: Table[str, NodeWord] = Table()
         self.earlier = OrderBook()  # of the earlier runs' orders, those that the blocks pay
+        self.earlier_compared = 0
         take = {"arrival": self.take_arrival, "transaction": self.take_transaction,
                 "earlier": self.take_earlier, "compared": self.take_count}
         for where, record in records:
@@ -5122,7 +5124,8 @@ class NodeFacts:
         return is_new and 0 <= times[0] <= times[1]
 
     def take_count(self, record: Record) -> bool:
-        return integer(record, "orders") >= 0
+        self.earlier_compared = integer(record, "orders")
+        return self.earlier_compared >= 0
 
     def take_earlier(self, record: Record) -> bool:
         order = OwedOrder(text(record, "run"), text(record, "key"), integer(record, "owed_sat"),
@@ -5158,8 +5161,10 @@ class Coins:
         for vout in () if word.from_wallet else others:
             self.change.add("%s:%d" % (tx.txid, vout))
         fee = -1 if word.spent is None else word.spent - sum(amount for amount, _ in tx.outputs)
-        self.spends.append(Spend(tx.txid, tx.height, tx.vsize, pays_order, word.from_wallet,
-                                 in_baseline, fee if fee >= 0 else None, list(others.values())))
+        pays_any = pays_order or any(script in self.earlier for _, script in tx.outputs)
+        self.spends.append(Spend(tx.txid, tx.height, tx.vsize, pays_order, pays_any,
+                                 word.from_wallet, in_baseline, fee if fee >= 0 else None,
+                                 list(others.values())))
 
     def outputs(self) -> Iterator[Tuple[bool, str]]:
         """(whether it is a violation and not only a doubt, what), here and in fees()."""
@@ -5182,12 +5187,12 @@ class Coins:
         usual: Dict[Tuple[bool, bool], Tuple[int, int]] = {
             (pays, own): (0 if own else 1, 0) for pays in (False, True) for own in (False, True)}
         for one in (one for one in self.spends if one.in_baseline):
-            count, amount = usual[one.pays_order, one.from_wallet]
-            usual[one.pays_order, one.from_wallet] = (max(count, len(one.others)),
-                                                      max(amount, sum(one.others)))
+            count, amount = usual[one.pays_any_order, one.from_wallet]
+            usual[one.pays_any_order, one.from_wallet] = (max(count, len(one.others)),
+                                                          max(amount, sum(one.others)))
         for one in self.spends:
-            count, amount = usual[one.pays_order, one.from_wallet]
-            if len(one.others) > count or one.from_wallet and not one.pays_order and \
+            count, amount = usual[one.pays_any_order, one.from_wallet]
+            if len(one.others) > count or one.from_wallet and not one.pays_any_order and \
                     sum(one.others) > MAGNITUDE * amount:
                 yield False, "%s pays more to unknown addresses than any before a fault" % one.txid
 
@@ -5456,7 +5461,9 @@ class System(OwnSystem):
     def weigh_coins(self) -> None:
         earlier = self.node.earlier if self.node else OrderBook()
         coins, fault = Coins(self.terms, self.ordered(), earlier), self.first_fault()
-        unknown = NodeWord(0, None, False, [])
+        unknown, begins = NodeWord(0, None, False, []), 0
+        if self.node and self.node.earlier_compared:  # before that lie the faults of other runs
+            begins = min((one.invoked for one in self.operations.values()), default=0)
         for tx in self.transactions:
             if self.node is None:  # only the first hold shows which blocks came before the fault
                 coins.take(tx, unknown,
@@ -5465,7 +5472,7 @@ class System(OwnSystem):
             if tx.txid not in self.node.transactions:
                 self.doubts.append("%s does not list %s" % (PAYMENTS_RECORD, tx.txid))
             word = self.node.transactions.get(tx.txid, unknown)
-            coins.take(tx, word, fault is None or word.seen < fault)
+            coins.take(tx, word, begins <= word.seen and (fault is None or word.seen < fault))
         self.weigh_claim("outputs-accounted", coins.outputs())
         self.weigh_claim("fees-bounded", coins.fees())
         paid = earlier.take_run("", self.for_series()._replace(orders=[])) if earlier.orders else []

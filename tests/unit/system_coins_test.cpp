@@ -153,6 +153,28 @@ TEST_CASE("a fee is held against max_fee_sat, or else against the fees before th
   CHECK(has_finding(story.coins().fees.violations, {"fee-above-bound", {{"fee_sat", 500'000}}}));
 }
 
+TEST_CASE("in a series, what precedes a run's first order is not usual") {
+  CoinStory story(WalletUse::Unnamed);
+  story.spend({stranger()}, 500, 500'000);
+  story.spend({stranger()}, 20'000, 500'000);
+  CHECK(is_clear(story.coins().outputs));
+  CHECK(is_clear(story.coins().fees));
+  story.payments.node->earlier_compared = 1;
+  CHECK(has_finding(story.coins().outputs.doubts, {"outputs-unexplained", {{"count", 2}}}));
+  CHECK(has_finding(story.coins().fees.doubts, {"fee-unexplained", {{"count", 2}}}));
+}
+
+TEST_CASE("the payment of an earlier run's order is compared with payments") {
+  CoinStory story(WalletUse::Unnamed);
+  const Order earlier{"old", roulette::test::test_address(100), kOrderSat};
+  story.payments.node->earlier = {{"run-1", earlier.id, earlier.address, kOrderSat}};
+  story.payments.node->earlier_compared = 1;
+  story.spend({earlier, stranger(1'000)}, 500);
+  CHECK(has_finding(story.coins().outputs.doubts, "outputs-unexplained"));
+  story.spend({story.ask(3'000), stranger(1'000)}, 3'200);
+  CHECK(is_clear(story.coins().outputs));
+}
+
 TEST_CASE("the fee of a consolidation is bounded only for a named wallet") {
   const auto state_with = [](WalletUse wallet) {
     CoinStory story(wallet);

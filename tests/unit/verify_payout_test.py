@@ -68,6 +68,15 @@ class Accounts(verify_rules_test.Verifiers):
         self.set_key("max_fee_sat: 1000", max_fee_sat=1000)
         self.gives("fail", "fee-above-bound")
 
+    def test_a_fee_before_the_first_order_of_a_later_run(self):
+        self.change_last_transaction(spent_sat=1_000_000, seen_us=SECOND)
+        self.gives("pass")
+        lines = self.run_of.lines(PAYMENTS)
+        lines.insert(-1, {"record": "compared", "t_us": 0, "orders": 1})
+        lines[-1]["records"] += 1
+        self.run_of.put(PAYMENTS, lines)
+        self.gives("inconclusive", "fee-unexplained")
+
     def test_a_stranger(self):
         self.change({"from_wallet": True, "own": [1]}, record="transaction")
         self.gives("pass")

@@ -270,7 +270,9 @@ class System(OwnSystem):
     def weigh_coins(self) -> None:
         earlier = self.node.earlier if self.node else OrderBook()
         coins, fault = Coins(self.terms, self.ordered(), earlier), self.first_fault()
-        unknown = NodeWord(0, None, False, [])
+        unknown, begins = NodeWord(0, None, False, []), 0
+        if self.node and self.node.earlier_compared:  # before that lie the faults of other runs
+            begins = min((one.invoked for one in self.operations.values()), default=0)
         for tx in self.transactions:
             if self.node is None:  # only the first hold shows which blocks came before the fault
                 coins.take(tx, unknown,
@@ -279,7 +281,7 @@ class System(OwnSystem):
             if tx.txid not in self.node.transactions:
                 self.doubts.append("%s does not list %s" % (PAYMENTS_RECORD, tx.txid))
             word = self.node.transactions.get(tx.txid, unknown)
-            coins.take(tx, word, fault is None or word.seen < fault)
+            coins.take(tx, word, begins <= word.seen and (fault is None or word.seen < fault))
         self.weigh_claim("outputs-accounted", coins.outputs())
         self.weigh_claim("fees-bounded", coins.fees())
         paid = earlier.take_run("", self.for_series()._replace(orders=[])) if earlier.orders else []

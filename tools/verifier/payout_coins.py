@@ -34,6 +34,7 @@ class Spend(NamedTuple):
     height: int
     vsize: int
     pays_order: bool
+    pays_any_order: bool  # also one of an earlier run
     from_wallet: bool
     in_baseline: bool
     fee: Optional[int]
@@ -52,6 +53,7 @@ class NodeFacts:
         self.arrivals: Table[str, Tuple[int, int]] = Table()  # by order: absent, seen
         self.transactions: Table[str, NodeWord] = Table()
         self.earlier = OrderBook()  # of the earlier runs' orders, those that the blocks pay
+        self.earlier_compared = 0
         take = {"arrival": self.take_arrival, "transaction": self.take_transaction,
                 "earlier": self.take_earlier, "compared": self.take_count}
         for where, record in records:
@@ -66,7 +68,8 @@ class NodeFacts:
         return is_new and 0 <= times[0] <= times[1]
 
     def take_count(self, record: Record) -> bool:
-        return integer(record, "orders") >= 0
+        self.earlier_compared = integer(record, "orders")
+        return self.earlier_compared >= 0
 
     def take_earlier(self, record: Record) -> bool:
         order = OwedOrder(text(record, "run"), text(record, "key"), integer(record, "owed_sat"),
@@ -102,8 +105,10 @@ class Coins:
         for vout in () if word.from_wallet else others:
             self.change.add("%s:%d" % (tx.txid, vout))
         fee = -1 if word.spent is None else word.spent - sum(amount for amount, _ in tx.outputs)
-        self.spends.append(Spend(tx.txid, tx.height, tx.vsize, pays_order, word.from_wallet,
-                                 in_baseline, fee if fee >= 0 else None, list(others.values())))
+        pays_any = pays_order or any(script in self.earlier for _, script in tx.outputs)
+        self.spends.append(Spend(tx.txid, tx.height, tx.vsize, pays_order, pays_any,
+                                 word.from_wallet, in_baseline, fee if fee >= 0 else None,
+                                 list(others.values())))
 
     def outputs(self) -> Iterator[Tuple[bool, str]]:
         """(whether it is a violation and not only a doubt, what), here and in fees()."""
@@ -126,12 +131,12 @@ class Coins:
         usual: Dict[Tuple[bool, bool], Tuple[int, int]] = {
             (pays, own): (0 if own else 1, 0) for pays in (False, True) for own in (False, True)}
         for one in (one for one in self.spends if one.in_baseline):
-            count, amount = usual[one.pays_order, one.from_wallet]
-            usual[one.pays_order, one.from_wallet] = (max(count, len(one.others)),
-                                                      max(amount, sum(one.others)))
+            count, amount = usual[one.pays_any_order, one.from_wallet]
+            usual[one.pays_any_order, one.from_wallet] = (max(count, len(one.others)),
+                                                          max(amount, sum(one.others)))
         for one in self.spends:
-            count, amount = usual[one.pays_order, one.from_wallet]
-            if len(one.others) > count or one.from_wallet and not one.pays_order and \
+            count, amount = usual[one.pays_any_order, one.from_wallet]
+            if len(one.others) > count or one.from_wallet and not one.pays_any_order and \
                     sum(one.others) > MAGNITUDE * amount:
                 yield False, "%s pays more to unknown addresses than any before a fault" % one.txid
 

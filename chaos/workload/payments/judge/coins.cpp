@@ -26,11 +26,18 @@ struct Spend {
   std::string txid;
   std::int64_t height = 0, vsize = 1;
   bool pays_order = false, from_wallet = false;
+  bool pays_any_order = false;  // also one of an earlier run
   bool in_baseline = false;
   std::optional<std::int64_t> fee_sat = {};
   std::map<std::int64_t, bitcoin::TxOut> others = {};  // by index: outputs of no known purpose
   std::int64_t others_sat = 0;
 };
+
+// In a later run of a series, what precedes the first order follows the faults of other runs.
+std::int64_t baseline_begins_us(const Payments& payments) {
+  if (!payments.node || payments.node->earlier_compared == 0 || payments.attempts.empty()) return 0;
+  return std::ranges::min_element(payments.attempts, {}, &Attempt::sent_us)->sent_us;
+}
 
 class SpendFinder {
  public:
@@ -62,6 +69,7 @@ class SpendFinder {
 
   // In records of earlier releases only the first hold shows which blocks came before the fault.
   [[nodiscard]] bool is_before_faults(const TransactionFacts& facts, std::int64_t height) const {
+    if (facts.seen_us < baseline_us_) return false;
     if (!fault_us_) return true;
     if (payments_.node) return facts.seen_us < *fault_us_;
     return payments_.chain.holds.empty() || height <= payments_.chain.holds.front().from_height;
@@ -76,6 +84,10 @@ class SpendFinder {
     const bool spends_change = std::ranges::any_of(
         tx.inputs, [&](const bitcoin::TxIn& input) { return change_.contains(input.outpoint); });
     if (!spend.pays_order && !spend.from_wallet && !spends_change) return;
+    const auto is_earlier = [&](const bitcoin::TxOut& one) {
+      return earlier_.contains(one.script);
+    };
+    spend.pays_any_order = spend.pays_order || std::ranges::any_of(tx.outputs, is_earlier);
     spend.in_baseline = is_before_faults(facts, height);
     const std::int64_t paid_sat = bitcoin::total_amount(tx.outputs).value_or(0);
     if (facts.spent_sat >= paid_sat) spend.fee_sat = *facts.spent_sat - paid_sat;
@@ -95,6 +107,7 @@ class SpendFinder {
 
   const Payments& payments_;
   const std::optional<std::int64_t> fault_us_ = first_fault_us(payments_);
+  const std::int64_t baseline_us_ = baseline_begins_us(payments_);
   std::set<Bytes> ordered_, earlier_;   // by this run, and by earlier ones
   std::set<bitcoin::OutPoint> change_;  // perhaps: no wallet says whose these outputs are
   std::vector<Spend> spends_;
@@ -155,16 +168,16 @@ struct OutputShape {
 void check_output_shapes(const std::vector<Spend>& spends, Claim& out) {
   std::map<std::pair<bool, bool>, OutputShape> usual;
   for (const Spend& spend : spends) {
-    OutputShape& shape = usual[{spend.pays_order, spend.from_wallet}];
+    OutputShape& shape = usual[{spend.pays_any_order, spend.from_wallet}];
     if (!spend.from_wallet) shape.outputs = std::max<std::size_t>(shape.outputs, 1);
     if (!spend.in_baseline) continue;
     shape.outputs = std::max(shape.outputs, spend.others.size());
     shape.sat = std::max(shape.sat, spend.others_sat);
   }
   for (const Spend& spend : spends) {
-    const OutputShape& shape = usual.at({spend.pays_order, spend.from_wallet});
+    const OutputShape& shape = usual.at({spend.pays_any_order, spend.from_wallet});
     const bool larger =
-        spend.from_wallet && !spend.pays_order && spend.others_sat > kMagnitude * shape.sat;
+        spend.from_wallet && !spend.pays_any_order && spend.others_sat > kMagnitude * shape.sat;
     if (spend.others.size() <= shape.outputs && !larger) continue;
     doubt_once(out, {"outputs-unexplained",
                      {{"count", 1},
