@@ -22,6 +22,8 @@ class RecordWriter {
   // `kind` and `at_us` are the line's StateLineHead.
   void write(std::string_view kind, std::int64_t at_us, FieldList line);
   [[nodiscard]] Status end(std::int64_t at_us);
+  // Of the writes so far, for a file that is read without its end.
+  [[nodiscard]] const Status& status() const { return status_; }
 
  private:
   void put(std::string line);

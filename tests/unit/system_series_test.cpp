@@ -1,7 +1,10 @@
 // A run's blocks against the orders of the earlier runs of its series: in the tool, which copies
 // them into its records, and in a verifier, which has the records of every run.
+#include <csignal>
 #include <string>
 #include <vector>
+
+#include <sys/resource.h>
 
 #include <catch2/catch.hpp>
 
@@ -110,6 +113,22 @@ TEST_CASE("the orders and the blocks of a run that was killed are left to the ne
   payments.chain = {compared, series.blocks.chain().tip, {series.blocks.chain().blocks.back()}};
   REQUIRE(next.close({}, payments.chain, payments.node.emplace()).ok());
   CHECK(earlier_orders_claim(payments).violation_count == (twice > 0 ? 1U : 0U));
+}
+
+TEST_CASE("an order that cannot be written to the series is an error") {
+  const Series series;
+  SeriesOrders kept = series.next();
+  REQUIRE(kept.note(Series::order(1), {}).ok());
+  rlimit before{};
+  REQUIRE(::getrlimit(RLIMIT_FSIZE, &before) == 0);
+  const rlimit full_disk{0, before.rlim_max};
+  const auto handler = std::signal(SIGXFSZ, SIG_IGN);
+  ::setrlimit(RLIMIT_FSIZE, &full_disk);
+  const Status noted = kept.note(Series::order(2), {});
+  ::setrlimit(RLIMIT_FSIZE, &before);
+  REQUIRE(std::signal(SIGXFSZ, handler) != SIG_ERR);
+  CHECK_FALSE(noted.ok());
+  CHECK_FALSE(kept.note(Series::order(3), {}).ok());
 }
 
 TEST_CASE("an order that is paid again after the node lost blocks leaves a doubt") {

@@ -94,7 +94,7 @@ Status SeriesOrders::note(const Order& order, const ChainPoint& start) {
       sent_ ? Status{} : begin_order_file(sent_.emplace(), folder_, run_ + ".ndjson", start, start);
   sent_->write(EarlierOrder::kKind, 0,
                EarlierOrder{run_, order.id, order.address, order.amount_sat});
-  return begun;
+  return begun ? sent_->status() : begun;
 }
 
 // A file has its tip, its start and its orders, in this order. An order's newest line counts.

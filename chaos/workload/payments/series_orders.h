@@ -25,7 +25,7 @@ class SeriesOrders {
 
   // The last block that an earlier run has compared with the orders.
   [[nodiscard]] const std::optional<ChainPoint>& compared_until() const { return compared_until_; }
-  // `start`: where the chain of this run begins.
+  // `start`: where the chain of this run begins. After an error, every later call has one too.
   [[nodiscard]] Status note(const Order& order, const ChainPoint& start);
   // Fills the earlier orders of `facts`, and keeps what each of them and of `own` is now owed.
   // Also an error if an order that was paid on a chain that the node has lost is paid again.
