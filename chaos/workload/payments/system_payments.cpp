@@ -38,9 +38,6 @@ constexpr Duration kAskAgain = seconds(1);             // about orders that are 
 constexpr Duration kLongestPause = milliseconds(250);  // the resolution of a measured outage
 constexpr Duration kSeenLimit = seconds(8);            // for the node to report what it holds
 constexpr Duration kTransactionLimit = milliseconds(1500);
-// After the last hold of a sequence: so many orders, or as many as the load sends in this time.
-constexpr std::size_t kOrdersAfterSequence = 8;
-constexpr Duration kLoadAfterSequence = seconds(20);
 
 class SystemPayments final : public Workload, public targets::FaultObserver {
  public:

@@ -7,12 +7,27 @@
 #include "chaos/workload/payments/chain_faults.h"
 #include "chaos/workload/payments/explore/broadcasts.h"
 #include "chaos/workload/payments/explore/payment_follower.h"
+#include "chaos/workload/payments/judge/after_faults.h"
 #include "chaos/workload/payments/payment_plan.h"
+#include "chaos/workload/payments/system_payments.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
 
-constexpr double kLeastWatchS = 10;
+constexpr double kLeastWatchS = 10, kUsualAnswerMs = 100;
+
+// The last hold is followed by more load, and then by a watch of the orders that `status` has
+// closed. The watch after the last recovery runs meanwhile (open_orders.h).
+double time_after_cells_s(const PayoutPlan& plan, const experiment::WorkloadPlan& load) {
+  const double orders_per_s =
+      load.rate_per_s + load.clients * 1000.0 / (load.think_ms + kUsualAnswerMs);
+  const double most_load_s = static_cast<double>(kLoadAfterSequence.us) / 1e6;
+  const double load_s =
+      kLeastGraceUs / 1e6 + std::min(most_load_s, kOrdersAfterSequence / orders_per_s);
+  const double watch_s = std::max<double>(kLeastWatchS, plan.payment.paid_within_s.value_or(0));
+  return plan.chain.hold_blocks_s +
+         std::max(watch_s, load_s + (plan.payment.status ? kLeastWatchS : 0));
+}
 
 // ---- the faults of the chain ----
 
@@ -78,9 +93,7 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
   }
   out.recognises_repeats = payout_plan(*system).payment.can_duplicate();
   out.effect_words = "broadcast a payment or to make a signature";
-  out.watch_s =
-      payout_plan(*system).chain.hold_blocks_s +
-      std::max<double>(kLeastWatchS, payout_plan(*system).payment.paid_within_s.value_or(0));
+  out.watch_s = time_after_cells_s(payout_plan(*system), explored.workload);
   out.unfinished_doubts = {"never-answered",
                            "no-order",
                            "nothing-accepted",
