@@ -38,7 +38,7 @@ class Series {
     Payments& payments = history.payments;
     const ChainPoint start = blocks.chain().tip;
     blocks.mine(paid);
-    payments.chain = {start, blocks.chain().tip, {blocks.chain().blocks.back()}};
+    payments.chain = {start, blocks.chain().tip, {blocks.chain().blocks.back()}, {}, {}};
     payments.orders = orders;
     std::vector<EarlierOrder> own;
     for (const Order& one : orders) {
@@ -110,7 +110,8 @@ TEST_CASE("the orders and the blocks of a run that was killed are left to the ne
   const SeriesOrders next = series.next();
   CHECK(next.compared_until().value().hash == compared.hash);
   Payments payments;
-  payments.chain = {compared, series.blocks.chain().tip, {series.blocks.chain().blocks.back()}};
+  payments.chain = {
+      compared, series.blocks.chain().tip, {series.blocks.chain().blocks.back()}, {}, {}};
   REQUIRE(next.close({}, payments.chain, payments.node.emplace()).ok());
   CHECK(earlier_orders_claim(payments).violation_count == (twice > 0 ? 1U : 0U));
 }
