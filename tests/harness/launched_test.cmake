@@ -18,7 +18,7 @@ function(launched_test)
   if(T_SLOW)
     list(APPEND labels slow)
   endif()
-  list(APPEND T_ENVIRONMENT ROULETTE=$<TARGET_FILE:roulette>)
+  list(APPEND T_ENVIRONMENT ROULETTE=$<TARGET_FILE:roulette> ROULETTE_OWN_CORES=1)
   add_test(NAME ${T_NAME} COMMAND ${ROULETTE_LAUNCHER} --timeout=${T_TIMEOUT} --setup=${T_SETUP}
     --needs=${T_NEEDS} -- ${T_COMMAND}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})

@@ -3,6 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include <chrono>
+#include <cstdlib>
 #include <fstream>
 #include <string>
 #include <thread>
@@ -59,6 +60,12 @@ TEST_CASE("a machine is starved if at least twice as many threads want to run as
   CHECK(stalls[0].from_us == 500'000);
   CHECK(stalls[0].to_us == 750'000);
   CHECK(stalls[0].lost_us == 225'000);
+}
+
+TEST_CASE("the machine's run queue counts unless the run has cores of its own") {
+  const std::string value = GENERATE("1", "0", "");
+  REQUIRE(::setenv("ROULETTE_OWN_CORES", value.c_str(), 1) == 0);
+  CHECK(engine::own_pressure_sources().load_average.empty() == (value == "1"));
 }
 
 TEST_CASE("pressure is a stall if no task could work for half of the time") {

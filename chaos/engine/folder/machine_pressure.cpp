@@ -11,6 +11,7 @@
 
 #include "chaos/base/process/proc_files.h"
 #include "common/base/whole_number.h"
+#include "common/runtime/environment.h"
 
 namespace roulette::chaos::engine {
 namespace {
@@ -47,6 +48,7 @@ PressureSources own_pressure_sources() {
     if (line.starts_with(kUnified)) group = line.substr(kUnified.size());
   }
   PressureSources out{"/proc/loadavg", std::max(1L, ::sysconf(_SC_NPROCESSORS_ONLN)), {}};
+  if (runtime::environment_value("ROULETTE_OWN_CORES") == "1") out.load_average.clear();
   for (std::size_t i = 0; i < kResources.size(); ++i) {
     const std::string resource(kResources.at(i));
     const std::filesystem::path own =

@@ -23,7 +23,7 @@ struct PressureSources {
 };
 
 // The pressure is that of the tool's control group, if it has any: a quota can starve a container
-// on an idle host.
+// on an idle host. With ROULETTE_OWN_CORES=1 the machine's run queue is no source.
 [[nodiscard]] PressureSources own_pressure_sources();
 
 class MachinePressure {
