@@ -283,8 +283,9 @@ TEST_CASE_METHOD(FaultyChain, "a run's chain can start where that of an earlier 
   chaos::workload::payments::ChainPlan plan;
   plan.rpc = node.url();
   plan.cookie = (folder / "cookie").string();
-  const std::unique_ptr<RegtestChain> later = RegtestChain::open(plan, seconds(60)).value();
   const ChainPoint earlier = chain->start();
+  chain.reset();  // the node serves one connection at a time
+  const std::unique_ptr<RegtestChain> later = RegtestChain::open(plan, seconds(60)).value();
   CHECK(later->start_at({earlier.height, Hash32{1}}).ok());  // of another chain
   node.fail("getblock");
   CHECK_FALSE(later->start_at(earlier).ok());
