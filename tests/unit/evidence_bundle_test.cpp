@@ -303,9 +303,9 @@ TEST_CASE("an environment that was edited after the run is found by the journal 
 
 TEST_CASE("a journal of the version that had no digest of the environment is refused by name") {
   const Finished run;
-  std::string journal = text_of(run.folder + "/journal.json");
-  journal.replace(journal.find("\"version\": 3"), 12, "\"version\": 1");
-  put(run.folder, "journal.json", journal);
+  json journal = json::parse(text_of(run.folder + "/journal.json"));
+  journal.at("version") = 1;
+  put(run.folder, "journal.json", journal.dump(2) + "\n");
   const auto bundle = make_bundle(run.folder, key_of("operator"));
   REQUIRE_FALSE(bundle.ok());
   CHECK(bundle.error().message.find("not format 'roulette-run' version 2") != std::string::npos);
