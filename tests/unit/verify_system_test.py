@@ -58,6 +58,9 @@ class Accepts(Forgeries):
         doubt = {"kind": "doubt", "code": "interrupted", "arguments": {"why": ""}, "records": {}}
         self.verdict(lambda told: told.update(verdict="inconclusive", reasons=["interrupted"],
                                               findings=[doubt]))
+        self.refused("inconclusive, though its claims give pass")
+        self.verdict(lambda told: {one["id"]: one for one in told["claims"]}["run-completed"]
+                     .update(state="open", findings=[doubt]))
         code, out = self.judged(self.passed.remade().tar())
         self.assertEqual(code, 0, out)
 
