@@ -354,7 +354,7 @@ class OwnTime(Accounts):
             run.stalls = [("cpu", 6100, 6300)]
             self.is_open(run, doubt)
         run = killed()
-        run.returns_within_ms, run.stalls = 500, [("loop", 3100, 3200)]
+        run.returns_within_ms, run.stalls = 501, [("loop", 3100, 3200)]
         self.is_open(run, "missed-while-stalled")
         run.stalls = [("loop", 3100, 3110)]
         self.fails(run, "not-back-in-time")
