@@ -30,8 +30,10 @@ class Kept(Payout):
 
     def why_it_stays_down(self, verdict):
         """The only reason against a pass must be that the service has not come back."""
-        self.assertEqual(len(verdict["reasons"]), 1, verdict["reasons"])
-        late = verdict["findings"][0]
+        late, *others = verdict["findings"]
+        # That follows from it, and is stated if some order from after the signal was paid.
+        self.assertIn([(one["kind"], one["code"]) for one in others],
+                      ([], [("doubt", "nothing-paid-after-recovery")]), verdict["reasons"])
         self.assertEqual((late["invariant"], late["code"], late["arguments"]["part"]),
                          ("parts-return", "not-back-in-time", "payout"))
         self.assertIn("away_ms", late["arguments"])
