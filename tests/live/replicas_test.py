@@ -104,8 +104,11 @@ class Replicas(unittest.TestCase):
     def test_idle_replica(self):
         verdict = self.run_it("careless", [kill({"part": "payout-2"})], standby=True)
         self.assertEqual((verdict, self.done.returncode), ("inconclusive", 2), self.done.stderr)
-        self.assertEqual(set(self.senders), {"payout-1"})
         self.assertFalse(self.faults[0]["fired"])
+        judged = self.faults[0]["let_pass"]
+        self.assertEqual(set(self.senders[:judged]), {"payout-1"})
+        # The end of the load releases a message, whose sender may hang up before it is traced.
+        self.assertIn(self.senders[judged:], ([], ["payout-1"], [""]))
         self.assertRegex(" ".join(self.verdict["reasons"]), "from part payout-1.*`target: sender`")
 
     def test_named_replica(self):
