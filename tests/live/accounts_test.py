@@ -81,7 +81,9 @@ class Orders(Service):
         self.serve("refuses")
         verdict = self.finds("inconclusive", "fewer-orders-paid")
         self.assertEqual(verdict["load"]["rejected"], len(self.logged("damage", "refuses")))
-        self.assertRegex(verdict["headline"], r"\d+ paid, \d+ refused")
+        explained = self.tool("explain", run_folder(self.folder / "runs"), "--json")
+        self.assertRegex(json.loads(explained.stdout)["headline"],
+                         rf"\d+ paid, {verdict['load']['rejected']} refused")
 
     def test_refuses_after_a_sequence(self):
         self.serve("refuses")
