@@ -14,22 +14,25 @@ TEST_CASE("the operator's stop of a segment excuses only the doubts that it can 
   stopped.facts.interrupted = true;
   stopped.facts.interruption = "any words";
   stopped.facts.stopped_by = Stopper::Signal;
-  std::string due;
+  const auto remaining_doubt = [&] {
+    stopped.close();
+    const std::filesystem::path segment = holder.path() + "/segment";
+    std::filesystem::create_directory(segment);
+    std::filesystem::copy(stopped.path(), segment / "run",
+                          std::filesystem::copy_options::recursive);
+    const roulette::chaos::evidence::canary::SegmentRecords records(segment);
+    return records.doubt_besides_stop().value();
+  };
   SECTION("a problem that followed it") {
     stopped.facts.problems = stopped.facts.problems_after_stop = {"a part did not stop"};
+    CHECK(remaining_doubt().empty());
   }
   SECTION("an earlier problem") {
     stopped.facts.problems = {"the node forgot blocks"};
-    due = "run-problem";
+    CHECK(remaining_doubt() == "run-problem");
   }
   SECTION("a stop rule came first") {
     stopped.facts.stopped_by = Stopper::Rule;
-    due = "interrupted";
+    CHECK(remaining_doubt() == "interrupted");
   }
-  stopped.close();
-  const std::filesystem::path segment = holder.path() + "/segment";
-  std::filesystem::create_directory(segment);
-  std::filesystem::copy(stopped.path(), segment / "run", std::filesystem::copy_options::recursive);
-  const roulette::chaos::evidence::canary::SegmentRecords records(segment);
-  CHECK(records.doubt_besides_stop().value() == due);
 }

@@ -646,14 +646,18 @@ TEST_CASE("the id of an exploration fits no other file and no older version") {
   CHECK_FALSE(has_bound_id(state));
   state.id = bound_id(state.id, state);
   CHECK(has_bound_id(state));
+  const auto check_id_does_not_fit = [&] {
+    CHECK(needs_bound_id(state));
+    CHECK_FALSE(has_bound_id(state));
+  };
   SECTION("another file") {
     state.experiment_sha256.back() = 'b';
+    check_id_does_not_fit();
   }
   SECTION("an older version") {
     state.version = GENERATE(1U, 2U);
+    check_id_does_not_fit();
   }
-  CHECK(needs_bound_id(state));
-  CHECK_FALSE(has_bound_id(state));
 }
 
 TEST_CASE("to remove what the observation could not see gives no pass") {

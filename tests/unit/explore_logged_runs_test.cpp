@@ -42,18 +42,21 @@ TEST_CASE("an exploration that leaves out or changes a logged run is reported") 
   CHECK(one.left_out() == 0);
   SECTION("it was cut from the end") {
     one.logged.push_back(one.trial(3, "third", "fail"));
+    CHECK(one.left_out() == 1);
   }
   SECTION("it was cut off and run again") {
     one.logged.insert(one.logged.begin() + 1, one.trial(2, "cut", "inconclusive"));
+    CHECK(one.left_out() == 1);
   }
   SECTION("a doubt was deleted from its journal") {
     one.journals[1] = "changed";
+    CHECK(one.left_out() == 1);
   }
   SECTION("it failed and is listed as an error") {
     one.logged[1].verdict = "fail";
     one.exploration.runs[1].verdict = "error";
+    CHECK(one.left_out() == 1);
   }
-  CHECK(one.left_out() == 1);
 }
 
 TEST_CASE("running the file of an explored run again leaves nothing out") {

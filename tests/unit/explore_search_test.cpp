@@ -465,21 +465,26 @@ TEST_CASE("no pass follows a run that was killed, an unexplained error, or anoth
   MadeUpSystem system;
   RunEntry& run = system.state.runs.emplace_back();
   run.verdict = "error";
+  const auto check_no_pass_follows = [&] {
+    system.explore();
+    CHECK(system.with(CellStatus::Unproven) == Ids{"(missing)/run 1"});
+    CHECK(verdict_of(system.state) == VerdictKind::Inconclusive);
+  };
   SECTION("the tool was killed") {
     system.search.account_for_errors();
+    check_no_pass_follows();
   }
   SECTION("an earlier release recorded the error") {
     system.state.ending = "a run ended with an error";
     system.state.version = 2;
     system.search.account_for_errors();
+    check_no_pass_follows();
   }
   SECTION("another build") {
     run.verdict = "pass";
     system.search.record_other_build("its image has changed");
+    check_no_pass_follows();
   }
-  system.explore();
-  CHECK(system.with(CellStatus::Unproven) == Ids{"(missing)/run 1"});
-  CHECK(verdict_of(system.state) == VerdictKind::Inconclusive);
 }
 
 TEST_CASE("a system that fails without a fault has a finding without cells") {

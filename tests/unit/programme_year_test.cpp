@@ -369,21 +369,25 @@ TEST_CASE("a retest closes a finding only if it is as hard as the run that faile
   CHECK(state() == FindingState::Retested);
   SECTION("a longer deadline") {
     retest.objectives[0].value = 600'000;
+    CHECK(state() == FindingState::Overdue);
   }
   SECTION("a shorter hold") {
     retest.objectives[1].value = 0;
+    CHECK(state() == FindingState::Overdue);
   }
   SECTION("an objective less") {
     retest.objectives.pop_back();
+    CHECK(state() == FindingState::Overdue);
   }
   SECTION("a victim that takes no part any more") {
     retest.parts_hit.clear();
+    CHECK(state() == FindingState::Overdue);
   }
   SECTION("the violated claim is waived") {
     year.spring.verdict.claims = {judge::Claim::violated("coins", {"no-proof"})};
     year.autumn.verdict.claims = {judge::Claim::waived("coins", "wallet", {"no-proof"})};
+    CHECK(state() == FindingState::Overdue);
   }
-  CHECK(state() == FindingState::Overdue);
 }
 
 TEST_CASE("only a failed run of older rules is excused for not identifying its software") {

@@ -28,14 +28,16 @@ TEST_CASE_METHOD(WaitingMiner, "no block is mined between a broadcast and the aw
   CHECK(deferred);
   SECTION("the answer comes") {
     message(true, "sendrawtransaction", "held");
+    CHECK_FALSE(deferred);
   }
   SECTION("the request is lost") {
     message(false, "sendrawtransaction", "lost");
+    CHECK_FALSE(deferred);
   }
   SECTION("a fault ends the connection") {
     hold.forget_requests();
+    CHECK_FALSE(deferred);
   }
-  CHECK_FALSE(deferred);
 }
 
 TEST_CASE_METHOD(WaitingMiner, "blocks are mined during broadcasts that no fault waits for") {

@@ -113,14 +113,18 @@ TEST_CASE("without a named wallet, a new kind of output after a fault is a doubt
   story.spend({story.ask(19'000), stranger()});
   CHECK(has_finding(story.coins().outputs.doubts, {"outputs-unexplained", {{"count", 1}}}));
   CHECK(story.coins().outputs.violations.empty());
+  const auto check_explained = [&] {
+    CHECK(is_clear(story.coins().outputs));
+    CHECK(story.coins().outputs.state() == judge::ClaimState::Waived);
+  };
   SECTION("the service also did that before") {
     story.spend({story.ask(3'000), stranger()}, 3'200);
+    check_explained();
   }
   SECTION("the file says that it pays others") {
     story.terms.wallet = WalletUse::Shared;
+    check_explained();
   }
-  CHECK(is_clear(story.coins().outputs));
-  CHECK(story.coins().outputs.state() == judge::ClaimState::Waived);
 }
 
 TEST_CASE("without a named wallet, a payment that nobody ordered is a doubt") {

@@ -146,16 +146,20 @@ TEST_CASE("a kill that came long after its point is not proven there, from rules
   SystemRun run;  // the kill is sent at 7,045 ms
   edit(run, kFaults, R"({"fault_id": 1})", R"({"hit": {"reached_us": 3045000}})");
   passes(run);
+  const auto check_too_late = [&] {
+    doubted(run, {"fault-too-late", {{"late_ms", 5000}}});
+    run.facts.rules = run.facts.recorded_under = chaos::judge::kNonceRules;
+    passes(run);
+  };
   SECTION("by its own record") {
     edit(run, kFaults, R"({"fault_id": 1})", R"({"hit": {"reached_us": 2045000}})");
+    check_too_late();
   }
   SECTION("by the record of its tap") {
     edit(run, kFaults, R"({"fault_id": 1})", R"({"hit": {"reached_us": null}})");
     edit(run, kTaps, R"({"fate": "held"})", R"({"t_us": 2045000})");
+    check_too_late();
   }
-  doubted(run, {"fault-too-late", {{"late_ms", 5000}}});
-  run.facts.rules = run.facts.recorded_under = chaos::judge::kNonceRules;
-  passes(run);
 }
 
 TEST_CASE("a point is not called too rare if its fault let its occurrence pass") {

@@ -81,16 +81,18 @@ TEST_CASE("the deadline of a payment leaves out holds, and starts anew after an 
     story.hold_blocks(2'000, 18'500);
     CHECK(last_state(story) == OrderState::Paid);
     story.payments.chain.holds[0].until_us = 10'000 * kMs;
+    CHECK(last_state(story) == OrderState::Late);
   }
   SECTION("an outage") {
     story.crash(3'000, 17'500);
     CHECK(last_state(story) == OrderState::Paid);
     story.payments.absences[0].back_us = 10'000 * kMs;
+    CHECK(last_state(story) == OrderState::Late);
   }
   SECTION("an outage after the deadline") {
     story.crash(8'000, 19'000);
+    CHECK(last_state(story) == OrderState::Late);
   }
-  CHECK(last_state(story) == OrderState::Late);
 }
 
 TEST_CASE("a payment that a fault took from the node is timed from that fault") {
@@ -167,11 +169,12 @@ TEST_CASE("an order that was reported as paid may fail only if its payment was t
   CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::PaidThenReportedFailed});
   SECTION("a reorganisation") {
     story.payments.faults[0].taken_back = {order.id};
+    CHECK(story.judged().findings.empty());
   }
   SECTION("older rules") {
     story.terms.rules = judge::kNonceRules;
+    CHECK(story.judged().findings.empty());
   }
-  CHECK(story.judged().findings.empty());
 }
 
 TEST_CASE("refusals during a fault are honest, and those after it need an explanation") {
@@ -179,21 +182,27 @@ TEST_CASE("refusals during a fault are honest, and those after it need an explan
   story.refuse_each(10, 13);
   story.pay_each(14, 20);
   CHECK(success_of(story) == ClaimState::Shown);
+  const auto check_doubted = [&] {
+    CHECK(has_finding(service_claim(story, "orders-succeed").doubts,
+                      {"fewer-orders-paid", {{"unpaid", 1}, {"orders", 8}, {"unpaid_before", 0}}}));
+  };
   SECTION("refused") {
     story.refuse_each(21, 21);
+    check_doubted();
   }
   SECTION("failed") {
     story.tell(story.ask(21'000), PaymentStatus::Failed, 22'000);
+    check_doubted();
   }
   SECTION("refused, and reported as failed after a later fault") {
     story.tell(story.ask(21'000, AttemptOutcome::Refused), PaymentStatus::Failed, 90'000);
     story.crash(50'000, 51'000);
+    check_doubted();
   }
   SECTION("never delivered") {
     story.ask(21'000, AttemptOutcome::NotSent);
+    check_doubted();
   }
-  CHECK(has_finding(service_claim(story, "orders-succeed").doubts,
-                    {"fewer-orders-paid", {{"unpaid", 1}, {"orders", 8}, {"unpaid_before", 0}}}));
 }
 
 TEST_CASE("the grace after a recovery ends after five seconds") {
