@@ -208,6 +208,8 @@ TEST_CASE("a quorum that never stood long enough leaves nothing checked") {
   const Verdict verdict = run.judged();
   CHECK(status_of(verdict, "quorum-continuity") == InvariantStatus::Inconclusive);
   CHECK(invariant(verdict, "quorum-continuity").checked == 0);
+  run.experiment.require = {"no-duplicate-payment"};
+  CHECK(status_of(run.judged(), "quorum-continuity") == InvariantStatus::NotExercised);
 }
 
 // ---- safe-refusal ----

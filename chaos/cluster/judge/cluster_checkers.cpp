@@ -49,9 +49,11 @@ std::optional<judge::Finding> unconfirmed(const History& history, const judge::F
 
 // The records are complete and explain themselves, but the run gave it nothing to compare.
 bool met_no_occasion(const judge::InvariantResult& result) {
+  static const std::set<std::string_view> kLacksAndFigures = {
+      "nothing-checked",  "no-refusal-seen", "quorum-losses",
+      "operations-timed", "machine-paused",  "waited-for-coins"};
   const auto is_lack = [](const judge::Finding& note) {
-    return note.code == "nothing-checked" || note.code == "no-refusal-seen" ||
-           note.code == "quorum-losses";
+    return kLacksAndFigures.contains(note.code);
   };
   return result.status == judge::InvariantStatus::Inconclusive &&
          std::ranges::all_of(result.notes, is_lack);
