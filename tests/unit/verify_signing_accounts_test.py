@@ -228,6 +228,32 @@ class Recovery(Accounts):
         run.stalls = [("cpu", 5000, 11000)]
         self.is_open(run, "success-unclear")
 
+    @staticmethod
+    def with_slots(took_ms=20, **options):
+        run = killed(**options)
+        for slot, request in enumerate(run.requests, 1):
+            request.update(key={"slot": slot * 2}, end=request["at"] + took_ms)
+        return run
+
+    def test_an_error_counts_although_a_higher_slot_overtook_its_retry(self):
+        run = self.with_slots()
+        self.passes(run)
+        for one in run.between(5000, 10_500)[::2]:
+            one["result"] = "error"
+            run.ask(one["at"] + 280, digest=one["digest"], result="refused")
+            run.ask(one["at"] + 310, key={"slot": one["key"]["slot"] + 3,
+                                          "replaces": "k%d" % one["digest"]})
+        self.is_open(run, "fewer-signatures-after-recovery")
+
+    def test_a_slow_signer_is_overtaken_only_as_often_as_before(self):
+        for since, every, result in ((1200, 2, "pass"), (5000, 8, "pass"),
+                                     (5000, 2, "inconclusive")):
+            run = self.with_slots(300)
+            for one in run.between(since, 10_500)[::every]:
+                one["result"] = "refused"
+            self.assertEqual(self.judge(run), result, self.screen)
+        self.assertIn("more-slots-refused-after-recovery", self.found("doubt"))
+
 
 def ecdsa_run(**options):
     """Each signature has a low s, and its recovery id counted from 27."""

@@ -7,6 +7,7 @@
 #include <cmath>
 #include <iterator>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -21,6 +22,9 @@ namespace {
 constexpr char kRecoveryClaim[] = "service-recovers";
 constexpr std::uint64_t kLeastShortfall = 3;  // fewer failures are no rate
 constexpr double kToleratedShare = 0.01, kStandardErrors = 3;
+// Requests that are sent so close together arrive in any order. Others seldom do.
+constexpr std::int64_t kSentTogetherUs = 50'000;
+constexpr double kToleratedOvertaken = 0.2;
 
 struct Attempts {
   std::uint64_t all = 0, failed = 0;
@@ -34,14 +38,24 @@ struct Attempts {
 };
 
 // Two proportions, with the variance that the earlier one gives.
-bool falls_short(const Attempts& before, const Attempts& after) {
+bool falls_short(const Attempts& before, const Attempts& after,
+                 double tolerated = kToleratedShare) {
   const auto earlier = static_cast<double>(std::max<std::uint64_t>(1, before.all));
   const auto later = static_cast<double>(after.all);
   const double share = static_cast<double>(before.failed) / earlier;
   const double error = std::sqrt(later * share * (1 - share) * (1 + later / earlier));
   return after.failed >= kLeastShortfall &&
-         static_cast<double>(after.failed) >
-             later * (share + kToleratedShare) + kStandardErrors * error;
+         static_cast<double>(after.failed) > later * (share + tolerated) + kStandardErrors * error;
+}
+
+// By slot: when a request first had that slot. Only those that were the highest so far are listed.
+std::map<std::int64_t, std::int64_t> rising_slots(const SigningHistory& history) {
+  std::map<std::int64_t, std::int64_t> out;
+  for (const SignRequest& request : history.requests) {
+    const std::optional<std::int64_t>& slot = history.digests[request.digest].slot;
+    if (slot && (out.empty() || *slot > out.rbegin()->first)) out[*slot] = request.invoked_us;
+  }
+  return out;
 }
 
 // From the end of some faults until the next one, or the end of the run.
@@ -79,6 +93,7 @@ class RecoveryCheck {
       count_attempts(quiet);
     }
     if (times.empty()) return;
+    check_order();
     if (const auto percent = history_.plan().objectives.success_percent)
       compare_with_objective(*percent);
     else if (falls_short(before_, watched_))
@@ -113,13 +128,44 @@ class RecoveryCheck {
            (has_ended || until_us - request.invoked_us > limit_us_);
   }
 
-  // A request for a higher slot may have arrived first. Checks go where a failure is likely.
-  [[nodiscard]] bool counts_for_rate(const SignRequest& request, std::int64_t until_us) const {
+  [[nodiscard]] std::int64_t higher_slot_sent_us(const SignRequest& request) const {
+    const std::optional<std::int64_t>& slot = history_.digests[request.digest].slot;
+    const auto higher = slot ? rising_slots_.upper_bound(*slot) : rising_slots_.end();
+    return higher == rising_slots_.end() ? judge::kForever : higher->second;
+  }
+
+  // A request for a higher slot may have arrived first. One that only overtook its retry does not
+  // excuse it.
+  [[nodiscard]] bool is_overtaken(const SignRequest& request) const {
     const Digest& digest = history_.digests[request.digest];
-    const bool overtaken = digest.slot && digest.refused &&
-                           history_.sent_in({request.invoked_us, request.answered_us}).size() > 1;
-    return is_first_attempt(request, until_us) && !digest.replaced && !overtaken &&
-           digest.purpose != "check";
+    return (digest.refused || digest.replaced) &&
+           higher_slot_sent_us(request) <= request.answered_us;
+  }
+
+  // Checks go where a failure is likely.
+  [[nodiscard]] bool counts_for_rate(const SignRequest& request, std::int64_t until_us) const {
+    return is_first_attempt(request, until_us) && !is_overtaken(request) &&
+           history_.digests[request.digest].purpose != "check";
+  }
+
+  // If a signer answers more slowly than requests come, each of its refusals may be for that
+  // reason.
+  void count_order(const SignRequest& request, std::int64_t until_us, Attempts& attempts) const {
+    if (is_first_attempt(request, until_us) &&
+        higher_slot_sent_us(request) > request.invoked_us + kSentTogetherUs)
+      attempts.add(is_overtaken(request));
+  }
+
+  void check_order() {
+    const auto percent = history_.plan().objectives.success_percent;
+    if (!falls_short(in_order_before_, in_order_, kToleratedOvertaken) ||
+        (percent && in_order_.reaches(*percent)))
+      return;
+    doubt({"more-slots-refused-after-recovery",
+           {{"failed", in_order_.failed},
+            {"of", in_order_.all},
+            {"failed_before", in_order_before_.failed},
+            {"of_before", in_order_before_.all}}});
   }
 
   // From the first signature on: until then, the signer may have been starting.
@@ -131,6 +177,7 @@ class RecoveryCheck {
       if (!has_begun || request.answered_us >= fault_us) continue;
       Endpoint& endpoint = endpoints_[request.coordinator.str()];
       endpoint.served = endpoint.served || request.valid;
+      count_order(request, fault_us, in_order_before_);
       if (!counts_for_rate(request, fault_us)) continue;
       before_.add(!request.valid);
       endpoint.before.add(!request.valid);
@@ -205,6 +252,7 @@ class RecoveryCheck {
         std::max(quiet.time.from + (quiet.is_last ? std::min(limit_us_, half_us) : limit_us_),
                  history_.next_signature_us(quiet.time.from).value_or(judge::kForever));
     for (const SignRequest& request : history_.sent_in({from_us, quiet.time.to})) {
+      count_order(request, quiet.time.to, in_order_);
       if (!counts_for_rate(request, quiet.time.to)) continue;
       watched_.add(!request.valid);
       endpoints_[request.coordinator.str()].after.add(!request.valid);
@@ -254,10 +302,12 @@ class RecoveryCheck {
   SigningJudgement& judged_;
   const SigningHistory& history_;
   const std::int64_t limit_us_ = history_.outage_limit_us();
+  const std::map<std::int64_t, std::int64_t> rising_slots_ = rising_slots(history_);
   std::map<std::string, Endpoint> endpoints_;
   std::set<int> usual_statuses_;  // of the failures before the first fault
   std::set<std::string> reported_;
   Attempts before_, watched_;
+  Attempts in_order_before_, in_order_;  // here, `failed` are those that count as overtaken
   Attempts settled_;  // later than `outage_ms`; a failure during a stall counts as a success
 };
 

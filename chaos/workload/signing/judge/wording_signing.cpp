@@ -201,6 +201,11 @@ std::span<const judge::Wording> signing_wording() {
        "for another digest, so it may have forgotten every slot",
        "The run waits for that refusal for half of `outage_ms`. Raise `outage_ms`, report ready "
        "only when requests are answered, and let no gateway retry requests."},
+      {"more-slots-refused-after-recovery",
+       "after the recovery, {failed} of {of#new slot} were not signed although they were sent well "
+       "before the next one; before the first fault, {failed_before} of {of_before}",
+       "Read the signer's log from its restart on. If it takes requests out of order, lower "
+       "`rate_per_s`, or set `objectives.success_percent`."},
 
       // ---- not exercised
       {"nonces-not-observable",
