@@ -254,6 +254,13 @@ class Recovery(Accounts):
             self.assertEqual(self.judge(run), result, self.screen)
         self.assertIn("more-slots-refused-after-recovery", self.found("doubt"))
 
+    def test_a_url_that_signs_once_after_its_return_has_not_recovered(self):
+        run = spread(killed(success_percent=50))
+        self.failing(run, 0, 5000, 8000)
+        self.passes(run)
+        self.failing(run, 0, 8000)
+        self.is_open(run, "endpoint-stopped-again")
+
 
 def ecdsa_run(**options):
     """Each signature has a low s, and its recovery id counted from 27."""

@@ -196,12 +196,16 @@ class RecoveryCheck {
   // One that answers as the standbys did before is excused by a standby that has taken over.
   void check_endpoints(const QuietTime& quiet) {
     std::set<std::string> signing;
-    std::map<std::string, Requests> failures;
+    std::map<std::string, Requests> failures;  // since the last signature of each
     for (const SignRequest& request : history_.sent_in(quiet.time)) {
-      if (request.valid)
-        signing.insert(request.coordinator.str());
-      else if (is_first_attempt(request, quiet.time.to))
-        failures[request.coordinator.str()].push_back(&request);
+      const std::string name = request.coordinator.str();
+      if (request.valid) {
+        signing.insert(name);
+        failures.erase(name);
+      } else if (is_first_attempt(request, quiet.time.to) &&
+                 !(signing.contains(name) && is_overtaken(request))) {
+        failures[name].push_back(&request);
+      }
     }
     if (signing.empty()) return;  // that is an outage
     judged_.out.state(judge::Claim::shown(kRecoveryClaim, signing.size()));
@@ -209,10 +213,18 @@ class RecoveryCheck {
         signing, [this](const std::string& name) { return !endpoints_[name].served; });
     const auto is_usual = [this](const auto* one) { return usual_statuses_.contains(one->status); };
     for (const auto& [name, failed] : failures) {
-      if (!endpoints_[name].served || signing.contains(name) || !had_its_time(failed, quiet))
-        continue;
-      if (!is_usual(failed.back()) || successors-- <= 0) report_endpoint(name, failed, quiet);
+      const bool had_returned = signing.contains(name);
+      const bool has_stopped = had_returned ? lasted(failed) : had_its_time(failed, quiet);
+      if (!endpoints_[name].served || !has_stopped) continue;
+      if (!is_usual(failed.back()) || successors-- <= 0)
+        report_endpoint(had_returned ? "endpoint-stopped-again" : "endpoint-stopped-signing", name,
+                        failed, quiet);
     }
+  }
+
+  [[nodiscard]] bool lasted(const Requests& failed) const {
+    return failed.size() >= kLeastShortfall &&
+           failed.back()->invoked_us - failed.front()->invoked_us > limit_us_;
   }
 
   // The run gives it `outage_ms`. Earlier releases ended sooner.
@@ -223,7 +235,8 @@ class RecoveryCheck {
     return std::ranges::any_of(failed, is_late) || (quiet.is_last && failed.size() > 1);
   }
 
-  void report_endpoint(const std::string& name, const Requests& failed, const QuietTime& quiet) {
+  void report_endpoint(const char* code, const std::string& name, const Requests& failed,
+                       const QuietTime& quiet) {
     const auto known = history_.endpoint_members.find(name);
     const std::vector<std::string> members =
         known == history_.endpoint_members.end() ? std::vector<std::string>() : known->second;
@@ -234,10 +247,10 @@ class RecoveryCheck {
              fault.ready_us > signed_us && fault.ready_us <= quiet.time.from;
     });
     if (!reported_.insert(name).second) return;
-    judge::Finding stopped("endpoint-stopped-signing", {{"endpoint", name},
-                                                        {"members", members},
-                                                        {"count", failed.size()},
-                                                        {"fault", quiet.after_fault}});
+    judge::Finding stopped(code, {{"endpoint", name},
+                                  {"members", members},
+                                  {"count", failed.size()},
+                                  {"fault", quiet.after_fault}});
     stopped.causes = judge::answers_by_status(failed);
     doubt(std::move(stopped));
   }

@@ -206,6 +206,11 @@ std::span<const judge::Wording> signing_wording() {
        "before the next one; before the first fault, {failed_before} of {of_before}",
        "Read the signer's log from its restart on. If it takes requests out of order, lower "
        "`rate_per_s`, or set `objectives.success_percent`."},
+      {"endpoint-stopped-again",
+       "the URL {endpoint}[ of {members}] signed after fault {fault}, and then none of its last "
+       "{count#request}[: {causes}]",
+       "Read that member's log from its restart on. It may have used up nonces or sessions that it "
+       "does not renew."},
 
       // ---- not exercised
       {"nonces-not-observable",
