@@ -261,6 +261,14 @@ class Recovery(Accounts):
         self.failing(run, 0, 8000)
         self.is_open(run, "endpoint-stopped-again")
 
+    def test_the_objective_also_holds_while_a_member_stays_down(self):
+        run = SigningRun([fault("m1", 3000, recover="none")], success_percent=90)
+        self.passes(run)
+        self.assertEqual(self.state("service-recovers"), "shown")
+        for request in run.between(5000)[::2]:
+            retry(run, request, "error")
+        self.is_open(run, "success-missed-after-loss")
+
 
 def ecdsa_run(**options):
     """Each signature has a low s, and its recovery id counted from 27."""

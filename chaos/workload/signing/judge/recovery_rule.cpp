@@ -92,6 +92,7 @@ class RecoveryCheck {
       check_endpoints(quiet);
       count_attempts(quiet);
     }
+    check_survivors();
     if (times.empty()) return;
     check_order();
     if (const auto percent = history_.plan().objectives.success_percent)
@@ -273,6 +274,29 @@ class RecoveryCheck {
       settled_.add(!request.valid &&
                    judged_.tool_time.doubtful_us({request.invoked_us, request.answered_us}) == 0);
     }
+  }
+
+  // A part that stays down has no recovery. A URL may still lead to it, so a miss is only a doubt.
+  void check_survivors() {
+    const auto percent = history_.plan().objectives.success_percent;
+    const std::vector<judge::Interval> faults = fault_times(history_);
+    if (!percent || faults.empty() || faults.back().to != judge::kForever ||
+        judged_.timeline.empty() || !has_quorum_in(history_.plan().quorum, judged_.timeline.back()))
+      return;
+    std::int64_t changed_us = 0;
+    for (const judge::FaultRecord& fault : history_.faults) {
+      if (fault.fired) changed_us = std::max(changed_us, fault.ready_us.value_or(fault.sent_us));
+    }
+    Attempts left;
+    for (const SignRequest& request : history_.sent_in({changed_us + limit_us_, history_.end_us})) {
+      if (counts_for_rate(request, history_.end_us) &&
+          reached_signer(judged_, request, history_.end_us))
+        left.add(!request.valid);
+    }
+    if (left.all == 0) return doubt(judge::Finding("success-unmeasured"));
+    if (left.reaches(*percent)) return judged_.out.state(judge::Claim::shown(kRecoveryClaim, 1));
+    doubt({"success-missed-after-loss",
+           {{"failed", left.failed}, {"of", left.all}, {"percent", *percent}}});
   }
 
   void compare_with_objective(std::uint64_t percent) {

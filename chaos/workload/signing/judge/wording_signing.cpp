@@ -211,6 +211,10 @@ std::span<const judge::Wording> signing_wording() {
        "{count#request}[: {causes}]",
        "Read that member's log from its restart on. It may have used up nonces or sessions that it "
        "does not renew."},
+      {"success-missed-after-loss",
+       "while a part stayed down, {failed} of {of#first attempt} got no signature; the objective "
+       "is {percent} % signed",
+       "Make the remaining members and any gateway stop asking a part that is gone."},
 
       // ---- not exercised
       {"nonces-not-observable",
