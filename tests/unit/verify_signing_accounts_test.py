@@ -377,6 +377,16 @@ class EarlierRuns(Accounts):
         run.requests[3]["answer"] = {"commitments": "02%064x" % 5}
         self.fails(self.after(run, 7, commitments="03%064x" % 5), "nonce-of-earlier-run")
 
+    def test_a_url_that_signed_in_an_earlier_run_is_no_standby(self):
+        run = self.after(spread(killed()), 7)
+        for request in [one for one in run.requests if one["endpoint"] == 0]:
+            if request["result"] == "signed":
+                retry(run, request, ERROR_500)
+        run.earlier[-1]["standbys"] = 1
+        self.passes(run)
+        run.earlier[-1]["standbys"] = 0
+        self.is_open(run, "fewer-endpoints-in-series")
+
     def test_an_earlier_signature_is_verified_too(self):
         run = self.after(killed(), 1004)
         run.earlier[0]["preimage"] = "run:998"

@@ -100,7 +100,11 @@ Status SeriesMemory::close(std::optional<std::int64_t> next_slot,
     if (++lines % kLinesAtOnce == 0) meanwhile();
   };
   record::RecordWriter matches;
-  SeriesTotals totals{0, next_slot};
+  const std::size_t standbys = experiment::endpoint_names(plan_.client).size() - serving_.size();
+  SeriesTotals totals{0, next_slot, static_cast<std::int64_t>(standbys)};
+  const auto take_totals = [&](const SeriesTotals& earlier) {
+    if (earlier.standbys) totals.standbys = std::min(totals.standbys, earlier.standbys);
+  };
   const auto take_earlier = [&](SeriesSignature one) {
     if (++totals.compared % kLinesAtOnce == 0) meanwhile();
     const auto is_own = [&](std::size_t mark) { return own_marks.contains(mark); };
@@ -113,7 +117,7 @@ Status SeriesMemory::close(std::optional<std::int64_t> next_slot,
   Status done = matches.create(run_dir_, kEarlierSignaturesRecord);
   if (done) done = read_series_file(own_path_, take_own);
   for (const fs::path& file : earlier_) {
-    if (done) done = read_series_file(file, take_earlier);
+    if (done) done = read_series_file(file, take_earlier, take_totals);
   }
   own_.write(SeriesTotals::kKind, 0, totals);
   matches.write(SeriesTotals::kKind, 0, totals);

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,7 @@ class SeriesMemory {
   [[nodiscard]] std::optional<std::int64_t> next_slot() const { return next_slot_; }
 
   void note(const SigningRequest& request, const SigningResult& result);
+  void note_signed_before_load(std::size_t endpoint) { serving_.insert(endpoint); }
   // Writes kEarlierSignaturesRecord. `meanwhile` is called often, because this blocks the loop.
   [[nodiscard]] Status close(std::optional<std::int64_t> next_slot,
                              const std::function<void()>& meanwhile);
@@ -48,6 +50,7 @@ class SeriesMemory {
   std::filesystem::path own_path_;
   record::RecordWriter own_;
   std::optional<std::int64_t> highest_signed_, next_slot_;
+  std::set<std::size_t> serving_;  // endpoints
 };
 
 }  // namespace roulette::chaos::workload::signing

@@ -67,9 +67,11 @@ struct SeriesTotals {
   static constexpr std::string_view kKind = "totals";
   std::uint64_t compared = 0;                  // signatures of earlier runs
   std::optional<std::int64_t> next_slot = {};  // the lowest that no run has requested
+  std::optional<std::int64_t> standbys = {};   // the fewest URLs that did not sign when a run began
   void fields(record::FieldVisitor& field) {
     field("compared", &compared);
     field("next_slot", &next_slot, record::kIfSet);
+    field("standbys", &standbys, record::kIfSet.not_negative());
   }
 };
 

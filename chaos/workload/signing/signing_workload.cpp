@@ -93,9 +93,11 @@ void SigningWorkload::before_requests(const std::function<void()>& go) {
 void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, Answered done) {
   const SigningRequest request = request_of(operation.payload);
   if (series_)
-    done = [this, request, next = std::move(done)](const Result<Answer>& answer) {
+    done = [this, endpoint, request, next = std::move(done)](const Result<Answer>& answer) {
       if (series_ && answer.ok())
         series_->note(request, record::unflatten<SigningResult>(answer->result));
+      if (series_ && extra_ == nullptr && answer.ok() && answer->outcome == ReplyOutcome::Accepted)
+        series_->note_signed_before_load(endpoint);
       next(answer);
     };
   if (request.is_conflict) return signer().submit(endpoint, operation, std::move(done));

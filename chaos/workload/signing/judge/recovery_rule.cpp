@@ -93,6 +93,7 @@ class RecoveryCheck {
       count_attempts(quiet);
     }
     check_survivors();
+    check_standbys();
     if (times.empty()) return;
     check_order();
     if (const auto percent = history_.plan().objectives.success_percent)
@@ -192,6 +193,20 @@ class RecoveryCheck {
     for (const auto& [name, endpoint] : endpoints_)
       out.failed += endpoint.served ? 0 : endpoint.before.failed;
     return out;
+  }
+
+  // A URL that the restart between two runs has broken looks like a standby in the later one.
+  void check_standbys() {
+    if (!history_.series_standbys || history_.interrupted) return;
+    std::set<std::string> silent;
+    for (const SignRequest& request : history_.requests) {
+      if (!history_.signed_us.contains(request.coordinator.str()))
+        silent.insert(request.coordinator.str());
+    }
+    if (std::cmp_less_equal(silent.size(), *history_.series_standbys)) return;
+    doubt({"fewer-endpoints-in-series",
+           {{"endpoints", std::vector<std::string>(silent.begin(), silent.end())},
+            {"before", *history_.series_standbys}}});
   }
 
   // One that answers as the standbys did before is excused by a standby that has taken over.

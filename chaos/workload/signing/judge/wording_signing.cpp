@@ -215,6 +215,11 @@ std::span<const judge::Wording> signing_wording() {
        "while a part stayed down, {failed} of {of#first attempt} got no signature; the objective "
        "is {percent} % signed",
        "Make the remaining members and any gateway stop asking a part that is gone."},
+      {"fewer-endpoints-in-series",
+       "these URLs signed nothing: {endpoints}. An earlier run of the series began with {before} "
+       "that did not sign",
+       "Read the logs of those members from the start of this run. If you have added a standby, "
+       "begin a new series."},
 
       // ---- not exercised
       {"nonces-not-observable",
