@@ -5910,6 +5910,7 @@ class Signer(OwnSystem):
         self.stall_list: List[OwnDelay] = []
         self.hold_list: List[OwnDelay] = []
         self.earlier: Table[object, str] = Table()  # the digest of each nonce and slot
+        self.follows_a_run = False
         self.load_all(("history", self.load_requests), ("earlier runs", self.load_earlier))
 
     def keep(self, where: str, kind: str, event: Record) -> None:
@@ -5958,6 +5959,7 @@ class Signer(OwnSystem):
                                    bytes.fromhex(self.signing["public_key"]))
         for where, record in self.ended(EARLIER_RECORD, "roulette-signatures"):
             if record["record"] == "totals":
+                self.follows_a_run = integer(record, "compared") > 0
                 continue
             digest, signature = digest_of_preimage(record), bytes.fromhex(text(record, "signature"))
             if record["record"] != "signature" or not verifies(digest, signature):
@@ -6625,11 +6627,19 @@ class Signer(OwnSystem):
                 (self.rules >= CLAIM_RULES and fault.get("ready_us") or gone_at(fault))
                 for fault in kills):
             outcome.doubts.append("no conflicting request was refused across a kill")
+        if self.has_skipped_earlier_slot():
+            outcome.doubts.append("the last slot of the run before was not refused")
         restarts = Groups((one["fault_id"], one) for one in kills if self.rules >= CLAIM_RULES and
                           not one.get("probe") and one.get("ready_us") is not None)
         if not all(self.remembers_last_slot(faults) for _, faults in restarts.items()
                    if len(faults) >= self.threshold and len(faults) > self.spare):
             outcome.doubts.append("a new slot was signed before the last one was refused")
+
+    def has_skipped_earlier_slot(self) -> bool:
+        """A later run of a series begins with a conflict for the highest slot of the run before."""
+        told = {one.told for one in itertools.takewhile(lambda one: one.is_conflict, self.requests)}
+        return self.rules >= CLAIM_RULES and self.follows_a_run and bool(told) and \
+            "refused" not in told
 
     @remembered
     def slot_progress(self) -> Sorted[Tuple[int, int, int]]:

@@ -387,6 +387,13 @@ class EarlierRuns(Accounts):
         run.earlier[-1]["standbys"] = 0
         self.is_open(run, "fewer-endpoints-in-series")
 
+    def test_the_highest_slot_of_the_run_before_must_be_refused_first(self):
+        run = self.after(restarted_signer()[0], 7, slot=0)
+        conflict = run.ask(600, result="error", key={"slot": 0, "purpose": "conflict"})
+        self.is_open(run, "earlier-slot-not-refused")
+        run.ask(850, digest=conflict["digest"], result="refused")
+        self.passes(run, "one-signature-per-slot")
+
     def test_an_earlier_signature_is_verified_too(self):
         run = self.after(killed(), 1004)
         run.earlier[0]["preimage"] = "run:998"

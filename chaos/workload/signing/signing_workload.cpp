@@ -39,10 +39,19 @@ void SigningWorkload::ask_for_earlier_slot(ExtraOperations& extra,
                                            const std::function<bool()>& cancelled) {
   const auto slot = series_ ? series_->highest_signed() : std::nullopt;
   if (!slot || !setup_.plan.conflicting_slots) return;
-  const auto answered = std::make_shared<bool>(false);  // perhaps after this function has returned
-  extra.send_once(0, {"", digests_.for_used_slot(*slot)},
-                  [answered](const Result<Answer>& /*answer*/) { *answered = true; });
-  static_cast<void>(loop_.run_until([&] { return *answered || cancelled(); }, answer_limit()));
+  const Instant until = loop_.now() + answer_limit();
+  Operation conflict{"", digests_.for_used_slot(*slot)};
+  for (std::size_t attempt = 0; loop_.now() < until; ++attempt) {
+    // It may be set after this function has returned.
+    const auto outcome = std::make_shared<std::optional<ReplyOutcome>>();
+    conflict.key = extra.send_once(
+        attempt % endpoints().size(), conflict, [outcome](const Result<Answer>& answer) {
+          *outcome = answer.ok() ? answer->outcome : ReplyOutcome::Unknown;
+        });
+    const auto is_over = [&] { return outcome->has_value() || cancelled(); };
+    static_cast<void>(loop_.run_until(is_over, answer_limit()));
+    if (*outcome != ReplyOutcome::Unknown || loop_.run_until(cancelled, kHeartbeat)) return;
+  }
 }
 
 Status SigningWorkload::first_operation(ExtraOperations& extra, const targets::Say& say,

@@ -164,6 +164,17 @@ std::uint64_t check_restarts(const SigningHistory& history, judge::Findings& fin
   return of_all;
 }
 
+// A later run of a series begins with a conflict for the highest slot of the run before.
+bool has_skipped_earlier_slot(const SigningHistory& history) {
+  if (history.rules < judge::kClaimRules || history.earlier_compared == 0) return false;
+  for (const SignRequest& request : history.requests) {
+    if (history.digests[request.digest].purpose != "conflict")
+      return &request != &history.requests[0];
+    if (request.outcome == "refused") break;
+  }
+  return false;
+}
+
 }  // namespace
 
 void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings) {
@@ -187,6 +198,7 @@ void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings)
   });
   if (findings.failed()) return;
   if (!contested) return findings.inconclusive({"no-conflict-refused"});
+  if (has_skipped_earlier_slot(history)) findings.inconclusive({"earlier-slot-not-refused"});
   if (const std::uint64_t shown = judged.has_claims() ? check_restarts(history, findings) : 0)
     judged.out.state(judge::Claim::shown(kSlotMemoryClaim, shown));
   else if (killed && history.plan().quorum.parts.size() > 1)

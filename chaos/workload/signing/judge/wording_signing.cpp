@@ -220,6 +220,11 @@ std::span<const judge::Wording> signing_wording() {
        "that did not sign",
        "Read the logs of those members from the start of this run. If you have added a standby, "
        "begin a new series."},
+      {"earlier-slot-not-refused",
+       "the signer did not refuse the highest slot of the run before for another digest, so it may "
+       "have forgotten every slot when it stopped",
+       "The run asks for that slot for `outage_ms` plus 2 s. Raise `outage_ms`, or report ready "
+       "only when requests are answered."},
 
       // ---- not exercised
       {"nonces-not-observable",
