@@ -180,6 +180,9 @@ class Signatures(Judged):
         for one in run.requests:
             one["answer"] = {"commitments": "02%064x03%064x" % (one["digest"], one["nonce"])}
         self.passes(run, "nonce-unique")
+        for twice in ("02%064x,03%064x", "02%064x02%064x"):
+            run.requests[20]["answer"] = {"commitments": twice % (777, 777)}
+            self.is_open(run, "commitment-listed-twice")
         run.requests[20]["answer"] = {"commitments": "02%064x" % run.requests[2]["nonce"]}
         self.fails(run, "commitment-reused")
 

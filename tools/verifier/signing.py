@@ -491,6 +491,9 @@ class Signer(OwnSystem):
                 outcome.violations.append(one.answer_where + ": its nonce was used before")
             if any(self.earlier.get(used, one.digest) != one.digest for used in nonces):
                 outcome.violations.append(one.answer_where + ": an earlier run had its nonce")
+            listed = sum(2 if len(each) == 132 else 1 for each in one.commitments)
+            if self.rules >= CLAIM_RULES and len(nonces[1:]) < listed:
+                outcome.doubts.append(one.answer_where + ": it has one commitment twice")
         outcome.checked = len(valid)
         protocol = self.signing["protocol"] or ("single" if len(self.members) == 1 else "")
         outcome.exercised = protocol in ("single", "threshold-ecdsa") or \

@@ -33,6 +33,12 @@ std::set<std::string> nonces_in(const std::vector<std::string>& commitments) {
   return out;
 }
 
+bool repeats_a_nonce(const std::vector<std::string>& commitments) {
+  std::size_t listed = 0;
+  for (const std::string& text : commitments) listed += text.size() == 2 * kPointDigits ? 2U : 1U;
+  return nonces_in(commitments).size() < listed;
+}
+
 std::vector<std::string> listed_commitments(const std::string& text) {
   std::vector<std::string> out = split_at(lower_case(text), ',');
   std::erase(out, "");

@@ -17,6 +17,8 @@ inline constexpr std::size_t kScalarDigits = 64;
 // `signature`: 64 bytes in hex.
 [[nodiscard]] std::string nonce_of(const SigningPlan& plan, const std::string& signature);
 [[nodiscard]] std::set<std::string> nonces_in(const std::vector<std::string>& commitments);
+// Among the commitments of one signature.
+[[nodiscard]] bool repeats_a_nonce(const std::vector<std::string>& commitments);
 // Of SigningResult::commitments.
 [[nodiscard]] std::vector<std::string> listed_commitments(const std::string& text);
 

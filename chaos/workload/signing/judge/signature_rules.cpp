@@ -95,12 +95,14 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
   NonceUses in_signatures(judged, findings), in_commitments(judged, findings);
   std::set<std::size_t> digests;
   bool all_committed = true;
+  const SignRequest* shared = nullptr;  // the first that has one commitment twice
   for (std::size_t number = 0; number < history.requests.size(); ++number) {
     const SignRequest& request = history.requests[number];
     // An invalid signature reveals nothing, and an aborted round may offer its commitments again.
     if (!request.valid) continue;
     digests.insert(request.digest);
     all_committed = all_committed && !request.commitments.empty();
+    if (shared == nullptr && repeats_a_nonce(request.commitments)) shared = &request;
     bool reused =
         in_signatures.note(nonce_of(plan, request.signature), number, "signing-nonce-reused");
     for (const std::string& nonce : nonces_in(request.commitments))
@@ -108,6 +110,8 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
     findings.checked();
   }
   check_earlier_nonces(judged, findings);
+  if (shared != nullptr && judged.has_claims() && !findings.failed())
+    findings.inconclusive({"commitment-listed-twice", {{"at", history.ref(shared->answer_at)}}});
   if (digests.size() < 2) return findings.inconclusive({"too-few-signatures"});
   if (all_committed) return judged.note("nonce-unique", judge::Finding("commitments-trusted"));
   if (!signatures_show_nonces(plan)) {

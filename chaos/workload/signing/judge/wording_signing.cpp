@@ -225,6 +225,11 @@ std::span<const judge::Wording> signing_wording() {
        "have forgotten every slot when it stopped",
        "The run asks for that slot for `outage_ms` plus 2 s. Raise `outage_ms`, or report ready "
        "only when requests are answered."},
+      {"commitment-listed-twice",
+       "one signature has the same nonce commitment twice, so two members may know each other's "
+       "nonce",
+       "Give each member its own source of randomness. If the driver repeats a commitment, make it "
+       "list each once."},
 
       // ---- not exercised
       {"nonces-not-observable",
