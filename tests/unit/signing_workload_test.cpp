@@ -385,6 +385,22 @@ TEST_CASE("a signer that loses its highest slot in a crash signs it twice before
   CHECK(run.load->counts().rejected == 0);
 }
 
+TEST_CASE("a signer that has dropped its old slots signs the first one twice after the load") {
+  const bool forgets = GENERATE(false, true);
+  runtime::EventLoop loop;
+  SigningRun run(loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true});
+  run.begin_load();
+  run.until([&] { return !run.history("answer", {{"told", "refused"}}).empty(); });
+  const auto first =
+      run.history("key", {{"purpose", "conflict"}}).front()["slot"].get<std::int64_t>();
+  run.load->stop();
+  run.until([&] { return run.load->drained(); });
+  if (forgets) run.service->highest_slot = 0;
+  run.await_completion();
+  run.load->close();
+  CHECK(run.service->signed_slots[first].size() == (forgets ? 2 : 1));
+}
+
 TEST_CASE("a restarted signer gets no new slot until it has answered for its last one") {
   const bool answers = GENERATE(true, false);
   runtime::EventLoop loop;

@@ -286,6 +286,7 @@ bool SigningWorkload::is_complete(Instant ending_since) const {
 }
 
 void SigningWorkload::ask_complete(std::function<void(Result<bool>)> done) {
+  if (!ending_since_ && conflicts_ && group_state() == GroupState::Whole) conflicts_->note_ending();
   const Instant ending_since = ending_since_.value_or(loop_.now());
   ending_since_ = ending_since;
   loop_.post([complete = is_complete(ending_since), done = std::move(done)] { done(complete); });

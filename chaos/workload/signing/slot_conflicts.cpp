@@ -32,6 +32,7 @@ void SlotConflicts::note_answer(std::size_t endpoint, std::int64_t slot, Instant
   if (!answer.ok() || answer->outcome == ReplyOutcome::Unknown) suspect_since = loop_.now();
   if (!answer.ok() || answer->outcome != ReplyOutcome::Accepted) return;
   if (suspect_since && sent > *suspect_since) suspect_since.reset();
+  if (!first_signed_) first_signed_ = slot;
   last_signed_.push_back(slot);
   if (last_signed_.size() > kSlotsPerFault) last_signed_.pop_front();
   owed_ += share_;
@@ -106,6 +107,13 @@ void SlotConflicts::note_resumed(bool all_parts_up) {
       enqueue(slot, endpoint);
   }
   if (all_parts_up) before_faults_.clear();
+  send_queued();
+}
+
+void SlotConflicts::note_ending() {
+  if (!first_signed_ || withholding_) return;
+  for (std::size_t endpoint = 0; endpoint < endpoints_.size(); ++endpoint)
+    enqueue(*first_signed_, endpoint);
   send_queued();
 }
 

@@ -40,6 +40,8 @@ class SlotConflicts {
   void note_change();
   // Signing works after the last change: requests the remembered slots at every endpoint.
   void note_resumed(bool all_parts_up);
+  // The load is over: requests the first slot again, which a signer may have pruned by now.
+  void note_ending();
 
   // ---- a signer whose quorum was killed ----
   // Once a higher slot is signed, a refusal no longer shows that its members remember the last one.
@@ -78,6 +80,7 @@ class SlotConflicts {
   double share_;
   double owed_ = 1;  // conflicts that `share_` has added up to; the first signed slot gets one
   std::multiset<std::int64_t> in_flight_;
+  std::optional<std::int64_t> first_signed_;
   std::deque<std::int64_t> last_signed_;
   std::set<std::int64_t> before_faults_;
   std::map<std::int64_t, Operation> conflicts_;  // by slot
