@@ -95,6 +95,27 @@ TEST_CASE("the deadline of a payment leaves out holds, and starts anew after an 
   }
 }
 
+TEST_CASE("the deadline runs from the first report that an order is paid") {
+  Story story;
+  story.pay_each(1, 1);
+  const Order order = story.ask(2'000, AttemptOutcome::Unanswered);
+  story.tell(order, PaymentStatus::Paid, 10'000);
+  story.tell(order, PaymentStatus::Paid, 99'000);
+  SECTION("in time") {
+    story.pay(order, 12'000);
+    CHECK(last_state(story) == OrderState::Paid);
+  }
+  SECTION("late") {
+    story.pay(order, 30'000);
+    CHECK(last_state(story) == OrderState::Late);
+  }
+  SECTION("lost") {
+    CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::Lost});
+    story.terms.rules = judge::kNonceRules;
+    CHECK(story.judged().findings.empty());
+  }
+}
+
 TEST_CASE("a payment that a fault took from the node is timed from that fault") {
   Story story;
   const Order order = story.ask(1'000);

@@ -48,7 +48,7 @@ class System(OwnSystem):
     open: Spool[str]
     paid_requested: Spool[int]
     ever_failed: Table[str, int]  # order -> when that was first heard
-    ever_paid: Table[str, None]
+    ever_paid: Table[str, int]  # likewise
     transactions: Spool[Mined]  # without coinbases
     node: Optional[NodeFacts]
     settled: Spool[SettledOrder]
@@ -190,7 +190,7 @@ class System(OwnSystem):
         if state == "failed":
             self.ever_failed[key] = min(at, self.ever_failed.get(key, at))
         elif state == "paid":
-            self.ever_paid.add(key)
+            self.ever_paid[key] = min(at, self.ever_paid.get(key, at))
         if at >= self.told.get(key, (0, ""))[0]:
             self.told[key] = (at, state)
 
@@ -374,6 +374,8 @@ class System(OwnSystem):
             return
         promised = min((at for _, at, _ in answers if at is not None),
                        default=told_at if told == "paid" else None)
+        if self.rules >= CLAIM_RULES and promised is not None:
+            promised = min(promised, self.ever_paid.get(key.key, promised))
         if arrivals:
             self.weigh_paid(key, arrivals, answers, promised, told)
         elif not answers:

@@ -61,7 +61,7 @@ struct Word {
   std::optional<std::int64_t> refused_us;
   std::optional<std::int64_t> failed_us;  // whoever heard that pays by other means
   std::optional<PaymentStatus> last_status;
-  bool ever_paid = false;
+  std::optional<std::int64_t> paid_us;  // when that was first reported
   std::int64_t status_us = 0;
   std::string last_error;
 
@@ -154,7 +154,7 @@ class Judge {
       Word* word = word_of(answer.order, "status");
       if (word == nullptr) continue;
       if (answer.reported == PaymentStatus::Failed) keep_earliest(word->failed_us, answer.at_us);
-      word->ever_paid = word->ever_paid || answer.reported == PaymentStatus::Paid;
+      if (answer.reported == PaymentStatus::Paid) keep_earliest(word->paid_us, answer.at_us);
       if (word->last_status && answer.at_us < word->status_us) continue;
       word->last_status = answer.reported;  // in the order of time
       word->status_us = answer.at_us;
@@ -282,10 +282,17 @@ class Judge {
     return payments_.node->arrivals.at(order.id);
   }
 
+  // The run asks again at its end, and that answer must not start the deadline anew.
+  [[nodiscard]] std::optional<std::int64_t> owed_since_us(const Word& word) const {
+    std::optional<std::int64_t> out = word.promised_us();
+    if (has_accounts() && out && word.paid_us) keep_earliest(out, *word.paid_us);
+    return out;
+  }
+
   // The deadline is for the node to have the payment: when a block follows is up to the run.
   OrderState weigh_time(const Order& order, const Word& word,
                         const std::vector<Arrival>& arrivals) {
-    std::optional<std::int64_t> promised = word.promised_us();
+    std::optional<std::int64_t> promised = owed_since_us(word);
     if (!has_accounts() || !payments_.node || !terms_.paid_within_us || !promised)
       return OrderState::Paid;
     const std::int64_t allowed_us = *terms_.paid_within_us;
@@ -308,13 +315,13 @@ class Judge {
     if (word.attempts == 0) return OrderState::NotSent;
     if (word.reported_failed()) {
       ++out_.failed;
-      if (word.only_refused() && !word.ever_paid) return OrderState::Refused;  // that came first
-      if (!has_accounts() || !word.ever_paid || taken_back_us_.contains(order.id))
+      if (word.only_refused() && !word.paid_us) return OrderState::Refused;  // that came first
+      if (!has_accounts() || !word.paid_us || taken_back_us_.contains(order.id))
         return OrderState::Failed;
       found(Wrong::PaidThenReportedFailed, order, {});
       return OrderState::Wrong;
     }
-    const std::optional<std::int64_t> promised = word.promised_us();
+    const std::optional<std::int64_t> promised = owed_since_us(word);
     if (!promised && word.only_refused()) {
       if (word.last_status == PaymentStatus::Open) open_.push_back(order.id);
       ++out_.refused;
