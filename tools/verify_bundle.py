@@ -4990,6 +4990,17 @@ class PaymentClock:
     def counted(self, start: float, until: float) -> float:
         return until - start - max(self.held(start, until), self.deadlines.held(start, until))
 
+    def deadline(self, start: int, until: int, allowed: int) -> int:
+        """When so much time was counted, or else `until`."""
+        low = start
+        while low < until:
+            middle = (low + until) // 2
+            if self.counted(start, middle) < allowed:
+                low = middle + 1
+            else:
+                until = middle
+        return until
+
     def overruns(self, start: float, until: float, allowed: int) -> Iterator[bool]:
         """For each wait between two outages that was too long: whether no stall explains it."""
         for index in range(bisect.bisect_left(self.ends, start), len(self.ends)):
@@ -5588,7 +5599,15 @@ class System(OwnSystem):
         elif self.rules >= CLAIM_RULES and key in self.ever_paid and key not in self.taken_back():
             self.found.add(("paid-then-told-failed", key))
         else:
-            self.settle(key, self.ever_failed[key], False)
+            self.settle(key, self.given_up(key), False)
+
+    def given_up(self, key: str) -> int:
+        """A fault that comes after an order's deadline does not excuse its failure."""
+        accepted = min((at for _, at, _ in self.answers(key) if at is not None), default=None)
+        within = self.terms["paid_within_us"]
+        if not within or accepted is None or key in self.taken_back():
+            return self.ever_failed[key]
+        return self.clock().deadline(accepted, self.ever_failed[key], within)
 
     @remembered
     def has_worked(self) -> bool:

@@ -274,6 +274,23 @@ TEST_CASE("success_percent decides about refusals, unless the machine stalled") 
   CHECK(success_of(story) == ClaimState::Open);
 }
 
+TEST_CASE("a fault excuses a failure only if it came before the order's deadline") {
+  Story story = crashed_service();
+  story.pay_each(14, 20);
+  const Order order = story.ask(21'000);
+  story.tell(order, PaymentStatus::Failed, 40'000);
+  SECTION("before") {
+    story.crash(24'000, 39'000);
+    CHECK(success_of(story) == ClaimState::Shown);
+  }
+  SECTION("after") {
+    story.crash(25'000, 39'000);
+    CHECK(success_of(story) == ClaimState::Open);
+    story.payments.faults.back().taken_back = {order.id};
+    CHECK(success_of(story) == ClaimState::Shown);
+  }
+}
+
 TEST_CASE("without an order outside faults, the share that is paid is not shown") {
   Story story = crashed_service();
   story.pay(story.ask(12'500), 12'700);

@@ -36,6 +36,17 @@ class PaymentClock:
     def counted(self, start: float, until: float) -> float:
         return until - start - max(self.held(start, until), self.deadlines.held(start, until))
 
+    def deadline(self, start: int, until: int, allowed: int) -> int:
+        """When so much time was counted, or else `until`."""
+        low = start
+        while low < until:
+            middle = (low + until) // 2
+            if self.counted(start, middle) < allowed:
+                low = middle + 1
+            else:
+                until = middle
+        return until
+
     def overruns(self, start: float, until: float, allowed: int) -> Iterator[bool]:
         """For each wait between two outages that was too long: whether no stall explains it."""
         for index in range(bisect.bisect_left(self.ends, start), len(self.ends)):

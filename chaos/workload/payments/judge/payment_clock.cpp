@@ -32,6 +32,18 @@ std::int64_t PaymentClock::counted_us(const judge::Interval& time) const {
                   payments_.deadlines.held_us(time));
 }
 
+std::int64_t PaymentClock::deadline_us(judge::Interval time, std::int64_t allowed_us) const {
+  const std::int64_t start_us = time.from;
+  while (time.from < time.to) {
+    const std::int64_t middle_us = time.from + (time.to - time.from) / 2;
+    if (counted_us({start_us, middle_us}) < allowed_us)
+      time.from = middle_us + 1;
+    else
+      time.to = middle_us;
+  }
+  return time.to;
+}
+
 PaymentClock::Wait PaymentClock::wait(const judge::Interval& owed, std::int64_t allowed_us) const {
   Wait out;
   for (const judge::Interval& stretch : judge::ending_from(fault_free_, owed.from)) {

@@ -21,6 +21,8 @@ class PaymentClock {
 
   // That time without the run's own holds.
   [[nodiscard]] std::int64_t counted_us(const judge::Interval& time) const;
+  // When so much of that time was counted. Its end, if it is too short.
+  [[nodiscard]] std::int64_t deadline_us(judge::Interval time, std::int64_t allowed_us) const;
 
   struct Wait {
     std::int64_t longest_us = 0;  // between two faults, as counted_us() has it

@@ -364,13 +364,20 @@ class Judge {
                     : judge::Finding("does-not-work-yet", {{"count", overdue_.size()}}));
   }
 
+  // A fault that comes after an order's deadline does not excuse its failure.
+  [[nodiscard]] std::int64_t given_up_us(const Order& order, const Word& word) const {
+    if (!terms_.paid_within_us || !word.accepted_us || taken_back_us_.contains(order.id))
+      return *word.failed_us;
+    return clock_.deadline_us({*word.accepted_us, *word.failed_us}, *terms_.paid_within_us);
+  }
+
   [[nodiscard]] std::optional<judge::Interval> pending_time(const Order& order, const Word& word,
                                                             OrderState state) const {
     if (!word.first_tried_us) return std::nullopt;
     std::optional<std::int64_t> until_us = word.accepted_us;
     if (const std::optional<Sighting> seen = sighting_of(order)) until_us = seen->seen_us;
     if (state == OrderState::Refused) until_us = word.refused_us;
-    if (state == OrderState::Failed) until_us = word.failed_us;
+    if (state == OrderState::Failed) until_us = given_up_us(order, word);
     const std::int64_t from_us = *word.first_tried_us;
     return judge::Interval{from_us, std::max(from_us, until_us.value_or(from_us))};
   }
