@@ -249,8 +249,9 @@ TEST_CASE("a service that refuses by design is compared with itself") {
   const auto success_with = [](std::int64_t paid_after, std::uint64_t earlier_orders = 0) {
     Story story;
     story.payments.node->earlier_compared = earlier_orders;
-    story.refuse_each(1, 5);
-    story.pay_each(6, 20);
+    story.pay_each(1, 1);
+    story.refuse_each(2, 6);
+    story.pay_each(7, 20);
     story.crash(21'000, 22'000);
     story.pay_each(24, 23 + paid_after);
     story.refuse_each(24 + paid_after, 43);
@@ -289,6 +290,18 @@ TEST_CASE("a fault excuses a failure only if it came before the order's deadline
     story.payments.faults.back().taken_back = {order.id};
     CHECK(success_of(story) == ClaimState::Shown);
   }
+}
+
+TEST_CASE("refusals before the first payment excuse none after a fault") {
+  Story story;
+  story.refuse_each(1, 5);
+  story.pay_each(6, 9);
+  story.crash(10'000, 12'000);
+  story.pay_each(14, 20);
+  CHECK(success_of(story) == ClaimState::Shown);
+  story.refuse_each(21, 25);
+  CHECK(has_finding(service_claim(story, "orders-succeed").doubts,
+                    {"fewer-orders-paid", {{"unpaid_before", 0}, {"orders_before", 4}}}));
 }
 
 TEST_CASE("without an order outside faults, the share that is paid is not shown") {

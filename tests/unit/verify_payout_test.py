@@ -120,8 +120,12 @@ class Shares(unittest.TestCase):
         self.assertTrue(self.shortfall([], [30], [(20 * SECOND, 39 * SECOND)]))
 
     def test_a_service_that_refuses_by_design_is_compared_with_itself(self):
-        self.assertFalse(self.shortfall(range(5), range(38, 45)))
-        self.assertTrue(self.shortfall(range(5), range(30, 45)))
+        self.assertFalse(self.shortfall(range(1, 6), range(38, 45)))
+        self.assertTrue(self.shortfall(range(1, 6), range(30, 45)))
+
+    def test_refusals_before_the_first_payment_excuse_none_after_a_fault(self):
+        self.assertFalse(self.shortfall(range(5), []))
+        self.assertTrue(self.shortfall(range(5), range(38, 45)))
 
 
 class Series(unittest.TestCase):

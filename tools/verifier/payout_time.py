@@ -115,5 +115,6 @@ def shares_of(orders: Spool[SettledOrder], first_fault: Optional[int], faults: I
     calm = share_of(filter(touches_none((since, until + LEAST_GRACE_US) for since, until in holds),
                            later))
     is_calm = calm.orders >= FEWEST_ORDERS
-    return (share_of(one for one in orders if one.sent <= baseline),
+    first_paid = min((one.sent for one in orders if one.paid), default=0)
+    return (share_of(one for one in orders if first_paid <= one.sent <= baseline),
             calm if is_calm else share_of(later), is_calm)

@@ -82,9 +82,21 @@ std::int64_t baseline_ends_us(const Judgement& judged, std::int64_t fault_us) {
   return out;
 }
 
+// When the first order was sent, or the first that was paid.
+std::int64_t first_order_us(const Judgement& judged, bool only_paid) {
+  std::int64_t out = judge::kForever;
+  for (const OrderAccount& account : judged.accounts) {
+    const std::optional<bool> paid = was_paid(account);
+    if (paid && (*paid || !only_paid)) out = std::min(out, account.pending->from);
+  }
+  return out;
+}
+
 OrderGroups group_orders(const Payments& payments, const Judgement& judged) {
   const std::int64_t fault_us = first_fault_us(payments).value_or(0);
   const std::int64_t baseline_us = baseline_ends_us(judged, fault_us);
+  // Refusals while a service warms up do not show that it declines orders by design.
+  const std::int64_t first_paid_us = first_order_us(judged, true);
   const Periods faults = faults_with_grace(payments, judged), holds = holds_with_grace(payments);
   OrderGroups out;
   std::int64_t last_paid_us = -1, last_unpaid_us = -1;
@@ -94,7 +106,7 @@ OrderGroups group_orders(const Payments& payments, const Judgement& judged) {
     const auto [from_us, to_us] = *account.pending;
     std::int64_t& last_us = *paid ? last_paid_us : last_unpaid_us;
     last_us = std::max(last_us, from_us);
-    if (from_us <= baseline_us) out.before.add(*paid);
+    if (first_paid_us <= from_us && from_us <= baseline_us) out.before.add(*paid);
     if (from_us < fault_us || !faults.touching(from_us, to_us).empty()) continue;
     out.with_held.add(*paid);
     if (holds.touching(from_us, to_us).empty()) out.calm.add(*paid);
