@@ -5059,6 +5059,15 @@ def with_grace(outages: Iterable[Span], paid_sent: Sorted[int]) -> Iterator[Span
         yield gone, back + min(max(grace, LEAST_GRACE_US), MOST_GRACE_US)
 
 
+def whole_run_share(orders: Spool[SettledOrder], faults: Iterable[Span],
+                    holds: List[Span]) -> Tuple[Share, int]:
+    """Outside `faults` and holds, and since when: the start has the grace of a recovery."""
+    warm = min((one.sent + (0 if one.paid else MOST_GRACE_US) for one in orders), default=0)
+    outside = touches_none(itertools.chain(
+        faults, ((since, until + LEAST_GRACE_US) for since, until in holds)))
+    return share_of(one for one in orders if one.sent >= warm and outside(one)), warm
+
+
 def shares_of(orders: Spool[SettledOrder], first_fault: Optional[int], faults: Iterable[Span],
               holds: List[Span]) -> Tuple[Share, Share, bool]:
     """Before the first fault; since then, outside `faults`; whether that is outside holds too."""
@@ -5469,6 +5478,16 @@ class System(OwnSystem):
             self.weigh_claim("orders-succeed", [(is_calm and not stalled, what)])
         elif not percent and fault is not None and is_shortfall(before, after):
             self.doubts.append(what + ", which is more than before the first fault")
+        self.weigh_whole_run(with_grace(outages, paid_sent))
+
+    def weigh_whole_run(self, faults: Iterable[Span]) -> None:
+        share, since = whole_run_share(self.settled, faults, self.clock().holds)
+        percent = self.terms.get("success_percent")
+        what = "of %d orders in the whole run, %d were refused or failed" % share
+        if percent and share.orders >= FEWEST_ORDERS and \
+                (share.orders - share.unpaid) * 100 < percent * share.orders:
+            stalled = deadlines_of(self).is_in_doubt(since, self.end, self.end - since)
+            self.weigh_claim("orders-succeed", [(not stalled, what)])
 
     def weigh_coins(self) -> None:
         earlier = self.node.earlier if self.node else OrderBook()

@@ -304,6 +304,22 @@ TEST_CASE("refusals before the first payment excuse none after a fault") {
                     {"fewer-orders-paid", {{"unpaid_before", 0}, {"orders_before", 4}}}));
 }
 
+TEST_CASE("success_percent also holds before the first fault, after a warm-up") {
+  const auto success_with = [](std::int64_t first_refused_s, std::int64_t last_refused_s) {
+    Story story;
+    story.terms.success_percent = 100;
+    story.pay_each(1, first_refused_s - 1);
+    story.refuse_each(first_refused_s, last_refused_s);
+    story.pay_each(last_refused_s + 1, 9);
+    story.crash(10'000, 12'000);
+    story.pay_each(14, 20);
+    return success_of(story);
+  };
+  CHECK(success_with(1, 5) == ClaimState::Shown);
+  CHECK(success_with(1, 6) == ClaimState::Violated);
+  CHECK(success_with(2, 2) == ClaimState::Violated);
+}
+
 TEST_CASE("without an order outside faults, the share that is paid is not shown") {
   Story story = crashed_service();
   story.pay(story.ask(12'500), 12'700);

@@ -115,6 +115,13 @@ class Shares(unittest.TestCase):
         self.assertTrue(self.shortfall([], range(20, 29)))
         self.assertTrue(self.shortfall([], [40]))
 
+    def test_the_whole_run_begins_after_a_warm_up(self):
+        for refused, counted in ((range(5), 0), (range(6), 1), ([1], 1), ([21], 0)):
+            orders = auditor.Spool(auditor.SettledOrder(at * SECOND, at * SECOND, at not in refused)
+                                   for at in range(30))
+            share, _ = auditor.whole_run_share(orders, [(20 * SECOND, 22 * SECOND)], [])
+            self.assertEqual(share.unpaid, counted, refused)
+
     def test_a_hold_excuses_them_only_if_enough_orders_follow(self):
         self.assertFalse(self.shortfall([], [30], [(20 * SECOND, 38 * SECOND)]))
         self.assertTrue(self.shortfall([], [30], [(20 * SECOND, 39 * SECOND)]))

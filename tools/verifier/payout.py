@@ -16,8 +16,8 @@ from .history import Operation, Request
 from .own_system import OwnSystem
 from .own_verdict import check_counts, check_ending, check_result
 from .payout_coins import Coins, Mined, NodeFacts, NodeWord, mined
-from .payout_time import (PaymentClock, SettledOrder, ends_unpaid, is_shortfall, shares_of,
-                          with_grace)
+from .payout_time import (FEWEST_ORDERS, PaymentClock, SettledOrder, ends_unpaid, is_shortfall,
+                          shares_of, whole_run_share, with_grace)
 from .record_fields import GETS, integer, text
 from .record_types import Fault, Span, Verdict
 from .report import Report
@@ -266,6 +266,16 @@ class System(OwnSystem):
             self.weigh_claim("orders-succeed", [(is_calm and not stalled, what)])
         elif not percent and fault is not None and is_shortfall(before, after):
             self.doubts.append(what + ", which is more than before the first fault")
+        self.weigh_whole_run(with_grace(outages, paid_sent))
+
+    def weigh_whole_run(self, faults: Iterable[Span]) -> None:
+        share, since = whole_run_share(self.settled, faults, self.clock().holds)
+        percent = self.terms.get("success_percent")
+        what = "of %d orders in the whole run, %d were refused or failed" % share
+        if percent and share.orders >= FEWEST_ORDERS and \
+                (share.orders - share.unpaid) * 100 < percent * share.orders:
+            stalled = deadlines_of(self).is_in_doubt(since, self.end, self.end - since)
+            self.weigh_claim("orders-succeed", [(not stalled, what)])
 
     def weigh_coins(self) -> None:
         earlier = self.node.earlier if self.node else OrderBook()

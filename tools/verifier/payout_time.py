@@ -105,6 +105,15 @@ def with_grace(outages: Iterable[Span], paid_sent: Sorted[int]) -> Iterator[Span
         yield gone, back + min(max(grace, LEAST_GRACE_US), MOST_GRACE_US)
 
 
+def whole_run_share(orders: Spool[SettledOrder], faults: Iterable[Span],
+                    holds: List[Span]) -> Tuple[Share, int]:
+    """Outside `faults` and holds, and since when: the start has the grace of a recovery."""
+    warm = min((one.sent + (0 if one.paid else MOST_GRACE_US) for one in orders), default=0)
+    outside = touches_none(itertools.chain(
+        faults, ((since, until + LEAST_GRACE_US) for since, until in holds)))
+    return share_of(one for one in orders if one.sent >= warm and outside(one)), warm
+
+
 def shares_of(orders: Spool[SettledOrder], first_fault: Optional[int], faults: Iterable[Span],
               holds: List[Span]) -> Tuple[Share, Share, bool]:
     """Before the first fault; since then, outside `faults`; whether that is outside holds too."""

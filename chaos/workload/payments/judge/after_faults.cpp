@@ -40,6 +40,8 @@ struct OrderGroups {
   OrderTally before;         // the first fault
   OrderTally calm;           // since then, outside faults and holds
   OrderTally with_held;      // the same, and those during holds
+  OrderTally whole_run;      // outside faults and holds, from `warm_us` on
+  std::int64_t warm_us = 0;  // the start has the grace of a recovery
   bool ends_unpaid = false;  // no order was paid that is as new as the newest unpaid one
 };
 
@@ -99,6 +101,8 @@ OrderGroups group_orders(const Payments& payments, const Judgement& judged) {
   const std::int64_t first_paid_us = first_order_us(judged, true);
   const Periods faults = faults_with_grace(payments, judged), holds = holds_with_grace(payments);
   OrderGroups out;
+  out.warm_us =
+      std::min(first_paid_us - kMostGraceUs, first_order_us(judged, false)) + kMostGraceUs;
   std::int64_t last_paid_us = -1, last_unpaid_us = -1;
   for (const OrderAccount& account : judged.accounts) {
     const std::optional<bool> paid = was_paid(account);
@@ -107,9 +111,12 @@ OrderGroups group_orders(const Payments& payments, const Judgement& judged) {
     std::int64_t& last_us = *paid ? last_paid_us : last_unpaid_us;
     last_us = std::max(last_us, from_us);
     if (first_paid_us <= from_us && from_us <= baseline_us) out.before.add(*paid);
-    if (from_us < fault_us || !faults.touching(from_us, to_us).empty()) continue;
+    if (!faults.touching(from_us, to_us).empty()) continue;
+    const bool is_held = !holds.touching(from_us, to_us).empty();
+    if (!is_held && from_us >= out.warm_us) out.whole_run.add(*paid);
+    if (from_us < fault_us) continue;
     out.with_held.add(*paid);
-    if (holds.touching(from_us, to_us).empty()) out.calm.add(*paid);
+    if (!is_held) out.calm.add(*paid);
   }
   out.ends_unpaid = last_unpaid_us > last_paid_us;
   return out;
@@ -127,8 +134,18 @@ bool is_shortfall(const OrderTally& before, const OrderTally& after) {
              real(27 * before.orders * after.orders) * real(unpaid * (orders - unpaid));
 }
 
-Claim success_claim(const Payments& payments, const Terms& terms, const Judgement& judged) {
-  const OrderGroups groups = group_orders(payments, judged);
+// Of the orders since `from_us`, which are below the objective.
+Claim missed_objective(const Payments& payments, std::uint32_t percent, const OrderTally& tally,
+                       std::int64_t from_us, bool is_decisive) {
+  const Finding missed("success-below-objective",
+                       {{"unpaid", tally.unpaid}, {"orders", tally.orders}, {"percent", percent}});
+  const Interval time{from_us, payments.end_us};
+  if (payments.deadlines.is_in_doubt({time, time.to - time.from}))
+    return Claim::open(kSuccessClaim, judge::missed_while_stalled(missed));
+  return is_decisive ? Claim::violated(kSuccessClaim, missed) : Claim::open(kSuccessClaim, missed);
+}
+
+Claim success_since_fault(const Payments& payments, const Terms& terms, const OrderGroups& groups) {
   // A sequence of faults is one long hold, which must not excuse every order.
   const bool is_calm = groups.calm.orders >= kFewestOrders;
   const OrderTally& after = is_calm ? groups.calm : groups.with_held;
@@ -153,12 +170,18 @@ Claim success_claim(const Payments& payments, const Terms& terms, const Judgemen
         Finding("orders-unpaid-in-series", {{"unpaid", after.unpaid}, {"orders", after.orders}}));
   }
   if (!percent || !after.is_below(*percent)) return Claim::shown(kSuccessClaim, after.orders);
-  const Finding missed("success-below-objective",
-                       {{"unpaid", after.unpaid}, {"orders", after.orders}, {"percent", *percent}});
-  const Interval time{first_fault_us(payments).value_or(0), payments.end_us};
-  if (payments.deadlines.is_in_doubt({time, time.to - time.from}))
-    return Claim::open(kSuccessClaim, judge::missed_while_stalled(missed));
-  return is_calm ? Claim::violated(kSuccessClaim, missed) : Claim::open(kSuccessClaim, missed);
+  return missed_objective(payments, *percent, after, first_fault_us(payments).value_or(0), is_calm);
+}
+
+// The objective holds since the first fault, and also for the run as a whole.
+Claim success_claim(const Payments& payments, const Terms& terms, const Judgement& judged) {
+  const OrderGroups groups = group_orders(payments, judged);
+  Claim out = success_since_fault(payments, terms, groups);
+  const auto percent = terms.success_percent;
+  if (!percent || out.state() == judge::ClaimState::Violated ||
+      groups.whole_run.orders < kFewestOrders || !groups.whole_run.is_below(*percent))
+    return out;
+  return missed_objective(payments, *percent, groups.whole_run, groups.warm_us, true);
 }
 
 struct EndpointRecord {
