@@ -320,6 +320,19 @@ TEST_CASE("success_percent also holds before the first fault, after a warm-up") 
   CHECK(success_with(2, 2) == ClaimState::Violated);
 }
 
+TEST_CASE("a later run of a series leaves no order unpaid, even without a fault") {
+  Story story;
+  const auto claims = [&] { return service_claims(story.payments, story.terms, story.judged()); };
+  story.payments.node->earlier_compared = 1;
+  story.refuse_each(1, 2);
+  story.pay_each(3, 9);
+  CHECK(claims().empty());
+  story.refuse_each(10, 10);
+  CHECK(has_finding(service_claim(story, "orders-succeed").doubts, "orders-unpaid-in-later-run"));
+  story.payments.node->earlier_compared = 0;
+  CHECK(claims().empty());
+}
+
 TEST_CASE("without an order outside faults, the share that is paid is not shown") {
   Story story = crashed_service();
   story.pay(story.ask(12'500), 12'700);

@@ -266,6 +266,8 @@ class System(OwnSystem):
             self.weigh_claim("orders-succeed", [(is_calm and not stalled, what)])
         elif not percent and fault is not None and is_shortfall(before, after):
             self.doubts.append(what + ", which is more than before the first fault")
+        elif not percent and fault is not None and after.unpaid and self.follows_runs():
+            self.doubts.append(what + ", and earlier runs may have spoilt the baseline")
         self.weigh_whole_run(with_grace(outages, paid_sent))
 
     def weigh_whole_run(self, faults: Iterable[Span]) -> None:
@@ -276,12 +278,17 @@ class System(OwnSystem):
                 (share.orders - share.unpaid) * 100 < percent * share.orders:
             stalled = deadlines_of(self).is_in_doubt(since, self.end, self.end - since)
             self.weigh_claim("orders-succeed", [(not stalled, what)])
+        elif not percent and self.first_fault() is None and share.unpaid and self.follows_runs():
+            self.doubts.append(what + ", which an earlier run may have caused")
+
+    def follows_runs(self) -> bool:
+        return bool(self.node and self.node.earlier_compared)
 
     def weigh_coins(self) -> None:
         earlier = self.node.earlier if self.node else OrderBook()
         coins, fault = Coins(self.terms, self.ordered(), earlier), self.first_fault()
         unknown, begins = NodeWord(0, None, False, []), 0
-        if self.node and self.node.earlier_compared:  # before that lie the faults of other runs
+        if self.follows_runs():  # before that lie the faults of other runs
             begins = min((one.invoked for one in self.operations.values()), default=0)
         for tx in self.transactions:
             if self.node is None:  # only the first hold shows which blocks came before the fault

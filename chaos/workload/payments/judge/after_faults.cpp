@@ -184,6 +184,15 @@ Claim success_claim(const Payments& payments, const Terms& terms, const Judgemen
   return missed_objective(payments, *percent, groups.whole_run, groups.warm_us, true);
 }
 
+// A run without a fault of its own still follows the faults and restarts of its series.
+std::optional<Finding> unpaid_in_later_run(const Payments& payments, const Judgement& judged) {
+  if (!payments.node || payments.node->earlier_compared == 0) return std::nullopt;
+  const OrderTally tally = group_orders(payments, judged).whole_run;
+  if (tally.unpaid == 0) return std::nullopt;
+  return Finding("orders-unpaid-in-later-run",
+                 {{"unpaid", tally.unpaid}, {"orders", tally.orders}});
+}
+
 struct EndpointRecord {
   bool served_before = false, served_after = false;
   std::int64_t requests_after = 0, last_request_us = 0;
@@ -232,7 +241,10 @@ std::vector<Claim> service_claims(const Payments& payments, const Terms& terms,
                                   const Judgement& judged) {
   const std::optional<std::int64_t> fault_us = first_fault_us(payments);
   std::vector<Claim> out;
-  if (fault_us || terms.success_percent) out.push_back(success_claim(payments, terms, judged));
+  if (fault_us || terms.success_percent)
+    out.push_back(success_claim(payments, terms, judged));
+  else if (const std::optional<Finding> doubt = unpaid_in_later_run(payments, judged))
+    out.push_back(Claim::open(kSuccessClaim, *doubt));
   if (fault_us) out.push_back(return_claim(payments, judged, *fault_us));
   return out;
 }

@@ -16,7 +16,8 @@ namespace roulette::chaos::workload::payments {
 // A service may refuse for at least so long after a recovery, and after a hold.
 inline constexpr std::int64_t kLeastGraceUs = 1'000'000;
 
-// Of a judgement that has accounts. Empty for a run with neither a fault nor the objective.
+// Of a judgement that has accounts. A run with neither a fault nor the objective has a claim only
+// if it follows other runs and left orders unpaid.
 [[nodiscard]] std::vector<judge::Claim> service_claims(const Payments& payments, const Terms& terms,
                                                        const Judgement& judged);
 

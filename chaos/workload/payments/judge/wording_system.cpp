@@ -102,6 +102,11 @@ std::span<const judge::Wording> system_wording() {
        "{unpaid_before} of {orders_before}",
        "Read the service's log to see why it pays fewer orders. If it declines some by design, set "
        "payment.success_percent."},
+      {"orders-unpaid-in-later-run",
+       "{unpaid} of {orders#order} were refused or failed without a fault. An earlier run may have "
+       "caused that",
+       "Read the service's log to see why it does not pay them. If it declines some by design, set "
+       "payment.success_percent."},
       {"orders-unpaid-in-series",
        "after recovery, {unpaid} of {orders#order} were refused or failed. So were some before the "
        "first fault, but an earlier run may have caused that",
