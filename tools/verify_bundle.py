@@ -5131,8 +5131,10 @@ class NodeFacts:
         self.transactions: Table[str, NodeWord] = Table()
         self.earlier = OrderBook()  # of the earlier runs' orders, those that the blocks pay
         self.earlier_compared = 0
+        self.earlier_signatures: Table[int, int] = Table()  # s, by r
         take = {"arrival": self.take_arrival, "transaction": self.take_transaction,
-                "earlier": self.take_earlier, "compared": self.take_count}
+                "earlier": self.take_earlier, "compared": self.take_count,
+                "signature": self.take_signature}
         for where, record in records:
             integer(record, "t_us")
             if not take[record["record"]](record):
@@ -5147,6 +5149,11 @@ class NodeFacts:
     def take_count(self, record: Record) -> bool:
         self.earlier_compared = integer(record, "orders")
         return self.earlier_compared >= 0
+
+    def take_signature(self, record: Record) -> bool:
+        r, s = text(record, "r"), text(record, "s")
+        self.earlier_signatures.setdefault(int(r, 16), int(s, 16))
+        return len(r) == len(s) == 64
 
     def take_earlier(self, record: Record) -> bool:
         order = OwedOrder(text(record, "run"), text(record, "key"), integer(record, "owed_sat"),
@@ -5340,6 +5347,9 @@ class System(OwnSystem):
         first: Table[int, int] = Table()
         self.found |= {("transaction-nonce-reused", "%064x" % r) for r, s, _ in self.signatures
                        if first.setdefault(r, s) != s}
+        if self.node and self.rules >= CLAIM_RULES:
+            self.found |= {("transaction-nonce-reused", "%064x" % r) for r, s, _ in self.signatures
+                           if self.node.earlier_signatures.get(r, s) != s}
 
     def nonce_status(self) -> str:
         if any(rule == "transaction-nonce-reused" for rule, _ in self.found):

@@ -6,6 +6,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/workload/payments/series_nonces.h"
 #include "common/json/json.h"
 #include "tests/unit/expected_finding.h"
 #include "tests/unit/system_run.h"
@@ -120,4 +121,41 @@ TEST_CASE("only 64 or 65 bytes before a script and a valid control block are a S
                                      {"the script itself", {again, "c0" + kHash}},
                                      {"66 bytes", {again + "0101", kScript, "c0" + kHash}},
                                      {"a preimage", {kHash, kScript, "c0" + kHash}}});
+}
+
+TEST_CASE("a series keeps the signatures of its blocks, and finds a nonce with another s") {
+  const test::SystemRun run;
+  const auto earlier_of = [&](const std::string& name, const std::string& signature) {
+    test::TestChain chain;
+    bitcoin::Transaction tx = chain.pay({run.orders[0]});
+    tx.inputs.at(0).witness = {from_hex(signature).value()};
+    chain.mine({tx});
+    chaos::workload::payments::NodeFacts facts;
+    REQUIRE(compare_series_nonces(run.path() + "/series", name, chain.chain(), facts).ok());
+    return facts.earlier_signatures;
+  };
+  CHECK(earlier_of("run-1", kR + kS).empty());
+  CHECK(earlier_of("run-2", kHash + kOtherS).empty());
+  const auto none = earlier_of("run-3", kR + kS);  // its block was lost and mined again
+  CHECK(none.empty());
+  const auto found = earlier_of("run-4", kR + kOtherS);
+  REQUIRE(found.size() == 1);
+  CHECK(found[0].run == "run-3");
+  CHECK(found[0].s == kS);
+}
+
+TEST_CASE("a run fails by the earlier signature in its records") {
+  const test::SystemRun run;
+  const std::string file = "state/payments.ndjson";
+  run.edit(file, {{"key", run.orders[0].id}},
+           {{"record", "signature"}, {"run", "run-1"}, {"input", "a:0"}, {"r", kR}, {"s", kS}});
+  test::TestChain chain;
+  bitcoin::Transaction tx = chain.pay({run.orders[0]});
+  tx.inputs.at(0).witness = {from_hex(kR + kS).value()};
+  run.edit("state/taps.ndjson", {{"fate", "passed"}},
+           {{"transactions", json::array({to_hex(bitcoin::serialize(tx))})}});
+  CHECK(run.judged().findings.fail.empty());
+  run.edit(file, {{"record", "signature"}}, {{"s", kOtherS}});
+  CHECK(has_finding(run.judged().findings.fail,
+                    {"transaction-nonce-reused", {{"nonce", kR}, {"first", "run-1"}}}));
 }

@@ -99,6 +99,19 @@ class Accounts(verify_rules_test.Verifiers):
         self.change({"owed_sat": 0}, record="earlier")
         self.gives("fail", "earlier-order-paid")
 
+    def test_a_nonce_of_an_earlier_run(self):
+        sent = verify_rules_test.transaction(witness=[b"\1" * 64])
+        self.run_of.edit("state/taps.ndjson", lambda line: line.update(transactions=[sent]),
+                         record="message")
+        lines = self.run_of.lines(PAYMENTS)
+        lines.insert(-1, {"record": "signature", "t_us": 0, "run": "one", "input": "a:0",
+                          "r": "01" * 32, "s": "01" * 32})
+        lines[-1]["records"] += 1
+        self.run_of.put(PAYMENTS, lines)
+        self.gives("pass")
+        self.change({"s": "02" * 32}, record="signature")
+        self.gives("fail", "transaction-nonce-reused")
+
 
 class Shares(unittest.TestCase):
     def shortfall(self, unpaid_before, unpaid_after, holds=()):

@@ -128,6 +128,9 @@ class System(OwnSystem):
         first: Table[int, int] = Table()
         self.found |= {("transaction-nonce-reused", "%064x" % r) for r, s, _ in self.signatures
                        if first.setdefault(r, s) != s}
+        if self.node and self.rules >= CLAIM_RULES:
+            self.found |= {("transaction-nonce-reused", "%064x" % r) for r, s, _ in self.signatures
+                           if self.node.earlier_signatures.get(r, s) != s}
 
     def nonce_status(self) -> str:
         if any(rule == "transaction-nonce-reused" for rule, _ in self.found):

@@ -21,6 +21,7 @@
 #include "chaos/workload/payments/order_outcomes.h"
 #include "chaos/workload/payments/recorder.h"
 #include "chaos/workload/payments/regtest_chain.h"
+#include "chaos/workload/payments/series_nonces.h"
 #include "chaos/workload/payments/series_orders.h"
 #include "chaos/workload/payments/service_payer.h"
 #include "chaos/workload/payments/wallet_addresses.h"
@@ -129,6 +130,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   const std::function<void()> renew_taps_ = [this] { system_.renew_taps(); };
   std::unique_ptr<Recorder> recorder_;
   std::optional<SeriesOrders> series_;
+  std::string series_folder_;
   Status series_status_;  // its first error; the export returns it, so that no stop excuses it
   std::unique_ptr<RegtestChain> chain_;  // these seven exist once it has started
   std::unique_ptr<ServicePayer> payer_;
@@ -152,6 +154,7 @@ Status SystemPayments::join_series(const std::string& folder) {
   auto opened = SeriesOrders::open(folder, std::filesystem::path(run_dir_).filename());
   if (!opened) return opened.error();
   series_ = std::move(opened).value();
+  series_folder_ = folder;
   return {};
 }
 
@@ -427,6 +430,9 @@ Status SystemPayments::leave_series(const RecordedChain& chain, NodeFacts& facts
     own.push_back({series_->run(), order.id, order.address,
                    payer_->is_declined(order) ? 0 : order.amount_sat});
   }
+  const Status compared = compare_series_nonces(series_folder_, series_->run(), chain, facts);
+  if (!compared && series_status_)
+    series_status_ = compared.error().with_context("the nonces of the series were not compared");
   const Status closed = series_->close(own, chain, facts);
   if (closed) return series_status_;
   return targets::both(series_status_,

@@ -111,4 +111,17 @@ struct EarlierOrder {
   }
 };
 
+// A signature in the blocks of an earlier run, whose nonce is in the blocks of this one with
+// another s. The files of a series have such a line for every signature.
+struct EarlierSignature {
+  static constexpr std::string_view kKind = "signature";
+  std::string run = {}, input = {}, r = {}, s = {};  // of ECDSA, the lower of s and -s
+  void fields(record::FieldVisitor& field) {
+    field("run", &run);
+    field("input", &input);
+    field("r", &r, record::kRequired.hex(32));
+    field("s", &s, record::kRequired.hex(32));
+  }
+};
+
 }  // namespace roulette::chaos::workload::payments

@@ -105,6 +105,8 @@ void read_node_fact(judge::Fields& fields, const std::string& record, NodeFacts&
   if (record == ArrivalLine::kKind) return read_arrival(fields, out);
   if (record == TransactionLine::kKind) return read_transaction(fields, out);
   if (record == EarlierOrder::kKind) return read_earlier_order(fields, out);
+  if (record == EarlierSignature::kKind)
+    return out.earlier_signatures.push_back(fields.read<EarlierSignature>());
   if (record != ComparedLine::kKind) return fields.fail("unknown record '" + record + "'");
   out.earlier_compared = fields.read<ComparedLine>().orders;
 }

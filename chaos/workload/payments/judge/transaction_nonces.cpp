@@ -109,6 +109,9 @@ class NonceCheck {
       if (const Result<Bytes> script = bitcoin::script_from_address(order.address))
         ordered_.insert(*script);
     }
+    if (!history.payments.node || history.rules < judge::kClaimRules) return;
+    for (const EarlierSignature& one : history.payments.node->earlier_signatures)
+      earlier_.emplace(one.r, one);
   }
 
   void take(const bitcoin::Transaction& tx, const judge::At& at) {
@@ -139,12 +142,20 @@ class NonceCheck {
     out_.checked();
     schnorr_ += signature.schnorr ? 1 : 0;
     const auto [first, is_new] = first_.emplace(signature.r, use);
-    if (is_new) return;
-    out_.violation(use.at, {"transaction-nonce-reused",
-                            {{"nonce", to_hex(signature.r)},
-                             {"input", use.input},
-                             {"first_input", first->second.input},
-                             {"first", history_.ref(first->second.at)}}});
+    const std::string nonce = to_hex(signature.r);
+    if (!is_new)
+      return reused(nonce, use, first->second.input, {"first", history_.ref(first->second.at)});
+    const auto earlier = earlier_.find(nonce);
+    if (earlier != earlier_.end() && earlier->second.s != to_hex(signature.s))
+      reused(nonce, use, earlier->second.input, {"first", earlier->second.run});
+  }
+
+  void reused(const std::string& nonce, const Use& use, const std::string& first_input,
+              const judge::Argument& first_place) {
+    out_.violation(
+        use.at,
+        {"transaction-nonce-reused",
+         {{"nonce", nonce}, {"input", use.input}, {"first_input", first_input}, first_place}});
   }
 
   const SystemHistory& history_;
@@ -152,11 +163,28 @@ class NonceCheck {
   std::set<Bytes> ordered_;      // the scripts of the orders
   std::set<Scalar> of_service_;  // the nonces of transactions that pay one
   std::set<std::pair<Scalar, Scalar>> seen_;
-  std::map<Scalar, Use> first_;  // by r
+  std::map<Scalar, Use> first_;                      // by r
+  std::map<std::string, EarlierSignature> earlier_;  // by r
   std::uint64_t schnorr_ = 0;
 };
 
 }  // namespace
+
+std::vector<EarlierSignature> mined_signatures(const std::string& run, const RecordedChain& chain) {
+  std::vector<EarlierSignature> out;
+  for (const Bytes& raw : chain.blocks) {
+    const Result<bitcoin::Block> block = bitcoin::parse_block(raw);
+    for (std::size_t n = 1; block && n < block->txids.size(); ++n) {
+      const std::vector<bitcoin::TxIn>& inputs = block->transactions[n].inputs;
+      for (std::size_t i = 0; i < inputs.size(); ++i) {
+        const std::string input = bitcoin::txid_to_hex(block->txids[n]) + ":" + std::to_string(i);
+        for (const InputSignature& one : signatures_of(inputs[i]))
+          out.push_back({run, input, to_hex(one.r), to_hex(one.s)});
+      }
+    }
+  }
+  return out;
+}
 
 judge::InvariantResult transaction_nonces(const SystemHistory& history,
                                           judge::Assessment& assessed) {

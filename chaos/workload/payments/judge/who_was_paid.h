@@ -112,6 +112,7 @@ struct NodeFacts {
   std::map<std::string, TransactionFacts> transactions;  // by txid
   std::vector<EarlierOrder> earlier;  // the orders of the series' earlier runs that the blocks pay
   std::uint64_t earlier_compared = 0;
+  std::vector<EarlierSignature> earlier_signatures = {};
 };
 
 struct Payments {

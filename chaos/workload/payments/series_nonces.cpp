@@ -1,0 +1,66 @@
+// See series_nonces.h.
+#include "chaos/workload/payments/series_nonces.h"
+
+#include <map>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "chaos/record/record_writer.h"
+#include "chaos/record/tolerant_reader.h"
+#include "chaos/workload/payments/judge/system_records.h"
+#include "chaos/workload/series_files.h"
+
+namespace roulette::chaos::workload::payments {
+namespace {
+
+constexpr char kNoncesFormat[] = "roulette-nonces";
+
+Status find_reused_nonces(const std::vector<std::filesystem::path>& files,
+                          const std::vector<EarlierSignature>& own, NodeFacts& facts) {
+  std::map<std::string, std::string> wanted;  // s, by r
+  for (const EarlierSignature& one : own) wanted.emplace(one.r, one.s);
+  const auto take = [&](record::FieldReader& line) {
+    if (line.read<record::StateLineHead>().kind != EarlierSignature::kKind) return;
+    auto earlier = line.read<EarlierSignature>();
+    const auto found = wanted.find(earlier.r);
+    if (!line.good() || found == wanted.end() || found->second == earlier.s) return;
+    wanted.erase(found);
+    facts.earlier_signatures.push_back(std::move(earlier));
+  };
+  for (const std::filesystem::path& file : files) {
+    if (record::read_each_line(file, take) == record::LinesRead::All) continue;
+    return Error{ErrorKind::Io,
+                 file.string() + " cannot be read: restore it, or remove it to forget that run"};
+  }
+  return {};
+}
+
+Status keep_nonces(const std::filesystem::path& folder, const std::string& run,
+                   const std::vector<EarlierSignature>& own) {
+  const std::string draft = run + ".new";
+  record::RecordWriter file;
+  if (Status made = file.create(folder, {draft.c_str(), kNoncesFormat}); !made) return made;
+  for (const EarlierSignature& one : own)
+    file.write(EarlierSignature::kKind, 0, EarlierSignature(one));
+  if (Status ended = file.end(0); !ended) return ended;
+  std::error_code error;
+  std::filesystem::rename(folder / draft, folder / (run + ".ndjson"), error);
+  if (error) return Error{ErrorKind::Io, (folder / draft).string() + ": " + error.message()};
+  return {};
+}
+
+}  // namespace
+
+Status compare_series_nonces(const std::filesystem::path& series, const std::string& run,
+                             const RecordedChain& chain, NodeFacts& facts) {
+  const std::filesystem::path folder = series / "nonces";
+  const auto files = series_files(folder);
+  if (!files) return files.error();
+  const std::vector<EarlierSignature> own = mined_signatures(run, chain);
+  const Status read = find_reused_nonces(*files, own, facts);
+  const Status kept = keep_nonces(folder, run, own);
+  return read ? kept : read;
+}
+
+}  // namespace roulette::chaos::workload::payments
