@@ -139,7 +139,7 @@ TEST_CASE("a cluster's verdict states its points, the time that it watched and i
   Run with_quorum;
   with_quorum.keep_quorum();
   CHECK(limits_of(with_quorum.judged()).empty());  // what is required cannot be waived
-  std::erase(with_quorum.experiment.require, "safe-refusal");
+  with_quorum.experiment.require = {"no-duplicate-payment"};
   const std::vector<ClaimLimit> limits = limits_of(with_quorum.judged());
   REQUIRE(limits.size() == 1);
   CHECK(limits[0].finding.text_argument("id") == "safe-refusal");
