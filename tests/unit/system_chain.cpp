@@ -1,6 +1,8 @@
 // A chain of real blocks: see system_chain.h.
 #include "tests/unit/system_chain.h"
 
+#include <algorithm>
+
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/encoding.h"
 #include "common/crypto/hash.h"
@@ -32,6 +34,20 @@ Hash32 merkle_root(std::vector<Hash32> level) {
   return level.front();
 }
 
+// BIP 141: a block with witnesses is invalid without this.
+void commit_to_witnesses(bitcoin::Transaction& coinbase,
+                         const std::vector<bitcoin::Transaction>& transactions) {
+  std::vector<Hash32> wtxids(1);  // the coinbase's counts as zero
+  for (const bitcoin::Transaction& tx : transactions) wtxids.push_back(bitcoin::wtxid(tx));
+  const Bytes reserved(32, 0);
+  Bytes committed, script{0x6a, 0x24, 0xaa, 0x21, 0xa9, 0xed};
+  append(committed, merkle_root(wtxids));
+  append(committed, reserved);
+  append(script, crypto::sha256d(committed));
+  coinbase.inputs[0].witness = {reserved};
+  coinbase.outputs.push_back({0, script});
+}
+
 }  // namespace
 
 std::string test_address(std::uint64_t number) {
@@ -54,6 +70,8 @@ void TestChain::mine(const std::vector<bitcoin::Transaction>& transactions) {
   coinbase.inputs.push_back(
       {{Hash32{}, 0xffffffff}, Bytes(extra.begin(), extra.end()), bitcoin::kSequenceFinal, {}});
   coinbase.outputs.push_back({5'000'000'000, Bytes{0x51}});
+  if (std::ranges::any_of(transactions, &bitcoin::Transaction::has_witness))
+    commit_to_witnesses(coinbase, transactions);
   std::vector<bitcoin::Transaction> all = {coinbase};
   all.insert(all.end(), transactions.begin(), transactions.end());
   std::vector<Hash32> txids;

@@ -6,6 +6,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/workload/payments/judge/system_records.h"
 #include "chaos/workload/payments/series_nonces.h"
 #include "common/json/json.h"
 #include "tests/unit/expected_finding.h"
@@ -130,6 +131,7 @@ TEST_CASE("a series keeps the signatures of its blocks, and finds a nonce with a
     bitcoin::Transaction tx = chain.pay({run.orders[0]});
     tx.inputs.at(0).witness = {from_hex(signature).value()};
     chain.mine({tx});
+    REQUIRE(chaos::workload::payments::mined_signatures(name, chain.chain()).size() == 1);
     chaos::workload::payments::NodeFacts facts;
     REQUIRE(compare_series_nonces(run.path() + "/series", name, chain.chain(), facts).ok());
     return facts.earlier_signatures;
