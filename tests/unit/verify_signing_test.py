@@ -337,9 +337,10 @@ class Continuity(Judged):
 
     def test_a_digest_whose_slot_was_overtaken_may_be_refused(self):
         run = killed()
-        request = run.ask(6040, result="refused", key={"slot": 7, "purpose": "heartbeat"})
-        run.ask(7040, result="refused", key={"slot": 8, "purpose": "heartbeat"})
-        run.ask(8000, result="refused", key={"slot": 9, "purpose": "heartbeat"})
+        for one in run.requests:
+            one["key"] = {"slot": one["at"]}
+        request, _, _ = [run.ask(at, result="refused", key={"slot": at, "purpose": "heartbeat"})
+                         for at in (6040, 7040, 8000)]
         self.passes(run)
         request["end"] = 6045
         self.is_open(run, "many-unsigned")
