@@ -68,6 +68,8 @@ class Client {
   // The `client` record of the history, where requests are signed; otherwise empty.
   [[nodiscard]] virtual RecordFields identity() const { return {}; }
   virtual void submit(std::size_t endpoint, const Operation& operation, Answered done) = 0;
+  // False if submit() would not send this operation again, because that might carry it out twice.
+  [[nodiscard]] virtual bool may_retry(const std::string& /*key*/) const { return true; }
   // Asks for the state of an operation by its id or, while `id` is empty, by its key.
   virtual void query(std::size_t endpoint, const std::string& key, const std::string& id,
                      Answered done) = 0;

@@ -228,7 +228,9 @@ TEST_CASE("an order is declined if each request was refused, or if its status sa
 TEST_CASE("a payment without {id} that may have left is not sent again") {
   const ScriptedServer server([](std::size_t) { return ScriptedServer::Reply{"", true}; });
   Client client(experiment_with("{url: '" + server.url() + "/{address}'}"));
+  CHECK(client.payer->may_retry("1"));
   CHECK_FALSE(chaos::CurlClient::not_sent(client.pay().error()));
+  CHECK_FALSE(client.payer->may_retry("1"));
   CHECK(chaos::CurlClient::not_sent(client.pay().error()));
   CHECK(server.requests().size() == 1);
 }

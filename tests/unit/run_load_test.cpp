@@ -30,12 +30,14 @@ class Service final : public Client, public Workload {
   };
   std::vector<std::optional<Answer>> answers;
   std::vector<Asked> asked;
+  bool is_repeatable = true;
 
   const std::vector<std::string>& endpoints() const override { return endpoints_; }
   void submit(std::size_t endpoint, const Operation& operation, Answered done) override {
     asked.push_back({endpoint, order_of(operation)});
     answer(std::move(done));
   }
+  bool may_retry(const std::string&) const override { return is_repeatable; }
   void query(std::size_t, const std::string&, const std::string&, Answered done) override {
     answer(std::move(done));
   }
@@ -133,6 +135,15 @@ TEST_CASE("many who wait for an answer ask again more and more rarely") {
   clients.service.answers = {Answer{ReplyOutcome::Accepted, 202, "p-1", "queued", "", {}}};
   clients.finish();
   CHECK(clients.load->counts().acknowledged == kWaiting);
+}
+
+TEST_CASE("the load does not wait for a payment that may not be asked for again") {
+  Clients clients({Answer{ReplyOutcome::Unknown, 503, "", "", "", {}}});
+  clients.service.is_repeatable = false;
+  clients.finish();
+  CHECK(clients.service.asked.size() == 1);
+  CHECK(clients.load->counts().acknowledged == 0);
+  CHECK(clients.load->counts().rejected == 0);
 }
 
 TEST_CASE("a payment that is refused is not asked for again") {

@@ -311,13 +311,14 @@ struct Load::State {
 
   void retry(Tracked& w) {
     if (w.final_answer) return;
-    const bool too_late = immediate && loop.now() >= abandon_at(w);
-    if (!too_late && plan.idempotency && !w.overtaken)
+    const bool gives_up = (immediate && loop.now() >= abandon_at(w)) ||
+                          (plan.idempotency && !service.may_retry(w.key));
+    if (!gives_up && plan.idempotency && !w.overtaken)
       return send(w, other_than(w.endpoint), "retry");
     // Whether it is carried out, its client never learns.
     w.final_answer = true;
     --counts.open;
-    if (too_late)
+    if (gives_up)
       next_of_client(w.client);
     else
       send(make(w.client, w.intended, &w), other_than(w.endpoint), "new");

@@ -73,6 +73,9 @@ class DriverClient final : public ServiceClient {
 
   Status start(const std::string& log);
   void submit(std::size_t endpoint, const ServiceCall& call, Replied done) override;
+  bool may_retry(const std::string& key) const override {
+    return can_repeat_ || !sent_.contains(key);
+  }
   void ask_status(std::size_t /*endpoint*/, const ServiceCall& call, Replied done) override {
     if (const std::string why = why_not_now(); !why.empty())
       return not_sent_.report(why, std::move(done));

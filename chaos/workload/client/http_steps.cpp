@@ -96,6 +96,10 @@ class HttpSteps final : public ServiceClient {
  public:
   HttpSteps(runtime::EventLoop& loop, experiment::ClientPlan plan, ClientOptions options);
   void submit(std::size_t endpoint, const ServiceCall& call, Replied done) override;
+  bool may_retry(const std::string& key) const override {
+    const auto found = progress_.find(key);
+    return found == progress_.end() || why_not_again(found->second).empty();
+  }
   void ask_status(std::size_t endpoint, const ServiceCall& call, Replied done) override;
   std::string quote(const std::string& text) override { return quoted_line(text, secrets({}, {})); }
 

@@ -47,6 +47,8 @@ class ServiceClient {
 
   // One attempt at the plan's operation. `endpoint` indexes experiment::endpoint_names().
   virtual void submit(std::size_t endpoint, const ServiceCall& call, Replied done) = 0;
+  // See Client::may_retry().
+  [[nodiscard]] virtual bool may_retry(const std::string& /*key*/) const { return true; }
   // Asks for its state; the plan must have a `status`. Accepted means that `result` may have it.
   virtual void ask_status(std::size_t endpoint, const ServiceCall& call, Replied done) = 0;
 

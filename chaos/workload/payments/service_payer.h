@@ -29,6 +29,9 @@ class ServicePayer final : public Client {
 
   [[nodiscard]] const std::vector<std::string>& endpoints() const override { return endpoints_; }
   void submit(std::size_t endpoint, const Operation& operation, Answered done) override;
+  [[nodiscard]] bool may_retry(const std::string& key) const override {
+    return service_->may_retry(key);
+  }
   void query(std::size_t endpoint, const std::string& key, const std::string& id,
              Answered done) override;
 
