@@ -158,6 +158,21 @@ class SlotControls(Accounts):
         run.ask(3700, digest=conflict["digest"], result="refused", endpoint=1)
         self.passes(run, "one-signature-per-slot")
 
+    def test_faults_that_overlap_kill_a_quorum_together(self):
+        for at_ms, down_ms, together in ((3000, 500, True), (3200, 500, True),
+                                         (3200, 3000, False), (3700, 500, False)):
+            run = SigningRun([fault("m2", 3000), fault("m3", at_ms, down_ms)],
+                             conflicting_slots=True)
+            run.keys = {"blast_radius": {"signers": 2}}
+            for request in run.requests:
+                request["key"] = {"slot": request["at"]}
+            run.ask(9000, result="refused", key={"slot": 2800, "purpose": "conflict"})
+            if together:
+                self.is_open(run, "last-slot-not-refused")
+                last = 2800 if at_ms == 3000 else 3050
+                run.ask(3650, result="refused", key={"slot": last, "purpose": "conflict"})
+            self.passes(run, "one-signature-per-slot")
+
     def test_each_restart_needs_its_own_refusal(self):
         run, _ = restarted_signer()
         run.faults.append(fault("m1", 7000))

@@ -82,6 +82,24 @@ class Outcome:
         return "pass" if self.checked else "inconclusive"
 
 
+class MemberRestart(NamedTuple):
+    kills: List[Fault]
+    since: int
+    until: float  # a member that signing did not wait for is started
+
+
+def overlapping_kills(faults: Iterable[List[Fault]]) -> Iterator[List[List[Fault]]]:
+    """Each largest set of several faults whose victims were down at the same time."""
+    down: List[List[Fault]] = []
+    for kills in faults:
+        still = [one for one in down if min(map(ready_at, one)) > min(map(gone_at, kills))]
+        if len(down) > max(1, len(still)):
+            yield down
+        down = [*still, kills]
+    if len(down) > 1:
+        yield down
+
+
 class Signer(OwnSystem):
     """A signing run: every signature is verified here, and every invariant is derived again."""
     RECORDS = OwnSystem.RECORDS | {EARLIER_RECORD}
@@ -831,8 +849,13 @@ class Signer(OwnSystem):
             outcome.doubts.append("the last slot of the run before was not refused")
         restarts = Groups((one["fault_id"], one) for one in kills if self.rules >= CLAIM_RULES and
                           not one.get("probe") and one.get("ready_us") is not None)
-        if not all(self.remembers_last_slot(faults) for _, faults in restarts.items()
-                   if len(faults) >= self.threshold and len(faults) > self.spare):
+        each = (MemberRestart(faults, self.started_at(faults), FOREVER)
+                for _, faults in restarts.items())
+        order = Sorted((min(map(gone_at, faults)), key) for key, faults in restarts.items())
+        several = map(self.as_one_restart, overlapping_kills(restarts[key] for _, key in order))
+        if not all(self.remembers_last_slot(*one) for one in itertools.chain(each, several)
+                   if len({fault["victim"] for fault in one.kills}) >=
+                   max(self.threshold, self.spare + 1)):
             outcome.doubts.append("a new slot was signed before the last one was refused")
 
     def has_skipped_earlier_slot(self) -> bool:
@@ -850,16 +873,31 @@ class Signer(OwnSystem):
              if one.valid and one.slot is not None),
             lambda past, one: (max(past[0], one[0]), max(past[1], one[1]), one[2])), first_of)
 
-    def remembers_last_slot(self, restarted: List[Fault]) -> bool:
+    def started_at(self, kills: List[Fault]) -> int:
+        """The first of their victims, at the earliest."""
+        own = self.terms.get("started_by_run", [])
+        return min(one["victim"] in own and one.get("restarted_us") or gone_at(one)
+                   for one in kills)
+
+    def as_one_restart(self, faults: List[List[Fault]]) -> MemberRestart:
+        """Without the members that were started only after signing had resumed."""
+        since = max(min(map(self.started_at, faults)), min(map(gone_at, faults[-1])))
+        steps = self.slot_progress()
+        at = steps.count_below(since)
+        resumed = steps[at][0] if at < len(steps) else FOREVER
+        return MemberRestart(
+            [one for kills in faults if self.started_at(kills) <= resumed for one in kills], since,
+            min((start for start in map(self.started_at, faults) if start > resumed),
+                default=FOREVER))
+
+    def remembers_last_slot(self, restarted: List[Fault], since: int, until: float) -> bool:
         """Each URL refused it before these members signed again, and not while all was refused."""
-        own, steps = self.terms.get("started_by_run", []), self.slot_progress()
-        since = min(one["victim"] in own and one.get("restarted_us") or gone_at(one)
-                    for one in restarted)
+        steps = self.slot_progress()
         at, ready = steps.count_below(since), min(map(ready_at, restarted))
         gone, faults = max(map(gone_at, restarted)), self.times_of_faults().starts
         later = bisect.bisect_right(faults, gone)
         signing = {name for name in self.signing_endpoints() if self.signed_at(name).count_between(
-            since, faults[later] if later < len(faults) else FOREVER)}
+            since, min(until, faults[later] if later < len(faults) else FOREVER))}
         refused: Dict[str, int] = {}  # by endpoint
         if at == 0:
             return False

@@ -7,6 +7,8 @@
 #include <iterator>
 #include <map>
 #include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "chaos/judge/fault_proof.h"
@@ -60,34 +62,51 @@ SignedSlots signed_slots(SigningJudgement& judged, judge::Findings& findings) {
   return out;
 }
 
-// The members that one fault killed, and that came back.
+// The members that one fault killed, or several that overlap, and that came back.
 struct MemberRestart {
-  std::size_t members = 0;
+  std::uint64_t fault_id = 0;  // the last one
+  std::set<std::string> members;
+  std::int64_t first_gone_us = judge::kForever;
   std::int64_t gone_us = 0;                   // all of them
   std::int64_t started_us = judge::kForever;  // the first of them, at the earliest
   std::int64_t ready_us = judge::kForever;    // the first of them
+  std::int64_t until_us = judge::kForever;    // a member that signing did not wait for is started
 };
+using MemberRestarts = std::vector<MemberRestart>;
 
-// By fault: the restarts during which nothing could be signed, of members that need no others. A
-// probe is left out, because requests wait at its survivors.
-std::map<std::uint64_t, MemberRestart> restarts_of_a_quorum(const SigningHistory& history) {
-  std::map<std::uint64_t, MemberRestart> out;
+// In the order of time. A probe is left out, because requests wait at its survivors.
+MemberRestarts restarts_by_fault(const SigningHistory& history) {
+  std::map<std::uint64_t, MemberRestart> by_id;
   for (const judge::FaultRecord& fault : history.faults) {
     if (!kills_member(history, fault) || !fault.probe.empty() || !fault.ready_us) continue;
     const std::int64_t gone_us = fault.reaped_us.value_or(fault.sent_us);
     const bool is_own = judge::part_named(history, fault.victim)->is_started_by_run();
-    MemberRestart& restart = out[fault.fault_id];
-    ++restart.members;
+    MemberRestart& restart = by_id[fault.fault_id];
+    restart.fault_id = fault.fault_id;
+    restart.members.insert(fault.victim);
+    restart.first_gone_us = std::min(restart.first_gone_us, gone_us);
     restart.gone_us = std::max(restart.gone_us, gone_us);
     restart.started_us =
         std::min(restart.started_us, is_own ? fault.restarted_us.value_or(gone_us) : gone_us);
     restart.ready_us = std::min(restart.ready_us, *fault.ready_us);
   }
-  const QuorumPlan& quorum = history.plan().quorum;
-  std::erase_if(out, [&](const auto& one) {
-    return one.second.members < quorum.threshold ||
-           quorum.parts.size() - one.second.members >= quorum.threshold;
-  });
+  MemberRestarts out;
+  for (const auto& [id, restart] : by_id) out.push_back(restart);
+  std::ranges::stable_sort(out, {}, &MemberRestart::first_gone_us);
+  return out;
+}
+
+// Each largest set of several faults whose victims were down at the same time.
+std::vector<MemberRestarts> overlapping_restarts(const MemberRestarts& by_fault) {
+  std::vector<MemberRestarts> out;
+  MemberRestarts down;
+  for (const MemberRestart& next : by_fault) {
+    const auto is_back = [&](const auto& one) { return one.ready_us <= next.first_gone_us; };
+    if (down.size() > 1 && std::ranges::any_of(down, is_back)) out.push_back(down);
+    std::erase_if(down, is_back);
+    down.push_back(next);
+  }
+  if (down.size() > 1) out.push_back(down);
   return out;
 }
 
@@ -102,6 +121,26 @@ class SlotProgress {
       steps_.push_back({request.invoked_us, std::max(before.latest_answer_us, request.answered_us),
                         std::max(before.highest_slot, *slot)});
     }
+  }
+
+  // Without the members that were started only after signing had resumed: nobody could ask them.
+  [[nodiscard]] MemberRestart as_one_restart(const MemberRestarts& overlapping) const {
+    MemberRestart out;
+    out.fault_id = overlapping.back().fault_id;
+    out.started_us =
+        std::max(std::ranges::min(overlapping, {}, &MemberRestart::started_us).started_us,
+                 overlapping.back().first_gone_us);
+    const auto next = std::ranges::lower_bound(steps_, out.started_us, {}, &Step::latest_answer_us);
+    for (const MemberRestart& one : overlapping) {
+      if (next != steps_.end() && one.started_us > next->latest_answer_us) {
+        out.until_us = std::min(out.until_us, one.started_us);
+        continue;
+      }
+      out.members.insert(one.members.begin(), one.members.end());
+      out.gone_us = std::max(out.gone_us, one.gone_us);
+      out.ready_us = std::min(out.ready_us, one.ready_us);
+    }
+    return out;
   }
 
   // A signer that is still starting may refuse everything, and so may a gateway in front of it.
@@ -141,7 +180,8 @@ class SlotProgress {
   [[nodiscard]] bool signs_after(const MemberRestart& restart, const std::string& endpoint) const {
     const auto next =
         std::ranges::upper_bound(faults_, restart.gone_us, {}, &judge::Interval::from);
-    const std::int64_t until_us = next == faults_.end() ? judge::kForever : next->from;
+    const std::int64_t until_us =
+        std::min(restart.until_us, next == faults_.end() ? judge::kForever : next->from);
     return history_.last_signature_at(endpoint, until_us) >= restart.started_us;
   }
 
@@ -153,13 +193,20 @@ class SlotProgress {
 // Returns how many restarts of all members showed that the slots were kept.
 std::uint64_t check_restarts(const SigningHistory& history, judge::Findings& findings) {
   const SlotProgress progress(history);
+  const QuorumPlan& quorum = history.plan().quorum;
+  MemberRestarts restarts = restarts_by_fault(history);
+  for (const MemberRestarts& overlapping : overlapping_restarts(restarts))
+    restarts.push_back(progress.as_one_restart(overlapping));
   std::uint64_t of_all = 0;
-  for (const auto& [id, restart] : restarts_of_a_quorum(history)) {
+  for (const MemberRestart& restart : restarts) {
+    // Nothing could be signed without these members, and they need no others.
+    const std::size_t killed = restart.members.size();
+    if (killed < quorum.threshold || quorum.parts.size() - killed >= quorum.threshold) continue;
     if (!progress.is_remembered_after(restart)) {
-      findings.inconclusive({"last-slot-not-refused", {{"fault", id}}});
+      findings.inconclusive({"last-slot-not-refused", {{"fault", restart.fault_id}}});
       break;
     }
-    if (restart.members == history.plan().quorum.parts.size()) ++of_all;
+    if (killed == quorum.parts.size()) ++of_all;
   }
   return of_all;
 }
