@@ -175,6 +175,16 @@ class Signatures(Judged):
             self.assertEqual(self.status["nonce-unique"], "not-exercised")
             self.assertIn("not observable", self.screen)
 
+    def test_fewer_commitments_than_the_threshold_waive_the_nonces_of_members(self):
+        run = killed(protocol="frost")
+        for one in run.requests:
+            one["answer"] = {"commitments": "02%064x,03%064x" % (one["digest"], one["nonce"])}
+        self.passes(run, "nonce-unique")
+        self.assertNotIn("commitments-too-few", self.limits)
+        run.requests[20]["answer"] = {"commitments": "02%064x" % 777}
+        self.passes(run, "nonce-unique")
+        self.assertIn("commitments-too-few", self.limits)
+
     def test_commitments_show_the_nonces_of_members(self):
         run = killed(protocol="frost")
         for one in run.requests:

@@ -23,6 +23,20 @@ bool signatures_show_nonces(const SigningPlan& plan) {
   return plan.protocol == "single" || plan.protocol == "threshold-ecdsa";
 }
 
+// A signature of a group needs t members, and each of them commits to a nonce.
+void waive_unlisted_members(const SigningJudgement& judged) {
+  const SigningHistory& history = judged.history;
+  const SigningPlan& plan = history.plan();
+  if (plan.protocol == "single") return;
+  for (const SignRequest& request : history.requests) {
+    if (!request.valid || request.commitments.size() >= plan.quorum.threshold) continue;
+    const judge::Finding few("commitments-too-few", {{"count", request.commitments.size()},
+                                                     {"threshold", plan.quorum.threshold}});
+    return judged.out.state(
+        judge::Claim::waived("member-nonces-unique", "system.signing.driver", few));
+  }
+}
+
 class NonceUses {
  public:
   NonceUses(SigningJudgement& judged, judge::Findings& findings)
@@ -113,7 +127,10 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
   if (shared != nullptr && judged.has_claims() && !findings.failed())
     findings.inconclusive({"commitment-listed-twice", {{"at", history.ref(shared->answer_at)}}});
   if (digests.size() < 2) return findings.inconclusive({"too-few-signatures"});
-  if (all_committed) return judged.note("nonce-unique", judge::Finding("commitments-trusted"));
+  if (all_committed) {
+    waive_unlisted_members(judged);
+    return judged.note("nonce-unique", judge::Finding("commitments-trusted"));
+  }
   if (!signatures_show_nonces(plan)) {
     findings.not_exercised({"nonces-not-observable", {{"protocol", plan.protocol}}},
                            "system.signing.driver");

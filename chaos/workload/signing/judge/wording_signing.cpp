@@ -250,6 +250,9 @@ std::span<const judge::Wording> signing_wording() {
       {"member-nonces-unseen",
        "only the combined nonce of each signature was compared, so reuse by a single member would "
        "not be seen"},
+      {"commitments-too-few",
+       "the driver reported {count#commitment} for a signature of {threshold} members, so reuse by "
+       "the others would not be seen"},
       {"commitments-trusted",
        "the members' nonces were compared as the driver reported them; the judge cannot check them "
        "against the signatures"},
