@@ -243,6 +243,16 @@ class Recovery(Accounts):
         run.stalls = [("cpu", 5000, 11000)]
         self.is_open(run, "success-unclear")
 
+    def test_the_objective_holds_in_a_run_without_faults(self):
+        run = SigningRun(success_percent=70)
+        run.keys = {"floor": {"kills": 0}}
+        for request in run.between(3000)[::4]:
+            retry(run, request, "error")
+        self.passes(run)
+        self.assertEqual(self.state("service-recovers"), "shown")
+        run.signing["success_percent"] = 90
+        self.fails(run, "success-missed-without-fault")
+
     @staticmethod
     def with_slots(took_ms=20, **options):
         run = killed(**options)

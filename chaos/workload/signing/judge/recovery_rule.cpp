@@ -94,10 +94,10 @@ class RecoveryCheck {
     }
     check_survivors();
     check_standbys();
-    if (times.empty()) return;
+    if (times.empty()) return check_without_fault();
     check_order();
     if (const auto percent = history_.plan().objectives.success_percent)
-      compare_with_objective(*percent);
+      compare_with_objective(*percent, true);
     else if (falls_short(before_, watched_))
       doubt(with_outcomes({"fewer-signatures-after-recovery",
                            {{"failed", watched_.failed},
@@ -314,24 +314,35 @@ class RecoveryCheck {
            {{"failed", left.failed}, {"of", left.all}, {"percent", *percent}}});
   }
 
-  void compare_with_objective(std::uint64_t percent) {
+  // The first signature stands for a recovery.
+  void check_without_fault() {
+    const auto percent = history_.plan().objectives.success_percent;
+    const std::optional<std::int64_t> first_us = history_.next_signature_us(0);
+    if (!percent || !first_us || first_fault_us(history_) != judge::kForever) return;
+    count_attempts({{*first_us, history_.end_us}, 0, !history_.interrupted});
+    if (watched_.all > 0) judged_.out.state(judge::Claim::shown(kRecoveryClaim, watched_.all));
+    compare_with_objective(*percent, false);
+  }
+
+  void compare_with_objective(std::uint64_t percent, bool had_fault) {
     judge::Verdict& verdict = judged_.out.verdict;
     if (watched_.all == 0) return doubt(judge::Finding("success-unmeasured"));
     const bool is_missed = !settled_.reaches(percent) && !never_worked(history_);
     const Attempts& counted = is_missed ? settled_ : watched_;
     verdict.objectives.push_back(
-        {"first attempts that were signed after a recovery",
+        {std::string("first attempts that were signed") + (had_fault ? " after a recovery" : ""),
          "at least " + std::to_string(percent) + " %",
          std::to_string((counted.all - counted.failed) * 100 / counted.all) + " %",
          counted.reaches(percent)});
     if (counted.reaches(percent)) return;
-    const judge::Finding missed =
-        with_outcomes({"success-missed",
-                       {{"failed", counted.failed}, {"of", counted.all}, {"percent", percent}}});
+    judge::Finding missed(had_fault ? "success-missed" : "success-missed-without-fault",
+                          {{"failed", counted.failed}, {"of", counted.all}, {"percent", percent}});
+    if (had_fault) missed = with_outcomes(std::move(missed));
     if (!is_missed) return doubt(judge::Finding("success-unclear").because(missed));
     judged_.out.state(judge::Claim::violated(kRecoveryClaim, missed));
     if (verdict.harm.empty())
-      verdict.harm = "The signer failed too many requests after its recovery";
+      verdict.harm = std::string("The signer failed too many requests") +
+                     (had_fault ? " after its recovery" : "");
   }
 
   [[nodiscard]] judge::Finding with_outcomes(judge::Finding out) const {

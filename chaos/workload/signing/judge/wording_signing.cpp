@@ -176,11 +176,11 @@ std::span<const judge::Wording> signing_wording() {
        "Read the signer's log from its restart on. If so many errors are acceptable, say so with "
        "`objectives.success_percent`."},
       {"success-unclear",
-       "the objective `success_percent` was missed within `outage_ms` after a recovery, or while "
-       "the machine stalled: {causes}"},
+       "the objective `success_percent` was missed within `outage_ms` after a start or a recovery, "
+       "or while the machine stalled: {causes}"},
       {"success-unmeasured",
-       "no request after a recovery can be compared with the objective `success_percent`",
-       "Let the load last for longer than `outage_ms` after a recovery."},
+       "no request outside faults can be compared with the objective `success_percent`",
+       "Let the load last for longer than `outage_ms` after its start or a recovery."},
       {"threshold-endpoint-unknown",
        "no request below the threshold is known to have reached a running member, so a gateway or "
        "a driver may have declined them all",
@@ -211,6 +211,10 @@ std::span<const judge::Wording> signing_wording() {
        "{count#request}[: {causes}]",
        "Read that member's log from its restart on. It may have used up nonces or sessions that it "
        "does not renew."},
+      {"success-missed-without-fault",
+       "without any fault, {failed} of {of#first attempt} got no signature; the objective is "
+       "{percent} % signed",
+       "Read the signer's log to see why it fails them, or lower `objectives.success_percent`."},
       {"success-missed-after-loss",
        "while a part stayed down, {failed} of {of#first attempt} got no signature; the objective "
        "is {percent} % signed",
