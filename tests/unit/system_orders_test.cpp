@@ -360,6 +360,15 @@ TEST_CASE("a service has returned when it pays an order from after its last reco
   CHECK(service_claim(story, "service-returns").state() == ClaimState::Shown);
 }
 
+TEST_CASE("a part that never came back is the cause that nothing was paid after it") {
+  Story story = crashed_service();
+  story.pay(story.ask(11'000), 12'500);
+  const auto causes = [&] { return service_claim(story, "service-returns").doubts.at(0).causes; };
+  CHECK(causes().empty());
+  story.payments.absences.back().back_us.reset();
+  CHECK(has_finding(causes(), "part-not-back"));
+}
+
 TEST_CASE("a replica that serves no more is noticed, although its clients fail over") {
   Story story = crashed_service();
   story.pay(story.ask(500, AttemptOutcome::Accepted, "second"), 700);

@@ -222,6 +222,17 @@ std::vector<Finding> silent_endpoints(const Payments& payments, const Interval& 
   return out;
 }
 
+// A longer run does not help if a part never came back.
+Finding nothing_paid_since_recovery(const Payments& payments) {
+  Finding out("nothing-paid-after-recovery");
+  for (const judge::Absence& absence : payments.absences) {
+    if (absence.back_us) continue;
+    const std::int64_t away_ms = (payments.end_us - absence.gone_us) / 1000;
+    return out.because({"part-not-back", {{"part", absence.part}, {"away_ms", away_ms}}});
+  }
+  return out;
+}
+
 Claim return_claim(const Payments& payments, const Judgement& judged, std::int64_t fault_us) {
   Interval faults{fault_us, fault_us};
   for (const Interval& outage : outages_of(payments)) faults.to = std::max(faults.to, outage.to);
@@ -229,7 +240,7 @@ Claim return_claim(const Payments& payments, const Judgement& judged, std::int64
   // Without any payment after the fault, `nothing-paid-after-fault` says so.
   if (judged.paid_after_faults > 0 &&
       judged.paid_requested_us.lower_bound(faults.to) == judged.paid_requested_us.end())
-    out.doubts.emplace_back("nothing-paid-after-recovery");
+    out.doubts.push_back(nothing_paid_since_recovery(payments));
   if (std::ranges::none_of(payments.faults, &JudgedFault::stays_down))
     std::ranges::move(silent_endpoints(payments, faults), std::back_inserter(out.doubts));
   return out;

@@ -114,7 +114,8 @@ std::span<const judge::Wording> system_wording() {
        "payment.success_percent."},
       {"no-order-outside-faults", "no order shows how often the service pays outside faults",
        "Use a longer `duration_s`, or inject the last fault earlier."},
-      {"nothing-paid-after-recovery", "no order was requested and paid after the last recovery",
+      {"nothing-paid-after-recovery",
+       "no order was requested and paid after the last recovery[: {causes}]",
        "Use a longer `duration_s`, or inject the last fault earlier."},
       {"endpoint-not-serving",
        "{endpoint} accepted orders before the first fault, and none of its {count#request} after "
