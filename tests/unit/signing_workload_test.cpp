@@ -53,11 +53,13 @@ class Signer final : public ServiceClient {
   std::int64_t highest_slot = 0;
   std::map<std::int64_t, std::set<Hash32>> signed_slots;
   std::vector<std::function<void()>> held;
+  std::set<std::size_t> standbys;  // endpoints that take no request
+  int errors = 0;                  // so many of the next requests fail
 
-  void submit(std::size_t /*endpoint*/, const ServiceCall& call, Replied done) override {
+  void submit(std::size_t endpoint, const ServiceCall& call, Replied done) override {
     const std::function<void()> respond = [this, call, done] { done(reply_to(call)); };
     if (state == State::Holding) return held.push_back(respond);
-    if (state == State::Up) return loop_.post(respond);
+    if (state == State::Up && !standbys.contains(endpoint)) return loop_.post(respond);
     loop_.post([done] { done(not_sent_error("connection refused")); });
   }
   void ask_status(std::size_t /*endpoint*/, const ServiceCall& /*call*/,
@@ -73,6 +75,10 @@ class Signer final : public ServiceClient {
 
  private:
   Reply reply_to(const ServiceCall& call) {
+    if (errors > 0) {
+      --errors;
+      return {ReplyOutcome::Unknown, 503, "", {}, true, "starting"};
+    }
     const Hash32 digest =
         array_from_hex<32>(std::get<std::string>(call.values.at("digest_hex"))).value_or(Hash32{});
     if (call.values.contains("slot")) {
@@ -93,16 +99,23 @@ struct Options {
   bool slots = false, conflicting_slots = false;
   std::size_t urls = 1;
   std::uint32_t outage_ms = 100;
+  std::string run_dir = {};
 };
 
 signing::SigningWorkloadSetup setup_with(const Options& options) {
   signing::SigningPlan plan;
   plan.client.request.urls.assign(options.urls, "http://127.0.0.1/sign");
+  if (options.slots) plan.client.request.body = "{slot}";
   plan.objectives.outage_ms = options.outage_ms;
   plan.conflicting_slots = options.conflicting_slots;
   return {plan,
           chaos::signature::VerifyingKey::parse(chaos::signature::Scheme::Bip340, kTestKey).value(),
-          "run", options.slots ? std::optional<std::int64_t>(1) : std::nullopt};
+          "run",
+          options.slots ? std::optional<std::int64_t>(1) : std::nullopt,
+          /*conflict_share=*/0,
+          /*seed=*/0,
+          /*in_sequence=*/false,
+          options.run_dir};
 }
 
 class SigningRun final : public signing::SigningWorkload {
@@ -144,6 +157,13 @@ class SigningRun final : public signing::SigningWorkload {
     note_fault();
     if (state == Signer::State::Down) note_kill();
     service->state = state;
+  }
+  // All that a run of a series does before and after its load.
+  void visit_series(const std::string& folder) {
+    REQUIRE(join_series(folder).ok());
+    REQUIRE(first_error().empty());
+    REQUIRE(leave_series([] {}).ok());
+    load->close();
   }
   void restarted() { note_restart(); }
   void recovered() { note_change(); }
@@ -428,4 +448,45 @@ TEST_CASE("a restarted signer gets no new slot until it has answered for its las
   const auto holds = run.take_holds();
   REQUIRE(holds.size() == 1);
   CHECK(holds.front().lost_us >= (answers ? 300'000 : 500'000));
+}
+
+TEST_CASE("a later run asks for the last slot of its series until the signer answers") {
+  const bool forgets = GENERATE(false, true);
+  const int errors = GENERATE(0, 2);
+  const runtime::test::TemporaryFolder folder;
+  Options options{.slots = true, .conflicting_slots = true, .outage_ms = 60'000};
+  runtime::EventLoop loop;
+  options.run_dir = folder / "run-1";
+  SigningRun first(loop, options);
+  first.visit_series(folder / "series");
+  const std::int64_t last = first.service->highest_slot;
+
+  options.run_dir = folder / "run-2";
+  SigningRun second(loop, options);
+  second.service->highest_slot = forgets ? 0 : last;
+  second.service->errors = errors;
+  second.visit_series(folder / "series");
+  const json conflict{{"purpose", "conflict"}, {"slot", last}};
+  CHECK(second.history("key", conflict).size() == 1);
+  CHECK(second.history("invoke", conflict).size() == static_cast<std::size_t>(errors) + 1);
+  CHECK(second.service->signed_slots.contains(last) == forgets);
+}
+
+TEST_CASE("a series keeps the fewest URLs that did not sign when one of its runs began") {
+  const runtime::test::TemporaryFolder folder;
+  runtime::EventLoop loop;
+  const auto standbys_in = [&](const std::string& name, const std::set<std::size_t>& standbys) {
+    SigningRun run(loop, {.urls = 3, .run_dir = folder / name});
+    run.service->standbys = standbys;
+    run.visit_series(folder / "series");
+    std::ifstream file(folder / name / signing::kEarlierSignaturesRecord.path);
+    int out = -1;
+    for (std::string line; std::getline(file, line);)
+      out = json::parse(line).value("standbys", out);
+    return out;
+  };
+  CHECK(standbys_in("run-1", {1, 2}) == 2);
+  CHECK(standbys_in("run-2", {2}) == 1);
+  CHECK(standbys_in("run-3", {1, 2}) == 1);
+  CHECK(standbys_in("run-4", {}) == 0);
 }
