@@ -5134,7 +5134,7 @@ class NodeFacts:
         self.earlier_signatures: Table[int, int] = Table()  # s, by r
         take = {"arrival": self.take_arrival, "transaction": self.take_transaction,
                 "earlier": self.take_earlier, "compared": self.take_count,
-                "signature": self.take_signature}
+                "signature": self.take_signature, "forgotten": self.take_forgotten}
         for where, record in records:
             integer(record, "t_us")
             if not take[record["record"]](record):
@@ -5145,6 +5145,11 @@ class NodeFacts:
         is_new = key not in self.arrivals
         self.arrivals[key] = times
         return is_new and 0 <= times[0] <= times[1]
+
+    def take_forgotten(self, record: Record) -> bool:
+        """No result depends on it."""
+        text(record, "key")
+        return True
 
     def take_count(self, record: Record) -> bool:
         self.earlier_compared = integer(record, "orders")

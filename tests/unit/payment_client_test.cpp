@@ -225,6 +225,26 @@ TEST_CASE("an order is declined if each request was refused, or if its status sa
   CHECK(is_declined(200, 200, R"({"a":2})"));
 }
 
+TEST_CASE("an order is forgotten if its status was paid and ends as not found") {
+  const auto is_forgotten = [](const std::vector<int>& statuses) {
+    const ScriptedServer server([=](std::size_t number) {
+      const int status = number == 0 ? 200 : statuses.at(number - 1);
+      const char* body = status == 200 ? R"({"a":1})" : "{}";
+      return ScriptedServer::Reply{ScriptedServer::response(status, body), true};
+    });
+    const std::string url = "url: '" + server.url() + "/{id}/{address}'";
+    Client client(experiment_with("{" + url + "}", "      status: {" + url + ", paid: {/a: 1}}"));
+    REQUIRE(client.pay().ok());
+    for (std::size_t asked = 0; asked < statuses.size(); ++asked)
+      REQUIRE(client.wait([&](const auto& done) { client.payer->query(0, "1", "", done); }).ok());
+    return client.payer->forgotten().contains("1");
+  };
+  CHECK(is_forgotten({200, 404}));
+  CHECK_FALSE(is_forgotten({404}));
+  CHECK_FALSE(is_forgotten({200, 503}));
+  CHECK_FALSE(is_forgotten({200, 404, 200}));
+}
+
 TEST_CASE("a payment without {id} that may have left is not sent again") {
   const ScriptedServer server([](std::size_t) { return ScriptedServer::Reply{"", true}; });
   Client client(experiment_with("{url: '" + server.url() + "/{address}'}"));

@@ -369,6 +369,20 @@ TEST_CASE("a part that never came back is the cause that nothing was paid after 
   CHECK(has_finding(causes(), "part-not-back"));
 }
 
+TEST_CASE("a paid order that the service no longer knows is noted, and the run passes") {
+  const roulette::test::SystemRun run;
+  const auto notes = [&] {
+    const judge::Verdict verdict = run.judged();
+    CHECK(verdict.verdict == judge::VerdictKind::Pass);
+    const judge::Claim* claim = judge::find_claim(verdict.claims, "answers-match-payments");
+    REQUIRE(claim != nullptr);
+    return claim->notes;
+  };
+  CHECK(notes().empty());
+  run.edit("state/payments.ndjson", {{"key", run.orders[0].id}}, {{"record", "forgotten"}});
+  CHECK(has_finding(notes(), {"paid-orders-forgotten", {{"order", run.orders[0].id}}}));
+}
+
 TEST_CASE("a replica that serves no more is noticed, although its clients fail over") {
   Story story = crashed_service();
   story.pay(story.ask(500, AttemptOutcome::Accepted, "second"), 700);

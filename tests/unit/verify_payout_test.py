@@ -99,6 +99,14 @@ class Accounts(verify_rules_test.Verifiers):
         self.change({"owed_sat": 0}, record="earlier")
         self.gives("fail", "earlier-order-paid")
 
+    def test_a_paid_order_that_the_service_has_forgotten_is_no_doubt(self):
+        lines = self.run_of.lines(PAYMENTS)
+        key = next(line["key"] for line in lines if line.get("record") == "arrival")
+        lines.insert(-1, {"record": "forgotten", "t_us": 0, "key": key})
+        lines[-1]["records"] += 1
+        self.run_of.put(PAYMENTS, lines)
+        self.gives("pass")
+
     def test_a_nonce_of_an_earlier_run(self):
         sent = verify_rules_test.transaction(witness=[b"\1" * 64])
         self.run_of.edit("state/taps.ndjson", lambda line: line.update(transactions=[sent]),

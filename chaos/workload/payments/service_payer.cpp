@@ -22,6 +22,10 @@ ServiceCall call_for(const Order& order) {
       {{"address", order.address}, {"amount_sat", order.amount_sat}, {"amount_btc", amount_btc}}};
 }
 
+bool is_not_found(const Reply& reply) {
+  return reply.status == 404 || reply.status == 410;
+}
+
 Answer answer_of(const Reply& reply) {
   Answer out = payment_answer(reply.status);
   out.id = reply.handle;
@@ -88,9 +92,14 @@ void ServicePayer::ask_state(std::size_t endpoint, const Order& order, Answered 
                          if (reported) {
                            answer.state = payment_status_name(*reported);
                            answer.problem.clear();
+                           forgotten_.erase(id);
+                         } else if (paid_.contains(id) && is_not_found(*reply)) {
+                           forgotten_.insert(id);
                          }
-                         if (reported == PaymentStatus::Paid)
+                         if (reported == PaymentStatus::Paid) {
                            answer.outcome = workload::ReplyOutcome::Accepted;
+                           paid_.insert(id);
+                         }
                          if (reported == PaymentStatus::Failed) {
                            answer.outcome = workload::ReplyOutcome::Refused;
                            failed_.insert(id);

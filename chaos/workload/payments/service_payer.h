@@ -47,6 +47,9 @@ class ServicePayer final : public Client {
   [[nodiscard]] bool is_accepted(const Order& order) const { return taken_.contains(order.id); }
   // Every request that left was refused, or a status has said that it failed.
   [[nodiscard]] bool is_declined(const Order& order) const;
+  // The ids that a status has reported as paid, and that have had HTTP 404 or 410 since their last
+  // state.
+  [[nodiscard]] const std::set<std::string>& forgotten() const { return forgotten_; }
   // Asks for the state of these payments, a few at a time, and at each status URL until one
   // reports it. `reported` gets each state, and `done` the end.
   void ask_states(std::vector<Order> orders, std::function<void(const StatusAnswer&)> reported,
@@ -70,13 +73,13 @@ class ServicePayer final : public Client {
   std::vector<std::string> endpoints_;
   std::function<void(const Order&)> on_new_order_;
   std::vector<Order> asked_, accepted_;
-  std::vector<Instant> requested_;               // of each of `asked_`
-  std::map<std::string, std::size_t> listed_;    // id -> its place in `asked_`
-  std::set<std::string> taken_;                  // the ids of `accepted_`
-  std::map<std::string, bool> only_refused_;     // by id, once a request has left
-  std::set<std::string> failed_;                 // by a status
-  std::map<std::string, std::string> no_state_;  // id -> why
-  std::size_t status_endpoint_ = 0;              // the last one that reported a state
+  std::vector<Instant> requested_;                   // of each of `asked_`
+  std::map<std::string, std::size_t> listed_;        // id -> its place in `asked_`
+  std::set<std::string> taken_;                      // the ids of `accepted_`
+  std::map<std::string, bool> only_refused_;         // by id, once a request has left
+  std::set<std::string> failed_, paid_, forgotten_;  // by a status
+  std::map<std::string, std::string> no_state_;      // id -> why
+  std::size_t status_endpoint_ = 0;                  // the last one that reported a state
   NotSent not_sent_{loop_};
 };
 

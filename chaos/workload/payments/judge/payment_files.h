@@ -89,6 +89,13 @@ struct TransactionLine {
   }
 };
 
+// An order that `status` had reported as paid, and in the end did not know.
+struct ForgottenLine {
+  static constexpr std::string_view kKind = "forgotten";
+  std::string_view key = {};
+  void fields(record::FieldVisitor& field) { field("key", &key); }
+};
+
 // How many orders of earlier runs the run has compared with its blocks.
 struct ComparedLine {
   static constexpr std::string_view kKind = "compared";

@@ -1,6 +1,7 @@
 // The list of checkers for payments by a user's own service: who was paid, whether its parts came
 // back, and whether the run was what its file asked for. See system_records.h.
 #include <algorithm>
+#include <set>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -176,6 +177,15 @@ void state_earlier_orders(const Payments& payments, judge::Assessment& out) {
   out.state(std::move(claim));
 }
 
+// A service may prune its books, and the chain has decided these orders. So this is no doubt.
+void note_forgotten_orders(const Payments& payments, judge::Assessment& out) {
+  if (!payments.node || payments.node->forgotten.empty()) return;
+  const std::set<std::string>& orders = payments.node->forgotten;
+  out.state(judge::Claim::noted(
+      "answers-match-payments",
+      {"paid-orders-forgotten", {{"count", orders.size()}, {"order", *orders.begin()}}}));
+}
+
 // Every order and every coin is accounted for, or leaves a claim open.
 void state_accounts(const Payments& payments, const Terms& terms, const Judgement& judged,
                     judge::Assessment& out) {
@@ -187,6 +197,7 @@ void state_accounts(const Payments& payments, const Terms& terms, const Judgemen
   if (coins.fees.violation_count > 0)
     add_harm(counted(coins.fees.violation_count, "fee") + " exceeded the bound", out.verdict);
   state_earlier_orders(payments, out);
+  note_forgotten_orders(payments, out);
   out.state(time_claim(payments, terms, judged));
   for (judge::Claim& claim : service_claims(payments, terms, judged)) out.state(std::move(claim));
   for (const judge::Claim* claim : {&coins.outputs, &coins.fees}) {

@@ -107,6 +107,10 @@ void read_node_fact(judge::Fields& fields, const std::string& record, NodeFacts&
   if (record == EarlierOrder::kKind) return read_earlier_order(fields, out);
   if (record == EarlierSignature::kKind)
     return out.earlier_signatures.push_back(fields.read<EarlierSignature>());
+  if (record == ForgottenLine::kKind) {
+    out.forgotten.emplace(fields.read<ForgottenLine>().key);
+    return;
+  }
   if (record != ComparedLine::kKind) return fields.fail("unknown record '" + record + "'");
   out.earlier_compared = fields.read<ComparedLine>().orders;
 }

@@ -113,6 +113,7 @@ struct NodeFacts {
   std::vector<EarlierOrder> earlier;  // the orders of the series' earlier runs that the blocks pay
   std::uint64_t earlier_compared = 0;
   std::vector<EarlierSignature> earlier_signatures = {};
+  std::set<std::string> forgotten = {};  // orders: see ForgottenLine
 };
 
 struct Payments {

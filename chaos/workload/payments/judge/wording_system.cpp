@@ -220,6 +220,8 @@ std::span<const judge::Wording> system_wording() {
       {"fees-not-checked", "fees were not checked against a bound", "Set payment.max_fee_sat."},
       {"no-deadline", "the time that a payment took was not checked",
        "Set a deadline for payments in the experiment file: `payment: {paid_within_s: 30}`."},
+      {"paid-orders-forgotten",
+       "`status` no longer knew {count#order} that it had reported as paid, such as {order}"},
       {"times-not-recorded", "these records do not say when each order was paid"},
       {"retries-not-observed",
        "later retries were not observed: without `status` the run cannot tell whether the service "
