@@ -4,7 +4,8 @@ chaos_module(digests.cpp endpoint_rounds.cpp first_signature.cpp heartbeat_pace.
   plug_in.cpp probes.cpp recovery_watch.cpp series_memory.cpp signer_client.cpp signing_plan.cpp
   signing_watch.cpp signing_workload.cpp slot_conflicts.cpp system_signing.cpp
   explore/signing_cells.cpp
-  judge/continuity_rule.cpp judge/cut_rules.cpp judge/earlier_runs.cpp judge/form_rule.cpp
+  judge/continuity_rule.cpp judge/cut_rules.cpp judge/earlier_runs.cpp judge/endpoint_rule.cpp
+  judge/first_attempts.cpp judge/form_rule.cpp
   judge/probe_rules.cpp judge/quorum_timeline.cpp judge/recovery_rule.cpp judge/request_states.cpp
   judge/signature_rules.cpp judge/signing_checkers.cpp judge/signing_display.cpp
   judge/signing_metrics.cpp judge/signing_records.cpp judge/slot_rule.cpp judge/threshold_rule.cpp

@@ -127,8 +127,12 @@ void report_unproven_returns(const SigningJudgement& judged);
 // ---- threshold_rule.cpp ----
 void threshold_enforced(SigningJudgement& judged, judge::Findings& findings);
 
+// ---- endpoint_rule.cpp ----
+// For `service-recovers`. A member whose own URL stopped signing is taken from `rejoined_us`.
+void check_endpoints_recover(SigningJudgement& judged);
+
 // ---- recovery_rule.cpp ----
-// The claim `service-recovers`. A member whose own URL stopped signing is taken from `rejoined_us`.
+// The claim `service-recovers`: the rule above, and the shares of requests that were signed.
 void check_service_recovers(SigningJudgement& judged);
 
 // ---- signing_metrics.cpp ----

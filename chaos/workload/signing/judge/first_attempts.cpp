@@ -1,0 +1,83 @@
+// See first_attempts.h.
+#include "chaos/workload/signing/judge/first_attempts.h"
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+
+#include "chaos/workload/signing/judge/quorum_timeline.h"
+
+namespace roulette::chaos::workload::signing {
+namespace {
+
+// By slot: when a request first had that slot. Only those that were the highest so far are listed.
+std::map<std::int64_t, std::int64_t> rising_slots(const SigningHistory& history) {
+  std::map<std::int64_t, std::int64_t> out;
+  for (const SignRequest& request : history.requests) {
+    const std::optional<std::int64_t>& slot = history.digests[request.digest].slot;
+    if (slot && (out.empty() || *slot > out.rbegin()->first)) out[*slot] = request.invoked_us;
+  }
+  return out;
+}
+
+}  // namespace
+
+std::vector<QuietTime> quiet_times(const SigningHistory& history) {
+  std::map<std::int64_t, std::uint64_t> ids;  // of the faults, by when they were sent
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (fault.fired) ids[fault.sent_us] = fault.fault_id;
+  }
+  const std::vector<judge::Interval> faults = fault_times(history);
+  std::vector<QuietTime> out;
+  for (std::size_t i = 0; i < faults.size() && faults[i].to < history.end_us; ++i) {
+    const bool is_last = i + 1 == faults.size();
+    out.push_back({{faults[i].to, is_last ? history.end_us : faults[i + 1].from},
+                   std::prev(ids.upper_bound(faults[i].to))->second,
+                   is_last && !history.interrupted});
+  }
+  return out;
+}
+
+FirstAttempts::FirstAttempts(const SigningHistory& history)
+    : history_(history), rising_slots_(rising_slots(history)) {}
+
+bool FirstAttempts::is_first_attempt(const SignRequest& request, std::int64_t until_us) const {
+  const Digest& digest = history_.digests[request.digest];
+  const auto is_copy = [this](std::size_t one) {
+    return history_.requests[one].intent == "duplicate";
+  };
+  const bool has_ended =
+      request.answered_us < until_us && (request.answered || !history_.interrupted);
+  return &history_.requests[digest.requests.front()] == &request && digest.purpose != "conflict" &&
+         std::ranges::none_of(digest.requests, is_copy) &&
+         (has_ended || until_us - request.invoked_us > history_.outage_limit_us());
+}
+
+std::int64_t FirstAttempts::higher_slot_sent_us(const SignRequest& request) const {
+  const std::optional<std::int64_t>& slot = history_.digests[request.digest].slot;
+  const auto higher = slot ? rising_slots_.upper_bound(*slot) : rising_slots_.end();
+  return higher == rising_slots_.end() ? judge::kForever : higher->second;
+}
+
+bool FirstAttempts::is_overtaken(const SignRequest& request) const {
+  const Digest& digest = history_.digests[request.digest];
+  return (digest.refused || digest.replaced) && higher_slot_sent_us(request) <= request.answered_us;
+}
+
+bool FirstAttempts::counts_for_rate(const SignRequest& request, std::int64_t until_us) const {
+  return is_first_attempt(request, until_us) && !is_overtaken(request) &&
+         history_.digests[request.digest].purpose != "check";
+}
+
+std::vector<const SignRequest*> FirstAttempts::baseline() const {
+  const std::int64_t fault_us = first_fault_us(history_);
+  std::vector<const SignRequest*> out;
+  bool has_begun = false;
+  for (const SignRequest& request : history_.sent_in({0, fault_us})) {
+    has_begun = has_begun || request.valid;
+    if (has_begun && request.answered_us < fault_us) out.push_back(&request);
+  }
+  return out;
+}
+
+}  // namespace roulette::chaos::workload::signing

@@ -1,0 +1,50 @@
+// Which requests the rules of the claim `service-recovers` count, and in which times.
+//
+// Invariant: they count first attempts, by URL. A client that retries at another URL hides a member
+// that answers everything with an error, and a signer that fails half of its requests has no
+// outage.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "chaos/workload/signing/judge/signing_records.h"
+
+namespace roulette::chaos::workload::signing {
+
+inline constexpr char kRecoveryClaim[] = "service-recovers";
+inline constexpr std::uint64_t kLeastShortfall = 3;  // fewer failures are no rate
+
+// From the end of some faults until the next one, or the end of the run.
+struct QuietTime {
+  judge::Interval time;
+  std::uint64_t after_fault = 0;
+  bool is_last = false;  // of a run that was not stopped, and so has waited for the recovery
+};
+
+[[nodiscard]] std::vector<QuietTime> quiet_times(const SigningHistory& history);
+
+class FirstAttempts {
+ public:
+  explicit FirstAttempts(const SigningHistory& history);
+
+  // Not a conflict, a retry or one of several copies, which a correct signer may refuse; nor one
+  // that the next fault met, or that a stop closed, while it was young.
+  [[nodiscard]] bool is_first_attempt(const SignRequest& request, std::int64_t until_us) const;
+  [[nodiscard]] std::int64_t higher_slot_sent_us(const SignRequest& request) const;
+  // A request for a higher slot may have arrived first. One that only overtook its retry does not
+  // excuse it.
+  [[nodiscard]] bool is_overtaken(const SignRequest& request) const;
+  // Not a check either: those go where a failure is likely.
+  [[nodiscard]] bool counts_for_rate(const SignRequest& request, std::int64_t until_us) const;
+  // The requests that ended before the first fault, from the first signature on: until then, the
+  // signer may have been starting.
+  [[nodiscard]] std::vector<const SignRequest*> baseline() const;
+
+ private:
+  const SigningHistory& history_;
+  const std::map<std::int64_t, std::int64_t> rising_slots_;
+};
+
+}  // namespace roulette::chaos::workload::signing
