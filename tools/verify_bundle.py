@@ -5128,13 +5128,15 @@ class NodeFacts:
 
     def __init__(self, records: Iterable[Tuple[str, Record]]) -> None:
         self.arrivals: Table[str, Tuple[int, int]] = Table()  # by order: absent, seen
+        self.lapses: Table[str, List[Tuple[int, int, int]]] = Table()  # gone, absent, seen
         self.transactions: Table[str, NodeWord] = Table()
         self.earlier = OrderBook()  # of the earlier runs' orders, those that the blocks pay
         self.earlier_compared = 0
         self.earlier_signatures: Table[int, int] = Table()  # s, by r
         take = {"arrival": self.take_arrival, "transaction": self.take_transaction,
                 "earlier": self.take_earlier, "compared": self.take_count,
-                "signature": self.take_signature, "forgotten": self.take_forgotten}
+                "signature": self.take_signature, "forgotten": self.take_forgotten,
+                "lapse": self.take_lapse}
         for where, record in records:
             integer(record, "t_us")
             if not take[record["record"]](record):
@@ -5150,6 +5152,12 @@ class NodeFacts:
         """No result depends on it."""
         text(record, "key")
         return True
+
+    def take_lapse(self, record: Record) -> bool:
+        key = text(record, "key")
+        gone, absent, seen = (integer(record, one) for one in ("gone_us", "absent_us", "seen_us"))
+        self.lapses[key] = [*self.lapses.get(key, []), (gone, absent, seen)]
+        return 0 <= gone <= absent <= seen
 
     def take_count(self, record: Record) -> bool:
         self.earlier_compared = integer(record, "orders")
@@ -5410,8 +5418,9 @@ class System(OwnSystem):
     def load_node_facts(self) -> None:
         if self.recorded_under >= CLAIM_RULES or PAYMENTS_RECORD in self.archive.files:
             self.node = NodeFacts(self.ended(PAYMENTS_RECORD, "roulette-payments"))
-            if any(key not in self.keys for key in self.node.arrivals):
-                raise Unreadable(PAYMENTS_RECORD + ": an arrival is of no order")
+            if any(key not in self.keys for table in (self.node.arrivals, self.node.lapses)
+                   for key in table):
+                raise Unreadable(PAYMENTS_RECORD + ": an arrival or a lapse is of no order")
 
     def hear(self, key: str, state: str, at: int) -> None:
         if state == "failed":
@@ -5463,9 +5472,11 @@ class System(OwnSystem):
         absent, seen = self.node.arrivals.get(key, (0, self.end))
         if self.taken_back().get(key, seen) < seen:
             promised = max(promised, self.taken_back()[key])
-        if not list(self.clock().overruns(promised, seen, within)):
+        waits = [(max(promised, gone), absent, seen) for gone, absent, seen in
+                 [(promised, absent, seen), *self.node.lapses.get(key, [])]]
+        if not any(list(self.clock().overruns(since, seen, within)) for since, _, seen in waits):
             return True
-        late = any(self.clock().overruns(promised, absent, within))
+        late = any(any(self.clock().overruns(since, absent, within)) for since, absent, _ in waits)
         self.weigh_claim("paid-in-time", [
             (late, "order %s %s paid late" % (key, "was" if late else "may have been"))])
         return False

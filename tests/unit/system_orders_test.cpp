@@ -1,6 +1,7 @@
 // Each order of a payout service ends in one state: late, lost, refused or failed, and whose fault
 // that is.
 #include <algorithm>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -124,6 +125,22 @@ TEST_CASE("a payment that a fault took from the node is timed from that fault") 
   CHECK(last_state(story) == OrderState::Late);
   story.payments.faults[0].taken_back = {order.id};
   CHECK(last_state(story) == OrderState::Paid);
+}
+
+TEST_CASE("a payment that was cancelled is timed again from then") {
+  Story story;
+  const Order order = story.ask(1'000);
+  story.pay(order, 1'200);
+  const auto state_at = [&](std::int64_t back_ms) {
+    story.payments.node->lapses[order.id] = {
+        Lapse{10'000 * kMs, {(back_ms - 100) * kMs, back_ms * kMs}}};
+    return last_state(story);
+  };
+  CHECK(state_at(13'000) == OrderState::Paid);
+  CHECK(state_at(13'001) == OrderState::MaybeLate);
+  CHECK(state_at(25'000) == OrderState::Late);
+  story.hold_blocks(9'000, 23'000);
+  CHECK(state_at(25'000) == OrderState::Paid);
 }
 
 TEST_CASE("a stall puts a missed deadline in doubt, and never a second payment") {
@@ -412,6 +429,39 @@ TEST_CASE("a verdict goes by the recorded arrival of each payment") {
   CHECK(unsure.verdict == judge::VerdictKind::Inconclusive);
   CHECK(has_reason(unsure, "perhaps-paid-late"));
   CHECK(has_reason(arrive({{"key", "of-nobody"}}), "order-not-recorded"));
+}
+
+TEST_CASE("a payment lapses if the node is seen without it before it has the next") {
+  roulette::test::TestChain blocks;
+  Sightings sightings;
+  const Order order{"", roulette::test::test_address(1), kOrderSat};
+  const auto list = [&](const std::set<std::string>& mempool, std::int64_t at_us) {
+    sightings.listed(mempool, at_us - 1, at_us);
+    for (const std::string& txid : mempool) sightings.fetched(txid, blocks.pay({order}), at_us);
+  };
+  const auto lapses = [&](const std::string& mined) {
+    return sightings.lapses_of(*bitcoin::script_from_address(order.address),
+                               [&](const std::string& txid) { return txid == mined; });
+  };
+  list({"first"}, 100);
+  list({"bumped"}, 200);
+  CHECK(lapses("bumped").empty());
+  list({}, 300);
+  list({}, 800);
+  SECTION("cancelled") {
+    list({"again"}, 900);
+    const std::vector<Lapse> found = lapses("again");
+    REQUIRE(found.size() == 1);
+    CHECK(found[0].gone_us == 300);
+    CHECK(found[0].back.absent_us == 799);
+    CHECK(found[0].back.seen_us == 900);
+    CHECK(lapses("bumped").empty());  // it had left the mempool for a block
+  }
+  SECTION("given back, and then bumped") {
+    list({"bumped"}, 850);
+    list({"again"}, 900);
+    CHECK(lapses("again").empty());
+  }
 }
 
 TEST_CASE("a payment arrived when the node first had enough of it, whatever follows") {

@@ -62,6 +62,16 @@ class Accounts(verify_rules_test.Verifiers):
         self.change({"absent_us": 39 * SECOND}, key=LAST)
         self.gives("fail", "paid-late")
 
+    def test_a_payment_that_was_cancelled(self):
+        lines = self.run_of.lines(PAYMENTS)
+        lines.insert(-1, {"record": "lapse", "t_us": 0, "key": LAST, "gone_us": 38 * SECOND,
+                          "absent_us": 39 * SECOND, "seen_us": 40 * SECOND})
+        lines[-1]["records"] += 1
+        self.run_of.put(PAYMENTS, lines)
+        self.gives("pass")
+        self.change({"gone_us": 13 * SECOND}, record="lapse")
+        self.gives("fail", "paid-late")
+
     def test_a_fee(self):
         self.change_last_transaction(spent_sat=1_000_000)
         self.gives("inconclusive", "fee-unexplained")

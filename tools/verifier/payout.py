@@ -186,8 +186,9 @@ class System(OwnSystem):
     def load_node_facts(self) -> None:
         if self.recorded_under >= CLAIM_RULES or PAYMENTS_RECORD in self.archive.files:
             self.node = NodeFacts(self.ended(PAYMENTS_RECORD, "roulette-payments"))
-            if any(key not in self.keys for key in self.node.arrivals):
-                raise Unreadable(PAYMENTS_RECORD + ": an arrival is of no order")
+            if any(key not in self.keys for table in (self.node.arrivals, self.node.lapses)
+                   for key in table):
+                raise Unreadable(PAYMENTS_RECORD + ": an arrival or a lapse is of no order")
 
     def hear(self, key: str, state: str, at: int) -> None:
         if state == "failed":
@@ -239,9 +240,11 @@ class System(OwnSystem):
         absent, seen = self.node.arrivals.get(key, (0, self.end))
         if self.taken_back().get(key, seen) < seen:
             promised = max(promised, self.taken_back()[key])
-        if not list(self.clock().overruns(promised, seen, within)):
+        waits = [(max(promised, gone), absent, seen) for gone, absent, seen in
+                 [(promised, absent, seen), *self.node.lapses.get(key, [])]]
+        if not any(list(self.clock().overruns(since, seen, within)) for since, _, seen in waits):
             return True
-        late = any(self.clock().overruns(promised, absent, within))
+        late = any(any(self.clock().overruns(since, absent, within)) for since, absent, _ in waits)
         self.weigh_claim("paid-in-time", [
             (late, "order %s %s paid late" % (key, "was" if late else "may have been"))])
         return False

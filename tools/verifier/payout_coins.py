@@ -51,13 +51,15 @@ class NodeFacts:
 
     def __init__(self, records: Iterable[Tuple[str, Record]]) -> None:
         self.arrivals: Table[str, Tuple[int, int]] = Table()  # by order: absent, seen
+        self.lapses: Table[str, List[Tuple[int, int, int]]] = Table()  # gone, absent, seen
         self.transactions: Table[str, NodeWord] = Table()
         self.earlier = OrderBook()  # of the earlier runs' orders, those that the blocks pay
         self.earlier_compared = 0
         self.earlier_signatures: Table[int, int] = Table()  # s, by r
         take = {"arrival": self.take_arrival, "transaction": self.take_transaction,
                 "earlier": self.take_earlier, "compared": self.take_count,
-                "signature": self.take_signature, "forgotten": self.take_forgotten}
+                "signature": self.take_signature, "forgotten": self.take_forgotten,
+                "lapse": self.take_lapse}
         for where, record in records:
             integer(record, "t_us")
             if not take[record["record"]](record):
@@ -73,6 +75,12 @@ class NodeFacts:
         """No result depends on it."""
         text(record, "key")
         return True
+
+    def take_lapse(self, record: Record) -> bool:
+        key = text(record, "key")
+        gone, absent, seen = (integer(record, one) for one in ("gone_us", "absent_us", "seen_us"))
+        self.lapses[key] = [*self.lapses.get(key, []), (gone, absent, seen)]
+        return 0 <= gone <= absent <= seen
 
     def take_count(self, record: Record) -> bool:
         self.earlier_compared = integer(record, "orders")

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "chaos/workload/payments/wallet_addresses.h"
 #include "common/base/json_text.h"
@@ -83,12 +84,16 @@ Status find_owners(WalletAddresses& wallet, const std::vector<Order>& orders,
   return {};
 }
 
+// `facts` has the transactions of the blocks.
 void note_arrivals(const std::vector<Order>& orders, std::int64_t fee_sat,
                    const Sightings& sightings, NodeFacts& facts) {
+  const auto is_mined = [&](const std::string& txid) { return facts.transactions.contains(txid); };
   for (const Order& order : orders) {
     const Bytes script = bitcoin::script_from_address(order.address).value();
     if (const auto seen = sightings.payment_of(script, order.amount_sat - fee_sat))
       facts.arrivals.emplace(order.id, *seen);
+    if (std::vector<Lapse> lapses = sightings.lapses_of(script, is_mined); !lapses.empty())
+      facts.lapses.emplace(order.id, std::move(lapses));
   }
 }
 
@@ -97,7 +102,6 @@ void note_arrivals(const std::vector<Order>& orders, std::int64_t fee_sat,
 AskedFacts ask_node_facts(const PayoutPlan& plan, const std::vector<Order>& orders,
                           const RecordedChain& chain, const Sightings& sightings) {
   AskedFacts out;
-  note_arrivals(orders, plan.payment.fee_from_amount_sat, sightings, out.facts);
   WalletAddresses wallet(plan);
   AddressedTransactions transactions;
   for (const Bytes& raw : chain.blocks) {
@@ -111,6 +115,7 @@ AskedFacts ask_node_facts(const PayoutPlan& plan, const std::vector<Order>& orde
         "getblock", json::array({bitcoin::txid_to_hex(block.hash), kWithSpentOutputs}));
     out.complete = described ? read_spends(*described, out.facts, transactions) : described.error();
   }
+  note_arrivals(orders, plan.payment.fee_from_amount_sat, sightings, out.facts);
   if (out.complete) out.complete = find_owners(wallet, orders, transactions, out.facts);
   return out;
 }

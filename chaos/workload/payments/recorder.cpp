@@ -24,6 +24,12 @@ void write_node_facts(record::RecordWriter& payments, std::int64_t at_us, const 
     payments.write(ComparedLine::kKind, at_us, ComparedLine{node.earlier_compared});
   for (const EarlierOrder& order : node.earlier)
     payments.write(EarlierOrder::kKind, at_us, EarlierOrder(order));
+  for (const auto& [order, lapses] : node.lapses) {
+    for (const auto& [gone_us, back] : lapses) {
+      payments.write(LapseLine::kKind, at_us,
+                     LapseLine{order, gone_us, back.absent_us, back.seen_us});
+    }
+  }
   for (const EarlierSignature& signature : node.earlier_signatures)
     payments.write(EarlierSignature::kKind, at_us, EarlierSignature(signature));
 }

@@ -10,10 +10,15 @@ namespace roulette::chaos::workload::payments {
 void Sightings::see(const std::string& txid, std::int64_t now_us) {
   first_seen_us_.emplace(txid, now_us);
   current_.emplace(txid, Sighting{listed_us_, now_us});
+  present_.insert(txid);
+  gone_us_.erase(txid);
 }
 
 void Sightings::listed(const std::set<std::string>& mempool, std::int64_t asked_us,
                        std::int64_t answered_us) {
+  for (const std::string& txid : std::exchange(present_, {})) {
+    if (!mempool.contains(txid)) gone_us_[txid] = answered_us;
+  }
   for (const std::string& txid : mempool) see(txid, answered_us);
   listed_us_ = asked_us;
 }
@@ -31,19 +36,35 @@ void Sightings::forget(const std::string& txid) {
   current_.erase(txid);
 }
 
-std::optional<Sighting> Sightings::payment_of(const Bytes& script, std::int64_t least_sat) const {
+std::vector<Sightings::PayingTransaction> Sightings::paying(const Bytes& script) const {
+  std::vector<PayingTransaction> out;
   const auto paid = paid_sat_.find(script);
-  if (paid == paid_sat_.end()) return std::nullopt;
-  std::vector<std::pair<Sighting, std::int64_t>> parts;
+  if (paid == paid_sat_.end()) return out;
   for (const auto& [txid, sat] : paid->second) {
-    if (current_.contains(txid)) parts.emplace_back(current_.at(txid), sat);
+    if (current_.contains(txid)) out.push_back({current_.at(txid), txid, sat});
   }
-  std::ranges::sort(parts, {}, [](const auto& part) { return part.first.seen_us; });
-  for (const auto& [sighting, sat] : parts) {
-    least_sat -= sat;
-    if (least_sat <= 0) return sighting;
+  std::ranges::sort(out, {}, [](const PayingTransaction& one) { return one.sighting.seen_us; });
+  return out;
+}
+
+std::optional<Sighting> Sightings::payment_of(const Bytes& script, std::int64_t least_sat) const {
+  for (const PayingTransaction& one : paying(script)) {
+    least_sat -= one.sat;
+    if (least_sat <= 0) return one.sighting;
   }
   return std::nullopt;
+}
+
+std::vector<Lapse> Sightings::lapses_of(
+    const Bytes& script, const std::function<bool(const std::string& txid)>& is_mined) const {
+  std::vector<Lapse> out;
+  std::optional<std::int64_t> gone_us;  // all the earlier ones
+  for (const PayingTransaction& one : paying(script)) {
+    if (gone_us && *gone_us <= one.sighting.absent_us) out.push_back({*gone_us, one.sighting});
+    if (is_mined(one.txid) || !gone_us_.contains(one.txid)) break;
+    gone_us = std::max(gone_us.value_or(0), gone_us_.at(one.txid));
+  }
+  return out;
 }
 
 std::optional<std::int64_t> Sightings::first_seen_us(const std::string& txid) const {

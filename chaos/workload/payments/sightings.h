@@ -5,10 +5,12 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "chaos/workload/payments/judge/who_was_paid.h"
 #include "common/bitcoin/transaction.h"
@@ -30,15 +32,29 @@ class Sightings {
   // replaced counts, so a fee bump does not make a payment late.
   [[nodiscard]] std::optional<Sighting> payment_of(const Bytes& script,
                                                    std::int64_t least_sat) const;
+  // The times in which the node had none of the transactions that pay the script, between two of
+  // them. They end with the first one that `is_mined`: any other has left the node for good.
+  [[nodiscard]] std::vector<Lapse> lapses_of(
+      const Bytes& script, const std::function<bool(const std::string& txid)>& is_mined) const;
   // Also of one that was forgotten since.
   [[nodiscard]] std::optional<std::int64_t> first_seen_us(const std::string& txid) const;
 
  private:
+  struct PayingTransaction {
+    Sighting sighting;
+    std::string txid;
+    std::int64_t sat = 0;
+  };
+
   void see(const std::string& txid, std::int64_t now_us);
+  // In the order in which they were seen.
+  [[nodiscard]] std::vector<PayingTransaction> paying(const Bytes& script) const;
 
   std::int64_t listed_us_ = 0;  // the node then had nothing that was seen later
   std::map<std::string, std::int64_t> first_seen_us_;
   std::map<std::string, Sighting> current_;
+  std::set<std::string> present_;                // in the last listing, or fetched since
+  std::map<std::string, std::int64_t> gone_us_;  // of the others: the listing that first lacked it
   std::map<Bytes, std::map<std::string, std::int64_t>> paid_sat_;  // by script and txid
 };
 

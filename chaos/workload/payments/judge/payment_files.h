@@ -60,7 +60,7 @@ struct PaymentStatusLine {
   }
 };
 
-// The lines of kPaymentsRecord. See Sighting and TransactionFacts in who_was_paid.h.
+// The lines of kPaymentsRecord. See Sighting, Lapse and TransactionFacts in who_was_paid.h.
 struct ArrivalLine {
   static constexpr std::string_view kKind = "arrival";
   std::string_view key = {};
@@ -69,6 +69,18 @@ struct ArrivalLine {
     field("key", &key);
     field("absent_us", &absent_us, record::kRequired.not_negative());
     field("seen_us", &seen_us, record::kRequired.not_negative());
+  }
+};
+
+struct LapseLine {
+  static constexpr std::string_view kKind = "lapse";
+  std::string_view key = {};
+  std::int64_t gone_us = 0, absent_us = 0, seen_us = 0;
+  void fields(record::FieldVisitor& field) {
+    field("key", &key);
+    field("gone_us", &gone_us, record::kRequired.not_negative());
+    field("absent_us", &absent_us);
+    field("seen_us", &seen_us);
   }
 };
 

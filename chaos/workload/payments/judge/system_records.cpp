@@ -85,6 +85,13 @@ void read_arrival(judge::Fields& fields, NodeFacts& out) {
     fields.fail("a second arrival for this order");
 }
 
+void read_lapse(judge::Fields& fields, NodeFacts& out) {
+  const auto line = fields.read<LapseLine>();
+  if (line.absent_us < line.gone_us || line.seen_us < line.absent_us)
+    return fields.fail("its times are not in order");
+  out.lapses[std::string(line.key)].push_back({line.gone_us, {line.absent_us, line.seen_us}});
+}
+
 void read_transaction(judge::Fields& fields, NodeFacts& out) {
   auto line = fields.read<TransactionLine>();
   if (!bitcoin::is_money(line.spent_sat.value_or(0)))
@@ -103,6 +110,7 @@ void read_earlier_order(judge::Fields& fields, NodeFacts& out) {
 
 void read_node_fact(judge::Fields& fields, const std::string& record, NodeFacts& out) {
   if (record == ArrivalLine::kKind) return read_arrival(fields, out);
+  if (record == LapseLine::kKind) return read_lapse(fields, out);
   if (record == TransactionLine::kKind) return read_transaction(fields, out);
   if (record == EarlierOrder::kKind) return read_earlier_order(fields, out);
   if (record == EarlierSignature::kKind)

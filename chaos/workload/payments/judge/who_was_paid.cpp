@@ -161,6 +161,7 @@ class Judge {
     }
     if (!payments_.node) return;
     for (const auto& [order, seen] : payments_.node->arrivals) word_of(order, "payment's arrival");
+    for (const auto& [order, lapses] : payments_.node->lapses) word_of(order, "payment's lapse");
   }
 
   void weigh() {
@@ -295,16 +296,30 @@ class Judge {
     std::optional<std::int64_t> promised = owed_since_us(word);
     if (!has_accounts() || !payments_.node || !terms_.paid_within_us || !promised)
       return OrderState::Paid;
-    const std::int64_t allowed_us = *terms_.paid_within_us;
     const Sighting seen = sighting_of(order).value_or(Sighting{0, payments_.end_us});
     // It was paid before the fault that took it back, so only the second payment is timed.
     const auto taken = taken_back_us_.find(order.id);
     if (taken != taken_back_us_.end() && taken->second < seen.seen_us)
       promised = std::max(*promised, taken->second);
-    if (seen.seen_us - *promised <= allowed_us ||
-        clock_.wait({*promised, seen.seen_us}, allowed_us).longest_us <= allowed_us)
+    OrderState out = weigh_wait(order, arrivals, *promised, seen);
+    const auto lapses = payments_.node->lapses.find(order.id);
+    if (lapses == payments_.node->lapses.end()) return out;
+    // Whoever cancels a payment has the same time again for the next one.
+    for (const auto& [gone_us, back] : lapses->second) {
+      if (out == OrderState::Late) break;
+      const OrderState again = weigh_wait(order, arrivals, std::max(*promised, gone_us), back);
+      if (again != OrderState::Paid) out = again;
+    }
+    return out;
+  }
+
+  OrderState weigh_wait(const Order& order, const std::vector<Arrival>& arrivals,
+                        std::int64_t from_us, const Sighting& seen) {
+    const std::int64_t allowed_us = *terms_.paid_within_us;
+    if (seen.seen_us - from_us <= allowed_us ||
+        clock_.wait({from_us, seen.seen_us}, allowed_us).longest_us <= allowed_us)
       return OrderState::Paid;
-    const PaymentClock::Wait least = clock_.wait({*promised, seen.absent_us}, allowed_us);
+    const PaymentClock::Wait least = clock_.wait({from_us, seen.absent_us}, allowed_us);
     if (!least.overdue) return OrderState::MaybeLate;
     found(Wrong::Late, order, arrivals,
           {{"waited_ms", least.longest_us / 1000}, {"paid_within_ms", allowed_us / 1000}});

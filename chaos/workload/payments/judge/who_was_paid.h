@@ -98,6 +98,12 @@ struct Sighting {
   std::int64_t absent_us = 0, seen_us = 0;
 };
 
+// The node had lost an order's payment by `gone_us`, and later got another one.
+struct Lapse {
+  std::int64_t gone_us = 0;
+  Sighting back = {};
+};
+
 // What the node said of a transaction in a block, beyond its bytes.
 struct TransactionFacts {
   std::int64_t seen_us = 0;
@@ -113,7 +119,8 @@ struct NodeFacts {
   std::vector<EarlierOrder> earlier;  // the orders of the series' earlier runs that the blocks pay
   std::uint64_t earlier_compared = 0;
   std::vector<EarlierSignature> earlier_signatures = {};
-  std::set<std::string> forgotten = {};  // orders: see ForgottenLine
+  std::set<std::string> forgotten = {};                   // orders: see ForgottenLine
+  std::map<std::string, std::vector<Lapse>> lapses = {};  // by the id of the order
 };
 
 struct Payments {
