@@ -5,6 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/workload/payments/judge/coins.h"
+#include "chaos/workload/payments/series_coins.h"
 #include "chaos/workload/payments/wallet_addresses.h"
 #include "tests/unit/expected_finding.h"
 #include "tests/unit/payout_story.h"
@@ -166,6 +167,32 @@ TEST_CASE("in a series, what precedes a run's first order is not usual") {
   story.payments.node->earlier_compared = 1;
   CHECK(has_finding(story.coins().outputs.doubts, {"outputs-unexplained", {{"count", 2}}}));
   CHECK(has_finding(story.coins().fees.doubts, {"fee-unexplained", {{"count", 2}}}));
+}
+
+TEST_CASE("a later run of a series is also compared with the first one") {
+  const roulette::test::SystemRun folder;
+  const bool is_node_wallet = GENERATE(false, true);
+  const auto coins_of = [&](const std::string& run, std::size_t strangers, std::int64_t fee_sat) {
+    CoinStory story(WalletUse::Unnamed, is_node_wallet);
+    std::vector<Order> outputs(strangers, stranger());
+    outputs.push_back(story.ask(3'000));
+    story.spend(outputs, 3'200, fee_sat);
+    const Payments& recorded = story.recorded();
+    REQUIRE(share_usual_coins(folder.path() + "/series", run, recorded.orders, recorded.chain,
+                              *story.payments.node)
+                .ok());
+    return story.coins();
+  };
+  const std::size_t usual = GENERATE(0U, 1U);
+  CHECK(is_clear(coins_of("run-1", usual, kUsualFeeSat).outputs));
+  const CoinAccount same = coins_of("run-2", usual, 20 * kUsualFeeSat);
+  CHECK(is_clear(same.outputs));
+  CHECK(is_clear(same.fees));
+  for (const char* run : {"run-3", "run-4"}) {
+    const CoinAccount changed = coins_of(run, usual + 1, 500'000);
+    CHECK(has_finding(changed.outputs.doubts, "outputs-unexplained"));
+    CHECK(has_finding(changed.fees.doubts, "fee-unexplained"));
+  }
 }
 
 TEST_CASE("the payment of an earlier run's order is compared with payments") {

@@ -87,6 +87,18 @@ class Accounts(verify_rules_test.Verifiers):
         self.run_of.put(PAYMENTS, lines)
         self.gives("inconclusive", "fee-unexplained")
 
+    def test_coins_that_differ_from_the_first_run_of_the_series(self):
+        self.change({"from_wallet": True, "own": [], "spent_sat": 1_000_000}, record="transaction")
+        lines = self.run_of.lines(PAYMENTS)
+        lines.insert(-1, {"record": "usual", "t_us": 0, "outputs": 1, "fee_rate": 10_000})
+        lines[-1]["records"] += 1
+        self.run_of.put(PAYMENTS, lines)
+        self.gives("pass")
+        self.change({"outputs": 0}, record="usual")
+        self.gives("inconclusive", "outputs-unexplained")
+        self.change({"outputs": 1, "fee_rate": 1}, record="usual")
+        self.gives("inconclusive", "fee-unexplained")
+
     def test_a_stranger(self):
         self.change({"from_wallet": True, "own": [1]}, record="transaction")
         self.gives("pass")

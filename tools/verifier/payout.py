@@ -292,7 +292,8 @@ class System(OwnSystem):
 
     def weigh_coins(self) -> None:
         earlier = self.node.earlier if self.node else OrderBook()
-        coins, fault = Coins(self.terms, self.ordered(), earlier), self.first_fault()
+        coins = Coins(self.terms, self.ordered(), earlier, self.node.usual if self.node else None)
+        fault = self.first_fault()
         unknown, begins = NodeWord(0, None, False, []), 0
         if self.follows_runs():  # before that lie the faults of other runs
             begins = min((one.invoked for one in self.operations.values()), default=0)

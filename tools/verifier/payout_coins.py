@@ -28,6 +28,12 @@ class NodeWord(NamedTuple):
     explained: List[int]  # the outputs to the wallet and to declared destinations
 
 
+class UsualCoins(NamedTuple):
+    """The highest figures in the first run of the series that paid."""
+    outputs: int  # of a payment, without a known purpose and not taken for change
+    fee_rate: Optional[int]
+
+
 class Spend(NamedTuple):
     """A transaction of the service."""
     txid: str
@@ -56,10 +62,11 @@ class NodeFacts:
         self.earlier = OrderBook()  # of the earlier runs' orders, those that the blocks pay
         self.earlier_compared = 0
         self.earlier_signatures: Table[int, int] = Table()  # s, by r
+        self.usual: Optional[UsualCoins] = None
         take = {"arrival": self.take_arrival, "transaction": self.take_transaction,
                 "earlier": self.take_earlier, "compared": self.take_count,
                 "signature": self.take_signature, "forgotten": self.take_forgotten,
-                "lapse": self.take_lapse}
+                "lapse": self.take_lapse, "usual": self.take_usual}
         for where, record in records:
             integer(record, "t_us")
             if not take[record["record"]](record):
@@ -81,6 +88,12 @@ class NodeFacts:
         gone, absent, seen = (integer(record, one) for one in ("gone_us", "absent_us", "seen_us"))
         self.lapses[key] = [*self.lapses.get(key, []), (gone, absent, seen)]
         return 0 <= gone <= absent <= seen
+
+    def take_usual(self, record: Record) -> bool:
+        is_new, rate = self.usual is None, record.get("fee_rate")
+        self.usual = UsualCoins(integer(record, "outputs"), rate)
+        return is_new and self.usual.outputs >= 0 and (
+            rate is None or is_whole(rate) and rate <= MOST_MONEY_SAT)
 
     def take_count(self, record: Record) -> bool:
         self.earlier_compared = integer(record, "orders")
@@ -110,7 +123,9 @@ class NodeFacts:
 class Coins:
     """The service's transactions pay an order, spend from its wallet, or spend their change."""
 
-    def __init__(self, terms: Terms, ordered: Table[bytes, str], earlier: OrderBook) -> None:
+    def __init__(self, terms: Terms, ordered: Table[bytes, str], earlier: OrderBook,
+                 first_run: Optional[UsualCoins]) -> None:
+        self.first_run = first_run
         self.terms, self.ordered, self.earlier = terms, ordered, earlier.orders
         self.spends: Spool[Spend] = Spool()
         self.change: Table[str, None] = Table()  # perhaps: no wallet says whose they are
@@ -156,6 +171,8 @@ class Coins:
                                                           max(amount, sum(one.others)))
         for one in self.spends:
             count, amount = usual[one.pays_any_order, one.from_wallet]
+            if self.first_run and one.pays_any_order:
+                count = min(count, self.first_run.outputs + (not one.from_wallet))
             if len(one.others) > count or one.from_wallet and not one.pays_any_order and \
                     sum(one.others) > MAGNITUDE * amount:
                 yield False, "%s pays more to unknown addresses than any before a fault" % one.txid
@@ -164,6 +181,8 @@ class Coins:
         most, wallet = self.terms.get("max_fee_sat"), self.terms.get("wallet")
         usual = max((one.fee // one.vsize for one in self.spends
                      if one.in_baseline and one.fee is not None), default=None)
+        first = self.first_run.fee_rate if self.first_run else None
+        usual = min((one for one in (usual, first) if one is not None), default=None)
         for one in self.spends:
             if wallet == "shared" and not one.pays_order:
                 continue

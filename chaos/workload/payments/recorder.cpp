@@ -30,6 +30,7 @@ void write_node_facts(record::RecordWriter& payments, std::int64_t at_us, const 
                      LapseLine{order, gone_us, back.absent_us, back.seen_us});
     }
   }
+  if (node.usual) payments.write(UsualCoins::kKind, at_us, UsualCoins(*node.usual));
   for (const EarlierSignature& signature : node.earlier_signatures)
     payments.write(EarlierSignature::kKind, at_us, EarlierSignature(signature));
 }

@@ -21,6 +21,7 @@
 #include "chaos/workload/payments/order_outcomes.h"
 #include "chaos/workload/payments/recorder.h"
 #include "chaos/workload/payments/regtest_chain.h"
+#include "chaos/workload/payments/series_coins.h"
 #include "chaos/workload/payments/series_nonces.h"
 #include "chaos/workload/payments/series_orders.h"
 #include "chaos/workload/payments/service_payer.h"
@@ -434,6 +435,10 @@ Status SystemPayments::leave_series(const RecordedChain& chain, NodeFacts& facts
   const Status compared = compare_series_nonces(series_folder_, series_->run(), chain, facts);
   if (!compared && series_status_)
     series_status_ = compared.error().with_context("the nonces of the series were not compared");
+  const Status shared =
+      share_usual_coins(series_folder_, series_->run(), payer_->asked(), chain, facts);
+  if (!shared && series_status_)
+    series_status_ = shared.error().with_context("the coins of the series were not compared");
   const Status closed = series_->close(own, chain, facts);
   if (closed) return series_status_;
   return targets::both(series_status_,

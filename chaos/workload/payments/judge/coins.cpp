@@ -31,6 +31,12 @@ struct Spend {
   std::optional<std::int64_t> fee_sat = {};
   std::map<std::int64_t, bitcoin::TxOut> others = {};  // by index: outputs of no known purpose
   std::int64_t others_sat = 0;
+
+  // Without a wallet, one output is taken for change.
+  [[nodiscard]] std::size_t presumed_change() const { return from_wallet ? 0 : 1; }
+  [[nodiscard]] std::size_t extra_outputs() const {
+    return others.size() - std::min(others.size(), presumed_change());
+  }
 };
 
 // In a later run of a series, what precedes the first order follows the faults of other runs.
@@ -164,12 +170,13 @@ struct OutputShape {
 };
 
 // A payment is compared with payments, so that other traffic from the wallet hides no extra output.
-// Without a wallet, one output is taken for change. Change has any size.
-void check_output_shapes(const std::vector<Spend>& spends, Claim& out) {
+// Change has any size. The restarts of earlier runs may have spoilt this run's baseline.
+void check_output_shapes(const std::vector<Spend>& spends,
+                         const std::optional<UsualCoins>& first_run, Claim& out) {
   std::map<std::pair<bool, bool>, OutputShape> usual;
   for (const Spend& spend : spends) {
     OutputShape& shape = usual[{spend.pays_any_order, spend.from_wallet}];
-    if (!spend.from_wallet) shape.outputs = std::max<std::size_t>(shape.outputs, 1);
+    shape.outputs = std::max(shape.outputs, spend.presumed_change());
     if (!spend.in_baseline) continue;
     shape.outputs = std::max(shape.outputs, spend.others.size());
     shape.sat = std::max(shape.sat, spend.others_sat);
@@ -178,7 +185,9 @@ void check_output_shapes(const std::vector<Spend>& spends, Claim& out) {
     const OutputShape& shape = usual.at({spend.pays_any_order, spend.from_wallet});
     const bool larger =
         spend.from_wallet && !spend.pays_any_order && spend.others_sat > kMagnitude * shape.sat;
-    if (spend.others.size() <= shape.outputs && !larger) continue;
+    const bool grown =
+        first_run && spend.pays_any_order && spend.extra_outputs() > first_run->outputs;
+    if (spend.others.size() <= shape.outputs && !larger && !grown) continue;
     doubt_once(out, {"outputs-unexplained",
                      {{"count", 1},
                       {"txid", spend.txid},
@@ -204,12 +213,20 @@ void check_fee_bound(const Spend& spend, std::int64_t most_sat, Claim& out) {
                                                               {"most_sat", most_sat}})));
 }
 
-void check_fees(const std::vector<Spend>& spends, const Terms& terms, Claim& out) {
-  std::optional<std::int64_t> usual_rate;
+std::optional<std::int64_t> baseline_fee_rate(const std::vector<Spend>& spends) {
+  std::optional<std::int64_t> out;
   for (const Spend& spend : spends) {
     if (spend.in_baseline && spend.fee_sat)
-      usual_rate = std::max(usual_rate.value_or(0), *spend.fee_sat / spend.vsize);
+      out = std::max(out.value_or(0), *spend.fee_sat / spend.vsize);
   }
+  return out;
+}
+
+void check_fees(const std::vector<Spend>& spends, const std::optional<UsualCoins>& first_run,
+                const Terms& terms, Claim& out) {
+  std::optional<std::int64_t> usual_rate = baseline_fee_rate(spends);
+  if (first_run && first_run->fee_rate && (!usual_rate || first_run->fee_rate < usual_rate))
+    usual_rate = first_run->fee_rate;
   for (const Spend& spend : spends) {
     if (terms.wallet == WalletUse::Shared && !spend.pays_order) continue;
     if (is_bounded(spend, terms)) {
@@ -227,6 +244,7 @@ void check_fees(const std::vector<Spend>& spends, const Terms& terms, Claim& out
 
 CoinAccount judge_coins(const Payments& payments, const Terms& terms) {
   const SpendFinder found(payments);
+  const std::optional<UsualCoins> first_run = payments.node ? payments.node->usual : std::nullopt;
   CoinAccount out{{.id = "outputs-accounted"}, {.id = "fees-bounded"}};
   for (const std::string& txid : found.unrecorded())
     doubt_once(out.outputs, unrecorded_coins(txid));
@@ -235,11 +253,22 @@ CoinAccount judge_coins(const Payments& payments, const Terms& terms) {
   else
     out.outputs.add(
         Claim::waived(out.outputs.id, "system.payment.wallet", Finding("change-not-checked")));
-  if (terms.wallet == WalletUse::Unnamed) check_output_shapes(found.spends(), out.outputs);
-  check_fees(found.spends(), terms, out.fees);
+  if (terms.wallet == WalletUse::Unnamed)
+    check_output_shapes(found.spends(), first_run, out.outputs);
+  check_fees(found.spends(), first_run, terms, out.fees);
   if (!terms.max_fee_sat)
     out.fees.add(
         Claim::waived(out.fees.id, "system.payment.max_fee_sat", Finding("fees-not-checked")));
+  return out;
+}
+
+std::optional<UsualCoins> usual_coins(const Payments& payments) {
+  const SpendFinder found(payments);
+  if (std::ranges::none_of(found.spends(), &Spend::pays_order)) return std::nullopt;
+  UsualCoins out{0, baseline_fee_rate(found.spends())};
+  for (const Spend& spend : found.spends()) {
+    if (spend.pays_order) out.outputs = std::max<std::uint64_t>(out.outputs, spend.extra_outputs());
+  }
   return out;
 }
 

@@ -130,6 +130,17 @@ struct EarlierOrder {
   }
 };
 
+// The highest figures of the service's transactions in the first run of the series that paid.
+struct UsualCoins {
+  static constexpr std::string_view kKind = "usual";
+  std::uint64_t outputs = 0;  // of a payment, without a known purpose and not taken for change
+  std::optional<std::int64_t> fee_rate = {};  // sat/vB
+  void fields(record::FieldVisitor& field) {
+    field("outputs", &outputs);
+    field("fee_rate", &fee_rate, record::kIfSet);
+  }
+};
+
 // A signature in the blocks of an earlier run, whose nonce is in the blocks of this one with
 // another s. The files of a series have such a line for every signature.
 struct EarlierSignature {

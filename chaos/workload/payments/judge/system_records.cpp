@@ -108,11 +108,18 @@ void read_earlier_order(judge::Fields& fields, NodeFacts& out) {
     fields.fail("an earlier order without its run or address");
 }
 
+void read_usual_coins(judge::Fields& fields, NodeFacts& out) {
+  if (out.usual) return fields.fail("a second line of what is usual");
+  out.usual = fields.read<UsualCoins>();
+  if (!bitcoin::is_money(out.usual->fee_rate.value_or(0))) fields.fail("'fee_rate' is not a rate");
+}
+
 void read_node_fact(judge::Fields& fields, const std::string& record, NodeFacts& out) {
   if (record == ArrivalLine::kKind) return read_arrival(fields, out);
   if (record == LapseLine::kKind) return read_lapse(fields, out);
   if (record == TransactionLine::kKind) return read_transaction(fields, out);
   if (record == EarlierOrder::kKind) return read_earlier_order(fields, out);
+  if (record == UsualCoins::kKind) return read_usual_coins(fields, out);
   if (record == EarlierSignature::kKind)
     return out.earlier_signatures.push_back(fields.read<EarlierSignature>());
   if (record == ForgottenLine::kKind) {

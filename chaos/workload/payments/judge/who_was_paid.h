@@ -121,6 +121,7 @@ struct NodeFacts {
   std::vector<EarlierSignature> earlier_signatures = {};
   std::set<std::string> forgotten = {};                   // orders: see ForgottenLine
   std::map<std::string, std::vector<Lapse>> lapses = {};  // by the id of the order
+  std::optional<UsualCoins> usual = {};
 };
 
 struct Payments {

@@ -1,0 +1,59 @@
+// See series_coins.h.
+#include "chaos/workload/payments/series_coins.h"
+
+#include <optional>
+#include <system_error>
+
+#include "chaos/record/record_writer.h"
+#include "chaos/record/tolerant_reader.h"
+#include "chaos/workload/payments/judge/coins.h"
+#include "chaos/workload/series_files.h"
+
+namespace roulette::chaos::workload::payments {
+namespace {
+
+constexpr char kCoinsFormat[] = "roulette-coins";
+
+Status recall_usual_coins(const std::filesystem::path& file, NodeFacts& facts) {
+  const auto take = [&facts](record::FieldReader& line) {
+    if (line.read<record::StateLineHead>().kind != UsualCoins::kKind) return;
+    const auto usual = line.read<UsualCoins>();
+    if (line.good()) facts.usual = usual;
+  };
+  if (record::read_each_line(file, take) == record::LinesRead::All && facts.usual) return {};
+  return Error{ErrorKind::Io,
+               file.string() + " cannot be read: restore it, or remove it to forget that run"};
+}
+
+Status keep_usual_coins(const std::filesystem::path& folder, const std::string& run,
+                        const UsualCoins& usual) {
+  const std::string draft = run + ".new";
+  record::RecordWriter file;
+  if (Status made = file.create(folder, {draft.c_str(), kCoinsFormat}); !made) return made;
+  file.write(UsualCoins::kKind, 0, UsualCoins(usual));
+  if (Status ended = file.end(0); !ended) return ended;
+  std::error_code error;
+  std::filesystem::rename(folder / draft, folder / (run + ".ndjson"), error);
+  if (error) return Error{ErrorKind::Io, (folder / draft).string() + ": " + error.message()};
+  return {};
+}
+
+}  // namespace
+
+Status share_usual_coins(const std::filesystem::path& series, const std::string& run,
+                         const std::vector<Order>& orders, const RecordedChain& chain,
+                         NodeFacts& facts) {
+  const std::filesystem::path folder = series / "coins";
+  const auto files = series_files(folder);
+  if (!files) return files.error();
+  if (!files->empty()) return recall_usual_coins(files->back(), facts);
+  // No fault is listed: a run whose transactions changed after one has that doubt itself.
+  Payments payments;
+  payments.orders = orders;
+  payments.chain = chain;
+  payments.node = facts;
+  const std::optional<UsualCoins> usual = usual_coins(payments);
+  return usual ? keep_usual_coins(folder, run, *usual) : Status{};
+}
+
+}  // namespace roulette::chaos::workload::payments
