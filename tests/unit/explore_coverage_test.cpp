@@ -342,6 +342,17 @@ TEST_CASE("a killed member stays down for longer than the outage, however fast i
   CHECK(kill.at("recover").at("after_ms") > 2000);
 }
 
+TEST_CASE("an exploration of payouts names what its file leaves unchecked") {
+  CHECK(Service().workload.untested == "not checked: change, fees, deadlines, later retries");
+  std::string text = kPayouts;
+  text.insert(text.find("    workload:"), R"(        wallet: {name: payouts}
+        max_fee_sat: 1000
+        paid_within_s: 10
+        status: {url: "http://127.0.0.1:5/{id}", paid: {/state: done}}
+)");
+  CHECK(Service(text.c_str()).workload.untested.empty());
+}
+
 TEST_CASE("the threshold is probed with dead and with silent peers, or said to be untested") {
   using chaos::judge::Claim;
   const std::string radius = "    blast_radius: {signers: 2}\n";

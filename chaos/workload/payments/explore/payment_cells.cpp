@@ -2,7 +2,9 @@
 #include "chaos/workload/payments/explore/payment_cells.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "chaos/workload/payments/chain_faults.h"
 #include "chaos/workload/payments/explore/broadcasts.h"
@@ -10,6 +12,7 @@
 #include "chaos/workload/payments/judge/after_faults.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "chaos/workload/payments/system_payments.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -27,6 +30,16 @@ double time_after_cells_s(const PayoutPlan& plan, const experiment::WorkloadPlan
   const double watch_s = std::max<double>(kLeastWatchS, plan.payment.paid_within_s.value_or(0));
   return plan.chain.hold_blocks_s +
          std::max(watch_s, load_s + (plan.payment.status ? kLeastWatchS : 0));
+}
+
+// What the file waives in every run.
+std::string unchecked_words(const PayoutPlan& plan) {
+  std::vector<std::string> out;
+  if (plan.payment.wallet.use() != WalletUse::Named) out.emplace_back("change");
+  if (!plan.payment.max_fee_sat) out.emplace_back("fees");
+  if (!plan.payment.paid_within_s) out.emplace_back("deadlines");
+  if (!plan.payment.status) out.emplace_back("later retries");
+  return out.empty() ? "" : "not checked: " + joined(out, ", ");
 }
 
 // ---- the faults of the chain ----
@@ -93,6 +106,7 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
   }
   out.recognises_repeats = payout_plan(*system).payment.can_duplicate();
   out.effect_words = "broadcast a payment or to make a signature";
+  out.untested = unchecked_words(payout_plan(*system));
   out.watch_s = time_after_cells_s(payout_plan(*system), explored.workload);
   out.unfinished_doubts = {"never-answered",
                            "no-order",
