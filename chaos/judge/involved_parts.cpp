@@ -48,7 +48,7 @@ class PartEvidence {
 
   std::set<std::string> involved(const Rows<ClientRequest>& requests) && {
     for (const experiment::PartPlan& part : plan_.parts) {
-      if (experiment::is_quorum_member(plan_, part.name) || plan_.workload->is_witness(part))
+      if (experiment::is_quorum_member(plan_, part.name) || runs_witness(part))
         out_.insert(part.name);
     }
     add_part_at(plan_.workload->witness_url());
@@ -88,6 +88,12 @@ class PartEvidence {
     const auto next = std::ranges::upper_bound(outages_, t_us, {},
                                                [](const LoneOutage& one) { return one.time.from; });
     return next == outages_.begin() ? nullptr : &*std::prev(next);
+  }
+
+  // By its program. Its address counts in add_part_at(), and only if no other part has it too.
+  [[nodiscard]] bool runs_witness(experiment::PartPlan part) const {
+    part.ready.clear();
+    return plan_.workload->is_witness(part);
   }
 
   void add_part_at(const std::string& url) {

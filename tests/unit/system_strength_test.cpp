@@ -1,5 +1,6 @@
 // Which parts take part in an operation, and what a verdict therefore rests on.
 #include <functional>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -91,6 +92,18 @@ TEST_CASE("a part at the address of the requests takes part, unless they succeed
   run.request_at(11, 200);
   CHECK_FALSE(run.takes_part());
   CHECK_FALSE(TimedKill("127.0.0.1:9999").takes_part());
+}
+
+TEST_CASE("a part is not taken for the node by an address that another part has too") {
+  TimedKill run("127.0.0.1:18443");
+  CHECK(run.takes_part());
+  const auto plan = std::make_shared<experiment::SystemPlan>(*run.experiment.system);
+  plan->parts.push_back(plan->parts.at(0));
+  plan->parts.back().name = "node";
+  run.experiment.system = plan;
+  CHECK_FALSE(run.takes_part());
+  plan->parts.at(0).target.program = "/usr/bin/bitcoind";
+  CHECK(run.takes_part());
 }
 
 TEST_CASE("a part takes part if a request waits for its return") {
