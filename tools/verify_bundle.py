@@ -5046,6 +5046,13 @@ def is_shortfall(before: Share, after: Share) -> bool:
         float(27 * before.orders * after.orders) * float(unpaid * (orders - unpaid))
 
 
+def is_below_beyond_chance(share: Share, percent: int) -> bool:
+    """The one-sided z-test of a proportion at 5%, less half an order for continuity."""
+    excess = float(100 * share.unpaid - (100 - percent) * share.orders - 50)
+    return excess > 0 and \
+        excess * excess * 10 > float(27 * share.orders * percent * (100 - percent))
+
+
 def touches_none(spans: Iterable[Span]) -> Callable[[SettledOrder], bool]:
     end = latest_end(spans)
     return lambda order: end(order.settled) < order.sent
@@ -5520,7 +5527,8 @@ class System(OwnSystem):
             self.doubts.append("the last order was not paid, and none was outside faults")
         elif percent and (after.orders - after.unpaid) * 100 < percent * after.orders:
             stalled = deadlines_of(self).is_in_doubt(fault or 0, self.end, self.end - (fault or 0))
-            self.weigh_claim("orders-succeed", [(is_calm and not stalled, what)])
+            self.weigh_claim("orders-succeed", [
+                (is_calm and not stalled and is_below_beyond_chance(after, percent), what)])
         elif not percent and fault is not None and is_shortfall(before, after):
             self.doubts.append(what + ", which is more than before the first fault")
         elif not percent and fault is not None and after.unpaid and self.follows_runs():
@@ -5534,7 +5542,8 @@ class System(OwnSystem):
         if percent and share.orders >= FEWEST_ORDERS and \
                 (share.orders - share.unpaid) * 100 < percent * share.orders:
             stalled = deadlines_of(self).is_in_doubt(since, self.end, self.end - since)
-            self.weigh_claim("orders-succeed", [(not stalled, what)])
+            self.weigh_claim("orders-succeed", [
+                (not stalled and is_below_beyond_chance(share, percent), what)])
         elif not percent and self.first_fault() is None and share.unpaid and self.follows_runs():
             self.doubts.append(what + ", which an earlier run may have caused")
 

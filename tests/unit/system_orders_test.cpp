@@ -286,7 +286,10 @@ TEST_CASE("success_percent decides about refusals, unless the machine stalled") 
   story.refuse_each(22, 23);
   story.terms.success_percent = 80;
   CHECK(success_of(story) == ClaimState::Shown);
-  story.terms.success_percent = 81;
+  story.terms.success_percent = 81;  // which may be chance
+  CHECK(has_finding(service_claim(story, "orders-succeed").doubts, "success-below-objective"));
+  CHECK(success_of(story) == ClaimState::Open);
+  story.terms.success_percent = 96;
   CHECK(has_finding(service_claim(story, "orders-succeed").violations, "success-below-objective"));
   story.stall(14'000, 60'000);
   CHECK(success_of(story) == ClaimState::Open);

@@ -165,6 +165,13 @@ class Shares(unittest.TestCase):
             share, _ = auditor.whole_run_share(orders, [(20 * SECOND, 22 * SECOND)], [])
             self.assertEqual(share.unpaid, counted, refused)
 
+    def test_chance_explains_a_small_shortfall(self):
+        for orders, unpaid, percent, due in ((10, 2, 81, False), (10, 2, 96, True),
+                                             (10, 1, 98, False), (1000, 1, 100, True),
+                                             (1000, 115, 90, False), (1000, 117, 90, True)):
+            share = auditor.Share(orders, unpaid)
+            self.assertEqual(auditor.is_below_beyond_chance(share, percent), due, share)
+
     def test_a_hold_excuses_them_only_if_enough_orders_follow(self):
         self.assertFalse(self.shortfall([], [30], [(20 * SECOND, 38 * SECOND)]))
         self.assertTrue(self.shortfall([], [30], [(20 * SECOND, 39 * SECOND)]))

@@ -16,8 +16,9 @@ from .history import Operation, Request
 from .own_system import OwnSystem
 from .own_verdict import check_counts, check_ending, check_result
 from .payout_coins import Coins, Mined, NodeFacts, NodeWord, mined
-from .payout_time import (FEWEST_ORDERS, PaymentClock, SettledOrder, ends_unpaid, is_shortfall,
-                          shares_of, whole_run_share, with_grace)
+from .payout_time import (FEWEST_ORDERS, PaymentClock, SettledOrder, ends_unpaid,
+                          is_below_beyond_chance, is_shortfall, shares_of, whole_run_share,
+                          with_grace)
 from .record_fields import GETS, integer, text
 from .record_types import Fault, Span, Verdict
 from .report import Report
@@ -269,7 +270,8 @@ class System(OwnSystem):
             self.doubts.append("the last order was not paid, and none was outside faults")
         elif percent and (after.orders - after.unpaid) * 100 < percent * after.orders:
             stalled = deadlines_of(self).is_in_doubt(fault or 0, self.end, self.end - (fault or 0))
-            self.weigh_claim("orders-succeed", [(is_calm and not stalled, what)])
+            self.weigh_claim("orders-succeed", [
+                (is_calm and not stalled and is_below_beyond_chance(after, percent), what)])
         elif not percent and fault is not None and is_shortfall(before, after):
             self.doubts.append(what + ", which is more than before the first fault")
         elif not percent and fault is not None and after.unpaid and self.follows_runs():
@@ -283,7 +285,8 @@ class System(OwnSystem):
         if percent and share.orders >= FEWEST_ORDERS and \
                 (share.orders - share.unpaid) * 100 < percent * share.orders:
             stalled = deadlines_of(self).is_in_doubt(since, self.end, self.end - since)
-            self.weigh_claim("orders-succeed", [(not stalled, what)])
+            self.weigh_claim("orders-succeed", [
+                (not stalled and is_below_beyond_chance(share, percent), what)])
         elif not percent and self.first_fault() is None and share.unpaid and self.follows_runs():
             self.doubts.append(what + ", which an earlier run may have caused")
 

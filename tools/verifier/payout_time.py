@@ -92,6 +92,13 @@ def is_shortfall(before: Share, after: Share) -> bool:
         float(27 * before.orders * after.orders) * float(unpaid * (orders - unpaid))
 
 
+def is_below_beyond_chance(share: Share, percent: int) -> bool:
+    """The one-sided z-test of a proportion at 5%, less half an order for continuity."""
+    excess = float(100 * share.unpaid - (100 - percent) * share.orders - 50)
+    return excess > 0 and \
+        excess * excess * 10 > float(27 * share.orders * percent * (100 - percent))
+
+
 def touches_none(spans: Iterable[Span]) -> Callable[[SettledOrder], bool]:
     end = latest_end(spans)
     return lambda order: end(order.settled) < order.sent

@@ -134,6 +134,14 @@ bool is_shortfall(const OrderTally& before, const OrderTally& after) {
              real(27 * before.orders * after.orders) * real(unpaid * (orders - unpaid));
 }
 
+// A service that just meets its objective misses it in every second sample. This is the one-sided
+// z-test of a proportion at 5%, less half an order for continuity.
+bool is_below_beyond_chance(const OrderTally& tally, std::int64_t percent) {
+  const auto excess = static_cast<double>(100 * tally.unpaid - (100 - percent) * tally.orders - 50);
+  return excess > 0 &&
+         excess * excess * 10 > static_cast<double>(27 * tally.orders * percent * (100 - percent));
+}
+
 // Of the orders since `from_us`, which are below the objective.
 Claim missed_objective(const Payments& payments, std::uint32_t percent, const OrderTally& tally,
                        std::int64_t from_us, bool is_decisive) {
@@ -142,7 +150,9 @@ Claim missed_objective(const Payments& payments, std::uint32_t percent, const Or
   const Interval time{from_us, payments.end_us};
   if (payments.deadlines.is_in_doubt({time, time.to - time.from}))
     return Claim::open(kSuccessClaim, judge::missed_while_stalled(missed));
-  return is_decisive ? Claim::violated(kSuccessClaim, missed) : Claim::open(kSuccessClaim, missed);
+  return is_decisive && is_below_beyond_chance(tally, percent)
+             ? Claim::violated(kSuccessClaim, missed)
+             : Claim::open(kSuccessClaim, missed);
 }
 
 Claim success_since_fault(const Payments& payments, const Terms& terms, const OrderGroups& groups) {
