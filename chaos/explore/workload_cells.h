@@ -77,7 +77,8 @@ struct WorkloadCells {
   std::function<std::optional<std::string>(const Cell&, const judge::Verdict&)> untested_after;
 
   // ---- the runs
-  double watch_s = 0;  // about how long a run goes on after its last cell
+  bool declines_by_design = false;  // the observation then sends another operation instead
+  double watch_s = 0;               // about how long a run goes on after its last cell
   std::optional<WorkloadHold> hold;
   // The arguments by which its findings name an operation and an effect of it. The records of taps
   // name the effect by the same key.

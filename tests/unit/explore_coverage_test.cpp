@@ -353,6 +353,17 @@ TEST_CASE("an exploration of payouts names what its file leaves unchecked") {
   CHECK(Service(text.c_str()).workload.untested.empty());
 }
 
+TEST_CASE("a payout service may decline an observed order only if its file allows for that") {
+  const auto declines_with = [](const std::string& percent) {
+    std::string text = kPayouts;
+    text.insert(text.find("    workload:"), "        success_percent: " + percent + "\n");
+    return Service(text.c_str()).workload.declines_by_design;
+  };
+  CHECK_FALSE(Service().workload.declines_by_design);
+  CHECK_FALSE(declines_with("100"));
+  CHECK(declines_with("99"));
+}
+
 TEST_CASE("the threshold is probed with dead and with silent peers, or said to be untested") {
   using chaos::judge::Claim;
   const std::string radius = "    blast_radius: {signers: 2}\n";

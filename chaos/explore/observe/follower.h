@@ -33,7 +33,8 @@ class ObservingRun {
   [[nodiscard]] virtual bool has_taken_effect(const std::string& key) const = 0;
   // What the service says about the operation; empty if it does not answer.
   [[nodiscard]] virtual std::string ask_state(const std::string& key) = 0;
-  [[nodiscard]] virtual Error failure(const std::string& what) const = 0;
+  // The service has given the operation up.
+  [[nodiscard]] virtual Error declined(const std::string& how) = 0;
 
  protected:
   ~ObservingRun() = default;

@@ -20,6 +20,7 @@ using record::ObservedPeriod;
 constexpr std::size_t kFollowedOperations = 4;  // of those that go on after their response
 constexpr std::size_t kMostOperations = 8;      // the others are quick, and their quorums vary
 constexpr std::size_t kEnoughOperations = 3;
+constexpr std::size_t kMostTries = 8;  // of one operation, if the service declines some by design
 constexpr Duration kEnoughTime =
     seconds(30);  // then kLeastOperations, or two for each URL, will do
 constexpr Duration kOperationLimit = seconds(120);
@@ -33,7 +34,10 @@ class Observer final : public ObservingRun {
  public:
   Observer(const engine::StartedRun& run, const WorkloadCells& cells, workload::Workload& workload,
            targets::PointRecorder& recorder)
-      : run_(run), workload_(workload), recorder_(recorder) {
+      : run_(run),
+        workload_(workload),
+        recorder_(recorder),
+        most_tries_(cells.declines_by_design ? kMostTries : 1) {
     if (cells.follower) follower_ = cells.follower(*this, loop_);
   }
 
@@ -84,7 +88,17 @@ class Observer final : public ObservingRun {
   }
   [[nodiscard]] bool has_idled() const { return followed_ > 0; }
 
+  // One that is declined gets no period, so its traffic is not part of the observation.
   [[nodiscard]] Status follow_operation(std::size_t index, std::string_view kind) {
+    for (std::size_t tries = 1;; ++tries) {
+      was_declined_ = false;
+      Status followed = try_operation(index, kind);
+      if (followed || !was_declined_ || tries == most_tries_) return followed;
+      await_quiet(kQuiet);
+    }
+  }
+
+  [[nodiscard]] Status try_operation(std::size_t index, std::string_view kind) {
     if (follower_) follower_->before_request();
     from_ = loop_.now();
     const std::uint64_t accepted = run_.load.counts().acknowledged;
@@ -92,7 +106,7 @@ class Observer final : public ObservingRun {
     if (Status answered = await([&] { return run_.load.counts().open == 0; }, "got no response");
         !answered)
       return answered;
-    if (run_.load.counts().acknowledged == accepted) return failure("was refused");
+    if (run_.load.counts().acknowledged == accepted) return declined("was refused");
     const Instant answered = loop_.now();
     if (follower_) {
       if (Status ended = follower_->follow(run_.load.seen(number).key); !ended) return ended;
@@ -142,7 +156,12 @@ class Observer final : public ObservingRun {
     return {};
   }
 
-  [[nodiscard]] Error failure(const std::string& what) const override {
+  [[nodiscard]] Error declined(const std::string& how) override {
+    was_declined_ = true;
+    return failure(how);
+  }
+
+  [[nodiscard]] Error failure(const std::string& what) const {
     return {ErrorKind::Preflight,
             "operation " + std::to_string(followed_ + 1) + " " + what + ", without any fault"};
   }
@@ -150,12 +169,14 @@ class Observer final : public ObservingRun {
   const engine::StartedRun& run_;
   workload::Workload& workload_;
   targets::PointRecorder& recorder_;
+  const std::size_t most_tries_;
   runtime::EventLoop& loop_ = run_.folder.loop();
   const std::size_t endpoints_ = workload_.client().endpoints().size();
   std::unique_ptr<Follower> follower_;  // null: an operation ends with its response
   std::set<std::string> background_;    // keys of PointRecorder::last_seen()
   std::size_t followed_ = 0;
   Instant from_;  // of the present operation
+  bool was_declined_ = false;
 };
 
 }  // namespace

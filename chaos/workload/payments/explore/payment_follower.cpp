@@ -71,7 +71,7 @@ class PaymentFollower final : public explore::Follower {
       return state == "failed";
     };
     if (Status mined = run_.await(is_decided, "was not in a block"); !mined) return mined;
-    if (state == "failed") return run_.failure("was reported as failed");
+    if (state == "failed") return run_.declined("was reported as failed");
     return {};
   }
 
