@@ -47,6 +47,18 @@ def each_member(signal="SIGKILL"):
     return spread(SigningRun(turns))
 
 
+def failover(**options):
+    """m1 leads until it is killed at 3000, and then m2. They are asked in turn; a standby fails."""
+    run = killed(members=2, threshold=1, **options)
+    run.ports = [FIRST_PORT, FIRST_PORT + 1]
+    for number, request in enumerate(list(run.requests)):
+        request["endpoint"] = number % 2
+        request["key"] = {"slot": number + 1} if run.signing["conflicting_slots"] else {}
+        if request["endpoint"] != (request["at"] >= 3000):
+            retry(run, request, "error")
+    return run
+
+
 class Accounts(Judged):
     def state(self, claim):
         return next((one["state"] for one in self.verdict["claims"] if one["id"] == claim), None)
@@ -230,6 +242,22 @@ class Recovery(Accounts):
                 self.passes(run)
             else:
                 self.is_open(run, "endpoint-stopped-signing")
+
+    def test_a_standby_does_not_miss_the_objective(self):
+        run = failover(success_percent=99)
+        self.passes(run)
+        self.assertEqual(self.state("service-recovers"), "shown")
+        for request in run.between(5000):
+            request.update({"result": ERROR_500} if request["endpoint"] == 0 else {})
+        self.fails(run, "success-missed", "endpoint-outcomes")
+
+    def test_a_url_that_never_signs_leaves_the_objective_open(self):
+        run = spread(killed(success_percent=99))
+        self.passes(run)
+        for request in [one for one in run.requests if one["endpoint"] == 2]:
+            retry(run, request, "error")
+            run.requests[-1]["endpoint"] = 1
+        self.is_open(run, "success-unclear")
 
     def test_a_lower_rate_of_success_is_open_or_misses_its_objective(self):
         run = killed()

@@ -3,6 +3,7 @@
 #include <cmath>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -68,7 +69,8 @@ class RecoveryCheck {
  private:
   struct Endpoint {
     Attempts before, after;
-    bool served = false;  // it signed before the first fault
+    bool served = false;     // it signed before the first fault
+    std::set<int> statuses;  // of its failures until then
   };
 
   // If a signer answers more slowly than requests come, each of its refusals may be for that
@@ -100,7 +102,27 @@ class RecoveryCheck {
       if (!first_.counts_for_rate(*request, fault_us)) continue;
       before_.add(!request->valid);
       endpoint.before.add(!request->valid);
+      if (!request->valid) endpoint.statuses.insert(request->status);
     }
+  }
+
+  // Its URL signs nothing in this time, and answers as one did that has since taken over.
+  [[nodiscard]] bool went_to_standby(const SignRequest& request,
+                                     const judge::Interval& time) const {
+    const auto answered_so = [&](const auto& one) {
+      return !one.second.served && one.second.statuses.contains(request.status) &&
+             history_.signed_us.contains(one.first);
+    };
+    return !request.valid &&
+           history_.last_signature_at(request.coordinator.str(), time.to) < time.from &&
+           std::ranges::any_of(endpoints_, answered_so);
+  }
+
+  // Its URL never signs, and answers as it did before the first fault. No recovery is to blame.
+  [[nodiscard]] bool may_be_standby(const SignRequest& request) const {
+    const auto known = endpoints_.find(request.coordinator.str());
+    return known != endpoints_.end() && known->second.statuses.contains(request.status) &&
+           !history_.signed_us.contains(known->first);
   }
 
   // The restarts of earlier runs may have spoilt the baseline. Then only these failures are usual.
@@ -125,7 +147,9 @@ class RecoveryCheck {
       if (!first_.counts_for_rate(request, quiet.time.to)) continue;
       watched_.add(!request.valid);
       endpoints_[request.coordinator.str()].after.add(!request.valid);
-      if (request.invoked_us - quiet.time.from <= limit_us_) continue;
+      if (went_to_standby(request, quiet.time)) continue;
+      promised_.add(!request.valid);
+      if (request.invoked_us - quiet.time.from <= limit_us_ || may_be_standby(request)) continue;
       settled_.add(!request.valid &&
                    judged_.tool_time.doubtful_us({request.invoked_us, request.answered_us}) == 0);
     }
@@ -143,8 +167,9 @@ class RecoveryCheck {
       if (fault.fired) changed_us = std::max(changed_us, fault.ready_us.value_or(fault.sent_us));
     }
     Attempts left;
-    for (const SignRequest& request : history_.sent_in({changed_us + limit_us_, history_.end_us})) {
-      if (first_.counts_for_rate(request, history_.end_us) &&
+    const judge::Interval time{changed_us + limit_us_, history_.end_us};
+    for (const SignRequest& request : history_.sent_in(time)) {
+      if (first_.counts_for_rate(request, history_.end_us) && !went_to_standby(request, time) &&
           reached_signer(judged_, request, history_.end_us))
         left.add(!request.valid);
     }
@@ -166,9 +191,9 @@ class RecoveryCheck {
 
   void compare_with_objective(std::uint64_t percent, bool had_fault) {
     judge::Verdict& verdict = judged_.out.verdict;
-    if (watched_.all == 0) return doubt(judge::Finding("success-unmeasured"));
+    if (promised_.all == 0) return doubt(judge::Finding("success-unmeasured"));
     const bool is_missed = !settled_.reaches(percent) && !never_worked(history_);
-    const Attempts& counted = is_missed ? settled_ : watched_;
+    const Attempts& counted = is_missed ? settled_ : promised_;
     verdict.objectives.push_back(
         {std::string("first attempts that were signed") + (had_fault ? " after a recovery" : ""),
          "at least " + std::to_string(percent) + " %",
@@ -209,7 +234,8 @@ class RecoveryCheck {
   std::map<std::string, Endpoint> endpoints_;
   Attempts before_, watched_;
   Attempts in_order_before_, in_order_;  // here, `failed` are those that count as overtaken
-  Attempts settled_;  // later than `outage_ms`; a failure during a stall counts as a success
+  Attempts promised_;  // what `success_percent` applies to: `watched_` without the standbys
+  Attempts settled_;   // later than `outage_ms`; a failure during a stall counts as a success
 };
 
 }  // namespace

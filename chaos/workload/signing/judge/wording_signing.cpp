@@ -177,7 +177,7 @@ std::span<const judge::Wording> signing_wording() {
        "`objectives.success_percent`."},
       {"success-unclear",
        "the objective `success_percent` was missed within `outage_ms` after a start or a recovery, "
-       "or while the machine stalled: {causes}"},
+       "while the machine stalled, or at a URL that never signed and may be a standby: {causes}"},
       {"success-unmeasured",
        "no request outside faults can be compared with the objective `success_percent`",
        "Let the load last for longer than `outage_ms` after its start or a recovery."},
