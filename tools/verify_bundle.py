@@ -6763,6 +6763,48 @@ class Signer(OwnSystem):
                    if len({fault["victim"] for fault in one.kills}) >=
                    max(self.threshold, self.spare + 1)):
             outcome.doubts.append("a new slot was signed before the last one was refused")
+        if self.rules >= CLAIM_RULES and self.threshold == 1 and self.spare > 0 and \
+                self.has_unchecked_takeover():
+            outcome.doubts.append("a standby signed before it had refused the last slot")
+
+    def has_unchecked_takeover(self) -> bool:
+        """A standby is a URL that answered between two faults, and signed nothing."""
+        times: List[float] = [0, *self.times_of_faults().starts, FOREVER]
+        last_slot: Optional[int] = None
+        has_refused: Dict[str, bool] = {}  # by URL that took over; once is enough
+        for since, start, end in zip(times, times[1:], times[2:]):
+            asked, signing = set(), set()
+            for one in self.sent_in(since, start):
+                if one.told in ("accepted", "refused", "unknown"):
+                    asked.add(one.coordinator)
+                if one.valid:
+                    signing.add(one.coordinator)
+                if one.valid and one.ended < start and one.slot is not None:
+                    last_slot = one.slot if last_slot is None else max(last_slot, one.slot)
+            if last_slot is None:
+                continue
+            for name in asked - signing:
+                refused = self.refuses_first(name, start, end, last_slot)
+                if refused is not None:
+                    has_refused[name] = refused or has_refused.get(name, False)
+        return not all(has_refused.values())
+
+    def refuses_first(self, endpoint: str, start: float, end: float, slot: int) -> Optional[bool]:
+        """None if it signs nothing. A standby may refuse everything, so a refusal of a new slot
+        cancels the earlier ones."""
+        refused: float = FOREVER
+        for one in self.sent_in(start, end):
+            if one.coordinator != endpoint:
+                continue
+            if one.valid:
+                return refused <= one.invoked
+            if one.told != "refused" or one.slot is None:
+                continue
+            if one.is_conflict and one.slot >= slot:
+                refused = min(refused, one.ended)
+            elif not one.is_conflict and one.slot > slot:
+                refused = FOREVER
+        return None
 
     def has_skipped_earlier_slot(self) -> bool:
         """A later run of a series begins with a conflict for the highest slot of the run before."""
@@ -7723,7 +7765,7 @@ HARMLESS_DOUBTS = {
     "floor-signed", "last-slot-not-refused", "load-fell-behind", "member-still-waiting",
     "no-conflict-across-kill", "no-conflict-refused", "no-returned-member-needed",
     "nothing-fresh-reached-signer", "p99-unmeasured", "slow-while-observed",
-    "success-unmeasured", "threshold-endpoint-unknown"}
+    "standby-did-not-refuse", "success-unmeasured", "threshold-endpoint-unknown"}
 # A stop causes these even in a correct system.
 UNFINISHED_DOUBTS = {
     "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",

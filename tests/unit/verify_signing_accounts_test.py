@@ -185,6 +185,19 @@ class SlotControls(Accounts):
                 run.ask(3650, result="refused", key={"slot": last, "purpose": "conflict"})
             self.passes(run, "one-signature-per-slot")
 
+    def test_a_standby_must_refuse_the_last_slot_before_it_signs(self):
+        run = failover(conflicting_slots=True)
+        last = {"result": "refused", "endpoint": 1, "key": {"slot": 8, "purpose": "conflict"}}
+        later = run.ask(4000, **last)
+        self.is_open(run, "standby-did-not-refuse")
+        ahead = run.ask(3010, digest=later["digest"], **last)
+        self.passes(run, "one-signature-per-slot")
+        ahead["end"] = 3900
+        self.is_open(run, "standby-did-not-refuse")
+        ahead["end"] = 3030
+        run.ask(3040, result="refused", endpoint=1, key={"slot": 100, "purpose": "heartbeat"})
+        self.is_open(run, "standby-did-not-refuse")
+
     def test_each_restart_needs_its_own_refusal(self):
         run, _ = restarted_signer()
         run.faults.append(fault("m1", 7000))

@@ -16,7 +16,7 @@ HARMLESS_DOUBTS = {
     "floor-signed", "last-slot-not-refused", "load-fell-behind", "member-still-waiting",
     "no-conflict-across-kill", "no-conflict-refused", "no-returned-member-needed",
     "nothing-fresh-reached-signer", "p99-unmeasured", "slow-while-observed",
-    "success-unmeasured", "threshold-endpoint-unknown"}
+    "standby-did-not-refuse", "success-unmeasured", "threshold-endpoint-unknown"}
 # A stop causes these even in a correct system.
 UNFINISHED_DOUBTS = {
     "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",

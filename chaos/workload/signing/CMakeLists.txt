@@ -8,5 +8,5 @@ chaos_module(digests.cpp endpoint_rounds.cpp first_signature.cpp heartbeat_pace.
   judge/first_attempts.cpp judge/form_rule.cpp
   judge/probe_rules.cpp judge/quorum_timeline.cpp judge/recovery_rule.cpp judge/request_states.cpp
   judge/signature_rules.cpp judge/signing_checkers.cpp judge/signing_display.cpp
-  judge/signing_metrics.cpp judge/signing_records.cpp judge/slot_rule.cpp judge/threshold_rule.cpp
-  judge/tool_time.cpp judge/wording_signing.cpp)
+  judge/signing_metrics.cpp judge/signing_records.cpp judge/slot_rule.cpp judge/takeover_rule.cpp
+  judge/threshold_rule.cpp judge/tool_time.cpp judge/wording_signing.cpp)

@@ -167,6 +167,7 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
                          "nothing-fresh-reached-signer",
                          "p99-unmeasured",
                          "slow-while-observed",
+                         "standby-did-not-refuse",
                          "success-unmeasured",
                          "threshold-endpoint-unknown",
                          "too-few-signatures"};

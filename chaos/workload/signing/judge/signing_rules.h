@@ -79,6 +79,10 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings);
 // ---- slot_rule.cpp ----
 void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings);
 
+// ---- takeover_rule.cpp ----
+// A doubt if a standby that needs no other member signed before it had refused the last slot.
+void check_takeovers(const SigningHistory& history, judge::Findings& findings);
+
 // ---- earlier_runs.cpp ----
 // Violations for what this run shares with an earlier one of its exploration or canary.
 void check_earlier_nonces(SigningJudgement& judged, judge::Findings& findings);

@@ -246,6 +246,7 @@ void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings)
   if (findings.failed()) return;
   if (!contested) return findings.inconclusive({"no-conflict-refused"});
   if (has_skipped_earlier_slot(history)) findings.inconclusive({"earlier-slot-not-refused"});
+  if (judged.has_claims()) check_takeovers(history, findings);
   if (const std::uint64_t shown = judged.has_claims() ? check_restarts(history, findings) : 0)
     judged.out.state(judge::Claim::shown(kSlotMemoryClaim, shown));
   else if (killed && history.plan().quorum.parts.size() > 1)

@@ -196,6 +196,11 @@ std::span<const judge::Wording> signing_wording() {
        "the URL that declined was not seen to sign both just before the probe and after it, so it "
        "may decline everything",
        "Read that member's log. List only URLs that sign while a quorum is up."},
+      {"standby-did-not-refuse",
+       "{endpoint} took over and signed before it had refused the last slot for another digest, "
+       "so it may not know which slots are used",
+       "The run sends that conflict ahead of each request. Repeat the run. If this recurs, let the "
+       "standby answer with an error until it can refuse a slot at once."},
       {"last-slot-not-refused",
        "after fault {fault}, the signer signed a new slot before each URL had refused its last one "
        "for another digest, so it may have forgotten every slot",
