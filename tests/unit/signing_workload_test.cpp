@@ -11,6 +11,7 @@
 #include "chaos/engine/load/open_loop.h"
 #include "chaos/workload/signing/signer_client.h"
 #include "chaos/workload/signing/signing_workload.h"
+#include "chaos/workload/signing/standby_hold.h"
 #include "common/crypto/hash.h"
 #include "common/crypto/schnorr.h"
 #include "tests/unit/runtime_fixture.h"
@@ -135,6 +136,7 @@ class SigningRun final : public signing::SigningWorkload {
 
   Signer* service;
   std::unique_ptr<Load> load;
+  std::uint32_t threshold = 2;
   std::uint32_t survivors = 0;  // of three members, in State::Down
 
   // Empty if it succeeds.
@@ -200,7 +202,7 @@ class SigningRun final : public signing::SigningWorkload {
   chaos::workload::Client& signer() const override { return *client_; }
   bool is_disturbed() const override { return service->state != Signer::State::Up; }
   chaos::targets::QuorumStatus quorum() const override {
-    return {"signers", service->state == Signer::State::Down ? survivors : 3U, 3, 2};
+    return {"signers", service->state == Signer::State::Down ? survivors : 3U, 3, threshold};
   }
 
   runtime::EventLoop& loop_;
@@ -489,4 +491,63 @@ TEST_CASE("a series keeps the fewest URLs that did not sign when one of its runs
   CHECK(standbys_in("run-2", {2}) == 1);
   CHECK(standbys_in("run-3", {1, 2}) == 1);
   CHECK(standbys_in("run-4", {}) == 0);
+}
+
+TEST_CASE("a standby that takes over gets no fresh request before it has answered the conflict") {
+  runtime::EventLoop loop;
+  SigningRun run(loop, {.rate_per_s = 200,
+                        .slots = true,
+                        .conflicting_slots = true,
+                        .urls = 2,
+                        .outage_ms = 60'000});
+  run.threshold = 1;
+  run.survivors = 2;
+  run.service->standbys = {1};
+  run.begin_load();
+  run.until_more_signed(3);
+  run.recovered();  // the leader then refuses a conflict
+  run.until_more_signed(3);
+  run.fault(Signer::State::Down);
+  const std::uint64_t requested = run.load->counts().requested;
+  run.until([&] { return run.load->counts().requested >= requested + 10; });
+  run.service->standbys = {0};
+  run.service->state = Signer::State::Up;
+  run.until_more_signed(3);
+  run.load->close();
+  CHECK_FALSE(run.history("no_answer", {{"error", "the standby is first asked for the last slot"}})
+                  .empty());
+  CHECK_FALSE(run.take_holds().empty());
+}
+
+TEST_CASE("the hold of a standby is bounded, and recorded as far as it may have cost time") {
+  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
+  chaos::record::OwnDelayLog log;
+  signing::StandbyHold hold;
+  hold.note_fault(at(1000), seconds(1));
+  hold.note_conflict(at(990), at(1010), ReplyOutcome::Refused, log);  // from before the fault
+  hold.note_conflict(at(1100), at(1110), ReplyOutcome::Unknown, log);
+  CHECK(hold.holds(at(1999)));
+  SECTION("it answers") {
+    hold.note_conflict(at(1200), at(1500), GENERATE(ReplyOutcome::Refused, ReplyOutcome::Accepted),
+                       log);
+    CHECK_FALSE(hold.holds(at(1500)));
+    CHECK(log.take().at(0).lost_us == 400'000);
+    const bool signs = GENERATE(false, true);
+    hold.note_fresh(at(1500), at(1510), signs ? ReplyOutcome::Accepted : ReplyOutcome::Refused,
+                    log);
+    CHECK(hold.holds(at(1510)) == !signs);
+    hold.note_fault(at(5000), seconds(1));
+    CHECK(hold.holds(at(5000)) == !signs);
+  }
+  SECTION("it does not answer") {
+    CHECK_FALSE(hold.holds(at(2000)));
+    const bool signs = GENERATE(false, true);
+    hold.note_fresh(at(2000), at(2010), signs ? ReplyOutcome::Accepted : ReplyOutcome::Unknown,
+                    log);
+    CHECK(log.take().empty() == !signs);
+  }
+  SECTION("the leader is back") {
+    hold.end();
+    CHECK_FALSE(hold.holds(at(1200)));
+  }
 }

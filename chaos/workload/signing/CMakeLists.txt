@@ -2,7 +2,7 @@
 chaos_embed(kSigningSchema schema.json)
 chaos_module(digests.cpp endpoint_rounds.cpp first_signature.cpp heartbeat_pace.cpp nonces.cpp
   plug_in.cpp probes.cpp recovery_watch.cpp series_memory.cpp signer_client.cpp signing_plan.cpp
-  signing_watch.cpp signing_workload.cpp slot_conflicts.cpp system_signing.cpp
+  signing_watch.cpp signing_workload.cpp slot_conflicts.cpp standby_hold.cpp system_signing.cpp
   explore/signing_cells.cpp
   judge/continuity_rule.cpp judge/cut_rules.cpp judge/earlier_runs.cpp judge/endpoint_rule.cpp
   judge/first_attempts.cpp judge/form_rule.cpp

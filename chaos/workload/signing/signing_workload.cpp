@@ -117,6 +117,10 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
     return loop_.post([done = std::move(done)] {
       done(not_sent_error("the restarted signer is first asked for its last slot"));
     });
+  if (conflicts_ && conflicts_->holds_standby(endpoint))
+    return loop_.post([done = std::move(done)] {
+      done(not_sent_error("the standby is first asked for the last slot"));
+    });
   if (conflicts_ && request.slot) conflicts_->note_sent(*request.slot);
   ++requests_in_flight_;
   if (setup_.in_sequence) first_sent_.emplace(request.digest, sent);
@@ -177,6 +181,8 @@ bool SigningWorkload::needs_more_load() {
 
 void SigningWorkload::note_fault() {
   if (conflicts_) conflicts_->note_fault();
+  if (conflicts_ && quorum().needed == 1 && quorum().all > 1)
+    conflicts_->hold_standbys(milliseconds(setup_.plan.objectives.outage_ms));
   note_change();
 }
 

@@ -19,6 +19,10 @@ constexpr int kMostAttempts = 3;
 // For the response to a conflict that was sent ahead. Short enough not to make a turn late.
 constexpr Duration kLongestHold = engine::kLateTurn - milliseconds(10);
 
+ReplyOutcome outcome_or_unknown(const Result<Answer>& answer) {
+  return answer.ok() ? answer->outcome : ReplyOutcome::Unknown;
+}
+
 }  // namespace
 
 SlotConflicts::SlotConflicts(runtime::EventLoop& loop, Digests& digests, ExtraOperations& extra,
@@ -28,6 +32,7 @@ SlotConflicts::SlotConflicts(runtime::EventLoop& loop, Digests& digests, ExtraOp
 void SlotConflicts::note_answer(std::size_t endpoint, std::int64_t slot, Instant sent,
                                 const Result<Answer>& answer) {
   if (const auto found = in_flight_.find(slot); found != in_flight_.end()) in_flight_.erase(found);
+  endpoints_[endpoint].standby.note_fresh(sent, loop_.now(), outcome_or_unknown(answer), holds_);
   std::optional<Instant>& suspect_since = endpoints_[endpoint].suspect_since;
   if (!answer.ok() || answer->outcome == ReplyOutcome::Unknown) suspect_since = loop_.now();
   if (!answer.ok() || answer->outcome != ReplyOutcome::Accepted) return;
@@ -71,8 +76,11 @@ void SlotConflicts::send_ahead(std::size_t endpoint, std::int64_t slot) {
   endpoints_[endpoint].asking = true;
   ++awaited_;
   send(endpoint, slot,
-       [this, endpoint, round = round_, since = back_since_](const Result<Answer>& answer) {
+       [this, endpoint, round = round_, since = back_since_,
+        sent = loop_.now()](const Result<Answer>& answer) {
          endpoints_[endpoint].asking = false;
+         endpoints_[endpoint].standby.note_conflict(sent, loop_.now(), outcome_or_unknown(answer),
+                                                    holds_);
          if (since && since == back_since_ && answer.ok() &&
              answer->outcome != ReplyOutcome::Unknown) {
            endpoints_[endpoint].owes_answer = false;
@@ -106,7 +114,10 @@ void SlotConflicts::note_resumed(bool all_parts_up) {
     for (std::size_t endpoint = 0; endpoint < endpoints_.size(); ++endpoint)
       enqueue(slot, endpoint);
   }
-  if (all_parts_up) before_faults_.clear();
+  if (all_parts_up) {
+    before_faults_.clear();
+    for (Endpoint& endpoint : endpoints_) endpoint.standby.end();
+  }
   send_queued();
 }
 
@@ -135,6 +146,11 @@ void SlotConflicts::stop_withholding() {
   withholding_ = false;
   back_since_.reset();
   withholding_limit_.cancel();
+}
+
+void SlotConflicts::hold_standbys(Duration limit) {
+  if (!has_refused_ || endpoints_.size() == 1) return;
+  for (Endpoint& endpoint : endpoints_) endpoint.standby.note_fault(loop_.now(), limit);
 }
 
 void SlotConflicts::enqueue(std::int64_t slot, std::size_t endpoint) {

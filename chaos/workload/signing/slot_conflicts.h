@@ -16,6 +16,7 @@
 #include "chaos/record/own_delay.h"
 #include "chaos/workload/signing/digests.h"
 #include "chaos/workload/signing/endpoint_rounds.h"
+#include "chaos/workload/signing/standby_hold.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::workload::signing {
@@ -50,6 +51,14 @@ class SlotConflicts {
   // One of those members is ready. The wait for the answers ends after `limit`.
   void note_member_back(Duration limit);
   [[nodiscard]] bool withholds_requests() const { return withholding_; }
+
+  // ---- a signer whose members sign alone ----
+  // Before a fault: see standby_hold.h.
+  void hold_standbys(Duration limit);
+  [[nodiscard]] bool holds_standby(std::size_t endpoint) const {
+    return endpoints_[endpoint].standby.holds(loop_.now());
+  }
+
   [[nodiscard]] std::vector<record::OwnDelay> take_holds() { return holds_.take(); }
 
   // To be called a few times a second.
@@ -61,6 +70,7 @@ class SlotConflicts {
     std::optional<Instant> suspect_since;  // until it signs a request that was sent later
     bool asking = false;                   // a conflict that was sent ahead is in flight
     bool owes_answer = false;              // while it is withholding
+    StandbyHold standby;
   };
   struct Queued {
     std::int64_t slot;

@@ -42,7 +42,7 @@ std::optional<bool> refuses_first(const SigningHistory& history, const std::stri
 }  // namespace
 
 // With a threshold of 1, no other member refuses for a standby that has not learnt the slots. One
-// refusal for each URL is enough, because it may take over between a conflict and the next request.
+// refusal for each URL is enough, because it may take over after the run has stopped waiting.
 void check_takeovers(const SigningHistory& history, judge::Findings& findings) {
   if (history.plan().quorum.threshold > 1 || history.plan().quorum.parts.size() == 1) return;
   const std::vector<judge::Interval> faults = fault_times(history);

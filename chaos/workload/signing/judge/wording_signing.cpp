@@ -199,7 +199,7 @@ std::span<const judge::Wording> signing_wording() {
       {"standby-did-not-refuse",
        "{endpoint} took over and signed before it had refused the last slot for another digest, "
        "so it may not know which slots are used",
-       "The run sends that conflict ahead of each request. Repeat the run. If this recurs, let the "
+       "The run waits `outage_ms` after a fault for that refusal. Let the "
        "standby answer with an error until it can refuse a slot at once."},
       {"last-slot-not-refused",
        "after fault {fault}, the signer signed a new slot before each URL had refused its last one "

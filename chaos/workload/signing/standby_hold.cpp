@@ -1,0 +1,40 @@
+// See standby_hold.h.
+#include "chaos/workload/signing/standby_hold.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "chaos/workload/signing/signing_lines.h"
+
+namespace roulette::chaos::workload::signing {
+
+void StandbyHold::note_fault(Instant now, Duration limit) {
+  const bool is_standby = !std::exchange(has_signed_, false);
+  since_ = is_standby ? std::optional(now) : std::nullopt;
+  until_ = is_standby ? now + limit : Instant{};
+}
+
+void StandbyHold::note_conflict(Instant sent, Instant now, ReplyOutcome outcome,
+                                record::OwnDelayLog& log) {
+  if (!since_ || now >= until_ || sent < *since_) return;
+  if (outcome == ReplyOutcome::Unknown) {
+    failed_ = sent;
+    return;
+  }
+  log.add(kHeldRequests, std::max(*since_, failed_), now);
+  since_.reset();
+}
+
+void StandbyHold::note_fresh(Instant sent, Instant now, ReplyOutcome outcome,
+                             record::OwnDelayLog& log) {
+  if (since_ && sent >= until_) {
+    // It may fail only conflicts. If it fails this request too, the hold has cost it nothing.
+    if (outcome != ReplyOutcome::Unknown) log.add(kHeldRequests, *since_, until_);
+    since_.reset();
+  }
+  if (outcome == ReplyOutcome::Accepted) has_signed_ = true;
+  // A standby may refuse everything, and then its refusal of the conflict has shown nothing.
+  if (outcome == ReplyOutcome::Refused && !has_signed_ && !since_ && now < until_) since_ = now;
+}
+
+}  // namespace roulette::chaos::workload::signing
