@@ -46,7 +46,9 @@ class PartEvidence {
     find_lone_outages();
   }
 
-  std::set<std::string> involved(const Rows<ClientRequest>& requests) && {
+  std::set<std::string> involved(const Rows<ClientRequest>& requests,
+                                 const std::vector<Interval>& witness_answers) && {
+    for (const Interval& answer : witness_answers) weigh_witness_answer(answer);
     for (const experiment::PartPlan& part : plan_.parts) {
       if (experiment::is_quorum_member(plan_, part.name) || runs_witness(part))
         out_.insert(part.name);
@@ -96,9 +98,24 @@ class PartEvidence {
     return plan_.workload->is_witness(part);
   }
 
+  // Only in the first half of an absence: its end is recorded late for a part on another machine.
+  void weigh_witness_answer(const Interval& answer) {
+    const LoneOutage* outage = outage_before(answer.from);
+    if (outage == nullptr) return;
+    const Interval absence = outage->absence();
+    const bool is_gone = outage->fault->reaped_us && stays_down(*outage->fault);
+    const std::int64_t end_us = is_gone ? outage->time.to : absence.to;
+    if (answer.from > absence.from && answer.to < absence.from + (end_us - absence.from) / 2)
+      not_witness_.insert(outage->fault->victim);
+  }
+
+  // The witness's address is not that of a part without which it answered, whatever `ready` says.
   void add_part_at(const std::string& url) {
-    if (url.empty()) return;
-    if (const experiment::PartPlan* part = experiment::part_at(plan_, url)) out_.insert(part->name);
+    const experiment::PartPlan* part = url.empty() ? nullptr : experiment::part_at(plan_, url);
+    if (part == nullptr) return;
+    if (!not_witness_.contains(part->name) ||
+        part != experiment::part_at(plan_, plan_.workload->witness_url()))
+      out_.insert(part->name);
   }
 
   // At a system call, a part is its own sender, whatever it was doing.
@@ -205,14 +222,16 @@ class PartEvidence {
   std::map<std::string, std::int64_t> waited_us_;               // the longest for a part's restart
   std::map<const LoneOutage*, std::int64_t> first_request_us_;  // after the part was gone
   std::set<std::pair<std::string, std::string>> answered_without_;  // an endpoint, and a part
+  std::set<std::string> not_witness_;
   std::set<std::string> out_;
 };
 
 }  // namespace
 
 std::set<std::string> involved_parts(const RunRecords& records, const Rows<ClientRequest>& requests,
-                                     std::int64_t hold_us) {
-  return PartEvidence(records, hold_us).involved(requests);
+                                     std::int64_t hold_us,
+                                     const std::vector<Interval>& witness_answers) {
+  return PartEvidence(records, hold_us).involved(requests, witness_answers);
 }
 
 }  // namespace roulette::chaos::judge

@@ -8,6 +8,7 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/judge/involved_parts.h"
+#include "chaos/workload/payments/answer_samples.h"
 #include "tests/unit/system_run.h"
 
 namespace roulette::chaos::judge {
@@ -58,10 +59,11 @@ struct TimedKill : RunRecords {
     const auto rows = [this](const std::function<void(const ClientRequest&)>& take) {
       for (const ClientRequest& one : requests) take(one);
     };
-    return involved_parts(*this, rows, hold_us).contains("payout");
+    return involved_parts(*this, rows, hold_us, node_answers).contains("payout");
   }
 
   Events events;
+  std::vector<Interval> node_answers;
   std::vector<ClientRequest> requests;
 };
 
@@ -104,6 +106,23 @@ TEST_CASE("a part is not taken for the node by an address that another part has 
   CHECK_FALSE(run.takes_part());
   plan->parts.at(0).target.program = "/usr/bin/bitcoind";
   CHECK(run.takes_part());
+}
+
+TEST_CASE("a part is not the node if the node answers without it") {
+  // The node is asked ten times a second, and does not answer in this time.
+  const auto is_node_if_silent = [](const Interval& silence) {
+    workload::payments::AnswerSamples answers;
+    answers.note_fault(9 * kSecondUs);
+    for (std::int64_t at = 0; at < 100 * kSecondUs; at += kSecondUs / 10)
+      answers.note_question({at, at + 1000}, !silence.contains(at, at));
+    CHECK(answers.samples().size() < 30);
+    TimedKill run("127.0.0.1:18443");
+    run.node_answers = answers.samples();
+    return run.takes_part();
+  };
+  CHECK_FALSE(is_node_if_silent({0, 0}));
+  CHECK(is_node_if_silent({10 * kSecondUs, 13 * kSecondUs}));
+  CHECK(is_node_if_silent({10 * kSecondUs, 10 * kSecondUs + 200'000}));  // a supervisor was faster
 }
 
 TEST_CASE("a part takes part if a request waits for its return") {

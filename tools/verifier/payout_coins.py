@@ -66,7 +66,7 @@ class NodeFacts:
         take = {"arrival": self.take_arrival, "transaction": self.take_transaction,
                 "earlier": self.take_earlier, "compared": self.take_count,
                 "signature": self.take_signature, "forgotten": self.take_forgotten,
-                "lapse": self.take_lapse, "usual": self.take_usual}
+                "lapse": self.take_lapse, "usual": self.take_usual, "answer": self.take_answer}
         for where, record in records:
             integer(record, "t_us")
             if not take[record["record"]](record):
@@ -82,6 +82,10 @@ class NodeFacts:
         """No result depends on it."""
         text(record, "key")
         return True
+
+    def take_answer(self, record: Record) -> bool:
+        """No result depends on it."""
+        return 0 <= integer(record, "asked_us") <= integer(record, "answered_us")
 
     def take_lapse(self, record: Record) -> bool:
         key = text(record, "key")

@@ -18,6 +18,8 @@ void write_node_facts(record::RecordWriter& payments, std::int64_t at_us, const 
                    TransactionLine{txid, facts.seen_us, facts.spent_sat, facts.from_wallet,
                                    facts.own, facts.declared});
   }
+  for (const judge::Interval& time : node.answers)
+    payments.write(NodeAnswerLine::kKind, at_us, NodeAnswerLine{time.from, time.to});
   for (const std::string& order : node.forgotten)
     payments.write(ForgottenLine::kKind, at_us, ForgottenLine{order});
   if (node.earlier_compared > 0)

@@ -11,6 +11,7 @@
 
 #include "chaos/base/regtest/block_pace.h"
 #include "chaos/base/text/secret_text.h"
+#include "chaos/workload/payments/answer_samples.h"
 #include "chaos/workload/payments/kept_chain.h"
 #include "chaos/workload/payments/node_controls.h"
 #include "chaos/workload/payments/node_fault.h"
@@ -48,6 +49,7 @@ struct RegtestChain::State {
   std::shared_ptr<NodeFault> fault;  // the newest one
   bool held = false, deferred = false, mining = false, mine_at_once = false;
   record::OwnDelayLog holds;
+  AnswerSamples answers;
   std::optional<Instant> holding_since;
   std::uint64_t seen = 0;  // the newest wish that a whole look came behind
   std::condition_variable looked_again;
@@ -101,7 +103,12 @@ struct RegtestChain::State {
   }
 
   Status follow() {
+    const Instant asked = loop.now();
     const Status followed = kept->follow();
+    {
+      const std::lock_guard lock(shared);
+      answers.note_question({asked.us, loop.now().us}, followed.ok());
+    }
     return followed ? controls.clear_marks(kept->height()) : followed;
   }
 
@@ -332,6 +339,16 @@ std::vector<record::OwnDelay> RegtestChain::take_holds() {
   if (std::optional<Instant>& since = state_->holding_since)
     state_->holds.add(record::OwnDelay::kBlocks, std::exchange(*since, now), now);
   return state_->holds.take();
+}
+
+void RegtestChain::note_fault(Instant now) {
+  const std::lock_guard lock(state_->shared);
+  state_->answers.note_fault(now.us);
+}
+
+std::vector<judge::Interval> RegtestChain::answers() const {
+  const std::lock_guard lock(state_->shared);
+  return state_->answers.samples();
 }
 
 bool RegtestChain::lost_blocks() const {

@@ -76,6 +76,9 @@ class RegtestChain {
   void mine_on();
   // When no block could be mined for any of these reasons or a fault, since the last call.
   [[nodiscard]] std::vector<record::OwnDelay> take_holds();
+  // See answer_samples.h.
+  void note_fault(Instant now);
+  [[nodiscard]] std::vector<judge::Interval> answers() const;
   // The node was found without a block that it had before, see see_all(). Any thread.
   [[nodiscard]] bool lost_blocks() const;
   // Why the chain cannot be followed; a node that is down is waited for. Any thread.

@@ -303,6 +303,7 @@ bool SystemPayments::is_witness(const targets::Part& part) const {
 
 void SystemPayments::before_fault() {
   hold_->begin();
+  chain_->note_fault(loop_.now());
   if (++faults_ == 1) recent_.arm(loop_.now() + kOrderLook);
 }
 
@@ -422,6 +423,7 @@ Status SystemPayments::export_records(const targets::Say& say) {
   const std::int64_t end_us = loop_.now().us;  // nothing is watched while the node is asked
   NodeFacts facts = node_facts(*chain, say);
   facts.forgotten = payer_->forgotten();
+  facts.answers = chain_->answers();
   const Status left = series_ ? leave_series(*chain, facts) : Status{};
   return targets::both(left, recorder_->close(*chain, facts, end_us));
 }

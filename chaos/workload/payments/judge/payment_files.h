@@ -108,6 +108,16 @@ struct ForgottenLine {
   void fields(record::FieldVisitor& field) { field("key", &key); }
 };
 
+// A question that the node answered after a fault.
+struct NodeAnswerLine {
+  static constexpr std::string_view kKind = "answer";
+  std::int64_t asked_us = 0, answered_us = 0;
+  void fields(record::FieldVisitor& field) {
+    field("asked_us", &asked_us, record::kRequired.not_negative());
+    field("answered_us", &answered_us, record::kRequired.not_negative());
+  }
+};
+
 // How many orders of earlier runs the run has compared with its blocks.
 struct ComparedLine {
   static constexpr std::string_view kKind = "compared";

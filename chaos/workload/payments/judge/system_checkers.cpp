@@ -277,7 +277,10 @@ judge::CheckerList system_checkers(const experiment::Experiment& experiment) {
       {"chain"});
   judge::prove_client_faults(list, history->operations);
   judge::involve_parts_by(list, history->operations,
-                          seconds(history->plan().chain.hold_blocks_s).us);
+                          seconds(history->plan().chain.hold_blocks_s).us,
+                          [&node = history->payments.node] {
+                            return node ? node->answers : std::vector<judge::Interval>();
+                          });
   list.format = {.floor_code = "floor-paid", .every_violation = true, .own_fault_doubts = true};
   list.labels = system_labels(*experiment.system);
   return list;

@@ -114,11 +114,18 @@ void read_usual_coins(judge::Fields& fields, NodeFacts& out) {
   if (!bitcoin::is_money(out.usual->fee_rate.value_or(0))) fields.fail("'fee_rate' is not a rate");
 }
 
+void read_node_answer(judge::Fields& fields, NodeFacts& out) {
+  const auto line = fields.read<NodeAnswerLine>();
+  if (line.answered_us < line.asked_us) return fields.fail("an answer before its question");
+  out.answers.push_back({line.asked_us, line.answered_us});
+}
+
 void read_node_fact(judge::Fields& fields, const std::string& record, NodeFacts& out) {
   if (record == ArrivalLine::kKind) return read_arrival(fields, out);
   if (record == LapseLine::kKind) return read_lapse(fields, out);
   if (record == TransactionLine::kKind) return read_transaction(fields, out);
   if (record == EarlierOrder::kKind) return read_earlier_order(fields, out);
+  if (record == NodeAnswerLine::kKind) return read_node_answer(fields, out);
   if (record == UsualCoins::kKind) return read_usual_coins(fields, out);
   if (record == EarlierSignature::kKind)
     return out.earlier_signatures.push_back(fields.read<EarlierSignature>());

@@ -122,6 +122,7 @@ struct NodeFacts {
   std::set<std::string> forgotten = {};                   // orders: see ForgottenLine
   std::map<std::string, std::vector<Lapse>> lapses = {};  // by the id of the order
   std::optional<UsualCoins> usual = {};
+  std::vector<judge::Interval> answers = {};  // see NodeAnswerLine
 };
 
 struct Payments {
