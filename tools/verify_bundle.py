@@ -5263,7 +5263,7 @@ class Coins:
                 count = min(count, self.first_run.outputs + (not one.from_wallet))
             if len(one.others) > count or one.from_wallet and not one.pays_any_order and \
                     sum(one.others) > MAGNITUDE * amount:
-                yield False, "%s pays more to unknown addresses than any before a fault" % one.txid
+                yield False, "%s pays more to unknown addresses than is usual" % one.txid
 
     def fees(self) -> Iterator[Tuple[bool, str]]:
         most, wallet = self.terms.get("max_fee_sat"), self.terms.get("wallet")
@@ -5281,7 +5281,7 @@ class Coins:
                     yield True, "%s pays a fee of %d sat" % (one.txid, one.fee)
             elif usual is not None and \
                     (one.fee or 0) // one.vsize > max(ORDINARY_FEE_RATE, MAGNITUDE * usual):
-                yield False, "%s pays over ten times the fee rate before a fault" % one.txid
+                yield False, "%s pays over ten times the usual fee rate" % one.txid
 
 
 # ---- verifier/payout.py --------------------------------------------------------------------------

@@ -4,6 +4,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/judge/wording.h"
 #include "chaos/workload/payments/judge/coins.h"
 #include "chaos/workload/payments/series_coins.h"
 #include "chaos/workload/payments/wallet_addresses.h"
@@ -192,6 +193,8 @@ TEST_CASE("a later run of a series is also compared with the first one") {
     const CoinAccount changed = coins_of(run, usual + 1, 500'000);
     CHECK(has_finding(changed.outputs.doubts, "outputs-unexplained"));
     CHECK(has_finding(changed.fees.doubts, "fee-unexplained"));
+    CHECK_THAT(judge::text_of(changed.outputs.doubts.at(0)), Catch::Contains("series"));
+    CHECK_THAT(judge::text_of(changed.fees.doubts.at(0)), Catch::Contains("series"));
   }
 }
 

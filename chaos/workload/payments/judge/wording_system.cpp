@@ -64,13 +64,16 @@ std::span<const judge::Wording> system_wording() {
 
       // ---- coins
       {"outputs-unexplained",
-       "after the first fault, {count#transaction} of the service paid more to unknown addresses "
-       "than any before it. The first is {txid}, with {sat} sat in {outputs#output}",
+       "{count#transaction} of the service paid more to unknown addresses than it did before the "
+       "first fault, or in the first run of its series. The first is {txid}, with {sat} sat in "
+       "{outputs#output}",
        "Name the wallet under payment.wallet, and list other intended recipients in "
        "wallet.destinations. If the wallet also pays others, set wallet.shared."},
       {"fee-unexplained",
-       "after the first fault, {count#transaction} of the service paid over ten times the highest "
-       "fee rate before it, {usual} sat/vB. The first is {txid}, with {rate} sat/vB",
+       "{count#transaction} of the service paid over ten times {usual} sat/vB, its highest fee "
+       "rate "
+       "before the first fault or in the first run of its series. The first is {txid}, with {rate} "
+       "sat/vB",
        "Set payment.max_fee_sat to the highest fee that you intend."},
       {"payment-outside-wallet",
        "{count#transaction} paid orders from other coins than those of the named wallet, including "
