@@ -171,8 +171,8 @@ struct OutputShape {
 
 // A payment is compared with payments, so that other traffic from the wallet hides no extra output.
 // Change has any size. The restarts of earlier runs may have spoilt this run's baseline.
-void check_output_shapes(const std::vector<Spend>& spends,
-                         const std::optional<UsualCoins>& first_run, Claim& out) {
+void check_output_shapes(const std::vector<Spend>& spends, const UsualCoins* first_run,
+                         Claim& out) {
   std::map<std::pair<bool, bool>, OutputShape> usual;
   for (const Spend& spend : spends) {
     OutputShape& shape = usual[{spend.pays_any_order, spend.from_wallet}];
@@ -186,7 +186,7 @@ void check_output_shapes(const std::vector<Spend>& spends,
     const bool larger =
         spend.from_wallet && !spend.pays_any_order && spend.others_sat > kMagnitude * shape.sat;
     const bool grown =
-        first_run && spend.pays_any_order && spend.extra_outputs() > first_run->outputs;
+        first_run != nullptr && spend.pays_any_order && spend.extra_outputs() > first_run->outputs;
     if (spend.others.size() <= shape.outputs && !larger && !grown) continue;
     doubt_once(out, {"outputs-unexplained",
                      {{"count", 1},
@@ -222,10 +222,11 @@ std::optional<std::int64_t> baseline_fee_rate(const std::vector<Spend>& spends) 
   return out;
 }
 
-void check_fees(const std::vector<Spend>& spends, const std::optional<UsualCoins>& first_run,
-                const Terms& terms, Claim& out) {
+void check_fees(const std::vector<Spend>& spends, const UsualCoins* first_run, const Terms& terms,
+                Claim& out) {
   std::optional<std::int64_t> usual_rate = baseline_fee_rate(spends);
-  if (first_run && first_run->fee_rate && (!usual_rate || first_run->fee_rate < usual_rate))
+  if (first_run != nullptr && first_run->fee_rate &&
+      (!usual_rate || first_run->fee_rate < usual_rate))
     usual_rate = first_run->fee_rate;
   for (const Spend& spend : spends) {
     if (terms.wallet == WalletUse::Shared && !spend.pays_order) continue;
@@ -244,7 +245,8 @@ void check_fees(const std::vector<Spend>& spends, const std::optional<UsualCoins
 
 CoinAccount judge_coins(const Payments& payments, const Terms& terms) {
   const SpendFinder found(payments);
-  const std::optional<UsualCoins> first_run = payments.node ? payments.node->usual : std::nullopt;
+  const UsualCoins* first_run =
+      payments.node && payments.node->usual ? &*payments.node->usual : nullptr;
   CoinAccount out{{.id = "outputs-accounted"}, {.id = "fees-bounded"}};
   for (const std::string& txid : found.unrecorded())
     doubt_once(out.outputs, unrecorded_coins(txid));

@@ -71,9 +71,8 @@ std::span<const judge::Wording> system_wording() {
        "wallet.destinations. If the wallet also pays others, set wallet.shared."},
       {"fee-unexplained",
        "{count#transaction} of the service paid over ten times {usual} sat/vB, its highest fee "
-       "rate "
-       "before the first fault or in the first run of its series. The first is {txid}, with {rate} "
-       "sat/vB",
+       "rate before the first fault or in the first run of its series. The first is {txid}, with "
+       "{rate} sat/vB",
        "Set payment.max_fee_sat to the highest fee that you intend."},
       {"payment-outside-wallet",
        "{count#transaction} paid orders from other coins than those of the named wallet, including "
