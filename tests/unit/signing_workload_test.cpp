@@ -55,11 +55,15 @@ class Signer final : public ServiceClient {
   std::map<std::int64_t, std::set<Hash32>> signed_slots;
   std::vector<std::function<void()>> held;
   std::set<std::size_t> standbys;  // endpoints that take no request
+  std::int64_t waking_slot = 0;    // the first endpoint returns with this request, and holds it
   int errors = 0;                  // so many of the next requests fail
 
   void submit(std::size_t endpoint, const ServiceCall& call, Replied done) override {
     const std::function<void()> respond = [this, call, done] { done(reply_to(call)); };
-    if (state == State::Holding) return held.push_back(respond);
+    const bool wakes = waking_slot > 0 && endpoint == 0 &&
+                       std::get<std::int64_t>(call.values.at("slot")) == waking_slot &&
+                       standbys.erase(endpoint) > 0;
+    if (state == State::Holding || wakes) return held.push_back(respond);
     if (state == State::Up && !standbys.contains(endpoint)) return loop_.post(respond);
     loop_.post([done] { done(not_sent_error("connection refused")); });
   }
@@ -550,4 +554,54 @@ TEST_CASE("the hold of a standby is bounded, and recorded as far as it may have 
     hold.end();
     CHECK_FALSE(hold.holds(at(1200)));
   }
+}
+
+TEST_CASE("a leader that returns without the newer slots signs one twice, even if it is slow") {
+  const bool forgets = GENERATE(false, true);
+  runtime::EventLoop loop;
+  SigningRun run(loop, {.rate_per_s = 200,
+                        .slots = true,
+                        .conflicting_slots = true,
+                        .urls = 2,
+                        .outage_ms = 60'000});
+  run.threshold = 1;
+  run.begin_load();
+  run.until([&] { return !run.history("answer", {{"told", "refused"}}).empty(); });
+  run.until_more_signed(4);
+  run.fault(Signer::State::Up);
+  run.service->standbys = {0};
+  run.until_more_signed(6);
+  run.service->standbys = {0, 1};
+  const auto until_more_requested = [&run] {
+    const std::uint64_t wanted = run.load->counts().requested + 10;
+    run.until([&] { return run.load->counts().requested >= wanted; });
+  };
+  until_more_requested();
+  const std::int64_t last = run.service->highest_slot;
+  if (forgets) run.service->highest_slot = last - 1;
+  run.service->waking_slot = last;
+  run.until([&] { return !run.service->held.empty(); });
+  until_more_requested();
+  run.service->release_newest_first();
+  run.until_more_signed(3);
+  run.load->close();
+  CHECK(run.service->signed_slots[last].size() == (forgets ? 2 : 1));
+}
+
+TEST_CASE("the hold of an endpoint that returns is bounded, and recorded if it cost time") {
+  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
+  chaos::record::OwnDelayLog log;
+  signing::ReturnHold hold;
+  hold.note_conflict(at(500), not_sent_error("connection refused"), log);
+  CHECK_FALSE(hold.keeps_back(at(500)));
+  hold.enable(seconds(1));
+  hold.note_conflict(at(1000), not_sent_error("connection refused"), log);
+  CHECK(hold.keeps_back(at(1100)));
+  CHECK_FALSE(hold.keeps_back(at(2000)));
+  const bool refuses = GENERATE(false, true);
+  Answer answer;
+  answer.outcome = refuses ? ReplyOutcome::Refused : ReplyOutcome::Unknown;
+  hold.note_conflict(at(1500), answer, log);
+  CHECK(log.take().empty() == !refuses);
+  CHECK(hold.keeps_back(at(1500)) == !refuses);
 }

@@ -117,7 +117,7 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
     return loop_.post([done = std::move(done)] {
       done(not_sent_error("the restarted signer is first asked for its last slot"));
     });
-  if (conflicts_ && conflicts_->holds_standby(endpoint))
+  if (conflicts_ && conflicts_->keeps_from_standby(endpoint))
     return loop_.post([done = std::move(done)] {
       done(not_sent_error("the standby is first asked for the last slot"));
     });

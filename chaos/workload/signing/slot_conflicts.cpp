@@ -81,6 +81,7 @@ void SlotConflicts::send_ahead(std::size_t endpoint, std::int64_t slot) {
          endpoints_[endpoint].asking = false;
          endpoints_[endpoint].standby.note_conflict(sent, loop_.now(), outcome_or_unknown(answer),
                                                     holds_);
+         endpoints_[endpoint].returning.note_conflict(loop_.now(), answer, holds_);
          if (since && since == back_since_ && answer.ok() &&
              answer->outcome != ReplyOutcome::Unknown) {
            endpoints_[endpoint].owes_answer = false;
@@ -150,7 +151,15 @@ void SlotConflicts::stop_withholding() {
 
 void SlotConflicts::hold_standbys(Duration limit) {
   if (!has_refused_ || endpoints_.size() == 1) return;
-  for (Endpoint& endpoint : endpoints_) endpoint.standby.note_fault(loop_.now(), limit);
+  for (Endpoint& endpoint : endpoints_) {
+    endpoint.standby.note_fault(loop_.now(), limit);
+    endpoint.returning.enable(limit);
+  }
+}
+
+bool SlotConflicts::keeps_from_standby(std::size_t endpoint) {
+  Endpoint& one = endpoints_[endpoint];
+  return one.standby.holds(loop_.now()) || (one.asking && one.returning.keeps_back(loop_.now()));
 }
 
 void SlotConflicts::enqueue(std::int64_t slot, std::size_t endpoint) {

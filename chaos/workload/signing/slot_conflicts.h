@@ -55,9 +55,8 @@ class SlotConflicts {
   // ---- a signer whose members sign alone ----
   // Before a fault: see standby_hold.h.
   void hold_standbys(Duration limit);
-  [[nodiscard]] bool holds_standby(std::size_t endpoint) const {
-    return endpoints_[endpoint].standby.holds(loop_.now());
-  }
+  // Whether a fresh request for this endpoint is not to be sent now.
+  [[nodiscard]] bool keeps_from_standby(std::size_t endpoint);
 
   [[nodiscard]] std::vector<record::OwnDelay> take_holds() { return holds_.take(); }
 
@@ -71,6 +70,7 @@ class SlotConflicts {
     bool asking = false;                   // a conflict that was sent ahead is in flight
     bool owes_answer = false;              // while it is withholding
     StandbyHold standby;
+    ReturnHold returning;
   };
   struct Queued {
     std::int64_t slot;

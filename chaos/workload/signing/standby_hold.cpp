@@ -37,4 +37,19 @@ void StandbyHold::note_fresh(Instant sent, Instant now, ReplyOutcome outcome,
   if (outcome == ReplyOutcome::Refused && !has_signed_ && !since_ && now < until_) since_ = now;
 }
 
+bool ReturnHold::keeps_back(Instant now) {
+  if (now >= until_) return false;
+  if (!since_) since_ = now;
+  return true;
+}
+
+void ReturnHold::note_conflict(Instant now, const Result<Answer>& answer,
+                               record::OwnDelayLog& log) {
+  const std::optional<Instant> since = std::exchange(since_, std::nullopt);
+  if (!answer.ok()) until_ = now + limit_;
+  if (!answer.ok() || answer->outcome == ReplyOutcome::Unknown) return;
+  if (since) log.add(kHeldRequests, *since, std::min(now, until_));
+  until_ = {};
+}
+
 }  // namespace roulette::chaos::workload::signing

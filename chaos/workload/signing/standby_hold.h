@@ -1,8 +1,8 @@
 // Keeps fresh requests from a standby after a fault, until it has answered a conflict.
 //
 // Once it has signed a higher slot, a refusal no longer shows that it knew the leader's last one.
-// Invariant: a hold ends at the latest `limit` after the fault. Has no clock: the caller passes the
-// time.
+// Invariant: a hold ends at the latest `limit` after the fault, or after the endpoint was last out
+// of reach. Has no clock: the caller passes the time.
 #pragma once
 
 #include <optional>
@@ -29,6 +29,22 @@ class StandbyHold {
   bool has_signed_ = false;
   std::optional<Instant> since_;  // until it answers a conflict, or a request after `until_`
   Instant failed_{};              // when the last conflict that failed was sent
+  Instant until_{};
+};
+
+// Of one endpoint that was out of reach. It may take the lead back without the slots that were
+// signed meanwhile, so a fresh request must not pass the conflict that it is working on.
+class ReturnHold {
+ public:
+  void enable(Duration limit) { limit_ = limit; }
+  // For a fresh request, while a conflict is in flight.
+  [[nodiscard]] bool keeps_back(Instant now);
+  // Adds to `log` the time in which the endpoint might have signed, had it been asked.
+  void note_conflict(Instant now, const Result<Answer>& answer, record::OwnDelayLog& log);
+
+ private:
+  Duration limit_{};
+  std::optional<Instant> since_;  // the first request that was kept back for this conflict
   Instant until_{};
 };
 
