@@ -99,6 +99,13 @@ class Threshold(Accounts):
         run.stalls = [("loop", 6000, 6100)]
         self.is_open(run, "member-still-waiting")
 
+    def test_a_member_that_is_busy_has_not_refused(self):
+        run = threshold_probe()
+        run.between(5000, 7000, result={"status": 429, "told": "unknown"})
+        self.is_open(run, "member-still-waiting")
+        run.between(6000, 6100, result=ERROR_500)
+        self.passes(run, "threshold-enforced")
+
     def test_the_same_url_must_sign_before_and_after(self):
         for since, until in ((0, 5000), (7000, 11000)):
             run = threshold_probe()

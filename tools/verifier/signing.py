@@ -554,7 +554,8 @@ class Signer(OwnSystem):
         end = min(request.ended, until)
         names_member = request.ended < until and "member_error" in self.signing and \
             self.signing["member_error"] in request.problem
-        answered = names_member or request.ended < until and is_own_answer(request)
+        was_busy = self.rules >= CLAIM_RULES and request.status == 429  # and made no attempt
+        answered = names_member or request.ended < until and not was_busy and is_own_answer(request)
         if not answered and end - request.invoked < self.time_to_sign():
             return False
         if self.rules < CLAIM_RULES:

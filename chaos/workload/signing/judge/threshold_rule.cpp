@@ -20,6 +20,7 @@ namespace {
 using MemberNames = std::vector<std::string>;
 
 constexpr char kEveryMemberClaim[] = "threshold-of-every-member";
+constexpr int kTooManyRequests = 429;
 
 // How far a request came on its way to being evidence.
 enum class Reach : std::uint8_t { Nobody, UnknownServer, StillWaiting, NoControl, Evidence };
@@ -172,8 +173,11 @@ class ThresholdCheck {
                                  std::min(request.answered_us, shortage.until_us)};
     const bool has_ended = request.answered_us < shortage.until_us;
     const bool names_member = has_ended && has_member_error(request);
-    const bool declined = names_member || (has_ended && is_own_answer(request));
-    if (!declined && waited.to - waited.from < enough_us_) return Reach::Nobody;
+    // A member that is busy with earlier requests has made no attempt at this one.
+    const bool was_busy = judged_.has_claims() && request.status == kTooManyRequests;
+    const bool declined = names_member || (has_ended && !was_busy && is_own_answer(request));
+    if (!declined && waited.to - waited.from < enough_us_)
+      return was_busy ? Reach::StillWaiting : Reach::Nobody;
     if (!judged_.has_claims()) return Reach::Evidence;
     if (!names_member && !direct_.contains(request.coordinator.str())) return Reach::UnknownServer;
     // A member may sign alone only when it has given up on its peers.
