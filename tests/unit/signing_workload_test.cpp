@@ -605,3 +605,21 @@ TEST_CASE("the hold of an endpoint that returns is bounded, and recorded if it c
   CHECK(log.take().empty() == !refuses);
   CHECK(hold.keeps_back(at(1500)) == !refuses);
 }
+
+TEST_CASE("a single URL is held from its first error after a fault, and all of that is recorded") {
+  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
+  chaos::record::OwnDelayLog log;
+  signing::ReturnHold hold;
+  hold.expect_takeover(at(2000));
+  CHECK_FALSE(hold.keeps_back(at(1000)));
+  Answer answer;
+  answer.outcome = ReplyOutcome::Unknown;
+  hold.note_conflict(at(1100), answer, log);
+  CHECK(hold.keeps_back(at(1200)));
+  const bool refuses = GENERATE(false, true);
+  if (refuses) answer.outcome = ReplyOutcome::Refused;
+  hold.note_conflict(at(1500), answer, log);
+  CHECK(log.take().at(0).lost_us == 300'000);
+  CHECK(hold.keeps_back(at(1500)) == !refuses);
+  CHECK_FALSE(hold.keeps_back(at(2000)));
+}

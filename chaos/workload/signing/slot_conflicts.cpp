@@ -150,7 +150,8 @@ void SlotConflicts::stop_withholding() {
 }
 
 void SlotConflicts::hold_standbys(Duration limit) {
-  if (!has_refused_ || endpoints_.size() == 1) return;
+  if (!has_refused_) return;
+  if (endpoints_.size() == 1) return endpoints_[0].returning.expect_takeover(loop_.now() + limit);
   for (Endpoint& endpoint : endpoints_) {
     endpoint.standby.note_fault(loop_.now(), limit);
     endpoint.returning.enable(limit);

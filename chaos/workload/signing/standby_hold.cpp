@@ -46,10 +46,12 @@ bool ReturnHold::keeps_back(Instant now) {
 void ReturnHold::note_conflict(Instant now, const Result<Answer>& answer,
                                record::OwnDelayLog& log) {
   const std::optional<Instant> since = std::exchange(since_, std::nullopt);
+  const bool failed = !answer.ok() || answer->outcome == ReplyOutcome::Unknown;
+  // A gateway may have given the conflict to a silent member, and a fresh request to another.
+  if (since && (!failed || *since < takeover_until_))
+    log.add(kHeldRequests, *since, std::min(now, until_));
   if (!answer.ok()) until_ = now + limit_;
-  if (!answer.ok() || answer->outcome == ReplyOutcome::Unknown) return;
-  if (since) log.add(kHeldRequests, *since, std::min(now, until_));
-  until_ = {};
+  until_ = failed ? std::max(until_, takeover_until_) : Instant{};
 }
 
 }  // namespace roulette::chaos::workload::signing

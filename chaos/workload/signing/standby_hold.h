@@ -37,6 +37,8 @@ class StandbyHold {
 class ReturnHold {
  public:
   void enable(Duration limit) { limit_ = limit; }
+  // The only endpoint leads to the standby too, so until then any error may precede a takeover.
+  void expect_takeover(Instant until) { takeover_until_ = until; }
   // For a fresh request, while a conflict is in flight.
   [[nodiscard]] bool keeps_back(Instant now);
   // Adds to `log` the time in which the endpoint might have signed, had it been asked.
@@ -44,6 +46,7 @@ class ReturnHold {
 
  private:
   Duration limit_{};
+  Instant takeover_until_{};
   std::optional<Instant> since_;  // the first request that was kept back for this conflict
   Instant until_{};
 };
