@@ -111,7 +111,8 @@ std::span<const judge::Wording> signing_wording() {
        "{count} of {of#digest} never got a signature, although a quorum was up and signed others",
        "Read the errors in the report and the signer's log. If it is overloaded, lower "
        "`rate_per_s`. If it declines to repeat a request that a fault interrupted, list that "
-       "response under `refused`."},
+       "response under `refused`. If a standby's answer is listed there, tell it from a refusal by "
+       "its `body`."},
       {"outage-unclear",
        "an outage of {outage_ms} ms may be the tool's own, because the load generator or the "
        "machine "
@@ -195,7 +196,8 @@ std::span<const judge::Wording> signing_wording() {
       {"refusal-without-control",
        "the URL that declined was not seen to sign both just before the probe and after it, so it "
        "may decline everything",
-       "Read that member's log. List only URLs that sign while a quorum is up."},
+       "Read that member's log. List only URLs that sign while a quorum is up. If only a leader "
+       "signs, list a gateway that finds it, and set `member_error`."},
       {"standby-did-not-refuse",
        "{endpoint} took over and signed before it had refused the last slot for another digest, "
        "so it may not know which slots are used",
