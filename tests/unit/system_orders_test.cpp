@@ -8,6 +8,7 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/workload/payments/judge/after_faults.h"
+#include "chaos/workload/payments/judge/payment_clock.h"
 #include "chaos/workload/payments/sightings.h"
 #include "tests/unit/expected_finding.h"
 #include "tests/unit/payout_story.h"
@@ -485,6 +486,32 @@ TEST_CASE("a payment arrived when the node first had enough of it, whatever foll
   sightings.forget("a");
   CHECK(sightings.payment_of(script, kOrderSat).value().seen_us == 900);
   CHECK(sightings.first_seen_us("a") == 100);
+}
+
+TEST_CASE("an outage lasts until the service pays again, whenever its part is back") {
+  Story story = crashed_service();
+  const auto outage_ms = [&story] {
+    return PaymentOutages(story.recorded()).longest_us({10'000 * kMs, 12'000 * kMs}) / kMs;
+  };
+  SECTION("a replica pays meanwhile") {
+    story.pay_each(10, 15);
+    CHECK(outage_ms() == 200);
+  }
+  SECTION("orders are accepted, and paid long after the return") {
+    story.hold_blocks(10'000, 14'000);
+    story.pay(story.ask(10'000), 25'000);
+    CHECK(outage_ms() == 15'000);
+  }
+  SECTION("the service waits for the block that the run holds") {
+    story.hold_blocks(10'000, 24'000);
+    story.pay(story.ask(10'000), 25'000);
+    CHECK(outage_ms() == 2'000);
+  }
+  SECTION("a later wait is not of this fault") {
+    story.pay_each(12, 15);
+    story.pay(story.ask(16'000), 25'000);
+    CHECK(outage_ms() == 200);
+  }
 }
 
 }  // namespace roulette::chaos::workload::payments::story

@@ -2,8 +2,18 @@
 #include "chaos/workload/payments/judge/payment_clock.h"
 
 #include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "chaos/judge/latency.h"
 
 namespace roulette::chaos::workload::payments {
+namespace {
+
+constexpr std::int64_t kBlockNoticedUs = 5'000'000;  // by a service that waited for it
+
+}  // namespace
 
 std::vector<judge::Interval> outages_of(const Payments& payments) {
   std::vector<judge::Interval> out;
@@ -13,6 +23,49 @@ std::vector<judge::Interval> outages_of(const Payments& payments) {
     if (fault.stays_down) out.push_back({fault.at_us, fault.at_us});
   }
   std::ranges::sort(out, {}, &judge::Interval::from);
+  return out;
+}
+
+// An order that is not paid waits until the end of its last request.
+PaymentOutages::PaymentOutages(const Payments& payments) : payments_(payments) {
+  std::map<std::string, judge::Interval> orders;
+  for (const Attempt& attempt : payments.attempts) {
+    judge::Interval& time =
+        orders.emplace(attempt.order, judge::Interval{attempt.sent_us, attempt.ended_us})
+            .first->second;
+    time = {std::min(time.from, attempt.sent_us), std::max(time.to, attempt.ended_us)};
+  }
+  std::vector<judge::Interval> waiting, paid;
+  std::vector<std::int64_t> paid_us;
+  for (auto& [id, time] : orders) {
+    const auto arrival = payments.node->arrivals.find(id);
+    if (arrival != payments.node->arrivals.end()) {
+      time.to = std::max(time.from, arrival->second.seen_us);
+      paid.push_back(time);
+      paid_us.push_back(time.to);
+    }
+    waiting.push_back(time);
+  }
+  stalls_ = judge::stalls_between(waiting, paid_us);
+  first_payment_ = judge::first_success_among(std::move(paid));
+}
+
+// A wallet may run out of confirmed coins while the run mines no block.
+bool PaymentOutages::awaited_block(const judge::Interval& stall) const {
+  return std::ranges::any_of(payments_.chain.holds, [&](const MiningHold& hold) {
+    return stall.from < hold.until_us && hold.until_us <= stall.to &&
+           stall.to <= hold.until_us + kBlockNoticedUs;
+  });
+}
+
+std::int64_t PaymentOutages::longest_us(const judge::Interval& absence) const {
+  const std::int64_t until_us = first_payment_(absence.to).value_or(payments_.end_us);
+  std::int64_t out = 0;
+  for (const judge::Interval& stall : judge::ending_from(stalls_, absence.from)) {
+    if (stall.from >= until_us) break;
+    const std::int64_t to_us = awaited_block(stall) ? std::min(stall.to, absence.to) : stall.to;
+    out = std::max(out, to_us - std::max(stall.from, absence.from));
+  }
   return out;
 }
 

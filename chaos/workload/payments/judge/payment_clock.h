@@ -1,4 +1,4 @@
-// The time that counts towards `paid_within_s`.
+// The time that counts towards `paid_within_s`, and towards a recovery objective.
 //
 // Invariant: the time starts anew after each fault, and does not run while the run holds blocks. A
 // stall of the machine can put an overrun in doubt, but never makes a payment punctual.
@@ -7,12 +7,31 @@
 #include <cstdint>
 #include <vector>
 
+#include "chaos/judge/own_system.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
 
 namespace roulette::chaos::workload::payments {
 
 // From each fault until its recovery, in order. A part that stays down has none to wait for.
 [[nodiscard]] std::vector<judge::Interval> outages_of(const Payments& payments);
+
+// How long faults interrupted the payments. It needs `Payments::node`.
+class PaymentOutages {
+ public:
+  // `payments` must outlive it.
+  explicit PaymentOutages(const Payments& payments);
+
+  // The longest time in which an order waited and no payment reached the node, between a fault and
+  // the payment of the first order after its recovery.
+  [[nodiscard]] std::int64_t longest_us(const judge::Interval& absence) const;
+
+ private:
+  [[nodiscard]] bool awaited_block(const judge::Interval& stall) const;
+
+  const Payments& payments_;
+  std::vector<judge::Interval> stalls_;  // in order
+  judge::FirstSuccess first_payment_;
+};
 
 class PaymentClock {
  public:

@@ -2,10 +2,14 @@
 //
 // Invariant: requests and headers are not among it. Of a payment request there is only where it
 // goes, and which answers mean what.
+#include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
+#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/own_system.h"
+#include "chaos/workload/payments/judge/payment_clock.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
@@ -105,6 +109,31 @@ void add_payout_bounds(const PayoutPlan& plan, std::vector<judge::Bound>& out) {
   out.push_back({"system.chain.confirmations", plan.chain.confirmations, true});
 }
 
+// How long the run itself kept the victim away. A supervisor may restart it earlier or later.
+std::int64_t kept_away_us(const SystemHistory& history, const judge::FaultRecord& fault) {
+  const std::int64_t released_us = fault.restarted_us.value_or(*fault.ready_us);
+  if (judge::keeps_running(fault)) return released_us - fault.sent_us;
+  const std::vector<experiment::FaultRule>& rules = history.experiment.faults;
+  if (!fault.reaped_us || !fault.restarted_us || fault.rule >= rules.size()) return 0;
+  return std::min(released_us - *fault.reaped_us,
+                  milliseconds(rules[fault.rule].recover.after_ms).us);
+}
+
+// A part may pass its probe long before the service pays, and a replica may pay in its place.
+std::map<std::string, judge::Recoveries> service_recoveries(const SystemHistory& history) {
+  std::map<std::string, judge::Recoveries> out = judge::recoveries(history);
+  if (!history.payments.node) return out;
+  for (auto& [role, recoveries] : out) recoveries.ms.clear();
+  const PaymentOutages outages(history.payments);
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (!fault.fired || !fault.ready_us || judge::takes_nothing_down(fault)) continue;
+    const std::int64_t return_us = *fault.ready_us - fault.sent_us - kept_away_us(history, fault);
+    const std::int64_t outage_us = outages.longest_us({fault.sent_us, *fault.ready_us});
+    out[fault.role].ms.push_back(judge::Wait{0, std::max(return_us, outage_us)}.ms());
+  }
+  return out;
+}
+
 }  // namespace
 
 judge::Labels system_labels(const experiment::SystemPlan& system) {
@@ -127,7 +156,7 @@ void describe_system(const SystemHistory& history, judge::Details& details) {
       accepted.push_back(&op);
   }
   judge::describe_lanes(history, "promise", accepted, details);
-  details.outages = judge::recoveries(history);
+  details.outages = service_recoveries(history);
   details.members_up = judge::parts_up(history);
 }
 
