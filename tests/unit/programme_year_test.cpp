@@ -427,4 +427,16 @@ TEST_CASE(
     CHECK_THAT(limits, Catch::VectorContains(limit));
 }
 
+TEST_CASE("a retest names the settings in which it differs from the run that failed") {
+  Year year;
+  year.spring.settings = {{"payment.refused", "[400]"}, {"payment.wallet", "{}"}};
+  year.autumn.settings = year.spring.settings;
+  const std::size_t limits = year.made().limits.size();
+  year.autumn.settings = {{"payment.wallet", R"({"destinations": []})"}};
+  CHECK(year.made().limits.size() == limits + 1);
+  const std::string limit =
+      "the retest of F-1 has other settings: system.payment.refused, system.payment.wallet";
+  CHECK_THAT(year.made().limits, Catch::VectorContains(limit));
+}
+
 }  // namespace roulette::chaos::evidence::programme

@@ -63,6 +63,17 @@ std::string setup_of(const std::string& experiment) {
   return json_line(stated(experiment, "/cluster")) + json_line(parts);
 }
 
+// They include what each response means, and what the system may do.
+std::map<std::string, std::string> system_settings(const std::string& experiment) {
+  const json system = stated(experiment, "/system");
+  std::map<std::string, std::string> out;
+  for (const auto& [name, section] : system.items()) {
+    if (name == "parts" || !section.is_object()) continue;
+    for (const auto& [key, value] : section.items()) out[name + "." + key] = json_line(value);
+  }
+  return out;
+}
+
 std::string record_text(const fs::path& path) {
   std::string text;
   const Status read = files::read_record(path, [&](std::string_view piece) {
@@ -117,6 +128,7 @@ EvidenceRun measured(const std::string& run_dir, const judge::JudgedRun& judged,
   out.tested = tested_of(environment);
   out.controls = control_statements(judged.verdict, *judged.records);
   out.setup = setup_of(today.records->experiment.text);
+  out.settings = system_settings(today.records->experiment.text);
   out.title = today.records->experiment.title;
   out.plan = plan_of(today.records->experiment);
   out.payment_ms = std::move(details.latencies);
@@ -193,6 +205,7 @@ void add_explored_run(const EvidenceRun& run, EvidenceRun& all) {
     all.start_s = run.start_s;
     all.plan.subject = run.plan.subject;
     all.setup = run.setup;
+    all.settings = run.settings;
     all.tested = run.tested;
   }
   all.marks.push_back(run.marks.front());

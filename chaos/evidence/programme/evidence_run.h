@@ -65,6 +65,7 @@ struct EvidenceRun {
   std::vector<RunMark> marks;                        // one, or one for each run of an exploration
   std::optional<std::int64_t> stamped_s;             // the bundle's own time stamp
   std::string setup;  // the file's `cluster` or `system.parts` as JSON, without what only judges it
+  std::map<std::string, std::string> settings;  // the rest of `system` as JSON, by "SECTION.KEY"
   Tested tested;
   std::vector<ControlStatement> controls;
   // The positions in the file's `faults` that have a proven fault; none for an exploration.

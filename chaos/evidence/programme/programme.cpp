@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <map>
 #include <set>
 
@@ -68,6 +69,14 @@ std::string strength_not_retested(const judge::Strength& found, const judge::Str
 
 bool hit_only_bystanders(const judge::Strength& strength) {
   return strength.faults.empty() && !strength.other_parts_hit.empty();
+}
+
+// "system.payment.refused, system.payment.wallet"; empty if none was added, removed or changed.
+std::string changed_settings(const EvidenceRun& found, const EvidenceRun& retest) {
+  std::map<std::string, std::string> changed;
+  std::ranges::set_symmetric_difference(found.settings, retest.settings,
+                                        std::inserter(changed, changed.end()));
+  return joined(changed, ", ", [](const auto& one) { return "system." + one.first; });
 }
 
 std::vector<std::string> retest_changes(const EvidenceRun& found, const EvidenceRun& retest) {
@@ -318,6 +327,8 @@ class Maker {
     row.changes = retest_changes(found, retest);
     if (const std::string other = difference(found.plan, retest.plan); !other.empty())
       out_.limits.push_back("the retest of " + entry.id + " differs in " + other);
+    if (const std::string keys = changed_settings(found, retest); !keys.empty())
+      out_.limits.push_back("the retest of " + entry.id + " has other settings: " + keys);
     const auto software = compare_tested(system_software(found), system_software(retest));
     if (found.verdict.verdict != judge::VerdictKind::Fail || software.new_build) return;
     if (!entry.fix.empty())
