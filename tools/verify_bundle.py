@@ -5448,8 +5448,8 @@ class System(OwnSystem):
     def load_node_facts(self) -> None:
         if self.recorded_under >= CLAIM_RULES or PAYMENTS_RECORD in self.archive.files:
             self.node = NodeFacts(self.ended(PAYMENTS_RECORD, "roulette-payments"))
-            if any(key not in self.keys for table in (self.node.arrivals, self.node.lapses)
-                   for key in table):
+            if any(key not in self.keys
+                   for key in itertools.chain(self.node.arrivals, self.node.lapses)):
                 raise Unreadable(PAYMENTS_RECORD + ": an arrival or a lapse is of no order")
 
     def hear(self, key: str, state: str, at: int) -> None:
