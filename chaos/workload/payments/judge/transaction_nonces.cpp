@@ -143,19 +143,21 @@ class NonceCheck {
     schnorr_ += signature.schnorr ? 1 : 0;
     const auto [first, is_new] = first_.emplace(signature.r, use);
     const std::string nonce = to_hex(signature.r);
-    if (!is_new)
-      return reused(nonce, use, first->second.input, {"first", history_.ref(first->second.at)});
+    if (!is_new) return reused(nonce, use, first->second.input, history_.ref(first->second.at));
     const auto earlier = earlier_.find(nonce);
     if (earlier != earlier_.end() && earlier->second.s != to_hex(signature.s))
-      reused(nonce, use, earlier->second.input, {"first", earlier->second.run});
+      reused(nonce, use, earlier->second.input, earlier->second.run);
   }
 
+  // `first_place`: a record of this run, or the name of an earlier one.
+  template <class Place>
   void reused(const std::string& nonce, const Use& use, const std::string& first_input,
-              const judge::Argument& first_place) {
-    out_.violation(
-        use.at,
-        {"transaction-nonce-reused",
-         {{"nonce", nonce}, {"input", use.input}, {"first_input", first_input}, first_place}});
+              const Place& first_place) {
+    out_.violation(use.at, {"transaction-nonce-reused",
+                            {{"nonce", nonce},
+                             {"input", use.input},
+                             {"first_input", first_input},
+                             {"first", first_place}}});
   }
 
   const SystemHistory& history_;
