@@ -518,8 +518,8 @@ TEST_CASE("a standby that takes over gets no fresh request before it has answere
   run.service->state = Signer::State::Up;
   run.until_more_signed(3);
   run.load->close();
-  CHECK_FALSE(run.history("no_answer", {{"error", "the standby is first asked for the last slot"}})
-                  .empty());
+  const Error held = not_sent_error("the standby is first asked for the last slot");
+  CHECK_FALSE(run.history("no_answer", {{"error", held.message}}).empty());
   CHECK_FALSE(run.take_holds().empty());
 }
 

@@ -391,7 +391,8 @@ TEST_CASE("a part that never came back is the cause that nothing was paid after 
 }
 
 TEST_CASE("a paid order that the service no longer knows is noted, and the run passes") {
-  const roulette::test::SystemRun run;
+  roulette::test::SystemRun run;
+  run.changed_payment().paid_within_s.reset();  // the edit below takes an order's time of arrival
   const auto notes = [&] {
     const judge::Verdict verdict = run.judged();
     CHECK(verdict.verdict == judge::VerdictKind::Pass);
