@@ -94,7 +94,10 @@ std::optional<Bytes> key_of_bech32(const std::string& word) {
   std::uint32_t bits = 0, count = 0;
   for (const std::uint8_t group : ByteSpan(text->data).subspan(is_npub ? 0 : 1)) {
     bits = bits << 5 | group;
-    if ((count += 5) >= 8) out.push_back(static_cast<std::uint8_t>(bits >> (count -= 8)));
+    count += 5;
+    if (count < 8) continue;
+    count -= 8;
+    out.push_back(static_cast<std::uint8_t>(bits >> count));
   }
   return out;
 }

@@ -240,8 +240,7 @@ class ExplorationVerifier {
 
   void take_verdict(const judge::Verdict& verdict) {
     const bool is_first = result_.operation.empty();
-    result_.strength =
-        is_first ? verdict.strength : combined(std::move(result_.strength), verdict.strength);
+    result_.strength = is_first ? verdict.strength : combined(result_.strength, verdict.strength);
     result_.operation = verdict.labels.operation;
     if (!verdict.other || !judge::is_worse(verdict.other->verdict, verdict.verdict)) return;
     if (result_.worse_today != judge::VerdictKind::Fail)
