@@ -623,3 +623,18 @@ TEST_CASE("a single URL is held from its first error after a fault, and all of t
   CHECK(hold.keeps_back(at(1500)) == !refuses);
   CHECK_FALSE(hold.keeps_back(at(2000)));
 }
+
+TEST_CASE("a conflict is refused before the first fault, even if only one URL takes requests") {
+  runtime::EventLoop loop;
+  SigningRun run(loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true, .urls = 2});
+  if (GENERATE(false, true)) run.service->standbys = {1};
+  run.begin_load();
+  const auto has_refused_conflict = [&run] {
+    for (const json& sent : run.history("invoke", {{"purpose", "conflict"}})) {
+      if (!run.history("answer", {{"op", sent["op"]}, {"told", "refused"}}).empty()) return true;
+    }
+    return false;
+  };
+  run.until(has_refused_conflict);
+  run.load->close();
+}

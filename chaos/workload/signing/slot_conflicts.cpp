@@ -44,7 +44,10 @@ void SlotConflicts::note_answer(std::size_t endpoint, std::int64_t slot, Instant
   if (owed_ < 1) return;
   owed_ -= 1;
   // Half of the queue stays free for the slots of a fault.
-  if (queue_.size() < kMostQueued / 2) enqueue(slot, (endpoint + 1) % endpoints_.size());
+  if (queue_.size() >= kMostQueued / 2) return;
+  enqueue(slot, (endpoint + 1) % endpoints_.size());
+  // The next endpoint may be a standby, and no fault holds requests back before the first refusal.
+  if (!has_refused_ && endpoints_.size() > 1) enqueue(slot, endpoint);
 }
 
 void SlotConflicts::before_requests(std::function<void()> go) {
