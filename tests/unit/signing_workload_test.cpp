@@ -638,3 +638,17 @@ TEST_CASE("a conflict is refused before the first fault, even if only one URL ta
   run.until(has_refused_conflict);
   run.load->close();
 }
+
+TEST_CASE("an endpoint that returns as a standby is held whenever it takes the lead back") {
+  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
+  chaos::record::OwnDelayLog log;
+  signing::ReturnHold hold;
+  hold.enable(seconds(1));
+  hold.note_conflict(at(1000), not_sent_error("connection refused"), log);
+  Answer answer;
+  answer.outcome = ReplyOutcome::Unknown;
+  hold.note_conflict(at(5000), answer, log);
+  CHECK(hold.keeps_back(at(5100)));
+  hold.note_conflict(at(5900), answer, log);  // a slow error
+  CHECK_FALSE(hold.keeps_back(at(6000)));
+}

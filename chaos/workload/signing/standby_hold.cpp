@@ -50,7 +50,8 @@ void ReturnHold::note_conflict(Instant now, const Result<Answer>& answer,
   // A gateway may have given the conflict to a silent member, and a fresh request to another.
   if (since && (!failed || *since < takeover_until_))
     log.add(kHeldRequests, *since, std::min(now, until_));
-  if (!answer.ok()) until_ = now + limit_;
+  // An endpoint may fail only conflicts, so an error that kept a request back renews nothing.
+  if (!answer.ok() || !since) until_ = now + limit_;
   until_ = failed ? std::max(until_, takeover_until_) : Instant{};
 }
 

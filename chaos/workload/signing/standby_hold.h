@@ -1,8 +1,8 @@
 // Keeps fresh requests from a standby after a fault, until it has answered a conflict.
 //
 // Once it has signed a higher slot, a refusal no longer shows that it knew the leader's last one.
-// Invariant: a hold ends at the latest `limit` after the fault, or after the endpoint was last out
-// of reach. Has no clock: the caller passes the time.
+// Invariant: a hold ends at the latest `limit` after the fault, or after the endpoint last failed
+// a conflict. Has no clock: the caller passes the time.
 #pragma once
 
 #include <optional>
