@@ -652,3 +652,24 @@ TEST_CASE("an endpoint that returns as a standby is held whenever it takes the l
   hold.note_conflict(at(5900), answer, log);  // a slow error
   CHECK_FALSE(hold.keeps_back(at(6000)));
 }
+
+TEST_CASE("behind one URL, a leader that returns late without the newer slots signs one twice") {
+  const bool forgets = GENERATE(false, true);
+  runtime::EventLoop loop;
+  SigningRun run(
+      loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true, .outage_ms = 60'000});
+  run.threshold = 1;
+  run.begin_load();
+  run.until([&] { return !run.history("answer", {{"told", "refused"}}).empty(); });
+  run.fault(Signer::State::Up);
+  run.recovered();
+  run.until_more_signed(10);
+  run.load->stop();
+  run.until([&] { return run.load->drained(); });
+  const std::int64_t last = run.service->highest_slot;
+  if (forgets) run.service->highest_slot = last - 1;
+  run.before_requests([] {});
+  run.await_completion();
+  run.load->close();
+  CHECK(run.service->signed_slots[last].size() == (forgets ? 2 : 1));
+}
