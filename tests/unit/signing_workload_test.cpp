@@ -673,3 +673,23 @@ TEST_CASE("behind one URL, a leader that returns late without the newer slots si
   run.load->close();
   CHECK(run.service->signed_slots[last].size() == (forgets ? 2 : 1));
 }
+
+TEST_CASE("behind one URL, a slow standby gets the conflict first although no request failed") {
+  const bool forgets = GENERATE(false, true);
+  runtime::EventLoop loop;
+  SigningRun run(
+      loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true, .outage_ms = 60'000});
+  run.threshold = 1;
+  run.begin_load();
+  run.until([&] { return !run.history("answer", {{"told", "refused"}}).empty(); });
+  run.fault(Signer::State::Holding);
+  const std::uint64_t wanted = run.load->counts().requested + 10;
+  run.until([&] { return run.load->counts().requested >= wanted; });
+  CHECK(run.service->held.size() == 1);
+  if (forgets) run.service->highest_slot = 0;
+  run.service->release_newest_first();
+  run.until_more_signed(3);
+  run.load->close();
+  CHECK(std::ranges::any_of(run.service->signed_slots,
+                            [](const auto& one) { return one.second.size() > 1; }) == forgets);
+}

@@ -154,7 +154,14 @@ void SlotConflicts::stop_withholding() {
 
 void SlotConflicts::hold_standbys(Duration limit) {
   if (!has_refused_) return;
-  if (endpoints_.size() == 1) return endpoints_[0].returning.expect_takeover(loop_.now() + limit);
+  if (endpoints_.size() == 1) {
+    // A gateway may hide the error, so the fault counts as one. That gets only half of the time,
+    // because the conflict may be waiting at a silent member while another one could sign.
+    ReturnHold& hold = endpoints_[0].returning;
+    hold.expect_takeover(loop_.now() + Duration{limit.us / 2});
+    hold.note_conflict(loop_.now(), not_sent_error("a fault begins"), holds_);
+    return hold.expect_takeover(loop_.now() + limit);
+  }
   for (Endpoint& endpoint : endpoints_) {
     endpoint.standby.note_fault(loop_.now(), limit);
     endpoint.returning.enable(limit);
