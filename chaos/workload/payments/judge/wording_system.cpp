@@ -147,7 +147,8 @@ std::span<const judge::Wording> system_wording() {
       {"never-answered",
        "order {order} got no definite response and is not paid; it may still be paid[; last error: "
        "{error}]",
-       "Add `status`, or the HTTP statuses that are missing from `accepted` and `refused`."},
+       "Complete `accepted` and `refused`, and add `status` if the file has none. If the service "
+       "never stored the order, make the request repeatable."},
       {"unpaid-without-deadline",
        "order {order} was accepted and is not paid; without paid_within_s, it may still be paid",
        "Set a deadline for payments in the experiment file: `payment: {paid_within_s: 30}`."},
