@@ -250,7 +250,8 @@ TEST_CASE(
   CHECK(year.made().concerns.empty());
   Year failed = year;
   failed.autumn.verdict.verdict = judge::VerdictKind::Inconclusive;
-  expect(failed, Gravity::Finding, "the verdict of autumn.tar is inconclusive");
+  CHECK(failed.made().count(Gravity::Finding) == 1);
+  CHECK(failed.made().findings.front().why_open == "the verdict of autumn.tar is inconclusive");
   Year milder = year;
   milder.autumn.plan.faults = "none";
   expect(milder, Gravity::Finding, "did not have the same faults");
@@ -437,6 +438,30 @@ TEST_CASE("a retest names the settings in which it differs from the run that fai
   const std::string limit =
       "the retest of F-1 has other settings: system.payment.refused, system.payment.wallet";
   CHECK_THAT(year.made().limits, Catch::VectorContains(limit));
+}
+
+TEST_CASE("an earlier pass does not stand in for a later test that is inconclusive") {
+  Year year;
+  year.file.resize(year.file.find("findings:"));
+  year.replace("days: 200", "days: 366");
+  year.spring.verdict.verdict = judge::VerdictKind::Pass;
+  year.spring.controls = year.autumn.controls = {{all_controls().front(), {"It passed"}}};
+  const auto is_supported = [&year] { return !year.made().controls.front().services.empty(); };
+  const std::size_t limits = year.made().limits.size();
+  SECTION("the later one is inconclusive") {
+    year.autumn.verdict.verdict = judge::VerdictKind::Inconclusive;
+    CHECK(year.made().count(Gravity::Missing) == 1);
+    CHECK_FALSE(is_supported());
+  }
+  SECTION("the earlier one is inconclusive") {
+    year.spring.verdict.verdict = judge::VerdictKind::Inconclusive;
+    CHECK(year.made().concerns.empty());
+    CHECK(year.made().limits.size() == limits);
+    CHECK(is_supported());
+    year.spring.title = "another scenario";
+    CHECK(year.made().concerns.empty());
+    CHECK(year.made().limits.size() == limits + 1);
+  }
 }
 
 }  // namespace roulette::chaos::evidence::programme

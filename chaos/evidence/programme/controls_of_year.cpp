@@ -68,10 +68,11 @@ ControlRow control_row(const Programme& programme, const Control& control) {
       against["The recovery objective was missed"].insert(bundle);
       contradicted.insert(test.entry.service);
     }
-    if (!test.is_conclusive() || !scenarios.emplace(test.entry.service, test.scenario).second)
-      continue;
+    // An inconclusive test supports nothing, and leaves the earlier ones in doubt.
+    if (!test.is_conclusive() && test.verdict != judge::VerdictKind::Inconclusive) continue;
+    if (!scenarios.emplace(test.entry.service, test.scenario).second) continue;
     for (const std::string& sentence : one.not_shown) not_shown[sentence].insert(bundle);
-    if (one.status() != ControlStatus::Supported) continue;
+    if (!test.is_conclusive() || one.status() != ControlStatus::Supported) continue;
     for (const std::string& sentence : one.evidence) shown[sentence].insert(bundle);
     supported.insert(test.entry.service);
   }

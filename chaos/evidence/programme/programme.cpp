@@ -261,6 +261,25 @@ class Maker {
     else
       out_.limits.push_back(row.name + " has no test interval: add `test_every_days`");
     check_subjects(row.name);
+    check_latest_tests(row.name);
+  }
+
+  // An earlier pass does not explain what a later run saw. A scenario may have been retired, so
+  // only the service's last test needs action.
+  void check_latest_tests(const std::string& service) {
+    std::set<std::string> scenarios;
+    for (auto test = out_.tests.rbegin(); test != out_.tests.rend(); ++test) {
+      const bool in_doubt = test->verdict == judge::VerdictKind::Inconclusive;
+      if (test->entry.service != service || test->day > out_.as_of) continue;
+      if (!in_doubt && !test->is_conclusive()) continue;
+      if (!scenarios.insert(test->scenario).second || !in_doubt) continue;
+      const std::string& bundle = test->entry.bundle;
+      if (scenarios.size() == 1)
+        concern(Gravity::Missing, service,
+                "the latest test, " + bundle + ", is inconclusive: remove the cause and repeat it");
+      else
+        out_.limits.push_back(bundle + " is inconclusive, and its scenario was not tested again");
+    }
   }
 
   // Only programme.yaml says which service a bundle tested.
