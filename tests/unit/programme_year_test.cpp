@@ -464,4 +464,17 @@ TEST_CASE("an earlier pass does not stand in for a later test that is inconclusi
   }
 }
 
+TEST_CASE("only a conclusive test of a part that takes part measures a service's recovery") {
+  Year year;
+  year.file.resize(year.file.find("findings:"));
+  year.replace("days: 200", "days: 366");
+  year.spring.verdict.verdict = judge::VerdictKind::Inconclusive;
+  year.autumn.verdict.strength.faults["lose-answer"] = 1;
+  year.autumn.verdict.strength.other_parts_hit = {"bystander"};
+  year.autumn.outages["bystander"].ms = {100};
+  CHECK(year.made().concerns.empty());
+  year.autumn.outages.erase("payout");
+  expect(year, Gravity::Missing, "no test measured a recovery");
+}
+
 }  // namespace roulette::chaos::evidence::programme

@@ -95,6 +95,12 @@ void measure_recovery(const EvidenceRun& run, TestRow& row) {
   }
 }
 
+bool measures_service(const EvidenceRun& run) {
+  return std::ranges::any_of(run.outages, [&](const auto& one) {
+    return !one.second.ms.empty() && !run.verdict.strength.other_parts_hit.contains(one.first);
+  });
+}
+
 TestRow test_row(const TestEntry& entry, const EvidenceRun& run) {
   TestRow row;
   row.entry = entry;
@@ -223,7 +229,7 @@ class Maker {
 
   void add_service(const std::string& name, const ServiceEntry& entry) {
     ServiceSummary row{name, entry, {}, {}, 0};
-    bool never_back = false;
+    bool measured = false;  // any test can miss the objective, but not any can meet it
     for (std::size_t i = 0; i < out_.tests.size(); ++i) {
       const TestRow& test = out_.tests[i];
       if (test.entry.service != name) continue;
@@ -231,16 +237,17 @@ class Maker {
       if (test.is_conclusive()) row.last_test = i;
       if (test.recovery_ms && (!row.worst || *test.recovery_ms > row.worst->ms))
         row.worst = Worst{*test.recovery_ms, test.entry.bundle};
+      if (test.is_conclusive() && measures_service(*taken_.at(test.entry.bundle))) measured = true;
       if (!test.never_back) continue;
-      never_back = true;
+      measured = true;
       concern(Gravity::Finding, name,
               test.entry.bundle + ": a process had not recovered when the run ended");
     }
-    judge_service(row, never_back);
+    judge_service(row, measured);
     out_.services.push_back(std::move(row));
   }
 
-  void judge_service(const ServiceSummary& row, bool never_back) {
+  void judge_service(const ServiceSummary& row, bool measured) {
     const double objective_ms = row.entry.recovery_objective_s * 1000;
     if (!row.last_test) {
       concern(
@@ -249,9 +256,10 @@ class Maker {
           "bundle it and list it under `tests`");
       return;
     }
-    if (!row.worst && !never_back)
+    if (!measured)
       concern(Gravity::Missing, row.name,
-              "no test measured a recovery: add one that kills and restarts a process");
+              "no test measured a recovery: add one that kills and restarts a process that takes "
+              "part in an operation");
     if (row.worst && row.worst->ms > objective_ms)
       concern(Gravity::Finding, row.name,
               "recovery took " + seconds_text(row.worst->ms) + " in " + row.worst->bundle +
