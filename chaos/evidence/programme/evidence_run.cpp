@@ -137,11 +137,15 @@ EvidenceRun measured(const std::string& run_dir, const judge::JudgedRun& judged,
   out.outages = std::move(details.outages);
   out.expects_duplicate = today.records->experiment.expect == experiment::Expectation::Duplicate;
   std::set<std::uint64_t>& proven_rules = out.proven_rules.emplace();
+  std::set<std::string> taken_down;  // a tap can lose a message and also be partitioned
+  for (const judge::FaultRecord& fault : today.records->faults) {
+    if (fault.fired && !judge::takes_nothing_down(fault)) taken_down.insert(fault.role);
+  }
   for (const judge::FaultRecord& fault : today.records->faults) {
     if (fault.counts()) proven_rules.insert(fault.rule);
     if (!judge::takes_nothing_down(fault)) continue;  // nothing was down, so nothing recovered
     out.recoveries.erase(fault.role);
-    out.outages.erase(fault.role);
+    if (!taken_down.contains(fault.role)) out.outages.erase(fault.role);
   }
   out.verdict = judged.verdict;
   return out;
