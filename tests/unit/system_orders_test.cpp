@@ -508,9 +508,25 @@ TEST_CASE("an outage lasts until the service pays again, whenever its part is ba
     story.pay(story.ask(10'000), 25'000);
     CHECK(outage_ms() == 2'000);
   }
-  SECTION("a later wait is not of this fault") {
+  SECTION("a later wait is of this fault, until the next one") {
     story.pay_each(12, 15);
     story.pay(story.ask(16'000), 25'000);
+    CHECK(outage_ms() == 9'000);
+    story.crash(16'100, 24'000);
+    CHECK(outage_ms() == 200);
+  }
+  SECTION("every order is refused until long after the return") {
+    story.refuse_each(12, 16);
+    story.pay_each(17, 18);
+    CHECK(outage_ms() == 4'010);
+    story.hold_blocks(10'000, 16'500);
+    CHECK(outage_ms() == 200);
+  }
+  SECTION("some orders are declined by design") {
+    story.refuse_each(12, 12);
+    story.pay_each(13, 14);
+    story.refuse_each(15, 17);
+    story.pay_each(18, 19);
     CHECK(outage_ms() == 200);
   }
 }

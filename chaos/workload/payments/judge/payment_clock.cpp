@@ -13,6 +13,31 @@ namespace {
 
 constexpr std::int64_t kBlockNoticedUs = 5'000'000;  // by a service that waited for it
 
+// From the first to the last request of the unpaid orders between each two payments.
+std::vector<judge::Interval> unpaid_rows(const std::vector<judge::Interval>& unpaid,
+                                         std::vector<std::int64_t> paid_us) {
+  paid_us.push_back(judge::kForever);
+  std::ranges::sort(paid_us);
+  std::map<std::int64_t, judge::Interval> rows;  // by the payment that ends each
+  for (const judge::Interval& time : unpaid) {
+    const std::int64_t next_us = *std::ranges::lower_bound(paid_us, time.from);
+    judge::Interval& row = rows.emplace(next_us, time).first->second;
+    row = {std::min(row.from, time.from), std::min(std::max(row.to, time.to), next_us)};
+  }
+  std::vector<judge::Interval> out;
+  out.reserve(rows.size());
+  for (const auto& [next_us, row] : rows) out.push_back(row);
+  return out;
+}
+
+std::int64_t next_fault_us(const Payments& payments, std::int64_t after_us) {
+  std::int64_t out = payments.end_us;
+  for (const JudgedFault& fault : payments.faults) {
+    if (fault.fired && fault.at_us > after_us) out = std::min(out, fault.at_us);
+  }
+  return out;
+}
+
 }  // namespace
 
 std::vector<judge::Interval> outages_of(const Payments& payments) {
@@ -35,7 +60,7 @@ PaymentOutages::PaymentOutages(const Payments& payments) : payments_(payments) {
             .first->second;
     time = {std::min(time.from, attempt.sent_us), std::max(time.to, attempt.ended_us)};
   }
-  std::vector<judge::Interval> waiting, paid;
+  std::vector<judge::Interval> waiting, paid, unpaid;
   std::vector<std::int64_t> paid_us;
   for (auto& [id, time] : orders) {
     const auto arrival = payments.node->arrivals.find(id);
@@ -43,10 +68,13 @@ PaymentOutages::PaymentOutages(const Payments& payments) : payments_(payments) {
       time.to = std::max(time.from, arrival->second.seen_us);
       paid.push_back(time);
       paid_us.push_back(time.to);
+    } else {
+      unpaid.push_back(time);
     }
     waiting.push_back(time);
   }
   stalls_ = judge::stalls_between(waiting, paid_us);
+  unpaid_ = unpaid_rows(unpaid, std::move(paid_us));
   first_payment_ = judge::first_success_among(std::move(paid));
 }
 
@@ -60,11 +88,20 @@ bool PaymentOutages::awaited_block(const judge::Interval& stall) const {
 
 std::int64_t PaymentOutages::longest_us(const judge::Interval& absence) const {
   const std::int64_t until_us = first_payment_(absence.to).value_or(payments_.end_us);
+  const std::int64_t next_us = next_fault_us(payments_, absence.to);
   std::int64_t out = 0;
+  const auto count = [&](const judge::Interval& wait, std::int64_t resumed_us) {
+    const bool excused = awaited_block({wait.from, resumed_us});
+    const std::int64_t to_us = excused ? std::min(wait.to, absence.to) : wait.to;
+    out = std::max(out, to_us - std::max(wait.from, absence.from));
+  };
   for (const judge::Interval& stall : judge::ending_from(stalls_, absence.from)) {
-    if (stall.from >= until_us) break;
-    const std::int64_t to_us = awaited_block(stall) ? std::min(stall.to, absence.to) : stall.to;
-    out = std::max(out, to_us - std::max(stall.from, absence.from));
+    if (stall.from >= std::max(until_us, next_us)) break;
+    count({stall.from, stall.from < until_us ? stall.to : std::min(stall.to, next_us)}, stall.to);
+  }
+  for (const judge::Interval& row : judge::ending_from(unpaid_, absence.from)) {
+    if (row.from >= until_us) break;
+    count(row, first_payment_(row.to).value_or(payments_.end_us));
   }
   return out;
 }

@@ -22,7 +22,7 @@ class PaymentOutages {
   explicit PaymentOutages(const Payments& payments);
 
   // The longest time in which an order waited and no payment reached the node, between a fault and
-  // the payment of the first order after its recovery.
+  // the next one after its recovery. Until the first payment, a row of unpaid orders is one wait.
   [[nodiscard]] std::int64_t longest_us(const judge::Interval& absence) const;
 
  private:
@@ -30,6 +30,7 @@ class PaymentOutages {
 
   const Payments& payments_;
   std::vector<judge::Interval> stalls_;  // in order
+  std::vector<judge::Interval> unpaid_;  // in order: the orders not paid between two payments
   judge::FirstSuccess first_payment_;
 };
 

@@ -120,15 +120,19 @@ std::int64_t kept_away_us(const SystemHistory& history, const judge::FaultRecord
 }
 
 // A part may pass its probe long before the service pays, and a replica may pay in its place.
+// Of one that is lost for good, only the failover counts.
 std::map<std::string, judge::Recoveries> service_recoveries(const SystemHistory& history) {
   std::map<std::string, judge::Recoveries> out = judge::recoveries(history);
   if (!history.payments.node) return out;
   for (auto& [role, recoveries] : out) recoveries.ms.clear();
   const PaymentOutages outages(history.payments);
   for (const judge::FaultRecord& fault : history.faults) {
-    if (!fault.fired || !fault.ready_us || judge::takes_nothing_down(fault)) continue;
-    const std::int64_t return_us = *fault.ready_us - fault.sent_us - kept_away_us(history, fault);
-    const std::int64_t outage_us = outages.longest_us({fault.sent_us, *fault.ready_us});
+    if (!fault.fired || judge::takes_nothing_down(fault)) continue;
+    if (!fault.ready_us && !judge::stays_down(fault)) continue;
+    const std::int64_t back_us = fault.ready_us.value_or(fault.sent_us);
+    const std::int64_t return_us =
+        fault.ready_us ? back_us - fault.sent_us - kept_away_us(history, fault) : 0;
+    const std::int64_t outage_us = outages.longest_us({fault.sent_us, back_us});
     out[fault.role].ms.push_back(judge::Wait{0, std::max(return_us, outage_us)}.ms());
   }
   return out;
