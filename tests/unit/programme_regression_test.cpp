@@ -8,6 +8,7 @@
 #include "chaos/evidence/programme/regression.h"
 #include "chaos/experiment/prng.h"
 #include "tests/unit/finished_run.h"
+#include "tests/unit/system_run.h"
 
 namespace roulette::chaos::evidence::programme {
 namespace {
@@ -228,6 +229,29 @@ TEST_CASE("a bundle is a baseline only when it is authentic") {
   judge::test::put(finished.folder, "small.tar", changed);
   CHECK_FALSE(read_bundle(path, "").ok());
   CHECK(read_bundle(finished.folder + "/none.tar", "").error().kind == ErrorKind::Usage);
+}
+
+TEST_CASE("a payout run has an outage for each fault that took something down") {
+  const roulette::test::SystemRun run;
+  const auto outages = [&run] {
+    run.close();
+    auto read = read_run_folder(run.path());
+    REQUIRE(read.ok());
+    return read->outages["payout"].ms.size();
+  };
+  const json first{{"fault_id", 1}};
+  SECTION("a part that is lost for good") {
+    run.edit("faults.ndjson", first, {{"recover", "none"}, {"ready_us", nullptr}});
+    CHECK(outages() == 1);
+  }
+  SECTION("a lost message is none, and hides none of the same target") {
+    const std::string faults = run.read("faults.ndjson");
+    const std::string outage = faults.substr(faults.find('\n') + 1);
+    run.edit("faults.ndjson", first, {{"fault_id", 2}, {"signal", "lose-answer"}});
+    CHECK(outages() == 0);
+    run.write("faults.ndjson", run.read("faults.ndjson") + outage);
+    CHECK(outages() == 1);
+  }
 }
 
 }  // namespace roulette::chaos::evidence::programme
