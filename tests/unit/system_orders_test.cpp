@@ -518,6 +518,7 @@ TEST_CASE("an outage lasts until the service pays again, whenever its part is ba
   SECTION("every order is refused until long after the return") {
     story.refuse_each(12, 16);
     story.pay_each(17, 18);
+    story.hold_blocks(10'000, 14'000);
     CHECK(outage_ms() == 4'010);
     story.hold_blocks(10'000, 16'500);
     CHECK(outage_ms() == 200);

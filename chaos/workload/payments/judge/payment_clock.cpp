@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "chaos/judge/latency.h"
+#include "chaos/workload/payments/judge/after_faults.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -90,18 +91,23 @@ std::int64_t PaymentOutages::longest_us(const judge::Interval& absence) const {
   const std::int64_t until_us = first_payment_(absence.to).value_or(payments_.end_us);
   const std::int64_t next_us = next_fault_us(payments_, absence.to);
   std::int64_t out = 0;
-  const auto count = [&](const judge::Interval& wait, std::int64_t resumed_us) {
-    const bool excused = awaited_block({wait.from, resumed_us});
+  const auto count = [&](const judge::Interval& wait, bool excused) {
     const std::int64_t to_us = excused ? std::min(wait.to, absence.to) : wait.to;
     out = std::max(out, to_us - std::max(wait.from, absence.from));
   };
   for (const judge::Interval& stall : judge::ending_from(stalls_, absence.from)) {
     if (stall.from >= std::max(until_us, next_us)) break;
-    count({stall.from, stall.from < until_us ? stall.to : std::min(stall.to, next_us)}, stall.to);
+    count({stall.from, stall.from < until_us ? stall.to : std::min(stall.to, next_us)},
+          awaited_block(stall));
   }
   for (const judge::Interval& row : judge::ending_from(unpaid_, absence.from)) {
     if (row.from >= until_us) break;
-    count(row, first_payment_(row.to).value_or(payments_.end_us));
+    const std::int64_t resumed_us = first_payment_(row.to).value_or(payments_.end_us);
+    // As for `orders-succeed`, a hold excuses refusals only until just after its end.
+    count(row, std::ranges::any_of(payments_.chain.holds, [&](const MiningHold& hold) {
+            return row.from < hold.until_us && hold.until_us <= resumed_us &&
+                   row.to <= hold.until_us + kLeastGraceUs;
+          }));
   }
   return out;
 }
