@@ -146,6 +146,20 @@ TEST_CASE("a recovery beyond the objective is a finding, also when the run passe
   expect(year, Gravity::Finding, "recovery took 10.0 s in autumn.tar");
 }
 
+TEST_CASE("a wait beyond the objective that a hold may explain neither meets nor misses it") {
+  Year year;
+  year.autumn.outages["payout"].unexcused_ms = 10'001;
+  expect(year, Gravity::Missing, "hold_blocks_s");
+  SECTION("even the whole wait meets the objective") {
+    year.autumn.outages["payout"].unexcused_ms = 10'000;
+    CHECK(year.made().concerns.empty());
+  }
+  SECTION("a certain miss stays a finding") {
+    year.autumn.outages["payout"].ms.push_back(10'001);
+    expect(year, Gravity::Finding, "autumn.tar");
+  }
+}
+
 TEST_CASE("a part that never came back is a finding, whatever others took") {
   Year year;
   year.autumn.outages["node"].away = 1;

@@ -490,13 +490,16 @@ TEST_CASE("a payment arrived when the node first had enough of it, whatever foll
 }
 
 TEST_CASE("an outage lasts until the service pays again, whenever its part is back") {
+  using Holds = PaymentOutages::Holds;
   Story story = crashed_service();
-  const auto outage_ms = [&story] {
-    return PaymentOutages(story.recorded()).longest_us({10'000 * kMs, 12'000 * kMs}) / kMs;
+  const auto outage_ms = [&story](Holds holds = Holds::Excuse) {
+    return PaymentOutages(story.recorded()).longest_us({10'000 * kMs, 12'000 * kMs}, holds) / kMs;
   };
   SECTION("a replica pays meanwhile") {
     story.pay_each(10, 15);
+    story.hold_blocks(10'000, 14'000);
     CHECK(outage_ms() == 200);
+    CHECK(outage_ms(Holds::DoNotExcuse) == 200);
   }
   SECTION("orders are accepted, and paid long after the return") {
     story.hold_blocks(10'000, 14'000);
@@ -507,6 +510,7 @@ TEST_CASE("an outage lasts until the service pays again, whenever its part is ba
     story.hold_blocks(10'000, 24'000);
     story.pay(story.ask(10'000), 25'000);
     CHECK(outage_ms() == 2'000);
+    CHECK(outage_ms(Holds::DoNotExcuse) == 15'000);
   }
   SECTION("a later wait is of this fault, until the next one") {
     story.pay_each(12, 15);
@@ -522,6 +526,7 @@ TEST_CASE("an outage lasts until the service pays again, whenever its part is ba
     CHECK(outage_ms() == 4'010);
     story.hold_blocks(10'000, 16'500);
     CHECK(outage_ms() == 200);
+    CHECK(outage_ms(Holds::DoNotExcuse) == 4'010);
   }
   SECTION("some orders are declined by design") {
     story.refuse_each(12, 12);

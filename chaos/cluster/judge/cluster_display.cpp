@@ -82,7 +82,7 @@ void describe_outage(const History& history, judge::Details& details) {
   if (std::ranges::any_of(history.experiment.faults, &experiment::FaultRule::over_budget) ||
       std::ranges::none_of(history.faults, &judge::FaultRecord::fired))
     return;
-  judge::Recoveries& outage = details.outages["signing"] = {{0}, 0};
+  judge::Recoveries& outage = details.outages["signing"] = {{0}, 0, 0};
   const judge::Phases phases = judge::phases_of(history.events);
   if (!phases.baseline || !phases.drain) return;
   for (const judge::Interval& stall : signing_stalls(history, {*phases.baseline, *phases.drain})) {

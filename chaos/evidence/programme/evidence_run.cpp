@@ -214,8 +214,10 @@ void add_explored_run(const EvidenceRun& run, EvidenceRun& all) {
   }
   all.marks.push_back(run.marks.front());
   for (const auto& [part, outages] : run.outages) {
-    std::ranges::copy(outages.ms, std::back_inserter(all.outages[part].ms));
-    all.outages[part].away += outages.away;
+    judge::Recoveries& sum = all.outages[part];
+    std::ranges::copy(outages.ms, std::back_inserter(sum.ms));
+    sum.away += outages.away;
+    sum.unexcused_ms = std::max(sum.unexcused_ms, outages.unexcused_ms);
   }
   std::ranges::copy(run.controls, std::back_inserter(all.controls));
   std::ranges::copy(run.verdict.invariants, std::back_inserter(all.verdict.invariants));

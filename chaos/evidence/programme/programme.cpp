@@ -92,6 +92,7 @@ void measure_recovery(const EvidenceRun& run, TestRow& row) {
   for (const auto& [what, outages] : run.outages) {
     for (const double ms : outages.ms) row.recovery_ms = std::max(row.recovery_ms.value_or(0), ms);
     row.never_back = row.never_back || outages.away > 0;
+    row.unexcused_ms = std::max(row.unexcused_ms, outages.unexcused_ms);
   }
 }
 
@@ -238,6 +239,13 @@ class Maker {
       if (test.recovery_ms && (!row.worst || *test.recovery_ms > row.worst->ms))
         row.worst = Worst{*test.recovery_ms, test.entry.bundle};
       if (test.is_conclusive() && measures_service(*taken_.at(test.entry.bundle))) measured = true;
+      if (test.recovery_in_doubt(entry))
+        concern(Gravity::Missing, name,
+                test.entry.bundle +
+                    " cannot show whether the recovery objective was met: orders waited " +
+                    seconds_text(test.unexcused_ms) +
+                    ", perhaps for a block that the run held. Replace it with a test whose "
+                    "`hold_blocks_s` is well below the objective");
       if (!test.never_back) continue;
       measured = true;
       concern(Gravity::Finding, name,

@@ -38,6 +38,7 @@ struct TestRow {
   judge::VerdictKind verdict = judge::VerdictKind::Inconclusive;
   std::optional<double> recovery_ms;  // the worst of that run; none where nobody had to recover
   bool never_back = false;            // or not before the load ended
+  double unexcused_ms = 0;            // as judge::Recoveries has it
   bool views_checked = true;
   std::int64_t start_s = 0;
   std::set<std::string> signed_testers, approvers;
@@ -51,6 +52,11 @@ struct TestRow {
   std::vector<std::string> tested;            // its software, as lines
   std::vector<ControlStatement> controls;
   [[nodiscard]] std::vector<std::string> testers() const;  // from signatures, if there are any
+  // The objective is met only if a hold of blocks caused a wait.
+  [[nodiscard]] bool recovery_in_doubt(const ServiceEntry& service) const {
+    const double objective_ms = service.recovery_objective_s * 1000;
+    return recovery_ms.value_or(0) <= objective_ms && unexcused_ms > objective_ms;
+  }
   [[nodiscard]] bool is_conclusive() const {
     return counts && !without_faults && verdict != judge::VerdictKind::Inconclusive;
   }

@@ -87,11 +87,12 @@ bool PaymentOutages::awaited_block(const judge::Interval& stall) const {
   });
 }
 
-std::int64_t PaymentOutages::longest_us(const judge::Interval& absence) const {
+std::int64_t PaymentOutages::longest_us(const judge::Interval& absence, Holds holds) const {
   const std::int64_t until_us = first_payment_(absence.to).value_or(payments_.end_us);
   const std::int64_t next_us = next_fault_us(payments_, absence.to);
   std::int64_t out = 0;
-  const auto count = [&](const judge::Interval& wait, bool excused) {
+  const auto count = [&](const judge::Interval& wait, bool ends_with_hold) {
+    const bool excused = ends_with_hold && holds == Holds::Excuse;
     const std::int64_t to_us = excused ? std::min(wait.to, absence.to) : wait.to;
     out = std::max(out, to_us - std::max(wait.from, absence.from));
   };

@@ -23,7 +23,9 @@ class PaymentOutages {
 
   // The longest time in which an order waited and no payment reached the node, between a fault and
   // the next one after its recovery. Until the first payment, a row of unpaid orders is one wait.
-  [[nodiscard]] std::int64_t longest_us(const judge::Interval& absence) const;
+  // The records cannot show whether a wait that ends with a hold of blocks was caused by it.
+  enum class Holds : std::uint8_t { Excuse, DoNotExcuse };
+  [[nodiscard]] std::int64_t longest_us(const judge::Interval& absence, Holds holds) const;
 
  private:
   [[nodiscard]] bool awaited_block(const judge::Interval& stall) const;

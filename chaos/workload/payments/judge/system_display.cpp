@@ -132,8 +132,14 @@ std::map<std::string, judge::Recoveries> service_recoveries(const SystemHistory&
     const std::int64_t back_us = fault.ready_us.value_or(fault.sent_us);
     const std::int64_t return_us =
         fault.ready_us ? back_us - fault.sent_us - kept_away_us(history, fault) : 0;
-    const std::int64_t outage_us = outages.longest_us({fault.sent_us, back_us});
-    out[fault.role].ms.push_back(judge::Wait{0, std::max(return_us, outage_us)}.ms());
+    const auto recovery_ms = [&](PaymentOutages::Holds holds) {
+      const std::int64_t outage_us = outages.longest_us({fault.sent_us, back_us}, holds);
+      return judge::Wait{0, std::max(return_us, outage_us)}.ms();
+    };
+    judge::Recoveries& part = out[fault.role];
+    part.ms.push_back(recovery_ms(PaymentOutages::Holds::Excuse));
+    part.unexcused_ms =
+        std::max(part.unexcused_ms, recovery_ms(PaymentOutages::Holds::DoNotExcuse));
   }
   return out;
 }

@@ -143,7 +143,7 @@ judge::Rows<std::vector<std::string>> request_table(const SigningHistory& histor
 
 // The longest outage that no threshold probe caused. One that lasted to the end never recovered.
 judge::Recoveries outages_of(const SigningHistory& history) {
-  judge::Recoveries out{{0}, 0};
+  judge::Recoveries out{{0}, 0, 0};
   const std::vector<ProbeRun> probes = fired_probes(history, "threshold-enforced");
   for (const SigningOutage& outage : signing_outages(history)) {
     std::int64_t from_us = outage.time.from;
