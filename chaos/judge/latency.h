@@ -39,8 +39,8 @@ struct PhaseSamples {
                                                    const std::vector<std::int64_t>& successes_us);
 
 struct Recoveries {
-  std::vector<double> ms;  // signal to ready again, of each victim that came back
-  std::uint64_t away = 0;  // those that were to come back after their end and were not seen to
+  std::vector<double> ms;   // signal to ready again, of each victim that came back
+  std::uint64_t away = 0;   // those that were to come back after their end and were not seen to
   double unexcused_ms = 0;  // the longest wait if no hold of blocks excuses any; 0 without payouts
 };
 // By role, or by part.

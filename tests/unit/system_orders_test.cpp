@@ -391,8 +391,7 @@ TEST_CASE("a part that never came back is the cause that nothing was paid after 
 }
 
 TEST_CASE("a paid order that the service no longer knows is noted, and the run passes") {
-  roulette::test::SystemRun run;
-  run.changed_payment().paid_within_s.reset();  // the edit below takes an order's time of arrival
+  const roulette::test::SystemRun run;
   const auto notes = [&] {
     const judge::Verdict verdict = run.judged();
     CHECK(verdict.verdict == judge::VerdictKind::Pass);
@@ -401,7 +400,13 @@ TEST_CASE("a paid order that the service no longer knows is noted, and the run p
     return claim->notes;
   };
   CHECK(notes().empty());
-  run.edit("state/payments.ndjson", {{"key", run.orders[0].id}}, {{"record", "forgotten"}});
+  const std::string file = "state/payments.ndjson", text = run.read(file);
+  const std::size_t last_line = text.rfind('\n', text.size() - 2) + 1;
+  json end = json::parse(text.substr(last_line));
+  end["records"] = end.at("records").get<int>() + 1;
+  const json forgotten{
+      {"record", "forgotten"}, {"t_us", end.at("t_us")}, {"key", run.orders[0].id}};
+  run.write(file, text.substr(0, last_line) + forgotten.dump() + "\n" + end.dump() + "\n");
   CHECK(has_finding(notes(), {"paid-orders-forgotten", {{"order", run.orders[0].id}}}));
 }
 
