@@ -44,14 +44,14 @@ ControlStatement statement_about(const Control& control, const TestRow& test) {
   return all;
 }
 
-const ServiceEntry& service_of(const Programme& programme, const TestRow& test) {
+const ServiceEntry& service_entry_of(const Programme& programme, const TestRow& test) {
   return std::ranges::find(programme.services, test.entry.service, &ServiceSummary::name)->entry;
 }
 
 // A run does not know the objective, so it passes without meeting it.
 bool missed_objective(const Programme& programme, const TestRow& test) {
-  return test.never_back ||
-         test.recovery_ms.value_or(0) > service_of(programme, test).recovery_objective_s * 1000;
+  return test.never_back || test.recovery_ms.value_or(0) >
+                                service_entry_of(programme, test).recovery_objective_s * 1000;
 }
 
 ControlRow control_row(const Programme& programme, const Control& control) {
@@ -69,7 +69,8 @@ ControlRow control_row(const Programme& programme, const Control& control) {
     if (control.about_recovery && missed_objective(programme, test)) {
       against["The recovery objective was missed"].insert(bundle);
       contradicted.insert(test.entry.service);
-    } else if (control.about_recovery && test.recovery_in_doubt(service_of(programme, test))) {
+    } else if (control.about_recovery &&
+               test.recovery_in_doubt(service_entry_of(programme, test))) {
       not_shown["A hold of blocks leaves the recovery time in doubt"].insert(bundle);
       contradicted.insert(test.entry.service);
     }
