@@ -50,10 +50,15 @@ chaos::CurlRequest filled_in(const std::string& request) {
   return filled->request;
 }
 
+// Without the header, the client may send its next request on the connection that is being closed.
+ScriptedServer::Reply reply_and_close(int status, const std::string& body) {
+  std::string bytes = ScriptedServer::response(status, body);
+  bytes.insert(bytes.find('\n') + 1, "Connection: close\r\n");
+  return {bytes, true};
+}
+
 ScriptedServer::Script always(int status, const std::string& body) {
-  return [=](std::size_t) {
-    return ScriptedServer::Reply{ScriptedServer::response(status, body), true};
-  };
+  return [=](std::size_t) { return reply_and_close(status, body); };
 }
 
 struct Client {
@@ -210,7 +215,7 @@ TEST_CASE("an order is declined if each request was refused, or if its status sa
   const auto is_declined = [](int first, int second, const std::string& state) {
     const ScriptedServer server([=](std::size_t number) {
       const int status = number == 0 ? first : number == 1 ? second : 200;
-      return ScriptedServer::Reply{ScriptedServer::response(status, state), true};
+      return reply_and_close(status, state);
     });
     const std::string url = "url: '" + server.url() + "/{id}/{address}'";
     Client client(experiment_with("{" + url + "}", "      refused: [400]\n      status: {" + url +
@@ -230,7 +235,7 @@ TEST_CASE("an order is forgotten if its status was paid and ends as not found") 
     const ScriptedServer server([=](std::size_t number) {
       const int status = number == 0 ? 200 : statuses.at(number - 1);
       const char* body = status == 200 ? R"({"a":1})" : "{}";
-      return ScriptedServer::Reply{ScriptedServer::response(status, body), true};
+      return reply_and_close(status, body);
     });
     const std::string url = "url: '" + server.url() + "/{id}/{address}'";
     Client client(experiment_with("{" + url + "}", "      status: {" + url + ", paid: {/a: 1}}"));
