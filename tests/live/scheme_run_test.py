@@ -103,7 +103,7 @@ class SchemeRun(unittest.TestCase):
         """It held, or this machine is so slow that no wait was longer than the bound allows."""
         held = next(i for i in verdict["invariants"] if i["id"] == "quorum-continuity")
         if held["status"] != "pass":
-            self.assertEqual(held["status"], "inconclusive", held)
+            self.assertEqual(held["status"], "not-exercised", held)
             timed, = (one for one in verdict["findings"] if one["code"] == "operations-timed")
             self.assertGreater(timed["arguments"]["bound_ms"], 2500, held)
 
