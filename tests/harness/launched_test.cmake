@@ -1,6 +1,6 @@
 # Tests that run under launch.py: in folders of their own, which are kept if they fail.
 
-set(ROULETTE_LAUNCHER ${ROULETTE_PYTHON} -B ${CMAKE_CURRENT_LIST_DIR}/launch.py
+set(ROULETTE_LAUNCHER ${ROULETTE_PYTHON} -B -S ${CMAKE_CURRENT_LIST_DIR}/launch.py
   ${CMAKE_BINARY_DIR}/test-records)
 # ctest waits this much longer than the launcher, which keeps the records after its own timeout.
 set(ROULETTE_LAUNCHER_S 120)

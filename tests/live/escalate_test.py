@@ -69,6 +69,8 @@ class Ladder(unittest.TestCase):
         given = dict(zip(PORTS, map(str, free_ports(len(PORTS)))))
         text = self.file.read_text().replace("at_ms: 8000", "at_ms: 4000")
         text = text.replace("duration_s: 15", "duration_s: 12")
+        text = text.replace("mine_every_ms: 500", "mine_every_ms: 500, hold_blocks_s: 4")
+        text = text.replace("paid_within_s: 20", "paid_within_s: 10")
         self.file.write_text(re.sub("|".join(PORTS), lambda m: given[m[0]], text))
         self.assertEqual(self.tool("key", "new").returncode, 0)
         search = ("escalate", self.file, "--availability", 1, "--json")

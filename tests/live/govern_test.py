@@ -15,7 +15,7 @@ import unittest
 
 from run_tool import (EXPERIMENT, PATIENCE, ROOT, TOOL, alive, fresh_runs, main, records,
                       run_folder, stat_of, wait_for)
-from system_test import Payout
+from system_test import SHORTER, Payout
 from time_authority import TimeStampAuthority
 
 ROLES = {"ada": "operator", "alan": "operator", "bob": "approver", "carol": "approver",
@@ -142,6 +142,8 @@ class Governed(Payout):
     def test_allowed(self):
         """Refused until two others approved; then once. Both verifiers name them."""
         people, path = People(self, self.folder), self.experiment("careful")
+        for old, new in (*SHORTER, ("paid_within_s: 20", "paid_within_s: 10")):
+            path.write_text(path.read_text().replace(old, new))
         self.start_service("careful")
         authority = TimeStampAuthority(self.folder / "tsa")
         people.call(0, "govern", "authority", authority.serve(self), "--tsa",
