@@ -3,12 +3,13 @@ function(account_test case name)
   tool_test(NAME "${name}" TIMEOUT 300 ${ARGN} COMMAND accounts_test.py ${case})
 endfunction()
 
-account_test(Orders.test_refuses "a service that refuses most orders after a crash is no pass")
-account_test(Orders.test_refuses_after_a_sequence "a sequence ends with orders outside its holds")
+account_test(Orders.test_refuses "a service that refuses most orders after a crash is no pass" SLOW)
+account_test(Orders.test_refuses_after_a_sequence "a sequence ends with orders outside its holds"
+  SLOW)
 account_test(Orders.test_gives_up "a service that gives up more orders than it may fails" SLOW)
 account_test(Orders.test_paid_then_failed "a service that takes back its paid fails")
 account_test(Orders.test_pays_late "a payment long after its deadline is late, and not lost")
-account_test(Orders.test_empty_wallet "a service with an empty wallet does not work yet")
+account_test(Orders.test_empty_wallet "a service with an empty wallet does not work yet" SLOW)
 account_test(Orders.test_refuses_in_outage "a service that refuses while its node is down passes"
   SLOW)
 account_test(Coins.test_extra_output "an output from a named wallet to a stranger fails")
@@ -17,7 +18,7 @@ account_test(Coins.test_unordered_payment "a payment that nobody ordered fails a
 account_test(Coins.test_loses_change "change that goes astray is no pass without a named wallet")
 account_test(Coins.test_high_fee "a fee that soars after a crash is no pass" SLOW)
 account_test(Coins.test_fee_above_bound "a fee above max_fee_sat fails" SLOW)
-account_test(Coins.test_twin "batches, consolidations, fee bumps and a shared node pass")
+account_test(Coins.test_twin "batches, consolidations, fee bumps and a shared node pass" SLOW)
 account_test(Coins.test_named_twin "the same habits pass with a named wallet and a bound on fees"
   SLOW)
 account_test(Runs.test_twin "a series of runs that pay only their own orders passes" SLOW)

@@ -26,7 +26,7 @@ tool_test(NAME "help names the value and the default of every flag" TIMEOUT 120
 tool_test(NAME "flags that exclude or need each other are checked" TIMEOUT 60
   COMMAND cli_test.py Cli.test_flags_that_go_together)
 tool_test(NAME "every number that is typed is decimal" TIMEOUT 300
-  COMMAND cli_test.py Cli.test_every_number)
+  SLOW COMMAND cli_test.py Cli.test_every_number)
 tool_test(NAME "amounts and addresses mean what was typed" TIMEOUT 60
   COMMAND cli_test.py Cli.test_amounts_and_addresses)
 tool_test(NAME "an unknown word is named with the nearest one" TIMEOUT 60
@@ -124,7 +124,7 @@ tool_test(NAME "a signer that is not ours is killed behind a share and has its r
 tool_test(NAME "a signer that answers before its record is written fails its run" TIMEOUT 120
   SLOW COMMAND guest_signer_test.py GuestSigner.test_answers_before_its_record)
 tool_test(NAME "a signer that reuses a nonce fails its run" TIMEOUT 120
-  COMMAND guest_signer_test.py GuestSigner.test_reuses_a_nonce)
+  SLOW COMMAND guest_signer_test.py GuestSigner.test_reuses_a_nonce)
 
 tool_test(NAME "bench measures every scheme's steps and signers and leaves nothing" TIMEOUT 180
   COMMAND bench_test.py Bench.test_bench)

@@ -45,7 +45,7 @@ tool_test(NAME "a folder's name that is no text is refused before anything is ma
   COMMAND folder_names_test.py FolderNames.test_no_text)
 
 tool_test(NAME "signers make their key themselves, killed all the while, and pay with it"
-  TIMEOUT 150 COMMAND dkg_test.py Dkg.test_key)
+  TIMEOUT 150 SLOW COMMAND dkg_test.py Dkg.test_key)
 tool_test(NAME "signers make new shares while clients pay, whoever is killed or lost its own"
   TIMEOUT 300 SLOW COMMAND renew_test.py Renew.test_renewed)
 tool_test(NAME "two signers join and one is replaced while clients pay, killed at each step"

@@ -3,7 +3,8 @@ function(hidden_bug_test case name)
   tool_test(NAME "${name}" TIMEOUT 150 ${ARGN} COMMAND hidden_bugs_test.py ${case})
 endfunction()
 
-hidden_bug_test(Unconfirmed.test_ignores_mempool "a recovery that ignores the mempool pays twice")
+hidden_bug_test(Unconfirmed.test_ignores_mempool "a recovery that ignores the mempool pays twice"
+  SLOW)
 hidden_bug_test(Unconfirmed.test_reads_mempool "a recovery that reads the mempool passes" SLOW)
 hidden_bug_test(Unconfirmed.test_pays_stuck_again
   "a service that pays an unconfirmed order again fails")
@@ -17,12 +18,12 @@ hidden_bug_test(Unconfirmed.test_rebroadcasts
   "a fault is not spent on a rebroadcast or on a stranger's payment")
 hidden_bug_test(Open.test_fails_for_a_while
   "a paid order that is reported as failed for a while fails")
-hidden_bug_test(Open.test_never_closes "orders that stay open make a run inconclusive")
+hidden_bug_test(Open.test_never_closes "orders that stay open make a run inconclusive" SLOW)
 hidden_bug_test(Open.test_without_status
-  "without a status the headline says that later retries were not observed")
-hidden_bug_test(Open.test_nothing_works "a run in which no order is accepted stops early")
+  "without a status the headline says that later retries were not observed" SLOW)
+hidden_bug_test(Open.test_nothing_works "a run in which no order is accepted stops early" SLOW)
 hidden_bug_test(Open.test_point_never_occurs
-  "a point that never occurred is reported with those that did")
+  "a point that never occurred is reported with those that did" SLOW)
 hidden_bug_test(JobQueue.test_late_retry "a BullMQ job that runs again after its lock pays twice"
   SLOW)
 hidden_bug_test(JobQueue.test_stored_transaction
@@ -36,7 +37,7 @@ tool_test(NAME "a delay without a time, a tap or a message is refused" TIMEOUT 6
 tool_test(NAME "a delayed request whose server has hung up is no pass" TIMEOUT 150
   COMMAND delay_test.py ClosingNode.test_request_never_arrives)
 tool_test(NAME "a kill at the answer of a slow node finds a recovery that pays twice" TIMEOUT 150
-  COMMAND slow_node_test.py SlowNode.test_pays_twice)
+  SLOW COMMAND slow_node_test.py SlowNode.test_pays_twice)
 tool_test(NAME "a correct service passes a kill at the answer of a slow node" TIMEOUT 150
   SLOW COMMAND slow_node_test.py SlowNode.test_passes)
 tool_test(NAME "a kill that is due before the first payment waits for it" TIMEOUT 150

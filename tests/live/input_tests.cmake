@@ -20,7 +20,7 @@ tool_test(NAME "YAML that would be misread is refused by its line" TIMEOUT 60
 tool_test(NAME "an error in an experiment file does not show a secret" TIMEOUT 60
   COMMAND input_test.py Input.test_secrets)
 tool_test(NAME "an empty value of any flag is refused" TIMEOUT 60
-  COMMAND input_test.py Input.test_flags)
+  SLOW COMMAND input_test.py Input.test_flags)
 tool_test(NAME "an empty environment variable counts as not set" TIMEOUT 60
   COMMAND input_test.py Input.test_empty_variables)
 tool_test(NAME "desktop metadata files are no experiments and no bundles" TIMEOUT 60

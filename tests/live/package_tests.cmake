@@ -5,6 +5,6 @@ tool_test(NAME "the programs pack as a Debian package" TIMEOUT 120 SETUP package
 tool_test(NAME "installed without a checkout it runs an experiment, and leaves only the runs"
   TIMEOUT 200 NEEDS package COMMAND package_test.py Package.test_installed)
 tool_test(NAME "under systemd a port in use is tried for ever, a wrong file once" TIMEOUT 150
-  NEEDS package COMMAND units_test.py Units.test_systemd)
+  NEEDS package SLOW COMMAND units_test.py Units.test_systemd)
 tool_test(NAME "under systemd a signer that was killed comes back and signs" TIMEOUT 150
   NEEDS package COMMAND units_test.py Units.test_killed_signer_signs)

@@ -14,8 +14,8 @@ tool_test(NAME "the bitcoin-cli that setup fetches talks to the node of roulette
 tool_test(NAME "a service behind an open port is late by its HTTP probe" TIMEOUT 150
   COMMAND parts_ready_test.py HeldPort.test_late_by_http)
 tool_test(NAME "a service behind an open port is late by its command probe" TIMEOUT 150
-  COMMAND parts_ready_test.py HeldPort.test_late_by_command)
+  SLOW COMMAND parts_ready_test.py HeldPort.test_late_by_command)
 tool_test(NAME "a quick service behind an open port passes with its readiness proven" TIMEOUT 150
-  COMMAND parts_ready_test.py HeldPort.test_quick_twin)
+  SLOW COMMAND parts_ready_test.py HeldPort.test_quick_twin)
 tool_test(NAME "a run records the files and versions of its parts, or why it cannot" TIMEOUT 150
   COMMAND tested_software_test.py)

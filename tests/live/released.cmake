@@ -16,7 +16,7 @@ tool_test(NAME "passed and failed bundles of earlier releases are authentic to b
 tool_test(NAME "a run of an earlier release is judged under its own rules and under today's"
   TIMEOUT 120 COMMAND released_bundles_test.py ReleasedRuns.test_judge)
 tool_test(NAME "a run of an earlier release can still be bundled"
-  TIMEOUT 180 COMMAND released_bundles_test.py ReleasedRuns.test_bundle_again)
+  TIMEOUT 180 SLOW COMMAND released_bundles_test.py ReleasedRuns.test_bundle_again)
 tool_test(NAME "a programme and a baseline count the worse result of an earlier release's bundle"
   TIMEOUT 120 COMMAND released_bundles_test.py ReleasedRuns.test_worse_counts)
 

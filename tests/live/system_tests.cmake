@@ -8,11 +8,11 @@ tool_test(NAME "an answer that is lost makes a careless payout service pay twice
 tool_test(NAME "a careful payout service passes while requests and answers to its node are lost"
   TIMEOUT 150 COMMAND system_test.py Payout.test_lost_messages)
 tool_test(NAME "a service that pays later is paused, and makes each payment that it did not give up"
-  TIMEOUT 150 COMMAND system_test.py Payout.test_paused)
+  TIMEOUT 150 SLOW COMMAND system_test.py Payout.test_paused)
 tool_test(NAME "systemd brings a killed payout service back, and unsafe units are refused"
   TIMEOUT 250 COMMAND system_test.py Keepers.test_systemd)
 tool_test(NAME "systemd brings a payout service back from SIGTERM only if its unit says so"
-  TIMEOUT 250 COMMAND system_test.py Keepers.test_systemd_sigterm)
+  TIMEOUT 250 SLOW COMMAND system_test.py Keepers.test_systemd_sigterm)
 tool_test(NAME "Podman brings a killed container back, and unsafe ones are refused"
   TIMEOUT 250 COMMAND system_test.py Keepers.test_podman)
 tool_test(NAME "the run restarts a container that has no policy, and not one that has another"
@@ -44,11 +44,11 @@ tool_test(NAME "discover finds node, payer and database and touches none" TIMEOU
 
 # Errors under HTTP 200, 1xx responses, TLS.
 tool_test(NAME "a JSON-RPC 2.0 error of a node's wallet is not a promise to pay" TIMEOUT 200
-  COMMAND payment_client_test.py Wallet.test_without_funds)
+  SLOW COMMAND payment_client_test.py Wallet.test_without_funds)
 tool_test(NAME "a node's wallet that is asked in JSON-RPC 2.0 and pays passes" TIMEOUT 200
   COMMAND payment_client_test.py Wallet.test_with_funds)
 tool_test(NAME "an error under HTTP 200 does not hide that a service pays the retry again"
-  TIMEOUT 200 COMMAND payment_client_test.py Envelope.test_careless)
+  TIMEOUT 200 SLOW COMMAND payment_client_test.py Envelope.test_careless)
 tool_test(NAME "a careful service passes with TLS, 1xx responses and refusals under HTTP 200"
   TIMEOUT 200 SLOW COMMAND payment_client_test.py Envelope.test_careful_with_tls_and_1xx)
 tool_test(NAME "the node's password goes to a verified server only, and a dry run prints no secret"
@@ -73,7 +73,7 @@ tool_test(NAME "a build that was made weaker or slower does not hold against its
 tool_test(NAME "a cluster whose signers return later is worse than its baseline, the same one never"
   TIMEOUT 200 SLOW COMMAND slower_signers_test.py SlowerSigners.test_baseline)
 tool_test(NAME "a failed run becomes a post-mortem and a finding of its year" TIMEOUT 200
-  COMMAND programme_test.py Programme.test_year)
+  SLOW COMMAND programme_test.py Programme.test_year)
 tool_test(NAME "no level of a search is entered without a verified run of the one below" TIMEOUT 60
   COMMAND escalate_test.py $<TARGET_FILE:small_bundle> Ladder.test_ladder Ladder.test_no_budget)
 tool_test(NAME "a search raises what strikes a payout service to the end of its budget" TIMEOUT 250
@@ -83,7 +83,7 @@ tool_test(NAME "the tutorial on the built-in cluster works as written" TIMEOUT 2
 tool_test(NAME "the tutorial on a payout service works as written" TIMEOUT 300
   SLOW COMMAND tutorial_test.py Tutorial.test_service)
 tool_test(NAME "the tutorial on a signer works as written" TIMEOUT 200
-  COMMAND tutorial_test.py Tutorial.test_signer)
+  SLOW COMMAND tutorial_test.py Tutorial.test_signer)
 tool_test(NAME "the worked example of a failure works as written" TIMEOUT 300
   SLOW COMMAND tutorial_test.py Tutorial.test_failure)
 tool_test(NAME "a tutorial's sample output must match the real one" TIMEOUT 20
@@ -95,7 +95,7 @@ tool_test(NAME "a canary obeys governance and its limits, and loses no notificat
 tool_test(NAME "a canary finds a payment for an order of an earlier segment" TIMEOUT 300
   COMMAND canary_test.py Canary.test_late_payment)
 tool_test(NAME "a canary goes on while a service refuses every order" TIMEOUT 200
-  COMMAND canary_test.py Canary.test_refused_orders)
+  SLOW COMMAND canary_test.py Canary.test_refused_orders)
 tool_test(NAME "a canary outlasts an outage of a signer that has worked before" TIMEOUT 300
   SLOW COMMAND canary_test.py Canary.test_outage)
 tool_test(NAME "a canary's chain verifies, and no falsified one does" TIMEOUT 100

@@ -5,7 +5,7 @@ tool_test(NAME "a tap cuts, delays and resets connections, loses no byte, and he
   Connections.test_delay_keeps_the_order Connections.test_reset Connections.test_heals_by_itself
   Connections.test_refusals)
 tool_test(NAME "a careful service passes a partition at a tap" TIMEOUT 200
-  COMMAND tap_network_test.py Runs.test_partition_passes)
+  SLOW COMMAND tap_network_test.py Runs.test_partition_passes)
 tool_test(NAME "a partition at a tap heals when the tool is killed" TIMEOUT 200
   COMMAND tap_network_test.py Runs.test_tool_killed_during_a_cut)
 tool_test(NAME "a network fault at a tap of an older version is an error" TIMEOUT 120

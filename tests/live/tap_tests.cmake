@@ -2,7 +2,7 @@
 tool_test(NAME "careless replicas do not pass by a kill of the idle one" TIMEOUT 200
   COMMAND replicas_test.py Replicas.test_idle_replica)
 tool_test(NAME "a named replica is killed at a message of its own, and pays twice" TIMEOUT 200
-  COMMAND replicas_test.py Replicas.test_named_replica)
+  SLOW COMMAND replicas_test.py Replicas.test_named_replica)
 tool_test(NAME "the sender of a message is found behind a proxy and killed" TIMEOUT 200
   COMMAND replicas_test.py Replicas.test_sender_behind_proxy)
 tool_test(NAME "careful replicas pass, also beside a tap without traffic" TIMEOUT 200
@@ -10,7 +10,7 @@ tool_test(NAME "careful replicas pass, also beside a tap without traffic" TIMEOU
 tool_test(NAME "a kill of another instance counts where the file intends it" TIMEOUT 200
   SLOW COMMAND replicas_test.py Replicas.test_intended)
 tool_test(NAME "a Redis command is a point, and a point that never occurs lists those that did"
-  TIMEOUT 200 COMMAND replicas_test.py Replicas.test_redis)
+  TIMEOUT 200 SLOW COMMAND replicas_test.py Replicas.test_redis)
 tool_test(NAME "a tap on localhost serves IPv4 and IPv6" TIMEOUT 30
   COMMAND tap_test.py Taps.test_localhost)
 tool_test(NAME "a tap takes hundreds of connections, and reports its limit" TIMEOUT 30
@@ -22,6 +22,6 @@ tool_test(NAME "a dry run finds a tap that cannot start, and one of an older ver
 tool_test(NAME "taps hold the messages of real PostgreSQL, Redis, WebSocket, gRPC and TLS peers"
   TIMEOUT 60 COMMAND tap_protocols_test.py Protocols.test_peers)
 tool_test(NAME "a careless service that is killed before the answer to COMMIT pays twice"
-  TIMEOUT 200 COMMAND tap_protocols_test.py Protocols.test_careless)
+  TIMEOUT 200 SLOW COMMAND tap_protocols_test.py Protocols.test_careless)
 tool_test(NAME "a careful service that is killed before the answer to COMMIT passes" TIMEOUT 200
   SLOW COMMAND tap_protocols_test.py Protocols.test_careful)

@@ -80,7 +80,7 @@ def wait_for(condition):
         time.sleep(0.02)
 
 
-class Command(unittest.TestCase):
+class WithStandIn(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.program = self.folder / "stand-in"
@@ -110,6 +110,24 @@ class Command(unittest.TestCase):
     def kept(self):
         return list(self.folder.glob("out/records/*"))
 
+
+class FalsePasses(WithStandIn):
+    def test_a_false_pass_keeps_its_records_and_is_not_tried_again(self):
+        self.assertEqual(self.hunt(PAIR, flaw=("pass", HARM)), 1)
+        self.assertEqual(self.hunt(PAIR), 1)
+        (kept,) = self.kept()
+        self.assertIn(f"FALSE PASS: {PAIR}: it did harm ({kept})", self.said)
+        self.assertEqual(len(list(kept.glob("*/run-1/id/work/part.log"))), 1)
+
+    def test_the_coins_of_the_node_show_a_double_payment(self):
+        self.assertEqual(self.hunt("wallet/batch-repeated+none", coins=["a", "a", "b"],
+                                   mempool=["a", "c"], flaw=("pass", "ORDER accepted 1 a"),
+                                   twin=("pass", "ORDER accepted 2 b")), 1)
+        self.assertIn("order 1 was paid 3 times", self.said)
+        self.assertIn("1 twins right", self.said)
+
+
+class Command(WithStandIn):
     def test_an_outcome_holds_for_one_program_and_seed(self):
         for words, runs in (([], 1), ([], 1), (["--seed=2"], 2)):
             self.assertEqual(self.hunt(PAIR, *words), 0, self.said)
@@ -117,13 +135,6 @@ class Command(unittest.TestCase):
         self.assertEqual(self.kept(), [])
         self.program.write_text(self.program.read_text() + "\n")
         self.assertEqual(self.hunt(PAIR, twin=("fail", "")), 1)
-
-    def test_a_false_pass_keeps_its_records_and_is_not_tried_again(self):
-        self.assertEqual(self.hunt(PAIR, flaw=("pass", HARM)), 1)
-        self.assertEqual(self.hunt(PAIR), 1)
-        (kept,) = self.kept()
-        self.assertIn(f"FALSE PASS: {PAIR}: it did harm ({kept})", self.said)
-        self.assertEqual(len(list(kept.glob("*/run-1/id/work/part.log"))), 1)
 
     def test_a_pair_that_could_not_run_is_tried_again(self):
         self.assertEqual(self.hunt(PAIR, twin=("crash", "")), 2)
@@ -153,13 +164,6 @@ class Command(unittest.TestCase):
     def test_a_series_ends_at_its_damage(self):
         self.assertEqual(self.hunt("toy/same-nonces.series+none"), 0)
         self.assertEqual(self.calls(), ["flaw --series=series"] + ["twin --series=series"] * 2)
-
-    def test_the_coins_of_the_node_show_a_double_payment(self):
-        self.assertEqual(self.hunt("wallet/batch-repeated+none", coins=["a", "a", "b"],
-                                   mempool=["a", "c"], flaw=("pass", "ORDER accepted 1 a"),
-                                   twin=("pass", "ORDER accepted 2 b")), 1)
-        self.assertIn("order 1 was paid 3 times", self.said)
-        self.assertIn("1 twins right", self.said)
 
     def test_wrong_usage(self):
         for word in ("toy/absent", "--minutes=nan", "--jobs=0"):
