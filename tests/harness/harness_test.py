@@ -143,11 +143,13 @@ class Weights(InFolder):
         table = self.folder / "weights.txt"
         table.write_text(weights.HEADER + " 7  70 failed\n 7  70 now short\n 7  70 waits\n")
         with mock.patch.object(weights, "TABLE", table):
-            weights.main(self.result(("waits", "run", 20.2, "used: 4.1 s of CPU in 20.0 s\n"),
+            weights.main(self.result(("waits", "run", 20.2, "used: 5.2 s of CPU in 20.0 s\n"),
+                                     ("idles", "run", 20, "used: 4.8 s of CPU in 20.0 s\n"),
                                      ("computes", "run", 5, ""), ("now short", "run", 0.1, ""),
                                      ("failed", "fail", 1, "")))
             self.assertEqual(weights.read_table(),
-                             {"waits": (3, 20), "computes": (10, 5), "failed": (7, 70)})
+                             {"waits": (3, 20), "idles": (2, 20), "computes": (10, 5),
+                              "failed": (7, 70)})
 
 
 if __name__ == "__main__":

@@ -5,7 +5,6 @@
 A test's weight is the CPU that it used, in tenths of a core. Rows of tests that did not pass in
 that run stay as they are. Delete the row of a test that no longer exists.
 """
-import math
 import re
 import sys
 import xml.etree.ElementTree as ElementTree
@@ -32,7 +31,7 @@ def measured(result):
         seconds, weight = float(case.get("time")), ONE_CORE
         if used := USED.findall(case.findtext("system-out") or ""):
             cpu_s, wall_s = map(float, used[-1])
-            weight = max(LEAST_WEIGHT, math.ceil(ONE_CORE * cpu_s / max(wall_s, 0.1)))
+            weight = max(LEAST_WEIGHT, round(ONE_CORE * cpu_s / max(wall_s, 0.1)))
         yield case.get("name"), weight, seconds
 
 
