@@ -3,9 +3,7 @@ tool_test(NAME "parts on another host are killed and paused by a copied agent" T
   COMMAND hosts_test.py Faults)
 tool_test(NAME "unknown host keys and architectures are refused, and a dry run starts no part"
   TIMEOUT 90 COMMAND hosts_test.py Refusals)
-tool_test(NAME "a killed agent leaves nothing on a host, and its run cannot pass" TIMEOUT 150
-  COMMAND hosts_test.py Crashes.test_a_killed_agent_resumes_its_part_and_cannot_pass)
-tool_test(NAME "a killed tool leaves nothing on a host, even on one that is cut off" TIMEOUT 150
-  SLOW COMMAND hosts_test.py Crashes.test_a_killed_tool_leaves_nothing)
+tool_test(NAME "a killed tool or agent leaves nothing on a host, and cannot pass" TIMEOUT 150
+  COMMAND hosts_test.py Crashes)
 tool_test(NAME "an agent undoes its work on a signal, a bad line or silence" TIMEOUT 60
   COMMAND agent_lease_test.py Lease)
