@@ -4,7 +4,7 @@ tool_test(NAME "careless replicas do not pass by a kill of the idle one" TIMEOUT
 tool_test(NAME "a named replica is killed at a message of its own, and pays twice" TIMEOUT 200
   SLOW COMMAND replicas_test.py Replicas.test_named_replica)
 tool_test(NAME "the sender of a message is found behind a proxy and killed" TIMEOUT 200
-  COMMAND replicas_test.py Replicas.test_sender_behind_proxy)
+  SLOW COMMAND replicas_test.py Replicas.test_sender_behind_proxy)
 tool_test(NAME "careful replicas pass, also beside a tap without traffic" TIMEOUT 200
   SLOW COMMAND replicas_test.py Replicas.test_careful)
 tool_test(NAME "a kill of another instance counts where the file intends it" TIMEOUT 200
