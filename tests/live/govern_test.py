@@ -142,7 +142,7 @@ class Governed(Payout):
     def test_allowed(self):
         """Refused until two others approved; then once. Both verifiers name them."""
         people, path = People(self, self.folder), self.experiment("careful")
-        for old, new in (*SHORTER, ("paid_within_s: 20", "paid_within_s: 10")):
+        for old, new in SHORTER:
             path.write_text(path.read_text().replace(old, new))
         self.start_service("careful")
         authority = TimeStampAuthority(self.folder / "tsa")

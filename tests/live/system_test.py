@@ -25,7 +25,8 @@ SERVICE = HERE.parents[1] / "chaos/experiments/payout/payout_service.py"
 PYTHON = os.path.realpath(sys.executable)
 COINS = 100
 SHORTER = (("confirmations: 1}", "confirmations: 1, hold_blocks_s: 4}"),
-           ("duration_s: 20, undisturbed_s: 5", "duration_s: 14, undisturbed_s: 2"))
+           ("duration_s: 20, undisturbed_s: 5", "duration_s: 14, undisturbed_s: 2"),
+           ("paid_within_s: 20", "paid_within_s: 10"))
 PODMAN = "podman crun conmon"
 
 
