@@ -304,7 +304,7 @@ class Judge {
     OrderState out = weigh_wait(order, arrivals, *promised, seen);
     const auto lapses = payments_.node->lapses.find(order.id);
     if (lapses == payments_.node->lapses.end()) return out;
-    // Whoever cancels a payment has the same time again for the next one.
+    // The deadline starts again when a payment is cancelled.
     for (const auto& [gone_us, back] : lapses->second) {
       if (out == OrderState::Late) break;
       const OrderState again = weigh_wait(order, arrivals, std::max(*promised, gone_us), back);
