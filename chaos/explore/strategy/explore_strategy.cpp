@@ -33,7 +33,6 @@ constexpr double kShortRunLoadS = 60;  // while disk faults wait, each of which 
 // Costs are estimates, so a run gets more cells than should fit. Its `duration_s` ends it.
 constexpr double kSpareCells = 2;
 constexpr double kStartAndEndS = 8;
-constexpr char kApprovalUsedUp[] = "the approved minutes are used up";
 
 class ExploreStrategy final : public engine::Strategy {
  public:
@@ -79,6 +78,7 @@ class ExploreStrategy final : public engine::Strategy {
   Trial trial_;  // in progress
   std::optional<ObservingScript> observer_;
   bool tried_cells_ = false;  // in this call
+  bool approval_used_up_ = false;
 };
 
 Status ExploreStrategy::resume() {
@@ -140,9 +140,9 @@ std::optional<Trial> ExploreStrategy::choose(double left_s, bool may_exceed) {
                     : finding_to_repeat(state_) != nullptr);
   if (trial && ((may_exceed && is_due) || left_s >= overhead_s() + least_load_s(*trial)))
     return trial;
-  return end(left_s >= budget_s_ - spent_s()
-                 ? formatted("the budget (--minutes %g) is used up", budget_s_ / 60)
-                 : kApprovalUsedUp);
+  approval_used_up_ = left_s < budget_s_ - spent_s();
+  return end(approval_used_up_ ? "the approved minutes are used up"
+                               : formatted("the budget (--minutes %g) is used up", budget_s_ / 60));
 }
 
 std::string ExploreStrategy::heading(const Trial& trial) const {
@@ -311,8 +311,7 @@ void ExploreStrategy::print_next_steps() const {
   const auto open = static_cast<std::size_t>(std::ranges::count_if(state_.cells, is_open));
   if (open == 0 && finding_to_repeat(state_) == nullptr) return;
   std::cerr << "next:     ";
-  if (state_.ending == kApprovalUsedUp)
-    std::cerr << "have more minutes approved (`govern plan --explore`), then ";
+  if (approval_used_up_) std::cerr << "have more minutes approved (`govern plan --explore`), then ";
   if (finding_to_repeat(state_) != nullptr) {
     std::cerr << "run the same command again to repeat the finding alone\n";
     return;
