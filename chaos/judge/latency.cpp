@@ -6,8 +6,21 @@
 
 #include "chaos/base/stats/quantile.h"
 #include "chaos/fault/fault_kind.h"
+#include "chaos/judge/fault_proof.h"
 
 namespace roulette::chaos::judge {
+namespace {
+
+void add_recovery(const FaultRecord& fault, std::map<std::string, Recoveries>& out) {
+  const fault::FaultKind* kind = fault::find_fault(fault.signal);
+  if (!fault.fired || (kind != nullptr && kind->effect == fault::FaultEffect::Workload)) return;
+  if (fault.ready_us)
+    out[fault.role].ms.push_back(Wait{fault.sent_us, *fault.ready_us}.ms());
+  else if (kind != nullptr && kind->ends_victim() && fault.recover != "none")
+    ++out[fault.role].away;
+}
+
+}  // namespace
 
 PhaseSamples samples_by_phase(const Events& events, const std::vector<Wait>& waits) {
   const Phases phases = phases_of(events);
@@ -63,13 +76,14 @@ std::vector<Interval> stalls_between(const std::vector<Interval>& waiting,
 
 std::map<std::string, Recoveries> recoveries(const RunRecords& records) {
   std::map<std::string, Recoveries> out;
+  for (const FaultRecord& fault : records.faults) add_recovery(fault, out);
+  return out;
+}
+
+std::map<std::string, Recoveries> recoveries_from_outages(const RunRecords& records) {
+  std::map<std::string, Recoveries> out;
   for (const FaultRecord& fault : records.faults) {
-    const fault::FaultKind* kind = fault::find_fault(fault.signal);
-    if (!fault.fired || (kind != nullptr && kind->effect == fault::FaultEffect::Workload)) continue;
-    if (fault.ready_us)
-      out[fault.role].ms.push_back(Wait{fault.sent_us, *fault.ready_us}.ms());
-    else if (kind != nullptr && kind->ends_victim() && fault.recover != "none")
-      ++out[fault.role].away;
+    if (!takes_nothing_down(fault)) add_recovery(fault, out);
   }
   return out;
 }

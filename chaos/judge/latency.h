@@ -45,5 +45,7 @@ struct Recoveries {
 };
 // By role, or by part.
 [[nodiscard]] std::map<std::string, Recoveries> recoveries(const RunRecords& records);
+// Without the faults of a message, which take nothing down. A tap may have both kinds.
+[[nodiscard]] std::map<std::string, Recoveries> recoveries_from_outages(const RunRecords& records);
 
 }  // namespace roulette::chaos::judge

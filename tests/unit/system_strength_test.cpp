@@ -8,6 +8,7 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/judge/involved_parts.h"
+#include "chaos/judge/latency.h"
 #include "chaos/workload/payments/answer_samples.h"
 #include "tests/unit/system_run.h"
 
@@ -156,6 +157,16 @@ TEST_CASE("a part takes part if one message stays away from its death until its 
   CHECK_FALSE(takes_part_with({.again_s = 25, .hold_s = 0}));  // it did not come back with it
   CHECK_FALSE(takes_part_with({.request_s = 14}));             // the load had paused too
   CHECK_FALSE(takes_part_with({.hold_s = 1}));                 // it may have waited for a block
+}
+
+TEST_CASE("a tap keeps its recovery from a partition although it also delayed a message") {
+  TimedKill run;
+  run.faults.front().role = "tap";
+  run.faults.front().signal = "delay";
+  CHECK(recoveries_from_outages(run).empty());
+  run.faults.push_back(run.faults.front());
+  run.faults.back().signal = "partition";
+  CHECK(recoveries_from_outages(run).at("tap").ms == std::vector<double>{3000});
 }
 
 TEST_CASE("a pass states its parts, points, faults and objectives") {

@@ -133,7 +133,7 @@ EvidenceRun measured(const std::string& run_dir, const judge::JudgedRun& judged,
   out.plan = plan_of(today.records->experiment);
   out.payment_ms = std::move(details.latencies);
   out.prompt = std::move(details.prompt);
-  out.recoveries = judge::recoveries(*today.records);
+  out.recoveries = judge::recoveries_from_outages(*today.records);
   out.outages = std::move(details.outages);
   out.expects_duplicate = today.records->experiment.expect == experiment::Expectation::Duplicate;
   std::set<std::uint64_t>& proven_rules = out.proven_rules.emplace();
@@ -144,7 +144,6 @@ EvidenceRun measured(const std::string& run_dir, const judge::JudgedRun& judged,
   for (const judge::FaultRecord& fault : today.records->faults) {
     if (fault.counts()) proven_rules.insert(fault.rule);
     if (!judge::takes_nothing_down(fault)) continue;  // nothing was down, so nothing recovered
-    out.recoveries.erase(fault.role);
     if (!taken_down.contains(fault.role)) out.outages.erase(fault.role);
   }
   out.verdict = judged.verdict;
