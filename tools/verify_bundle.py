@@ -5150,7 +5150,8 @@ class NodeFacts:
         take = {"arrival": self.take_arrival, "transaction": self.take_transaction,
                 "earlier": self.take_earlier, "compared": self.take_count,
                 "signature": self.take_signature, "forgotten": self.take_forgotten,
-                "lapse": self.take_lapse, "usual": self.take_usual, "answer": self.take_answer}
+                "lapse": self.take_lapse, "usual": self.take_usual, "answer": self.take_answer,
+                "silence": self.take_silence}
         for where, record in records:
             integer(record, "t_us")
             if not take[record["record"]](record):
@@ -5170,6 +5171,10 @@ class NodeFacts:
     def take_answer(self, record: Record) -> bool:
         """No result depends on it."""
         return 0 <= integer(record, "asked_us") <= integer(record, "answered_us")
+
+    def take_silence(self, record: Record) -> bool:
+        """No result depends on it."""
+        return 0 <= integer(record, "from_us") <= integer(record, "to_us")
 
     def take_lapse(self, record: Record) -> bool:
         key = text(record, "key")

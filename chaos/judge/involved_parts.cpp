@@ -10,13 +10,13 @@
 #include "chaos/experiment/client_plan.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/judge/fault_proof.h"
+#include "chaos/judge/own_delays.h"
 #include "chaos/judge/own_system.h"
 
 namespace roulette::chaos::judge {
 namespace {
 
 constexpr std::int64_t kStartUpUs = 5'000'000;  // that a part may need after it counts as ready
-constexpr std::int64_t kLeastWaitUs = 500'000;  // a shorter one may be the machine's
 constexpr std::int64_t kUnusual = 3;            // times the longest wait or gap without a fault
 constexpr std::size_t kLeastGaps = 8;           // fewer do not show what is usual
 
@@ -47,8 +47,12 @@ class PartEvidence {
   }
 
   std::set<std::string> involved(const Rows<ClientRequest>& requests,
-                                 const std::vector<Interval>& witness_answers) && {
-    for (const Interval& answer : witness_answers) weigh_witness_answer(answer);
+                                 const WitnessReplies& witness) && {
+    for (const Interval& answer : witness.answers) {
+      weigh_witness_answer(answer);
+      weigh_witness_wait(answer);
+    }
+    for (const Interval& silence : witness.silences) weigh_witness_silence(silence);
     for (const experiment::PartPlan& part : plan_.parts) {
       if (experiment::is_quorum_member(plan_, part.name) || runs_witness(part))
         out_.insert(part.name);
@@ -109,13 +113,39 @@ class PartEvidence {
       not_witness_.insert(outage->fault->victim);
   }
 
-  // The witness's address is not that of a part without which it answered, whatever `ready` says.
+  // A paused or cut-off witness lets a question wait instead of failing.
+  void weigh_witness_wait(const Interval& answer) {
+    const LoneOutage* outage = outage_before(answer.to);
+    if (outage == nullptr) return;
+    const Interval& time = outage->time;
+    const Interval waited{std::max(answer.from, time.from), std::min(answer.to, time.to)};
+    const std::int64_t least_us = std::max(kLeastWaitUs, (time.to - time.from) / 2);
+    if (waited.from < waited.to && waited.to - waited.from - delays_.stalled_us(waited) >= least_us)
+      silenced_witness_.insert(outage->fault->victim);
+  }
+
+  // Its first question may have been under way when the fault came.
+  void weigh_witness_silence(const Interval& silence) {
+    const LoneOutage* outage = outage_before(std::min(silence.to, silence.from + kLeastWaitUs));
+    if (outage != nullptr && silence.from <= outage->time.to)
+      silenced_witness_.insert(outage->fault->victim);
+  }
+
+  // Any part can name the witness's address as its `ready`. One that no fault hit is believed,
+  // since it only adds to the parts that were not tested.
+  [[nodiscard]] bool only_names_witness(const experiment::PartPlan& part) const {
+    const std::string url = plan_.workload->witness_url();
+    if (url.empty() || &part != experiment::part_at(plan_, url)) return false;
+    const auto hits_it = [&part](const FaultRecord& fault) {
+      return fault.counts() && fault.victim == part.name;
+    };
+    return std::ranges::any_of(records_.faults, hits_it) &&
+           (not_witness_.contains(part.name) || !silenced_witness_.contains(part.name));
+  }
+
   void add_part_at(const std::string& url) {
     const experiment::PartPlan* part = url.empty() ? nullptr : experiment::part_at(plan_, url);
-    if (part == nullptr) return;
-    if (!not_witness_.contains(part->name) ||
-        part != experiment::part_at(plan_, plan_.workload->witness_url()))
-      out_.insert(part->name);
+    if (part != nullptr && !only_names_witness(*part)) out_.insert(part->name);
   }
 
   // At a system call, a part is its own sender, whatever it was doing.
@@ -205,7 +235,7 @@ class PartEvidence {
       for (std::size_t i = 0; i < endpoints.size(); ++i) {
         const experiment::PartPlan* part = experiment::part_at(plan_, step.url_at(i));
         if (part != nullptr && !answered_without_.contains({endpoints[i], part->name}))
-          out_.insert(part->name);
+          add_part_at(step.url_at(i));
       }
     }
   }
@@ -214,6 +244,7 @@ class PartEvidence {
   const std::int64_t hold_us_;
   const experiment::SystemPlan& plan_ = *records_.experiment.system;
   const Phases phases_ = phases_of(records_.log());
+  const OwnDelays delays_{records_.log()};
   Interval baseline_;                // from the start of the load until the first fault
   std::vector<LoneOutage> outages_;  // in the order of time
   std::set<std::string> failing_;    // parts during whose outage a request failed
@@ -222,16 +253,16 @@ class PartEvidence {
   std::map<std::string, std::int64_t> waited_us_;               // the longest for a part's restart
   std::map<const LoneOutage*, std::int64_t> first_request_us_;  // after the part was gone
   std::set<std::pair<std::string, std::string>> answered_without_;  // an endpoint, and a part
-  std::set<std::string> not_witness_;
+  std::set<std::string> not_witness_;       // parts without which the witness answered
+  std::set<std::string> silenced_witness_;  // parts during whose outage it did not
   std::set<std::string> out_;
 };
 
 }  // namespace
 
 std::set<std::string> involved_parts(const RunRecords& records, const Rows<ClientRequest>& requests,
-                                     std::int64_t hold_us,
-                                     const std::vector<Interval>& witness_answers) {
-  return PartEvidence(records, hold_us).involved(requests, witness_answers);
+                                     std::int64_t hold_us, const WitnessReplies& witness) {
+  return PartEvidence(records, hold_us).involved(requests, witness);
 }
 
 }  // namespace roulette::chaos::judge

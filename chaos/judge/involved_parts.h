@@ -9,31 +9,29 @@
 #include <set>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "chaos/judge/checker.h"
 #include "chaos/judge/client_record.h"
+#include "chaos/judge/witness_replies.h"
 
 namespace roulette::chaos::judge {
 
 // `requests` may be unset. `hold_us`: for how long after a part's return the workload itself keeps
-// operations from completing, or 0. `witness_answers`: questions that the workload's witness
-// answered.
-[[nodiscard]] std::set<std::string> involved_parts(
-    const RunRecords& records, const Rows<ClientRequest>& requests, std::int64_t hold_us = 0,
-    const std::vector<Interval>& witness_answers = {});
+// operations from completing, or 0.
+[[nodiscard]] std::set<std::string> involved_parts(const RunRecords& records,
+                                                   const Rows<ClientRequest>& requests,
+                                                   std::int64_t hold_us = 0,
+                                                   const WitnessReplies& witness = {});
 
 // Lets the effects of faults on `requests`, a member of the list's records, count as evidence.
 template <class Request>
 void involve_parts_by(CheckerList& list, const scratch::Stored<Request>& requests,
-                      std::int64_t hold_us = 0,
-                      std::function<std::vector<Interval>()> witness_answers = {}) {
-  list.involved = [&records = *list.records, &requests, hold_us,
-                   answers = std::move(witness_answers)] {
+                      std::int64_t hold_us = 0, std::function<WitnessReplies()> witness = {}) {
+  list.involved = [&records = *list.records, &requests, hold_us, replies = std::move(witness)] {
     const auto rows = [&requests](const auto& take) {
       for (const Request& one : requests) take(one);
     };
-    return involved_parts(records, rows, hold_us, answers ? answers() : std::vector<Interval>());
+    return involved_parts(records, rows, hold_us, replies ? replies() : WitnessReplies());
   };
 }
 

@@ -60,11 +60,11 @@ struct TimedKill : RunRecords {
     const auto rows = [this](const std::function<void(const ClientRequest&)>& take) {
       for (const ClientRequest& one : requests) take(one);
     };
-    return involved_parts(*this, rows, hold_us, node_answers).contains("payout");
+    return involved_parts(*this, rows, hold_us, node).contains("payout");
   }
 
   Events events;
-  std::vector<Interval> node_answers;
+  WitnessReplies node;
   std::vector<ClientRequest> requests;
 };
 
@@ -99,6 +99,7 @@ TEST_CASE("a part at the address of the requests takes part, unless they succeed
 
 TEST_CASE("a part is not taken for the node by an address that another part has too") {
   TimedKill run("127.0.0.1:18443");
+  run.node.silences = {{10 * kSecondUs, 13 * kSecondUs}};
   CHECK(run.takes_part());
   const auto plan = std::make_shared<experiment::SystemPlan>(*run.experiment.system);
   plan->parts.push_back(plan->parts.at(0));
@@ -116,14 +117,42 @@ TEST_CASE("a part is not the node if the node answers without it") {
     answers.note_fault(9 * kSecondUs);
     for (std::int64_t at = 0; at < 100 * kSecondUs; at += kSecondUs / 10)
       answers.note_question({at, at + 1000}, !silence.contains(at, at));
-    CHECK(answers.samples().size() < 30);
+    CHECK(answers.samples().answers.size() < 30);
     TimedKill run("127.0.0.1:18443");
-    run.node_answers = answers.samples();
+    run.node = answers.samples();
     return run.takes_part();
   };
   CHECK_FALSE(is_node_if_silent({0, 0}));
   CHECK(is_node_if_silent({10 * kSecondUs, 13 * kSecondUs}));
   CHECK(is_node_if_silent({10 * kSecondUs, 10 * kSecondUs + 200'000}));  // a supervisor was faster
+  CHECK(is_node_if_silent({10 * kSecondUs - 100'000, 13 * kSecondUs}));  // a question was under way
+  CHECK_FALSE(is_node_if_silent({5 * kSecondUs, 13 * kSecondUs}));       // it was silent anyway
+  CHECK_FALSE(is_node_if_silent({20 * kSecondUs, 23 * kSecondUs}));
+}
+
+TEST_CASE("a part that was hit is the node only if the node failed to answer meanwhile") {
+  TimedKill run("127.0.0.1:18443");
+  FaultRecord& fault = run.faults.front();
+  fault.signal = GENERATE("SIGKILL", "partition");
+  fault.restarted_us = fault.sent_us + 50'000;  // no question falls into its absence
+  CHECK_FALSE(run.takes_part());
+  SECTION("its questions failed") {
+    run.node.silences = {{fault.sent_us + 80'000, *fault.ready_us}};
+    CHECK(run.takes_part());
+  }
+  SECTION("a question waited for the end of the fault, and the machine was not to blame") {
+    workload::payments::AnswerSamples answers;
+    answers.note_fault(fault.sent_us);
+    answers.note_question({fault.sent_us - 1000, *fault.ready_us}, true);
+    run.node = answers.samples();
+    CHECK(run.takes_part());
+    run.events.stalls = {{"cpu", fault.sent_us, *fault.ready_us, 2 * kSecondUs}};
+    CHECK_FALSE(run.takes_part());
+  }
+  SECTION("a part that was not hit is still listed") {
+    run.faults.clear();
+    CHECK(run.takes_part());
+  }
 }
 
 TEST_CASE("a part takes part if a request waits for its return") {

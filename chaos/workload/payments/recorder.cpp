@@ -18,8 +18,10 @@ void write_node_facts(record::RecordWriter& payments, std::int64_t at_us, const 
                    TransactionLine{txid, facts.seen_us, facts.spent_sat, facts.from_wallet,
                                    facts.own, facts.declared});
   }
-  for (const judge::Interval& time : node.answers)
+  for (const judge::Interval& time : node.replies.answers)
     payments.write(NodeAnswerLine::kKind, at_us, NodeAnswerLine{time.from, time.to});
+  for (const judge::Interval& time : node.replies.silences)
+    payments.write(NodeSilenceLine::kKind, at_us, NodeSilenceLine{time.from, time.to});
   for (const std::string& order : node.forgotten)
     payments.write(ForgottenLine::kKind, at_us, ForgottenLine{order});
   if (node.earlier_compared > 0)

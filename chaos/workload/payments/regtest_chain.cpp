@@ -346,7 +346,7 @@ void RegtestChain::note_fault(Instant now) {
   state_->answers.note_fault(now.us);
 }
 
-std::vector<judge::Interval> RegtestChain::answers() const {
+judge::WitnessReplies RegtestChain::replies() const {
   const std::lock_guard lock(state_->shared);
   return state_->answers.samples();
 }

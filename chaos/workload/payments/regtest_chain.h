@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/judge/witness_replies.h"
 #include "chaos/record/own_delay.h"
 #include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
@@ -78,7 +79,7 @@ class RegtestChain {
   [[nodiscard]] std::vector<record::OwnDelay> take_holds();
   // See answer_samples.h.
   void note_fault(Instant now);
-  [[nodiscard]] std::vector<judge::Interval> answers() const;
+  [[nodiscard]] judge::WitnessReplies replies() const;
   // The node was found without a block that it had before, see see_all(). Any thread.
   [[nodiscard]] bool lost_blocks() const;
   // Why the chain cannot be followed; a node that is down is waited for. Any thread.

@@ -423,7 +423,7 @@ Status SystemPayments::export_records(const targets::Say& say) {
   const std::int64_t end_us = loop_.now().us;  // nothing is watched while the node is asked
   NodeFacts facts = node_facts(*chain, say);
   facts.forgotten = payer_->forgotten();
-  facts.answers = chain_->answers();
+  facts.replies = chain_->replies();
   const Status left = series_ ? leave_series(*chain, facts) : Status{};
   return targets::both(left, recorder_->close(*chain, facts, end_us));
 }

@@ -118,6 +118,16 @@ struct NodeAnswerLine {
   }
 };
 
+// A time after a fault in which every question to the node failed.
+struct NodeSilenceLine {
+  static constexpr std::string_view kKind = "silence";
+  std::int64_t from_us = 0, to_us = 0;
+  void fields(record::FieldVisitor& field) {
+    field("from_us", &from_us, record::kRequired.not_negative());
+    field("to_us", &to_us, record::kRequired.not_negative());
+  }
+};
+
 // How many orders of earlier runs the run has compared with its blocks.
 struct ComparedLine {
   static constexpr std::string_view kKind = "compared";

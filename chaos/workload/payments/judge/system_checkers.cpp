@@ -276,11 +276,9 @@ judge::CheckerList system_checkers(const experiment::Experiment& experiment) {
        [history](judge::Details& details) { describe_system(*history, details); }},
       {"chain"});
   judge::prove_client_faults(list, history->operations);
-  judge::involve_parts_by(list, history->operations,
-                          seconds(history->plan().chain.hold_blocks_s).us,
-                          [&node = history->payments.node] {
-                            return node ? node->answers : std::vector<judge::Interval>();
-                          });
+  judge::involve_parts_by(
+      list, history->operations, seconds(history->plan().chain.hold_blocks_s).us,
+      [&node = history->payments.node] { return node ? node->replies : judge::WitnessReplies(); });
   list.format = {.floor_code = "floor-paid", .every_violation = true, .own_fault_doubts = true};
   list.labels = system_labels(*experiment.system);
   return list;

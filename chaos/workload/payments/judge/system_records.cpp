@@ -117,7 +117,13 @@ void read_usual_coins(judge::Fields& fields, NodeFacts& out) {
 void read_node_answer(judge::Fields& fields, NodeFacts& out) {
   const auto line = fields.read<NodeAnswerLine>();
   if (line.answered_us < line.asked_us) return fields.fail("an answer before its question");
-  out.answers.push_back({line.asked_us, line.answered_us});
+  out.replies.answers.push_back({line.asked_us, line.answered_us});
+}
+
+void read_node_silence(judge::Fields& fields, NodeFacts& out) {
+  const auto line = fields.read<NodeSilenceLine>();
+  if (line.to_us < line.from_us) return fields.fail("a silence that ends before it begins");
+  out.replies.silences.push_back({line.from_us, line.to_us});
 }
 
 void read_node_fact(judge::Fields& fields, const std::string& record, NodeFacts& out) {
@@ -126,6 +132,7 @@ void read_node_fact(judge::Fields& fields, const std::string& record, NodeFacts&
   if (record == TransactionLine::kKind) return read_transaction(fields, out);
   if (record == EarlierOrder::kKind) return read_earlier_order(fields, out);
   if (record == NodeAnswerLine::kKind) return read_node_answer(fields, out);
+  if (record == NodeSilenceLine::kKind) return read_node_silence(fields, out);
   if (record == UsualCoins::kKind) return read_usual_coins(fields, out);
   if (record == EarlierSignature::kKind)
     return out.earlier_signatures.push_back(fields.read<EarlierSignature>());

@@ -17,6 +17,7 @@
 #include "chaos/judge/deadlines.h"
 #include "chaos/judge/finding.h"
 #include "chaos/judge/rules.h"
+#include "chaos/judge/witness_replies.h"
 #include "chaos/workload/payments/judge/payment_files.h"
 #include "common/base/bytes.h"
 
@@ -122,7 +123,7 @@ struct NodeFacts {
   std::set<std::string> forgotten = {};                   // orders: see ForgottenLine
   std::map<std::string, std::vector<Lapse>> lapses = {};  // by the id of the order
   std::optional<UsualCoins> usual = {};
-  std::vector<judge::Interval> answers = {};  // see NodeAnswerLine
+  judge::WitnessReplies replies = {};
 };
 
 struct Payments {
