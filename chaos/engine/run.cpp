@@ -115,10 +115,12 @@ Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
     if (const Status logged = governed_->stopped(facts_.interruption); !logged)
       facts_.problems.push_back("the interruption could not be written to the audit log: " +
                                 logged.error().message);
+  const bool load_was_cut_short =
+      facts_.interrupted && record::is_operators_stop(facts_.stopped_by);
   heal();
   alarms.finish();
   alarms_ = alarms.raised();
-  finish();
+  finish(load_was_cut_short);
   Result<judge::Verdict> verdict = judge();
   if (!verdict) return verdict.error();
   return RunEnd{std::move(verdict).value(), folder_->path()};

@@ -130,11 +130,10 @@ class Run {
   // Its end (run_end.cpp).
   void heal();
   void await_completion();
-  void note_unfinished(const std::string& problem);
   [[nodiscard]] bool has_seen_violation();
   [[nodiscard]] bool quorum_is_gone();
   void heal_without_quorum();
-  void finish();
+  void finish(bool load_was_cut_short);
   void close_log();
   [[nodiscard]] Status resolve();
   [[nodiscard]] Result<judge::Verdict> judge();

@@ -82,15 +82,12 @@ void Run::await_completion() {
     [[maybe_unused]] const bool done =
         loop.run_until([&] { return question->complete || stopped_; }, kNextQuestion);
   }
+  const bool was_cut_short = stopped_ && !late();
   [[maybe_unused]] const bool answered =
       loop.run_until([&] { return !question->asking; }, kLastAnswer);
-  if (!question->complete) note_unfinished(workload_->labels().incomplete);
-}
-
-// After a stop, nothing was given the time that it needs.
-void Run::note_unfinished(const std::string& problem) {
-  facts_.problems.push_back(problem);
-  if (stopped_) facts_.problems_after_stop.push_back(problem);
+  if (question->complete) return;
+  facts_.problems.push_back(workload_->labels().incomplete);
+  if (was_cut_short) facts_.problems_after_stop.push_back(facts_.problems.back());
 }
 
 // Declared (`expect: refusal`), and nobody is on the way back: too few members stay for good.
@@ -107,7 +104,9 @@ void Run::heal_without_quorum() {
       [this] { return stopped_; }, workload_->completion_without_quorum() + kLastRefusals);
 }
 
-void Run::finish() {
+// A stop shortens none of these steps, so it excuses none of their problems. The subject also
+// reports here what went wrong during the load.
+void Run::finish(bool load_was_cut_short) {
   // The subject now restores members that a fault left down, and no record shows when. A late
   // result would look as if it had been made without them.
   if (workload_->lifetime() == workload::Lifetime::Immediate) load_->close();
@@ -117,12 +116,10 @@ void Run::finish() {
     const Status resolved = resolve();
     return targets::both(resolved, workload_->last_questions(say_));
   };
-  Status exported;  // no stop explains an error of this step
-  const auto export_records = [&] { return exported = workload_->export_records(say_); };
-  if (const Status finished = subject_->finish({last_questions, export_records}, say_); !finished) {
-    const std::string problem = "end of run: " + finished.error().message;
-    exported ? note_unfinished(problem) : facts_.problems.push_back(problem);
-  }
+  const auto export_records = [this] { return workload_->export_records(say_); };
+  const targets::LastSteps steps{last_questions, export_records, load_was_cut_short};
+  if (const Status finished = subject_->finish(steps, say_); !finished)
+    facts_.problems.push_back("end of run: " + finished.error().message);
   load_->close();
   std::string text;
   for (const std::string& line : faults_->records()) text += line + "\n";

@@ -48,6 +48,7 @@ struct SubjectFacts {
 struct LastSteps {
   std::function<Status()> last_questions;  // it still answers, and takes no new operation
   std::function<Status()> export_records;  // nothing more is asked; it may block the loop
+  bool load_was_cut_short = false;         // by an operator, so no operation may have had its time
 };
 
 class Subject {

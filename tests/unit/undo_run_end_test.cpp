@@ -39,14 +39,19 @@ struct Scenario {
   Expectation expect = Expectation::Progress;
   std::uint32_t members_up = 1;  // one is needed
   bool interrupted_in_drain = false;
+  std::string interrupted_at = {};  // a step
 };
 
 // Consecutive repetitions of a step are listed once.
 struct Scene {
   Scenario scenario;
   Steps steps = {};
+  bool load_was_cut_short = false;
   Status step(const std::string& name) {
-    if (steps.empty() || steps.back() != name) steps.push_back(name);
+    if (steps.empty() || steps.back() != name) {
+      steps.push_back(name);
+      if (name == scenario.interrupted_at) REQUIRE(std::raise(SIGINT) == 0);
+    }
     return name == scenario.failing ? Error{ErrorKind::Io, name + " failed"} : Status{};
   }
 };
@@ -98,6 +103,7 @@ class ModelSubject final : public Subject, Victims, Points, chaos::fault::Networ
   }
   Duration return_limit() const override { return scene_.scenario.limit; }
   Status finish(const LastSteps& last, const Say& /*say*/) override {
+    scene_.load_was_cut_short = last.load_was_cut_short;
     const Status asked = last.last_questions();
     return both(asked, last.export_records());
   }
@@ -161,10 +167,12 @@ class EndedRun final : RunScript, RunWatcher {
     settings.script = this;
     const Result<RunEnd> ended = Run(experiment, settings, *this).execute();
     steps = scene_.steps;
+    load_was_cut_short = scene_.load_was_cut_short;
     has_verdict = ended.ok();
     if (!ended) return;
     for (const chaos::judge::Finding& found : ended->verdict.findings.inconclusive) {
       if (found.code == "run-problem") problems.push_back(found.text_argument("problem"));
+      if (found.arguments.contains("after_stop")) excused.push_back(found.text_argument("problem"));
       interrupted = interrupted || found.code == "interrupted";
     }
     std::ifstream faults(ended->run_dir + "/faults.ndjson");
@@ -172,8 +180,8 @@ class EndedRun final : RunScript, RunWatcher {
       proven = json::parse(line).value("proven", false);
   }
   Steps steps;
-  std::vector<std::string> problems;
-  bool has_verdict = false, interrupted = false, proven = false;
+  std::vector<std::string> problems, excused;
+  bool has_verdict = false, interrupted = false, proven = false, load_was_cut_short = false;
 
  private:
   Result<UnderTest> make(RunFolder& folder) override {
@@ -183,6 +191,10 @@ class EndedRun final : RunScript, RunWatcher {
   Status drive(const StartedRun& run) override {
     const Scenario& scenario = scene_.scenario;
     if (scenario.failing == "load") return scene_.step("load");
+    if (scenario.interrupted_at == "load") {
+      REQUIRE(scene_.step("load").ok());
+      REQUIRE(run.folder.loop().run_until(run.stopped, kLongLimit));
+    }
     if (scenario.fault.empty()) return {};
     FaultInstance plan;
     plan.id = 1;
@@ -262,6 +274,20 @@ TEST_CASE("an interruption after the load undoes the fault, and waits for no ope
   CHECK(interrupted("SIGSTOP") == Steps{"resume", "last questions", "export"});
   CHECK(interrupted("token-hangs") ==
         Steps{"restore token", "restart", "last questions", "export"});
+}
+
+TEST_CASE("a stop excuses the wait that it ended, and no problem that the subject reports") {
+  const EndedRun run({.failing = GENERATE("last questions", "export"),
+                      .completes = false,
+                      .interrupted_at = "ask"});
+  CHECK(run.interrupted);
+  CHECK(run.problems.size() == 2);
+  CHECK(run.excused == Steps{"incomplete"});
+}
+
+TEST_CASE("the subject learns of a stop only if that ended the load") {
+  CHECK(EndedRun({.interrupted_at = "load"}).load_was_cut_short);
+  CHECK_FALSE(EndedRun({.interrupted_in_drain = true}).load_was_cut_short);
 }
 
 TEST_CASE("only a quorum that is lost as declared excuses incomplete operations") {

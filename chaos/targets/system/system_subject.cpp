@@ -121,7 +121,8 @@ void SystemSubject::abandon() {
 }
 
 Status SystemSubject::finish(const LastSteps& steps, const Say& say) {
-  if (!system_.faults_allowed) trouble(system_.observer->why_no_faults());
+  if (!system_.faults_allowed && !steps.load_was_cut_short)
+    trouble(system_.observer->why_no_faults());
   // A run that was stopped heals the network first: the steps below need it, and can take long.
   part_network_->stop();
   while (!network_faults_.empty()) end(network_faults_.begin()->first, [](const auto&) {});
