@@ -50,6 +50,8 @@ struct RequiredKind {
   CellTarget victim = {};  // None: any
   // It is required during the recovery from a kill of the sender, after each irreversible call.
   bool follows_kill = false;
+  // From version 3 on: for how long that kill's victim stays down, or the `hold_ms` of its probes.
+  std::uint32_t least_down_ms = 0, least_hold_ms = 0;
 };
 
 struct WorkloadCells {

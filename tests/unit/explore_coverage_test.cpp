@@ -520,6 +520,54 @@ TEST_CASE("verify notices a delay, a cut or a fault of the chain that was shorte
   CHECK(shortened > 0);
 }
 
+TEST_CASE("verify notices a downtime, a probe or an eviction after a kill that was shortened") {
+  const std::string signers = kSigners + std::string("    blast_radius: {signers: 2}\n");
+  const bool signs = GENERATE(false, true);
+  const Planned planned{Service(signs ? signers.c_str() : kPayouts)};
+  const auto lacking = [&](const Exploration& of) {
+    return chaos::evidence::RequiredCells(of, planned.service.file, planned.scope,
+                                          planned.service.workload)
+        .lacking();
+  };
+  CHECK(lacking(planned.state) == kNoSentences);
+  std::size_t shortened = 0;
+  for (std::size_t i = 0; i < planned.state.cells.size(); ++i) {
+    const CellRules& rules = planned.state.cells[i].rules;
+    for (std::size_t j = 0; j < rules.size() && (signs || has_fault_in_recovery(rules)); ++j) {
+      Exploration doctored = planned.state;
+      CellRule& rule = doctored.cells[i].rules[j];
+      if (rule.kind == "SIGKILL") --rule.recover->after_ms;
+      if (rule.kind == "evict") --rule.parameters.at(kForMs);
+      if (rule.kind == "threshold-enforced") --rule.parameters.at("hold_ms");
+      if (rule == rules[j]) continue;
+      ++shortened;
+      CAPTURE(doctored.cells[i].result.id, j);
+      CHECK_FALSE(lacking(doctored).empty());
+      doctored.version = 2;
+      CHECK(lacking(doctored) == kNoSentences);
+    }
+  }
+  CHECK(shortened >= 2);
+}
+
+TEST_CASE("verify notices a second kill of a member that was shortened") {
+  Planned planned{Service(kSigners)};
+  const Cell first = cell_of(planned.service.plan(), kKillAtPayment);
+  const std::vector<Step> recovery{step_of("node.find", StepKind::Answer)};
+  planned.add(planned.service.second_faults(first, recovery));
+  const auto lacking = [&] {
+    return chaos::evidence::RequiredCells(planned.state, planned.service.file, planned.scope,
+                                          planned.service.workload)
+        .lacking_in(recovery, first);
+  };
+  CHECK(lacking() == kNoSentences);
+  for (Cell& cell : planned.state.cells) {
+    CellRule& last = cell.rules.back();
+    if (last.during_recovery && last.recover) --last.recover->after_ms;
+  }
+  CHECK(lacking().size() == 1);
+}
+
 TEST_CASE("verify requires the second faults at each point of a recovery") {
   Planned planned{Service()};
   const Cell first = cell_of(planned.service.plan(), kKillAtPayment);

@@ -104,7 +104,7 @@ Claims::Claims(const Exploration& exploration, const experiment::Experiment& exp
       "that no untried cell was removed, apart from those that every exploration must have",
       exploration.version < explore::kSkippedKindsVersion
           ? "that faults other than pauses and late retries have the lengths that the planner gives"
-          : "that downtimes, probes and second faults have the lengths that the planner gives",
+          : "that the faults of a plug-in's kinds have the lengths that its planner gives",
       "the sentences, times and observed victims in explore.json, which its views repeat"};
   if (!explore::needs_bound_id(exploration))
     caveats_.not_checked.emplace_back(

@@ -28,12 +28,14 @@ constexpr char kKill[] = "SIGKILL";
 constexpr char kTerminate[] = "SIGTERM";
 constexpr char kPowerLoss[] = "power-loss";
 constexpr char kLoseAnswer[] = "lose-answer";
+constexpr char kProbeHoldMs[] = "hold_ms";
 constexpr std::ptrdiff_t kEnoughSecondFaults = 8;  // points of one recovery
 constexpr std::uint64_t kAllLengthsVersion = 3;    // older ones need only the length of a pause
 constexpr std::uint32_t kEnoughDelayMs = 25'000;
 
 // At least `explore.pause_ms`. A cut or a delay of a signer needs only half of `outage_ms`.
-enum class CellLength : std::uint8_t { Any, Pause, Cut, Delay };
+// Down: see least_down_ms().
+enum class CellLength : std::uint8_t { Any, Pause, Cut, Delay, Down };
 
 struct BuiltInCell {
   std::string_view kind;
@@ -42,20 +44,20 @@ struct BuiltInCell {
 };
 
 constexpr BuiltInCell kBuiltInCells[] = {
-    {kKill, Site::Sender},
-    {kKill, Site::Receiver},
+    {kKill, Site::Sender, CellLength::Down},
+    {kKill, Site::Receiver, CellLength::Down},
     {kKill, Site::Dependency},
-    {kKill, Site::AnyTime},
+    {kKill, Site::AnyTime, CellLength::Down},
     {kKill, Site::Bystander},
-    {kTerminate, Site::Sender},
+    {kTerminate, Site::Sender, CellLength::Down},
     {"SIGSTOP", Site::Wait, CellLength::Pause},
     {"SIGSTOP", Site::AnyTime, CellLength::Pause},
-    {kPowerLoss, Site::Sync},
-    {kPowerLoss, Site::TimedSync},
-    {kPowerLoss, Site::EarlyPromise},
-    {kPowerLoss, Site::LastPromise},
-    {"rolled-back", Site::Data},
-    {"wiped", Site::Data},
+    {kPowerLoss, Site::Sync, CellLength::Down},
+    {kPowerLoss, Site::TimedSync, CellLength::Down},
+    {kPowerLoss, Site::EarlyPromise, CellLength::Down},
+    {kPowerLoss, Site::LastPromise, CellLength::Down},
+    {"rolled-back", Site::Data, CellLength::Down},
+    {"wiped", Site::Data, CellLength::Down},
     {"lose-request", Site::Request},
     {kLoseAnswer, Site::Answer},
     {"delay", Site::SlowCall, CellLength::Delay},
@@ -97,6 +99,13 @@ std::vector<const Step*> required_steps(const RequiredSite& site) {
 std::string second_kind_of(const explore::CellRules& rules) {
   const auto second = std::ranges::find(rules, true, &CellRule::during_recovery);
   return second == rules.end() ? "" : second->kind;
+}
+
+bool is_long_enough(const CellRule& rule, std::uint32_t second_ms, std::uint32_t hold_ms) {
+  if (rule.form != explore::RuleForm::Probe)
+    return !rule.during_recovery || duration_ms(rule) >= second_ms;
+  const auto held = rule.parameters.find(kProbeHoldMs);
+  return (held == rule.parameters.end() ? 0 : held->second) >= hold_ms;
 }
 
 // Null is any time.
@@ -144,6 +153,30 @@ RequiredCells::RequiredCells(const explore::Exploration& exploration,
   }
 }
 
+// A member that the others can spare stays down for longer than the outage that the file allows.
+// The file states no other downtime. `step` is null only for a part.
+std::uint32_t RequiredCells::least_down_ms(const CellTarget& victim, const Step* step) const {
+  if (version_ < kAllLengthsVersion || !workload_.quorum) return 0;
+  Names parts{victim.name};
+  if (victim.kind == TargetKind::Sender) parts = step->senders;
+  if (victim.kind == TargetKind::Receiver) parts = step->receivers;
+  const auto is_spare = [this](const std::string& part) {
+    return workload_.quorum->can_spare(part) && topology_.takes_signals(part);
+  };
+  return std::ranges::any_of(parts, is_spare) ? workload_.quorum->away_ms() : 0;
+}
+
+// A poll with the same trigger may have another sender.
+std::uint32_t RequiredCells::least_down_ms(const CellRule& kill_of_sender) const {
+  std::optional<std::uint32_t> out;
+  for (const RequiredSites::Point& point : sites_.points()) {
+    if (!is_at(kill_of_sender, point.step)) continue;
+    const std::uint32_t ms = least_down_ms({TargetKind::Sender}, point.step);
+    out = std::min(out.value_or(ms), ms);
+  }
+  return out.value_or(0);
+}
+
 // ---- the cells of a site, unless the scope leaves their kind out ----
 
 void RequiredCells::add_built_in(const RequiredSite& site, List& out) const {
@@ -155,20 +188,26 @@ void RequiredCells::add_built_in(const RequiredSite& site, List& out) const {
     if (kind == kPowerLoss && explore::lists(observation_.not_intercepted, site.victim.name))
       continue;
     out.push_back({kind, site.victim, required_steps(site),
-                   least_length_ms(cell.length, scope_.pause_ms, workload_, version_)});
+                   cell.length == CellLength::Down
+                       ? least_down_ms(site.victim, site.steps.back())
+                       : least_length_ms(cell.length, scope_.pause_ms, workload_, version_)});
   }
 }
 
 void RequiredCells::add_of_workload(const RequiredSite& site, List& out) const {
   for (const explore::RequiredKind& own : workload_kinds_) {
     if (!scope_.allows(own.kind)) continue;
+    const bool has_lengths = version_ >= kAllLengthsVersion;
+    const std::uint32_t own_ms =
+        least_own_length_ms(own.kind, scope_.pause_ms, workload_, version_);
     if (!own.follows_kill && site.site == Site::Workload)
-      out.push_back({own.kind,
-                     own.victim,
-                     {},
-                     least_own_length_ms(own.kind, scope_.pause_ms, workload_, version_)});
+      out.push_back({.kind = own.kind,
+                     .victim = own.victim,
+                     .least_ms = std::max(own_ms, least_down_ms(own.victim, nullptr)),
+                     .least_hold_ms = has_lengths ? own.least_hold_ms : 0});
     if (own.follows_kill && site.site == Site::AfterEffect && scope_.allows(kKill))
-      out.push_back({kKill, site.victim, site.steps, 0, own.kind});
+      out.push_back(
+          {kKill, site.victim, site.steps, has_lengths ? own.least_down_ms : 0, own.kind, own_ms});
   }
 }
 
@@ -213,11 +252,14 @@ bool RequiredCells::meets(const Cell& cell, const Required& required) {
   if (cell.rules.empty()) return false;
   const CellRule& rule = cell.rules.front();
   const auto is_there = [&](const Step* step) { return is_at(rule, step); };
+  const auto lasts = [&](const CellRule& one) {
+    return is_long_enough(one, required.least_second_ms, required.least_hold_ms);
+  };
   return kind_of(cell.rules) == required.kind &&
          second_kind_of(cell.rules) == required.second_kind &&
          (required.victim.kind == TargetKind::None || hits(rule, required.victim)) &&
          (required.at.empty() || std::ranges::any_of(required.at, is_there)) &&
-         duration_ms(rule) >= required.least_ms;
+         duration_ms(rule) >= required.least_ms && std::ranges::all_of(cell.rules, lasts);
 }
 
 // A poll can have the trigger of an operation's step. Each of the two needs a cell of its own.
@@ -231,7 +273,8 @@ std::size_t RequiredCells::cells_needed(const Required& required, const List& al
   for (const Required& other : all) {
     const Step* its = step_of(other);
     if (its != nullptr && other.kind == required.kind && other.victim == required.victim &&
-        other.second_kind == required.second_kind && trigger_of(*its) == trigger_of(*step))
+        other.second_kind == required.second_kind && other.least_ms >= required.least_ms &&
+        trigger_of(*its) == trigger_of(*step))
       steps.insert(its);
   }
   return steps.size();
@@ -244,11 +287,13 @@ Sentences RequiredCells::lacking() const {
     const auto is_it = [&](const Cell& cell) { return meets(cell, one); };
     const auto listed = static_cast<std::size_t>(std::ranges::count_if(cells_, is_it));
     if (listed >= cells_needed(one, all)) continue;
+    const std::uint32_t more_ms = std::max(one.least_second_ms, one.least_hold_ms);
     record::note_once(out, (listed == 0 ? "no cell has " : "too few cells have ") + one.kind +
                                victim_words(one.victim) +
                                (one.at.empty() ? "" : " at " + place_words(one.at.front())) +
                                (one.least_ms == 0 ? "" : formatted(" (%u ms)", one.least_ms)) +
-                               (one.second_kind.empty() ? "" : ", and then " + one.second_kind));
+                               (one.second_kind.empty() ? "" : ", and then " + one.second_kind) +
+                               (more_ms == 0 ? "" : formatted(" (%u ms)", more_ms)));
   }
   return out;
 }
@@ -265,8 +310,13 @@ Sentences RequiredCells::lacking_in(const std::vector<Step>& recovery, const Cel
     return rule.trigger ? rule.trigger->point : std::string();
   };
   std::map<std::string, std::set<std::string>> listed;  // by point: the kinds of second faults
+  const auto is_too_short = [&,
+                             down_ms = least_down_ms(first.rules.front())](const CellRule& rule) {
+    return rule.kind == first.rules.front().kind && duration_ms(rule) < down_ms;
+  };
   for (const Cell& cell : cells_) {
-    if (begin_alike(cell, first) && cell.rules.back().during_recovery)
+    if (begin_alike(cell, first) && cell.rules.back().during_recovery &&
+        std::ranges::none_of(cell.rules, is_too_short))
       listed[point_of(cell.rules.back())].insert(cell.rules.back().kind);
   }
   // The points of another recovery from the same trigger do not count.

@@ -45,10 +45,14 @@ class RequiredCells {
     // At one of these, where null is any time. Empty: anywhere.
     std::vector<const explore::Step*> at = {};
     std::uint32_t least_ms = 0;
-    std::string second_kind = {};  // of a fault during the recovery from it
+    std::string second_kind = {};                          // of a fault during the recovery from it
+    std::uint32_t least_second_ms = 0, least_hold_ms = 0;  // the latter of each probe
   };
   using List = std::vector<Required>;
 
+  [[nodiscard]] std::uint32_t least_down_ms(const explore::CellTarget& victim,
+                                            const explore::Step* step) const;
+  [[nodiscard]] std::uint32_t least_down_ms(const explore::CellRule& kill_of_sender) const;
   [[nodiscard]] List at_sites(const RequiredSites::List& sites) const;
   void add_built_in(const RequiredSite& site, List& out) const;
   void add_of_workload(const RequiredSite& site, List& out) const;

@@ -18,6 +18,8 @@ namespace roulette::chaos::workload::payments {
 namespace {
 
 constexpr double kLeastWatchS = 10, kUsualAnswerMs = 100;
+constexpr std::uint32_t kLeastEvictionMs =
+    1500;  // part of the format, so not the planner's constant
 
 // The last hold is followed by more load, and then by a watch of the orders that `status` has
 // closed. The watch after the last recovery runs meanwhile (open_orders.h).
@@ -45,9 +47,12 @@ std::string unchecked_words(const PayoutPlan& plan) {
 // ---- the faults of the chain ----
 
 // Stored explorations were verified against this list, so it does not follow the kinds.
-std::vector<explore::RequiredKind> required_chain_kinds(const experiment::ExploreScope& /*scope*/,
+std::vector<explore::RequiredKind> required_chain_kinds(const experiment::ExploreScope& scope,
                                                         const explore::Topology& /*topology*/) {
-  const explore::RequiredKind after_kill{.kind = "evict", .follows_kill = true};
+  const explore::RequiredKind after_kill{
+      .kind = "evict",
+      .follows_kill = true,
+      .least_down_ms = std::min(kLeastEvictionMs, scope.pause_ms)};
   return {{"hold-blocks"}, {"evict"}, after_kill, {"reorganise"}, {"lag"}, {"orphan"}};
 }
 

@@ -49,13 +49,16 @@ std::optional<CellDraft> rejoin_cell(const PlanContext& context, const Situation
   return CellDraft{{*crash, *probe}, explore::kOnceEach + 1, at.length_ms};
 }
 
+// No turn lasts longer than an approval covers. `verify` requires it of stored explorations.
+std::uint32_t threshold_hold_ms(const SigningPlan& plan, const ExploreScope& scope) {
+  return std::min(survivor_hold_ms(plan),
+                  std::max(scope.pause_ms, plan.objectives.outage_ms + kOutageMarginMs));
+}
+
 // With dead peers and with silent ones, as far as the scope and the members allow. Only a part that
-// the run starts is known to stay dead. No turn lasts longer than an approval covers.
+// the run starts is known to stay dead.
 CellDraft threshold_cell(const experiment::SystemPlan& system, const ExploreScope& scope) {
-  const SigningPlan& plan = signing_plan(system);
-  const std::uint32_t hold_ms =
-      std::min(survivor_hold_ms(plan),
-               std::max(scope.pause_ms, plan.objectives.outage_ms + kOutageMarginMs));
+  const std::uint32_t hold_ms = threshold_hold_ms(signing_plan(system), scope);
   const bool is_supervised =
       std::ranges::any_of(system.parts, [&](const experiment::PartPlan& part) {
         return !part.is_started_by_run() && experiment::is_quorum_member(system, part.name);
@@ -108,11 +111,13 @@ std::vector<std::string> probes_not_planned(const experiment::QuorumPlan& quorum
       "`explore: {also: [threshold-enforced]}`"};
 }
 
-std::vector<explore::RequiredKind> required_probes(const experiment::QuorumPlan& quorum,
+std::vector<explore::RequiredKind> required_probes(const SigningPlan& plan,
                                                    const ExploreScope& scope,
                                                    const Topology& topology) {
+  const experiment::QuorumPlan& quorum = plan.quorum;
   std::vector<explore::RequiredKind> out;
-  if (can_probe_threshold(quorum, topology)) out.push_back({kThresholdProbe});
+  if (can_probe_threshold(quorum, topology))
+    out.push_back({.kind = kThresholdProbe, .least_hold_ms = threshold_hold_ms(plan, scope)});
   if (!can_probe_rejoin(quorum, scope, topology)) return out;
   for (const std::string& member : quorum.parts)
     out.push_back({kRejoinProbe, {explore::TargetKind::Part, member}});
@@ -172,8 +177,8 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
                          "threshold-endpoint-unknown",
                          "too-few-signatures"};
   out.summary_doubts = {"probe-without-evidence"};
-  out.required = [quorum = plan.quorum](const ExploreScope& scope, const Topology& topology) {
-    return required_probes(quorum, scope, topology);
+  out.required = [system = explored.system](const ExploreScope& scope, const Topology& topology) {
+    return required_probes(signing_plan(*system), scope, topology);
   };
   return out;
 }
