@@ -8,6 +8,7 @@
 
 #include "chaos/experiment/outline.h"
 #include "chaos/judge/fault_proof.h"
+#include "chaos/judge/own_delays.h"
 #include "common/base/assert.h"
 #include "common/base/strings.h"
 
@@ -187,6 +188,8 @@ void add_system_claim(const SystemClaim& claim, const ClaimedRun& run, ControlSt
       violated.emplace_back("an order was paid twice, as the experiment expects");
     else if (one.status == InvariantStatus::Fail)
       violated.push_back(one.id + " was violated");
+    else if (one.status == InvariantStatus::Pass && may_rest_on_starvation(run.verdict, one.id))
+      open.push_back(one.id + " was tested with ROULETTE_OWN_CORES=1");
     else if (one.status == InvariantStatus::Pass)
       held.push_back(one.id + ": " + counted(one.checked, "check"));
     else
@@ -244,6 +247,11 @@ void add_placement(const ClaimedRun& run, ControlStatement& out) {
 }
 
 }  // namespace
+
+bool may_rest_on_starvation(const judge::Verdict& verdict, std::string_view invariant) {
+  return invariant == "threshold-enforced" &&
+         judge::find_claim(verdict.claims, judge::kStarvationClaim) != nullptr;
+}
 
 void add_claim(std::string_view id, const judge::Verdict& verdict, const judge::RunRecords& records,
                ControlStatement& out) {

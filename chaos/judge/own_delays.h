@@ -12,6 +12,10 @@
 
 namespace roulette::chaos::judge {
 
+// Waived if a run with a quorum ignored the machine's run queue. A member that seemed to refuse may
+// then only have lacked a core.
+inline constexpr char kStarvationClaim[] = "starvation-ruled-out";
+
 class OwnDelays {
  public:
   explicit OwnDelays(const Events& events);

@@ -10,6 +10,7 @@
 #include "chaos/base/files/record_file.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/involved_parts.h"
+#include "chaos/judge/own_delays.h"
 #include "chaos/judge/record_reader.h"
 #include "common/base/time.h"
 #include "common/json/json.h"
@@ -75,6 +76,12 @@ void note_spared_connections(const RunRecords& records, Assessment& out) {
                     Finding("connections-not-affected", {{"addresses", addresses}})));
 }
 
+// Without a quorum, a stall that goes unseen can only make a run fail.
+void note_own_cores(const RunRecords& records, Assessment& out) {
+  if (records.log().own_cores && records.experiment.system->workload->quorum_plan() != nullptr)
+    out.state(Claim::waived(kStarvationClaim, "ROULETTE_OWN_CORES", Finding("run-queue-ignored")));
+}
+
 // Whether it is the run that its file asks for, and came to its end.
 void check_run(const RunRecords& records, const std::vector<std::string>& environment_keys,
                Assessment& out) {
@@ -85,6 +92,7 @@ void check_run(const RunRecords& records, const std::vector<std::string>& enviro
   if (!phases_of(records.log()).settle) out.doubt(Topic::Ending, {"run-not-ended"});
   note_graceful_stops(records, out);
   note_spared_connections(records, out);
+  note_own_cores(records, out);
   if (out.facts.schedule_hash.empty()) out.doubt(Topic::Ending, {"schedule-not-recorded"});
 }
 

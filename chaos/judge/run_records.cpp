@@ -159,6 +159,7 @@ class EventReader {
     for (const MachinePause& pause : line.machine_paused) out_.machine_pauses.push_back(pause);
     out_.stalls.insert(out_.stalls.end(), line.stalls.begin(), line.stalls.end());
     out_.holds.insert(out_.holds.end(), line.holds.begin(), line.holds.end());
+    out_.own_cores = out_.own_cores || line.own_cores;
   }
 
   Events& out_;

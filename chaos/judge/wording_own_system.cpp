@@ -70,6 +70,9 @@ std::span<const Wording> own_system_wording() {
       {"connections-not-affected",
        "a network fault did not affect its victims' connections with {addresses}, because no "
        "part runs there"},
+      {"run-queue-ignored",
+       "the machine's run queue was ignored, so a silent member may only have lacked a core",
+       "Unset ROULETTE_OWN_CORES for a run that is to be evidence of the threshold."},
       {"only-bystanders-hit",
        "no fault hit a part that is shown to take part in an operation, only {parts}",
        "Give each part that serves requests its `ready` address, inject the fault at a message "

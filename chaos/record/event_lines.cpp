@@ -64,6 +64,7 @@ void PhaseEvent::fields(FieldVisitor& field) {
   field.nested_list("machine_paused", machine_paused, kIfSet);
   field.nested_list("stalls", stalls, kIfSet);
   field.nested_list("holds", holds, kIfSet);
+  field("own_cores", &own_cores, kIfSet);
 }
 
 void FaultEvent::fields(FieldVisitor& field) {

@@ -77,6 +77,7 @@ struct PhaseEvent {
   std::string_view name = {};
   std::vector<MachinePause> machine_paused = {};  // since the last phase, like the next two
   std::vector<OwnDelay> stalls = {}, holds = {};
+  bool own_cores = false;  // `stalls` leaves out the machine's run queue
   void fields(FieldVisitor& field);
 };
 

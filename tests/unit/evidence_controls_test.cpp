@@ -2,7 +2,9 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/cluster/plan/cluster_plan.h"
+#include "chaos/evidence/control_claims.h"
 #include "chaos/evidence/controls.h"
+#include "chaos/judge/own_delays.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::evidence {
@@ -41,6 +43,20 @@ struct MappedRun : judge::RunRecords {
 };
 
 }  // namespace
+
+TEST_CASE("a run that ignored the run queue is no evidence of the threshold") {
+  MappedRun run;
+  run.verdict.invariants.push_back({"threshold-enforced", InvariantStatus::Pass, 9, {}, ""});
+  const auto shows = [&run](const char* claim) {
+    ControlStatement statement;
+    add_claim(claim, run.verdict, run, statement);
+    return !statement.evidence.empty();
+  };
+  CHECK(shows("threshold"));
+  run.verdict.claims = {judge::Claim::waived(judge::kStarvationClaim, "", {"run-queue-ignored"})};
+  CHECK_FALSE(shows("threshold"));
+  CHECK(shows("payments"));
+}
 
 TEST_CASE("a run is evidence of failover only if it passed under a proven outage") {
   MappedRun run;

@@ -398,6 +398,17 @@ TEST_CASE("a retest closes a finding only if it is as hard as the run that faile
     retest.parts_hit.clear();
     CHECK(state() == FindingState::Overdue);
   }
+  SECTION("the threshold is retested without a look at the run queue") {
+    using judge::InvariantStatus;
+    year.spring.verdict.invariants.push_back(
+        {"threshold-enforced", InvariantStatus::Fail, 1, {}, ""});
+    year.autumn.verdict.invariants.push_back(
+        {"threshold-enforced", InvariantStatus::Pass, 1, {}, ""});
+    CHECK(state() == FindingState::Retested);
+    year.autumn.verdict.claims = {
+        judge::Claim::waived("starvation-ruled-out", "", {"run-queue-ignored"})};
+    CHECK(state() == FindingState::Overdue);
+  }
   SECTION("the violated claim is waived") {
     year.spring.verdict.claims = {judge::Claim::violated("coins", {"no-proof"})};
     year.autumn.verdict.claims = {judge::Claim::waived("coins", "wallet", {"no-proof"})};

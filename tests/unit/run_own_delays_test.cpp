@@ -62,10 +62,19 @@ TEST_CASE("a machine is starved if at least twice as many threads want to run as
   CHECK(stalls[0].lost_us == 225'000);
 }
 
-TEST_CASE("the machine's run queue counts unless the run has cores of its own") {
+TEST_CASE(
+    "the machine's run queue counts unless the run has cores of its own, and the records say so") {
   const std::string value = GENERATE("1", "0", "");
   REQUIRE(::setenv("ROULETTE_OWN_CORES", value.c_str(), 1) == 0);
   CHECK(engine::own_pressure_sources().load_average.empty() == (value == "1"));
+  const runtime::test::TemporaryFolder runs;
+  const auto folder = engine::RunFolder::create(runs.path().string(), "cores").value();
+  folder->phase("setup");
+  std::filesystem::copy_file(folder->path() + "/work/tool-0.events.ndjson",
+                             folder->path() + "/events.ndjson");
+  LoggedEvents records;
+  judge::read_events(folder->path(), records, records.events);
+  CHECK(records.events.own_cores == (value == "1"));
 }
 
 TEST_CASE("pressure is a stall if no task could work for half of the time") {

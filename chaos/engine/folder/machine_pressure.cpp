@@ -41,6 +41,10 @@ std::optional<std::int64_t> fully_stalled_us(const std::filesystem::path& pressu
 
 }  // namespace
 
+bool claims_own_cores() {
+  return runtime::environment_value("ROULETTE_OWN_CORES") == "1";
+}
+
 PressureSources own_pressure_sources() {
   constexpr std::string_view kUnified = "0::";
   std::string group;
@@ -48,7 +52,7 @@ PressureSources own_pressure_sources() {
     if (line.starts_with(kUnified)) group = line.substr(kUnified.size());
   }
   PressureSources out{"/proc/loadavg", std::max(1L, ::sysconf(_SC_NPROCESSORS_ONLN)), {}};
-  if (runtime::environment_value("ROULETTE_OWN_CORES") == "1") out.load_average.clear();
+  if (claims_own_cores()) out.load_average.clear();
   for (std::size_t i = 0; i < kResources.size(); ++i) {
     const std::string resource(kResources.at(i));
     const std::filesystem::path own =

@@ -22,8 +22,11 @@ struct PressureSources {
   std::array<std::filesystem::path, 3> pressure;  // of the processors, the memory and the disks
 };
 
+// ROULETTE_OWN_CORES=1: the user says that the machine's other work takes no core from the run.
+[[nodiscard]] bool claims_own_cores();
+
 // The pressure is that of the tool's control group, if it has any: a quota can starve a container
-// on an idle host. With ROULETTE_OWN_CORES=1 the machine's run queue is no source.
+// on an idle host. With claims_own_cores() the machine's run queue is no source.
 [[nodiscard]] PressureSources own_pressure_sources();
 
 class MachinePressure {

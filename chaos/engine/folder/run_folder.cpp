@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "chaos/engine/folder/machine_pressure.h"
 #include "common/base/bytes.h"
 #include "common/base/utf8.h"
 #include "common/runtime/clock.h"
@@ -71,6 +72,7 @@ void RunFolder::phase(const std::string& name, record::PhaseEvent event) {
   if (std::exchange(phase_, name) == name) return;
   event.name = name;
   event.machine_paused = machine_.take();
+  event.own_cores = claims_own_cores();
   event.stalls = machine_.take_stalls();
   for (record::OwnDelay& stall : loop_watch_.take()) event.stalls.push_back(std::move(stall));
   record::write_event(*log_, record::PhaseEvent::kEvent, event);

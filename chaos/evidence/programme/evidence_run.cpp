@@ -18,6 +18,7 @@
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/explore/record/grid.h"
 #include "chaos/judge/fault_proof.h"
+#include "chaos/judge/own_delays.h"
 #include "chaos/judge/run_journal.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
@@ -221,7 +222,8 @@ void add_explored_run(const EvidenceRun& run, EvidenceRun& all) {
   std::ranges::copy(run.controls, std::back_inserter(all.controls));
   std::ranges::copy(run.verdict.invariants, std::back_inserter(all.verdict.invariants));
   for (const judge::Claim& claim : run.verdict.claims) {
-    if (claim.state() == judge::ClaimState::Violated || claim.state() == judge::ClaimState::Shown)
+    if (claim.state() == judge::ClaimState::Violated || claim.state() == judge::ClaimState::Shown ||
+        claim.id == judge::kStarvationClaim)
       judge::add_claim(all.verdict.claims, claim);
   }
 }

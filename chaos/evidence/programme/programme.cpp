@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "chaos/evidence/control_claims.h"
 #include "chaos/evidence/programme/audit_logs.h"
 #include "chaos/evidence/programme/reconciliation.h"
 #include "chaos/judge/verdict_summary.h"
@@ -43,7 +44,8 @@ std::string claim_not_retested(const judge::Verdict& found, const judge::Verdict
       return one.id == violated.id && one.status == judge::InvariantStatus::Pass;
     };
     if (violated.status == judge::InvariantStatus::Fail &&
-        std::ranges::none_of(retest.invariants, holds))
+        (std::ranges::none_of(retest.invariants, holds) ||
+         may_rest_on_starvation(retest, violated.id)))
       return violated.id;
   }
   for (const judge::Claim& claim : found.claims) {
