@@ -18,6 +18,7 @@
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/explore/record/grid.h"
 #include "chaos/judge/fault_proof.h"
+#include "chaos/judge/own_delays.h"
 #include "chaos/judge/run_journal.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
@@ -133,7 +134,7 @@ EvidenceRun measured(const std::string& run_dir, const judge::JudgedRun& judged,
   out.plan = plan_of(today.records->experiment);
   out.payment_ms = std::move(details.latencies);
   out.prompt = std::move(details.prompt);
-  out.recoveries = judge::recoveries(*today.records);
+  out.recoveries = judge::recoveries_from_outages(*today.records);
   out.outages = std::move(details.outages);
   out.expects_duplicate = today.records->experiment.expect == experiment::Expectation::Duplicate;
   std::set<std::uint64_t>& proven_rules = out.proven_rules.emplace();
@@ -144,7 +145,6 @@ EvidenceRun measured(const std::string& run_dir, const judge::JudgedRun& judged,
   for (const judge::FaultRecord& fault : today.records->faults) {
     if (fault.counts()) proven_rules.insert(fault.rule);
     if (!judge::takes_nothing_down(fault)) continue;  // nothing was down, so nothing recovered
-    out.recoveries.erase(fault.role);
     if (!taken_down.contains(fault.role)) out.outages.erase(fault.role);
   }
   out.verdict = judged.verdict;
@@ -222,7 +222,8 @@ void add_explored_run(const EvidenceRun& run, EvidenceRun& all) {
   std::ranges::copy(run.controls, std::back_inserter(all.controls));
   std::ranges::copy(run.verdict.invariants, std::back_inserter(all.verdict.invariants));
   for (const judge::Claim& claim : run.verdict.claims) {
-    if (claim.state() == judge::ClaimState::Violated || claim.state() == judge::ClaimState::Shown)
+    if (claim.state() == judge::ClaimState::Violated || claim.state() == judge::ClaimState::Shown ||
+        claim.id == judge::kStarvationClaim)
       judge::add_claim(all.verdict.claims, claim);
   }
 }
