@@ -27,4 +27,18 @@ Result<std::vector<std::filesystem::path>> series_files(const std::filesystem::p
   return kept;
 }
 
+Status write_series_file(const std::filesystem::path& folder, const std::string& run,
+                         const char* format,
+                         const std::function<void(record::RecordWriter&)>& fill) {
+  const std::string draft = run + ".new";
+  record::RecordWriter file;
+  if (Status made = file.create(folder, {draft.c_str(), format}); !made) return made;
+  fill(file);
+  if (Status ended = file.end(0); !ended) return ended;
+  std::error_code error;
+  std::filesystem::rename(folder / draft, folder / (run + ".ndjson"), error);
+  if (error) return Error{ErrorKind::Io, (folder / draft).string() + ": " + error.message()};
+  return {};
+}
+
 }  // namespace roulette::chaos::workload

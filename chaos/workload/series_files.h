@@ -6,8 +6,11 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
+#include <string>
 #include <vector>
 
+#include "chaos/record/record_writer.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::workload {
@@ -17,5 +20,9 @@ inline constexpr std::uintmax_t kMaxSeriesBytes = std::uintmax_t{64} << 20;  // 
 // The newest first. Creates the folder.
 [[nodiscard]] Result<std::vector<std::filesystem::path>> series_files(
     const std::filesystem::path& folder);
+// Replaces the file of that run, whole or not at all, with the lines that `fill` writes.
+[[nodiscard]] Status write_series_file(const std::filesystem::path& folder, const std::string& run,
+                                       const char* format,
+                                       const std::function<void(record::RecordWriter&)>& fill);
 
 }  // namespace roulette::chaos::workload

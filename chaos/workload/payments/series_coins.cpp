@@ -2,7 +2,6 @@
 #include "chaos/workload/payments/series_coins.h"
 
 #include <optional>
-#include <system_error>
 
 #include "chaos/record/record_writer.h"
 #include "chaos/record/tolerant_reader.h"
@@ -25,19 +24,6 @@ Status recall_usual_coins(const std::filesystem::path& file, NodeFacts& facts) {
                file.string() + " cannot be read: restore it, or remove it to forget that run"};
 }
 
-Status keep_usual_coins(const std::filesystem::path& folder, const std::string& run,
-                        const UsualCoins& usual) {
-  const std::string draft = run + ".new";
-  record::RecordWriter file;
-  if (Status made = file.create(folder, {draft.c_str(), kCoinsFormat}); !made) return made;
-  file.write(UsualCoins::kKind, 0, UsualCoins(usual));
-  if (Status ended = file.end(0); !ended) return ended;
-  std::error_code error;
-  std::filesystem::rename(folder / draft, folder / (run + ".ndjson"), error);
-  if (error) return Error{ErrorKind::Io, (folder / draft).string() + ": " + error.message()};
-  return {};
-}
-
 }  // namespace
 
 Status share_usual_coins(const std::filesystem::path& series, const std::string& run,
@@ -53,7 +39,10 @@ Status share_usual_coins(const std::filesystem::path& series, const std::string&
   payments.chain = chain;
   payments.node = facts;
   const std::optional<UsualCoins> usual = usual_coins(payments);
-  return usual ? keep_usual_coins(folder, run, *usual) : Status{};
+  if (!usual) return {};
+  return write_series_file(folder, run, kCoinsFormat, [&usual](record::RecordWriter& file) {
+    file.write(UsualCoins::kKind, 0, UsualCoins(*usual));
+  });
 }
 
 }  // namespace roulette::chaos::workload::payments

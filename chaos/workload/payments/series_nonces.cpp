@@ -2,7 +2,6 @@
 #include "chaos/workload/payments/series_nonces.h"
 
 #include <map>
-#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -36,20 +35,6 @@ Status find_reused_nonces(const std::vector<std::filesystem::path>& files,
   return {};
 }
 
-Status keep_nonces(const std::filesystem::path& folder, const std::string& run,
-                   const std::vector<EarlierSignature>& own) {
-  const std::string draft = run + ".new";
-  record::RecordWriter file;
-  if (Status made = file.create(folder, {draft.c_str(), kNoncesFormat}); !made) return made;
-  for (const EarlierSignature& one : own)
-    file.write(EarlierSignature::kKind, 0, EarlierSignature(one));
-  if (Status ended = file.end(0); !ended) return ended;
-  std::error_code error;
-  std::filesystem::rename(folder / draft, folder / (run + ".ndjson"), error);
-  if (error) return Error{ErrorKind::Io, (folder / draft).string() + ": " + error.message()};
-  return {};
-}
-
 }  // namespace
 
 Status compare_series_nonces(const std::filesystem::path& series, const std::string& run,
@@ -59,7 +44,11 @@ Status compare_series_nonces(const std::filesystem::path& series, const std::str
   if (!files) return files.error();
   const std::vector<EarlierSignature> own = mined_signatures(run, chain);
   const Status read = find_reused_nonces(*files, own, facts);
-  const Status kept = keep_nonces(folder, run, own);
+  const Status kept =
+      write_series_file(folder, run, kNoncesFormat, [&own](record::RecordWriter& file) {
+        for (const EarlierSignature& one : own)
+          file.write(EarlierSignature::kKind, 0, EarlierSignature(one));
+      });
   return read ? kept : read;
 }
 

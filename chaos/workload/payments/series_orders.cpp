@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <system_error>
 #include <utility>
 
 #include "chaos/record/tolerant_reader.h"
@@ -31,12 +30,9 @@ Status read_order_file(const std::filesystem::path& file,
                file.string() + " cannot be read: restore it, or remove it to forget that run"};
 }
 
-Status begin_order_file(record::RecordWriter& file, const std::filesystem::path& folder,
-                        const std::string& name, const ChainPoint& start, const ChainPoint& tip) {
-  if (Status made = file.create(folder, {name.c_str(), kSeriesFormat}); !made) return made;
+void begin_order_file(record::RecordWriter& file, const ChainPoint& start, const ChainPoint& tip) {
   write_point(file, ChainPointLine::kTip, 0, tip);
   write_point(file, ChainPointLine::kStart, 0, start);
-  return {};
 }
 
 std::int64_t newly_paid_sat(const EarlierOrder& order, const std::vector<Payee>& payees) {
@@ -90,8 +86,12 @@ Result<SeriesOrders> SeriesOrders::open(const std::filesystem::path& series, std
 
 // Until its export the run has compared no block, so its tip is its start.
 Status SeriesOrders::note(const Order& order, const ChainPoint& start) {
-  const Status begun =
-      sent_ ? Status{} : begin_order_file(sent_.emplace(), folder_, run_ + ".ndjson", start, start);
+  Status begun;
+  if (!sent_) {
+    const std::string name = run_ + ".ndjson";
+    begun = sent_.emplace().create(folder_, {name.c_str(), kSeriesFormat});
+    begin_order_file(*sent_, start, start);
+  }
   sent_->write(EarlierOrder::kKind, 0,
                EarlierOrder{run_, order.id, order.address, order.amount_sat});
   return begun ? sent_->status() : begun;
@@ -123,17 +123,11 @@ Status SeriesOrders::find_orders(std::set<std::string> wanted, ChainPoint start,
 }
 
 Status SeriesOrders::write(const RecordedChain& chain, const OrderBook& book) const {
-  const std::string draft = run_ + ".new";
-  record::RecordWriter file;
-  if (Status begun = begin_order_file(file, folder_, draft, chain.start, chain.tip); !begun)
-    return begun;
-  for (const auto& [address, order] : book.orders())
-    file.write(EarlierOrder::kKind, 0, EarlierOrder(order));
-  if (Status ended = file.end(0); !ended) return ended;
-  std::error_code error;
-  std::filesystem::rename(folder_ / draft, folder_ / (run_ + ".ndjson"), error);
-  if (error) return Error{ErrorKind::Io, (folder_ / draft).string() + ": " + error.message()};
-  return {};
+  return write_series_file(folder_, run_, kSeriesFormat, [&](record::RecordWriter& file) {
+    begin_order_file(file, chain.start, chain.tip);
+    for (const auto& [address, order] : book.orders())
+      file.write(EarlierOrder::kKind, 0, EarlierOrder(order));
+  });
 }
 
 Status SeriesOrders::close(const std::vector<EarlierOrder>& own, const RecordedChain& chain,
