@@ -41,9 +41,9 @@ class EndpointCheck {
         silent.insert(request.coordinator.str());
     }
     if (std::cmp_less_equal(silent.size(), *history_.series_standbys)) return;
-    doubt({"fewer-endpoints-in-series",
-           {{"endpoints", std::vector<std::string>(silent.begin(), silent.end())},
-            {"before", *history_.series_standbys}}});
+    doubt_recovery(judged_, {"fewer-endpoints-in-series",
+                             {{"endpoints", std::vector<std::string>(silent.begin(), silent.end())},
+                              {"before", *history_.series_standbys}}});
   }
 
   // One that answers as the standbys did before is excused by a standby that has taken over.
@@ -105,11 +105,7 @@ class EndpointCheck {
                                   {"count", failed.size()},
                                   {"fault", quiet.after_fault}});
     stopped.causes = judge::answers_by_status(failed);
-    doubt(std::move(stopped));
-  }
-
-  void doubt(judge::Finding why) {
-    judged_.out.state(judge::Claim::open(kRecoveryClaim, std::move(why)));
+    doubt_recovery(judged_, std::move(stopped));
   }
 
   SigningJudgement& judged_;
@@ -122,6 +118,10 @@ class EndpointCheck {
 };
 
 }  // namespace
+
+void doubt_recovery(const SigningJudgement& judged, judge::Finding why) {
+  judged.out.state(judge::Claim::open(kRecoveryClaim, std::move(why)));
+}
 
 void check_endpoints_recover(SigningJudgement& judged) {
   EndpointCheck(judged).check();

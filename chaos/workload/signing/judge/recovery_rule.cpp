@@ -56,14 +56,14 @@ class RecoveryCheck {
     if (const auto percent = history_.plan().objectives.success_percent)
       compare_with_objective(*percent, true);
     else if (falls_short(before_, watched_))
-      doubt(with_outcomes({"fewer-signatures-after-recovery",
-                           {{"failed", watched_.failed},
-                            {"of", watched_.all},
-                            {"failed_before", before_.failed},
-                            {"of_before", before_.all}}}));
+      doubt_recovery(judged_, with_outcomes({"fewer-signatures-after-recovery",
+                                             {{"failed", watched_.failed},
+                                              {"of", watched_.all},
+                                              {"failed_before", before_.failed},
+                                              {"of_before", before_.all}}}));
     else if (history_.earlier_compared > 0 && falls_short(of_standbys(), watched_))
-      doubt(with_outcomes(
-          {"signatures-fail-in-series", {{"failed", watched_.failed}, {"of", watched_.all}}}));
+      doubt_recovery(judged_, with_outcomes({"signatures-fail-in-series",
+                                             {{"failed", watched_.failed}, {"of", watched_.all}}}));
   }
 
  private:
@@ -86,11 +86,11 @@ class RecoveryCheck {
     if (!falls_short(in_order_before_, in_order_, kToleratedOvertaken) ||
         (percent && in_order_.reaches(*percent)))
       return;
-    doubt({"more-slots-refused-after-recovery",
-           {{"failed", in_order_.failed},
-            {"of", in_order_.all},
-            {"failed_before", in_order_before_.failed},
-            {"of_before", in_order_before_.all}}});
+    doubt_recovery(judged_, {"more-slots-refused-after-recovery",
+                             {{"failed", in_order_.failed},
+                              {"of", in_order_.all},
+                              {"failed_before", in_order_before_.failed},
+                              {"of_before", in_order_before_.all}}});
   }
 
   void take_baseline() {
@@ -173,10 +173,10 @@ class RecoveryCheck {
           reached_signer(judged_, request, history_.end_us))
         left.add(!request.valid);
     }
-    if (left.all == 0) return doubt(judge::Finding("success-unmeasured"));
+    if (left.all == 0) return doubt_recovery(judged_, judge::Finding("success-unmeasured"));
     if (left.reaches(*percent)) return judged_.out.state(judge::Claim::shown(kRecoveryClaim, 1));
-    doubt({"success-missed-after-loss",
-           {{"failed", left.failed}, {"of", left.all}, {"percent", *percent}}});
+    doubt_recovery(judged_, {"success-missed-after-loss",
+                             {{"failed", left.failed}, {"of", left.all}, {"percent", *percent}}});
   }
 
   // The first signature stands for a recovery.
@@ -191,7 +191,7 @@ class RecoveryCheck {
 
   void compare_with_objective(std::uint64_t percent, bool had_fault) {
     judge::Verdict& verdict = judged_.out.verdict;
-    if (promised_.all == 0) return doubt(judge::Finding("success-unmeasured"));
+    if (promised_.all == 0) return doubt_recovery(judged_, judge::Finding("success-unmeasured"));
     const bool is_missed = !settled_.reaches(percent) && !never_worked(history_);
     const Attempts& counted = is_missed ? settled_ : promised_;
     verdict.objectives.push_back(
@@ -203,7 +203,8 @@ class RecoveryCheck {
     judge::Finding missed(had_fault ? "success-missed" : "success-missed-without-fault",
                           {{"failed", counted.failed}, {"of", counted.all}, {"percent", percent}});
     if (had_fault) missed = with_outcomes(std::move(missed));
-    if (!is_missed) return doubt(judge::Finding("success-unclear").because(missed));
+    if (!is_missed)
+      return doubt_recovery(judged_, judge::Finding("success-unclear").because(missed));
     judged_.out.state(judge::Claim::violated(kRecoveryClaim, missed));
     if (verdict.harm.empty())
       verdict.harm = std::string("The signer failed too many requests") +
@@ -221,10 +222,6 @@ class RecoveryCheck {
                              {"of_before", endpoint.before.all}}});
     }
     return out;
-  }
-
-  void doubt(judge::Finding why) {
-    judged_.out.state(judge::Claim::open(kRecoveryClaim, std::move(why)));
   }
 
   SigningJudgement& judged_;

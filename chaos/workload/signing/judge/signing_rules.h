@@ -132,6 +132,8 @@ void report_unproven_returns(const SigningJudgement& judged);
 void threshold_enforced(SigningJudgement& judged, judge::Findings& findings);
 
 // ---- endpoint_rule.cpp ----
+// Leaves the claim `service-recovers` open.
+void doubt_recovery(const SigningJudgement& judged, judge::Finding why);
 // For `service-recovers`. A member whose own URL stopped signing is taken from `rejoined_us`.
 void check_endpoints_recover(SigningJudgement& judged);
 
