@@ -131,7 +131,9 @@ TEST_CASE("a series keeps the signatures of its blocks, and finds a nonce with a
     bitcoin::Transaction tx = chain.pay({run.orders[0]});
     tx.inputs.at(0).witness = {from_hex(signature).value()};
     chain.mine({tx});
-    REQUIRE(chaos::workload::payments::mined_signatures(name, chain.chain()).size() == 1);
+    const auto mined =
+        chaos::workload::payments::mined_signatures(name, chain.chain().blocks.back());
+    REQUIRE(mined.value().size() == 1);
     chaos::workload::payments::NodeFacts facts;
     REQUIRE(compare_series_nonces(run.path() + "/series", name, chain.chain(), facts).ok());
     return facts.earlier_signatures;
@@ -144,6 +146,26 @@ TEST_CASE("a series keeps the signatures of its blocks, and finds a nonce with a
   REQUIRE(found.size() == 1);
   CHECK(found[0].run == "run-3");
   CHECK(found[0].s == kS);
+}
+
+TEST_CASE("a block that does not parse is an error, and the series keeps the other blocks") {
+  const bool is_damaged = GENERATE(false, true);
+  const test::SystemRun run;
+  const auto chain_with = [&](const std::string& signature) {
+    test::TestChain chain;
+    bitcoin::Transaction tx = chain.pay({run.orders[0]});
+    tx.inputs.at(0).witness = {from_hex(signature).value()};
+    chain.mine({});
+    chain.mine({tx});
+    return chain.chain();
+  };
+  auto first = chain_with(kR + kS);
+  if (is_damaged) first.blocks.front().pop_back();
+  const std::string series = run.path() + "/series";
+  chaos::workload::payments::NodeFacts facts;
+  CHECK(compare_series_nonces(series, "run-1", first, facts).ok() != is_damaged);
+  REQUIRE(compare_series_nonces(series, "run-2", chain_with(kR + kOtherS), facts).ok());
+  CHECK(facts.earlier_signatures.size() == 1);
 }
 
 TEST_CASE("a run fails by the earlier signature in its records") {

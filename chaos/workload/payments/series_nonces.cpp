@@ -15,6 +15,21 @@ namespace {
 
 constexpr char kNoncesFormat[] = "roulette-nonces";
 
+// The other blocks are still read after an error, so that later runs lack as little as possible.
+Status collect_mined_signatures(const std::string& run, const RecordedChain& chain,
+                                std::vector<EarlierSignature>& out) {
+  Status parsed;
+  for (std::size_t i = 0; i < chain.blocks.size(); ++i) {
+    const auto mined = mined_signatures(run, chain.blocks[i]);
+    if (mined)
+      out.insert(out.end(), mined->begin(), mined->end());
+    else if (parsed)
+      parsed = mined.error().with_context("block " + std::to_string(i + 1) +
+                                          " of this run does not parse");
+  }
+  return parsed;
+}
+
 Status find_reused_nonces(const std::vector<std::filesystem::path>& files,
                           const std::vector<EarlierSignature>& own, NodeFacts& facts) {
   std::map<std::string, std::string> wanted;  // s, by r
@@ -42,13 +57,15 @@ Status compare_series_nonces(const std::filesystem::path& series, const std::str
   const std::filesystem::path folder = series / "nonces";
   const auto files = series_files(folder);
   if (!files) return files.error();
-  const std::vector<EarlierSignature> own = mined_signatures(run, chain);
+  std::vector<EarlierSignature> own;
+  const Status parsed = collect_mined_signatures(run, chain, own);
   const Status read = find_reused_nonces(*files, own, facts);
   const Status kept =
       write_series_file(folder, run, kNoncesFormat, [&own](record::RecordWriter& file) {
         for (const EarlierSignature& one : own)
           file.write(EarlierSignature::kKind, 0, EarlierSignature(one));
       });
+  if (!parsed) return parsed;
   return read ? kept : read;
 }
 

@@ -13,7 +13,7 @@
 namespace roulette::chaos::workload::payments {
 
 // Fills the earlier signatures of `facts`, and keeps those of `chain` for later runs. `run` is the
-// name of this run's folder.
+// name of this run's folder. A block that does not parse is an error.
 [[nodiscard]] Status compare_series_nonces(const std::filesystem::path& series,
                                            const std::string& run, const RecordedChain& chain,
                                            NodeFacts& facts);

@@ -45,9 +45,10 @@ void describe_coverage(const SystemHistory& history, judge::Assessment& out);
 // ---- transaction_nonces.cpp: from `kNonceRules` on ----
 [[nodiscard]] judge::InvariantResult transaction_nonces(const SystemHistory& history,
                                                         judge::Assessment& assessed);
-// Those in the blocks of the run with that name, as later runs of its series need them.
-[[nodiscard]] std::vector<EarlierSignature> mined_signatures(const std::string& run,
-                                                             const RecordedChain& chain);
+// Those in one block of the run with that name, as later runs of its series need them. An error if
+// the block does not parse.
+[[nodiscard]] Result<std::vector<EarlierSignature>> mined_signatures(const std::string& run,
+                                                                     const Bytes& raw_block);
 
 // ---- payment_timelines.cpp: one for each of the first findings, in their order ----
 [[nodiscard]] std::vector<judge::ViolationTimeline> payment_timelines(const SystemHistory& history,

@@ -172,17 +172,17 @@ class NonceCheck {
 
 }  // namespace
 
-std::vector<EarlierSignature> mined_signatures(const std::string& run, const RecordedChain& chain) {
+Result<std::vector<EarlierSignature>> mined_signatures(const std::string& run,
+                                                       const Bytes& raw_block) {
+  const Result<bitcoin::Block> block = bitcoin::parse_block(raw_block);
+  if (!block) return block.error();
   std::vector<EarlierSignature> out;
-  for (const Bytes& raw : chain.blocks) {
-    const Result<bitcoin::Block> block = bitcoin::parse_block(raw);
-    for (std::size_t n = 1; block && n < block->txids.size(); ++n) {
-      const std::vector<bitcoin::TxIn>& inputs = block->transactions[n].inputs;
-      for (std::size_t i = 0; i < inputs.size(); ++i) {
-        const std::string input = bitcoin::txid_to_hex(block->txids[n]) + ":" + std::to_string(i);
-        for (const InputSignature& one : signatures_of(inputs[i]))
-          out.push_back({run, input, to_hex(one.r), to_hex(one.s)});
-      }
+  for (std::size_t n = 1; n < block->txids.size(); ++n) {
+    const std::vector<bitcoin::TxIn>& inputs = block->transactions[n].inputs;
+    for (std::size_t i = 0; i < inputs.size(); ++i) {
+      const std::string input = bitcoin::txid_to_hex(block->txids[n]) + ":" + std::to_string(i);
+      for (const InputSignature& one : signatures_of(inputs[i]))
+        out.push_back({run, input, to_hex(one.r), to_hex(one.s)});
     }
   }
   return out;
