@@ -6,7 +6,8 @@
 
 namespace roulette::chaos::workload {
 
-Result<std::vector<std::filesystem::path>> series_files(const std::filesystem::path& folder) {
+Result<std::vector<std::filesystem::path>> series_files(const std::filesystem::path& folder,
+                                                        FullSeries when_full) {
   namespace fs = std::filesystem;
   std::error_code error;
   fs::create_directories(folder, error);
@@ -18,6 +19,11 @@ Result<std::vector<std::filesystem::path>> series_files(const std::filesystem::p
   std::uintmax_t bytes = 0;
   for (auto file = files.begin(); !error && file != files.end(); ++file) {
     bytes += fs::file_size(*file, error);
+    if (!error && bytes > kMaxSeriesBytes && when_full == FullSeries::IsRefused)
+      return Error{ErrorKind::Preflight,
+                   folder.string() + " has more than " + std::to_string(kMaxSeriesBytes >> 20U) +
+                       " MiB, which is the limit of a series: begin a new one, or remove its "
+                       "oldest files to forget those runs"};
     if (error || bytes <= kMaxSeriesBytes || kept.empty())
       kept.push_back(*file);
     else

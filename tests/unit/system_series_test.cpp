@@ -1,6 +1,8 @@
 // A run's blocks against the orders of the earlier runs of its series: in the tool, which copies
 // them into its records, and in a verifier, which has the records of every run.
 #include <csignal>
+#include <filesystem>
+#include <fstream>
 #include <string>
 #include <vector>
 
@@ -11,6 +13,7 @@
 #include "chaos/workload/payments/judge/coins.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "chaos/workload/payments/series_orders.h"
+#include "chaos/workload/series_files.h"
 #include "tests/unit/expected_finding.h"
 #include "tests/unit/payout_story.h"
 #include "tests/unit/system_run.h"
@@ -130,6 +133,22 @@ TEST_CASE("an order that cannot be written to the series is an error") {
   REQUIRE(std::signal(SIGXFSZ, handler) != SIG_ERR);
   CHECK_FALSE(noted.ok());
   CHECK_FALSE(kept.note(Series::order(3), {}).ok());
+}
+
+TEST_CASE("a series with more orders than its limit is refused, and forgets none") {
+  const bool is_full = GENERATE(false, true);
+  const roulette::test::SystemRun run;
+  const std::filesystem::path series = run.path() + "/series",
+                              oldest = series / "orders/run-1.ndjson";
+  auto kept = SeriesOrders::open(series, "run-2");
+  REQUIRE(kept.ok());
+  REQUIRE(kept->note(Series::order(1), {}).ok());
+  std::ofstream(oldest).close();
+  const std::uintmax_t room =
+      kMaxSeriesBytes - std::filesystem::file_size(series / "orders/run-2.ndjson");
+  std::filesystem::resize_file(oldest, is_full ? room + 1 : room);
+  CHECK(SeriesOrders::open(series, "run-3").ok() != is_full);
+  CHECK(std::filesystem::exists(oldest));
 }
 
 TEST_CASE("an order that is paid again after the node lost blocks leaves a doubt") {

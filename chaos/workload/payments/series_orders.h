@@ -19,7 +19,8 @@ namespace roulette::chaos::workload::payments {
 
 class SeriesOrders {
  public:
-  // `run`: the name of this run's folder.
+  // `run`: the name of this run's folder. An error beyond `kMaxSeriesBytes`, because a second
+  // payment of a forgotten order would look like a stranger's.
   [[nodiscard]] static Result<SeriesOrders> open(const std::filesystem::path& series,
                                                  std::string run);
 

@@ -45,7 +45,7 @@ SeriesMemory::SeriesMemory(const SigningPlan& plan, signature::VerifyingKey key,
 Status SeriesMemory::open(const fs::path& series) {
   const fs::path folder =
       series / ("signatures-" + to_hex(key_.bytes()).substr(0, kKeyDigitsInName));
-  auto files = series_files(folder);
+  auto files = series_files(folder, FullSeries::ForgetsOldest);
   if (!files) return files.error();
   earlier_ = std::move(files).value();
   if (Status found = plan_.uses_slots() ? find_slots() : Status{}; !found) return found;
