@@ -245,6 +245,7 @@ class SigningTerms(TypedDict, total=False):
     form: Dict[str, int]  # this and the following only where the file has them
     success_percent: int
     member_error: str
+    least_commitments: int
 
 
 class SequenceTerms(TypedDict):
@@ -6428,6 +6429,19 @@ class Signer(OwnSystem):
             all(one.commitments for one in valid)
         if all(one.digest == valid[0].digest for one in valid):
             outcome.doubts.append("fewer than two digests were signed")
+        if protocol != "single" and len(self.members) > 1 and self.lacks_commitments(valid):
+            self.claim("member-nonces-unique", "open")
+
+    def lacks_commitments(self, valid: Spool[SignRequest]) -> bool:
+        """A driver reports some, but fewer for one signature than the file allows."""
+        if not any(one.commitments for one in valid):
+            return False
+        least = min(self.threshold, self.signing.get("least_commitments", self.threshold))
+        listed: Table[bytes, None] = Table()  # a retry may come without them
+        for one in valid:
+            if len(one.commitments) >= least:
+                listed.add(one.signature)
+        return any(one.signature not in listed for one in valid)
 
     @remembered
     def time_to_sign(self) -> float:

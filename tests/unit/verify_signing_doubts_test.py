@@ -100,7 +100,7 @@ class Evidence(Judged):
         self.assertIn("answers-with-status", self.found("doubt"))
 
     def test_commitments_that_are_not_points_are_compared_as_they_are(self) -> None:
-        run = killed(protocol="frost")
+        run = killed(protocol="frost", least_commitments=1)
         for one in run.requests:
             one["answer"] = {"commitments": "%064x" % one["nonce"]}
         self.passes(run, "nonce-unique")

@@ -175,18 +175,24 @@ class Signatures(Judged):
             self.assertEqual(self.status["nonce-unique"], "not-exercised")
             self.assertIn("not observable", self.screen)
 
-    def test_fewer_commitments_than_the_threshold_waive_the_nonces_of_members(self):
+    def test_fewer_commitments_than_the_threshold_are_open_unless_the_file_says_so(self):
         run = killed(protocol="frost")
         for one in run.requests:
             one["answer"] = {"commitments": "02%064x,03%064x" % (one["digest"], one["nonce"])}
         self.passes(run, "nonce-unique")
         self.assertNotIn("commitments-too-few", self.limits)
+        run.ask(6000, digest=run.requests[0]["digest"])  # a retry, answered without them
+        self.passes(run)
         run.requests[20]["answer"] = {"commitments": "02%064x" % 777}
-        self.passes(run, "nonce-unique")
+        self.is_open(run, "commitments-too-few")
+        run.signing["least_commitments"] = 1
+        self.passes(run)
         self.assertIn("commitments-too-few", self.limits)
+        del run.requests[20]["answer"]
+        self.is_open(run, "commitments-too-few")
 
     def test_commitments_show_the_nonces_of_members(self):
-        run = killed(protocol="frost")
+        run = killed(protocol="frost", least_commitments=1)
         for one in run.requests:
             one["answer"] = {"commitments": "02%064x03%064x" % (one["digest"], one["nonce"])}
         self.passes(run, "nonce-unique")

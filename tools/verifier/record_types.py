@@ -62,6 +62,7 @@ class SigningTerms(TypedDict, total=False):
     form: Dict[str, int]  # this and the following only where the file has them
     success_percent: int
     member_error: str
+    least_commitments: int
 
 
 class SequenceTerms(TypedDict):

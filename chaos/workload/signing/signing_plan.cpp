@@ -135,6 +135,7 @@ std::shared_ptr<experiment::SystemWorkload> read_signing(const json& system) {
   experiment::read_key(objectives, "p99_ms", out.objectives.p99_ms);
   experiment::read_key(objectives, "success_percent", out.objectives.success_percent);
   experiment::read_key(object, "member_error", out.member_error);
+  experiment::read_key(object, "least_commitments", out.least_commitments);
   if (object.contains("form")) out.form = read_form(object.at("form"));
   experiment::read_key(object, "conflicting_slots", out.conflicting_slots);
   if (object.contains("first_slot")) out.first_slot = object.at("first_slot").get<std::int64_t>();
@@ -236,6 +237,7 @@ std::string signing_terms_json(const SigningPlan& plan) {
   if (plan.objectives.p99_ms) out["p99_ms"] = *plan.objectives.p99_ms;
   if (plan.objectives.success_percent) out["success_percent"] = *plan.objectives.success_percent;
   if (!plan.member_error.empty()) out["member_error"] = plan.member_error;
+  if (plan.least_commitments) out["least_commitments"] = *plan.least_commitments;
   if (plan.form) out["form"]["low_s"] = plan.form->low_s;
   if (plan.form && plan.form->recovery_id) out["form"]["recovery_id"] = *plan.form->recovery_id;
   return out.dump();

@@ -43,6 +43,7 @@ struct SigningPlan final : experiment::SystemWorkload {
   SigningObjectives objectives;
   std::optional<NeededForm> form;
   std::string member_error;  // a text that only a running member puts into an error; may be empty
+  std::optional<std::uint32_t> least_commitments;  // of a signature; nothing: the threshold
   bool conflicting_slots = false;  // the file allows two different requests for one slot
   std::optional<std::int64_t> first_slot;
   experiment::ClientPlan client;

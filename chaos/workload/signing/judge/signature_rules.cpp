@@ -24,17 +24,24 @@ bool signatures_show_nonces(const SigningPlan& plan) {
 }
 
 // A signature of a group needs t members, and each of them commits to a nonce.
-void waive_unlisted_members(const SigningJudgement& judged) {
-  const SigningHistory& history = judged.history;
-  const SigningPlan& plan = history.plan();
-  if (plan.protocol == "single") return;
-  for (const SignRequest& request : history.requests) {
-    if (!request.valid || request.commitments.size() >= plan.quorum.threshold) continue;
-    const judge::Finding few("commitments-too-few", {{"count", request.commitments.size()},
-                                                     {"threshold", plan.quorum.threshold}});
-    return judged.out.state(
-        judge::Claim::waived("member-nonces-unique", "system.signing.driver", few));
+void check_members_listed(const SigningJudgement& judged) {
+  const SigningPlan& plan = judged.history.plan();
+  if (plan.protocol == "single" || plan.quorum.parts.size() == 1) return;
+  std::map<std::string, std::size_t> listed;  // by signature, because a retry may come without them
+  for (const SignRequest& request : judged.history.requests) {
+    if (!request.valid) continue;
+    std::size_t& most = listed[request.signature];
+    most = std::max(most, request.commitments.size());
   }
+  std::set<std::size_t> counts;
+  for (const auto& [signature, count] : listed) counts.insert(count);
+  if (counts.empty() || *counts.rbegin() == 0 || *counts.begin() >= plan.quorum.threshold) return;
+  const judge::Finding few("commitments-too-few",
+                           {{"count", *counts.begin()}, {"threshold", plan.quorum.threshold}});
+  const bool is_declared = plan.least_commitments && *counts.begin() >= *plan.least_commitments;
+  judged.out.state(is_declared ? judge::Claim::waived("member-nonces-unique",
+                                                      "system.signing.least_commitments", few)
+                               : judge::Claim::open("member-nonces-unique", few));
 }
 
 class NonceUses {
@@ -126,11 +133,9 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
   check_earlier_nonces(judged, findings);
   if (shared != nullptr && judged.has_claims() && !findings.failed())
     findings.inconclusive({"commitment-listed-twice", {{"at", history.ref(shared->answer_at)}}});
+  check_members_listed(judged);
   if (digests.size() < 2) return findings.inconclusive({"too-few-signatures"});
-  if (all_committed) {
-    waive_unlisted_members(judged);
-    return judged.note("nonce-unique", judge::Finding("commitments-trusted"));
-  }
+  if (all_committed) return judged.note("nonce-unique", judge::Finding("commitments-trusted"));
   if (!signatures_show_nonces(plan)) {
     findings.not_exercised({"nonces-not-observable", {{"protocol", plan.protocol}}},
                            "system.signing.driver");

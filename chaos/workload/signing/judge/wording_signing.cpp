@@ -241,6 +241,11 @@ std::span<const judge::Wording> signing_wording() {
        "nonce",
        "Give each member its own source of randomness. If the driver repeats a commitment, make it "
        "list each once."},
+      {"commitments-too-few",
+       "the driver reported {count#commitment} for a signature of {threshold} members, so reuse by "
+       "the others would not be seen",
+       "Make the driver list the commitments of every member that signed. If it cannot, say how "
+       "many it lists with `least_commitments`."},
 
       // ---- not exercised
       {"nonces-not-observable",
@@ -261,9 +266,6 @@ std::span<const judge::Wording> signing_wording() {
       {"member-nonces-unseen",
        "only the combined nonce of each signature was compared, so reuse by a single member would "
        "not be seen"},
-      {"commitments-too-few",
-       "the driver reported {count#commitment} for a signature of {threshold} members, so reuse by "
-       "the others would not be seen"},
       {"commitments-trusted",
        "the members' nonces were compared as the driver reported them; the judge cannot check them "
        "against the signatures"},
