@@ -497,6 +497,32 @@ TEST_CASE("a series keeps the fewest URLs that did not sign when one of its runs
   CHECK(standbys_in("run-4", {}) == 0);
 }
 
+TEST_CASE("a series learns how a standby answers only from a URL that has never signed") {
+  const runtime::test::TemporaryFolder folder;
+  const signing::SigningWorkloadSetup setup = setup_with({.urls = 2});
+  const auto totals_after = [&](const std::string& name, std::size_t leader, int other_status) {
+    signing::SeriesMemory memory(setup.plan, setup.key, folder / name);
+    REQUIRE(memory.open(folder / "series").ok());
+    memory.note_answer(leader, Answer{ReplyOutcome::Accepted, 200});
+    memory.note_answer(1 - leader, not_sent_error("it is still starting"));
+    memory.note_load();
+    memory.note_answer(1 - leader, Answer{ReplyOutcome::Unknown, other_status});
+    memory.note_fault();
+    memory.note_answer(1 - leader, not_sent_error("it was killed"));
+    REQUIRE(memory.close(std::nullopt, [] {}).ok());
+    std::ifstream file(folder / name / signing::kEarlierSignaturesRecord.path);
+    json out;
+    for (std::string line; std::getline(file, line);) {
+      if (json::parse(line).contains("compared")) out = json::parse(line);
+    }
+    return out;
+  };
+  CHECK(totals_after("run-1", 0, 503).at("served") == json::array({"service-1"}));
+  const json totals = totals_after("run-2", 1, 500);
+  CHECK(totals.at("served") == json::array({"service-1", "service-2"}));
+  CHECK(totals.at("standby_statuses") == json::array({503}));
+}
+
 TEST_CASE("a standby that takes over gets no fresh request before it has answered the conflict") {
   runtime::EventLoop loop;
   SigningRun run(loop, {.rate_per_s = 200,

@@ -460,6 +460,20 @@ class EarlierRuns(Accounts):
         run.earlier[-1]["standbys"] = 0
         self.is_open(run, "fewer-endpoints-in-series")
 
+    def test_a_leader_of_an_earlier_run_must_answer_as_the_standby_did(self):
+        run = self.after(spread(killed()), 7)
+        for request in [one for one in run.requests if one["endpoint"] == 0]:
+            if request["result"] == "signed":
+                retry(run, request, ERROR_500)
+        totals = run.earlier[-1]
+        totals.update(standbys=1, served=["service-1", "service-2", "service-3"],
+                      standby_statuses=[500])
+        self.passes(run)
+        totals["standby_statuses"] = [503]
+        self.is_open(run, "endpoint-stopped-in-series")
+        totals["served"].remove("service-1")
+        self.passes(run)
+
     def test_the_highest_slot_of_the_run_before_must_be_refused_first(self):
         run = self.after(restarted_signer()[0], 7, slot=0)
         conflict = run.ask(600, result="error", key={"slot": 0, "purpose": "conflict"})

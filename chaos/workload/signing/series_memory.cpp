@@ -33,6 +33,11 @@ Status read_series_file(const fs::path& file, const std::function<void(SeriesSig
                file.string() + " cannot be read: restore it, or remove it to forget that run"};
 }
 
+template <class Value>
+void add_once(std::vector<Value>& values, const Value& value) {
+  if (std::ranges::count(values, value) == 0) values.push_back(value);
+}
+
 }  // namespace
 
 SeriesMemory::SeriesMemory(const SigningPlan& plan, signature::VerifyingKey key,
@@ -76,6 +81,27 @@ void SeriesMemory::note(const SigningRequest& request, const SigningResult& resu
                              result.commitments.value_or(""), request.slot});
 }
 
+void SeriesMemory::note_answer(std::size_t endpoint, const Result<Answer>& answer) {
+  Endpoint& one = endpoints_[endpoint];
+  if (!one.first_signed && answer.ok() && answer->outcome == ReplyOutcome::Accepted)
+    one.first_signed = stage_;
+  if (stage_ != Stage::Disturbed) one.status = answer.ok() ? answer->status : 0;
+}
+
+// A URL that has signed before may be broken by now, so it does not show how a standby answers.
+void SeriesMemory::add_own_endpoints(SeriesTotals& totals) const {
+  const std::vector<std::string> names = experiment::endpoint_names(plan_.client);
+  auto standbys = static_cast<std::int64_t>(names.size());
+  for (const auto& [number, one] : endpoints_) {
+    if (one.first_signed == Stage::BeforeLoad) --standbys;
+    const bool stood_by = !one.first_signed || one.first_signed == Stage::Disturbed;
+    if (stood_by && one.status && std::ranges::count(totals.served, names[number]) == 0)
+      add_once(totals.standby_statuses, std::int64_t{*one.status});
+    if (one.first_signed) add_once(totals.served, names[number]);
+  }
+  totals.standbys = std::min(standbys, totals.standbys.value_or(standbys));
+}
+
 // Hashes of its nonces and its slot. A false match only gives the judge one more signature.
 std::vector<std::size_t> SeriesMemory::marks_of(const SeriesSignature& one) const {
   const std::hash<std::string> hash;
@@ -100,10 +126,13 @@ Status SeriesMemory::close(std::optional<std::int64_t> next_slot,
     if (++lines % kLinesAtOnce == 0) meanwhile();
   };
   record::RecordWriter matches;
-  const std::size_t standbys = experiment::endpoint_names(plan_.client).size() - serving_.size();
-  SeriesTotals totals{0, next_slot, static_cast<std::int64_t>(standbys)};
+  SeriesTotals totals{0, next_slot};
   const auto take_totals = [&](const SeriesTotals& earlier) {
-    if (earlier.standbys) totals.standbys = std::min(totals.standbys, earlier.standbys);
+    if (earlier.standbys && (!totals.standbys || earlier.standbys < totals.standbys))
+      totals.standbys = earlier.standbys;
+    for (const std::string& name : earlier.served) add_once(totals.served, name);
+    for (const std::int64_t status : earlier.standby_statuses)
+      add_once(totals.standby_statuses, status);
   };
   const auto take_earlier = [&](SeriesSignature one) {
     if (++totals.compared % kLinesAtOnce == 0) meanwhile();
@@ -119,6 +148,7 @@ Status SeriesMemory::close(std::optional<std::int64_t> next_slot,
   for (const fs::path& file : earlier_) {
     if (done) done = read_series_file(file, take_earlier, take_totals);
   }
+  add_own_endpoints(totals);
   own_.write(SeriesTotals::kKind, 0, totals);
   matches.write(SeriesTotals::kKind, 0, totals);
   if (const Status kept = own_.end(0); done) done = kept;

@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -33,12 +33,23 @@ class SeriesMemory {
   [[nodiscard]] std::optional<std::int64_t> next_slot() const { return next_slot_; }
 
   void note(const SigningRequest& request, const SigningResult& result);
-  void note_signed_before_load(std::size_t endpoint) { serving_.insert(endpoint); }
+  // Of a request that is not a conflict.
+  void note_answer(std::size_t endpoint, const Result<Answer>& answer);
+  void note_load() { stage_ = Stage::Undisturbed; }
+  void note_fault() { stage_ = Stage::Disturbed; }
   // Writes kEarlierSignaturesRecord. `meanwhile` is called often, because this blocks the loop.
   [[nodiscard]] Status close(std::optional<std::int64_t> next_slot,
                              const std::function<void()>& meanwhile);
 
  private:
+  enum class Stage : std::uint8_t { BeforeLoad, Undisturbed, Disturbed };
+  struct Endpoint {
+    std::optional<Stage> first_signed;
+    std::optional<int> status;  // of its last answer before the first fault
+  };
+
+  // To those of the earlier runs.
+  void add_own_endpoints(SeriesTotals& totals) const;
   [[nodiscard]] Status find_slots();
   [[nodiscard]] std::vector<std::size_t> marks_of(const SeriesSignature& one) const;
   [[nodiscard]] bool is_valid(const SeriesSignature& one) const;
@@ -50,7 +61,8 @@ class SeriesMemory {
   std::filesystem::path own_path_;
   record::RecordWriter own_;
   std::optional<std::int64_t> highest_signed_, next_slot_;
-  std::set<std::size_t> serving_;  // endpoints
+  Stage stage_ = Stage::BeforeLoad;
+  std::map<std::size_t, Endpoint> endpoints_;
 };
 
 }  // namespace roulette::chaos::workload::signing

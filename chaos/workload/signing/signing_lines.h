@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "chaos/record/fields.h"
 #include "chaos/record/run_files.h"
@@ -68,10 +69,16 @@ struct SeriesTotals {
   std::uint64_t compared = 0;                  // signatures of earlier runs
   std::optional<std::int64_t> next_slot = {};  // the lowest that no run has requested
   std::optional<std::int64_t> standbys = {};   // the fewest URLs that did not sign when a run began
+  std::vector<std::string> served = {};        // the URLs that have signed in any run
+  // The last status of each URL before a run's first fault, while it had never signed. 0: no
+  // answer.
+  std::vector<std::int64_t> standby_statuses = {};
   void fields(record::FieldVisitor& field) {
     field("compared", &compared);
     field("next_slot", &next_slot, record::kIfSet);
     field("standbys", &standbys, record::kIfSet.not_negative());
+    field("served", &served, record::kIfSet);
+    field("standby_statuses", &standby_statuses, record::kIfSet);
   }
 };
 

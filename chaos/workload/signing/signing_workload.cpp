@@ -65,6 +65,7 @@ Status SigningWorkload::first_operation(ExtraOperations& extra, const targets::S
   say(formatted("signing: the first signature verifies under the test key (%s, %.0f ms)",
                 setup_.plan.scheme.c_str(), static_cast<double>(took->us) / 1000));
   extra_ = &extra;
+  if (series_) series_->note_load();
   if (setup_.plan.conflicting_slots)
     conflicts_.emplace(loop_, digests_, extra, count, setup_.conflict_share);
   return {};
@@ -110,8 +111,7 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
     done = [this, endpoint, request, next = std::move(done)](const Result<Answer>& answer) {
       if (series_ && answer.ok())
         series_->note(request, record::unflatten<SigningResult>(answer->result));
-      if (series_ && extra_ == nullptr && answer.ok() && answer->outcome == ReplyOutcome::Accepted)
-        series_->note_signed_before_load(endpoint);
+      if (series_ && !request.is_conflict) series_->note_answer(endpoint, answer);
       next(answer);
     };
   if (request.is_conflict) return signer().submit(endpoint, operation, std::move(done));
@@ -185,6 +185,7 @@ bool SigningWorkload::needs_more_load() {
 // ---- faults and outages ----
 
 void SigningWorkload::note_fault() {
+  if (series_) series_->note_fault();
   if (conflicts_) conflicts_->note_fault();
   if (conflicts_ && quorum().needed == 1 && quorum().all > 1)
     conflicts_->hold_standbys(milliseconds(setup_.plan.objectives.outage_ms));

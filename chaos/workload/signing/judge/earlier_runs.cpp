@@ -100,8 +100,8 @@ judge::SeriesCheck signing_series() {
 
 void check_earlier_nonces(SigningJudgement& judged, judge::Findings& findings) {
   const SigningHistory& history = judged.history;
-  if (history.earlier_compared > 0)
-    judged.out.state(judge::Claim::shown("earlier-runs-compared", history.earlier_compared));
+  if (history.series.compared > 0)
+    judged.out.state(judge::Claim::shown("earlier-runs-compared", history.series.compared));
   std::map<std::string, const EarlierSignature*> used;
   for (const EarlierSignature& one : history.earlier) {
     for (const std::string& nonce :

@@ -34,16 +34,31 @@ class EndpointCheck {
 
   // A URL that the restart between two runs has broken looks like a standby in the later one.
   void check_standbys() {
-    if (!history_.series_standbys || history_.interrupted) return;
+    if (!history_.series.standbys || history_.interrupted) return;
     std::set<std::string> silent;
     for (const SignRequest& request : history_.requests) {
       if (!history_.signed_us.contains(request.coordinator.str()))
         silent.insert(request.coordinator.str());
     }
-    if (std::cmp_less_equal(silent.size(), *history_.series_standbys)) return;
+    if (std::cmp_less_equal(silent.size(), *history_.series.standbys))
+      return check_former_leaders(silent);
     doubt_recovery(judged_, {"fewer-endpoints-in-series",
                              {{"endpoints", std::vector<std::string>(silent.begin(), silent.end())},
-                              {"before", *history_.series_standbys}}});
+                              {"before", *history_.series.standbys}}});
+  }
+
+  // As within a run, one that has handed over the lead answers as the standbys did.
+  void check_former_leaders(const std::set<std::string>& silent) {
+    std::map<std::string, int> statuses;  // the last of each URL before the first fault
+    for (const SignRequest* request : first_.baseline()) {
+      if (history_.digests[request->digest].purpose != "conflict")
+        statuses[request->coordinator.str()] = request->status;
+    }
+    for (const std::string& name : history_.series.served) {
+      if (silent.contains(name) &&
+          std::ranges::count(history_.series.standby_statuses, statuses[name]) == 0)
+        doubt_recovery(judged_, {"endpoint-stopped-in-series", {{"endpoint", name}}});
+    }
   }
 
   // One that answers as the standbys did before is excused by a standby that has taken over.

@@ -61,7 +61,7 @@ class RecoveryCheck {
                                               {"of", watched_.all},
                                               {"failed_before", before_.failed},
                                               {"of_before", before_.all}}}));
-    else if (history_.earlier_compared > 0 && falls_short(of_standbys(), watched_))
+    else if (history_.series.compared > 0 && falls_short(of_standbys(), watched_))
       doubt_recovery(judged_, with_outcomes({"signatures-fail-in-series",
                                              {{"failed", watched_.failed}, {"of", watched_.all}}}));
   }

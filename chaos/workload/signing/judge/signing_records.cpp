@@ -137,9 +137,7 @@ void read_earlier_signatures(const std::string& run_dir, SigningHistory& history
   const signature::VerifyingKey key = test_key_of(history.plan()).value();
   const auto take = [&](judge::Fields& fields, const std::string& kind, std::int64_t /*t_us*/) {
     if (kind == SeriesTotals::kKind) {
-      const auto totals = fields.read<SeriesTotals>();
-      history.earlier_compared = totals.compared;
-      history.series_standbys = totals.standbys;
+      history.series = fields.read<SeriesTotals>();
       return;
     }
     if (kind != SeriesSignature::kKind) return fields.fail("unknown record '" + kind + "'");

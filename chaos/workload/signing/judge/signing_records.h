@@ -78,8 +78,7 @@ struct SigningHistory : judge::RunRecords {
   }
   std::vector<std::string> replicated;  // parts whose other pods have to take over
   std::vector<EarlierSignature> earlier;
-  std::uint64_t earlier_compared = 0;           // with this run; `earlier` has those that match
-  std::optional<std::int64_t> series_standbys;  // see SeriesTotals
+  SeriesTotals series;  // `earlier` has those of the compared signatures that match
   std::vector<RecordedLateTurns> late;
   std::vector<std::int64_t> skipped_us;  // when the turns were due that were never sent
   std::int64_t end_us = 0;               // when the run stopped watching

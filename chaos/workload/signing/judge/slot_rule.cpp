@@ -213,7 +213,7 @@ std::uint64_t check_restarts(const SigningHistory& history, judge::Findings& fin
 
 // A later run of a series begins with a conflict for the highest slot of the run before.
 bool has_skipped_earlier_slot(const SigningHistory& history) {
-  if (history.rules < judge::kClaimRules || history.earlier_compared == 0) return false;
+  if (history.rules < judge::kClaimRules || history.series.compared == 0) return false;
   for (const SignRequest& request : history.requests) {
     if (history.digests[request.digest].purpose != "conflict")
       return &request != &history.requests[0];

@@ -231,6 +231,11 @@ std::span<const judge::Wording> signing_wording() {
        "that did not sign",
        "Read the logs of those members from the start of this run. If you have added a standby, "
        "begin a new series."},
+      {"endpoint-stopped-in-series",
+       "the URL {endpoint} signed in an earlier run of the series. In this one it signed nothing, "
+       "and did not answer as a standby did before",
+       "Read that member's log from the start of this run. A former leader must answer with the "
+       "same status as any other standby."},
       {"earlier-slot-not-refused",
        "the signer did not refuse the highest slot of the run before for another digest, so it may "
        "have forgotten every slot when it stopped",
