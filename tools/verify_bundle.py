@@ -6787,7 +6787,11 @@ class Signer(OwnSystem):
             outcome.doubts.append("a standby signed before it had refused the last slot")
 
     def has_unchecked_takeover(self) -> bool:
-        """A standby is a URL that answered between two faults, and signed nothing."""
+        """A standby is a URL that answered between two faults, and signed nothing. The only URL
+        may lead to one after each fault of a member."""
+        urls = {one.coordinator for one in self.requests}
+        victims = Sorted(((one["proof"]["sent_us"], self.part_of(one)) for one in self.part_faults()
+                          if self.part_of(one) in self.members), first_of)
         times: List[float] = [0, *self.times_of_faults().starts, FOREVER]
         last_slot: Optional[int] = None
         has_refused: Dict[str, bool] = {}  # by URL that took over; once is enough
@@ -6801,6 +6805,13 @@ class Signer(OwnSystem):
                 if one.valid and one.ended < start and one.slot is not None:
                     last_slot = one.slot if last_slot is None else max(last_slot, one.slot)
             if last_slot is None:
+                continue
+            if len(urls) == 1:
+                down = {part for _, part in
+                        victims[victims.count_below(start):victims.count_below(end)]}
+                if 0 < len(down) < len(self.members) and \
+                        self.refuses_first(min(urls), start, end, last_slot) is False:
+                    return True
                 continue
             for name in asked - signing:
                 refused = self.refuses_first(name, start, end, last_slot)

@@ -632,22 +632,25 @@ TEST_CASE("the hold of an endpoint that returns is bounded, and recorded if it c
   CHECK(hold.keeps_back(at(1500)) == !refuses);
 }
 
-TEST_CASE("a single URL is held from its first error after a fault, and all of that is recorded") {
+TEST_CASE("the only URL is held while a conflict takes unusually long, and that is recorded") {
   const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
   chaos::record::OwnDelayLog log;
-  signing::ReturnHold hold;
-  hold.expect_takeover(at(2000));
-  CHECK_FALSE(hold.keeps_back(at(1000)));
-  Answer answer;
-  answer.outcome = ReplyOutcome::Unknown;
-  hold.note_conflict(at(1100), answer, log);
-  CHECK(hold.keeps_back(at(1200)));
-  const bool refuses = GENERATE(false, true);
-  if (refuses) answer.outcome = ReplyOutcome::Refused;
-  hold.note_conflict(at(1500), answer, log);
-  CHECK(log.take().at(0).lost_us == 300'000);
-  CHECK(hold.keeps_back(at(1500)) == !refuses);
-  CHECK_FALSE(hold.keeps_back(at(2000)));
+  signing::SlowConflictHold hold;
+  hold.enable(seconds(1), milliseconds(20));
+  const bool is_unusual = GENERATE(false, true);
+  hold.note_sent(at(9000));
+  hold.note_conflict(at(9000), at(is_unusual ? 9005 : 9100), ReplyOutcome::Refused, log);
+  hold.note_sent(at(9200));
+  CHECK(hold.keeps_back(at(9240)) == is_unusual);
+  hold.note_sent(at(9450));
+  hold.note_conflict(at(9450), at(9455), ReplyOutcome::Unknown, log);  // from another member
+  CHECK(hold.keeps_back(at(9460)) == is_unusual);
+  CHECK_FALSE(hold.holds(at(10'200)));
+  hold.note_conflict(at(9200), at(9540), GENERATE(ReplyOutcome::Refused, ReplyOutcome::Unknown),
+                     log);
+  CHECK_FALSE(hold.keeps_back(at(9540)));
+  const auto holds = log.take();
+  CHECK((holds.empty() ? 0 : holds[0].lost_us) == (is_unusual ? 300'000 : 0));
 }
 
 TEST_CASE("a conflict is refused before the first fault, even if only one URL takes requests") {
@@ -679,16 +682,21 @@ TEST_CASE("an endpoint that returns as a standby is held whenever it takes the l
   CHECK_FALSE(hold.keeps_back(at(6000)));
 }
 
-TEST_CASE("behind one URL, a leader that returns late without the newer slots signs one twice") {
+TEST_CASE("a member that takes the lead long after a fault, without the slots, signs one twice") {
   const bool forgets = GENERATE(false, true);
   runtime::EventLoop loop;
-  SigningRun run(
-      loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true, .outage_ms = 60'000});
+  SigningRun run(loop, {.rate_per_s = 200,
+                        .slots = true,
+                        .conflicting_slots = true,
+                        .urls = GENERATE(1U, 2U),
+                        .outage_ms = 100});
   run.threshold = 1;
   run.begin_load();
   run.until([&] { return !run.history("answer", {{"told", "refused"}}).empty(); });
   run.fault(Signer::State::Up);
   run.recovered();
+  const Instant late = loop.now() + milliseconds(200);
+  run.until([&] { return loop.now() > late; });
   run.until_more_signed(10);
   run.load->stop();
   run.until([&] { return run.load->drained(); });
@@ -707,11 +715,12 @@ TEST_CASE("behind one URL, a slow standby gets the conflict first although no re
       loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true, .outage_ms = 60'000});
   run.threshold = 1;
   run.begin_load();
-  run.until([&] { return !run.history("answer", {{"told", "refused"}}).empty(); });
+  if (GENERATE(false, true))
+    run.until([&] { return !run.history("answer", {{"told", "refused"}}).empty(); });
   run.fault(Signer::State::Holding);
   const std::uint64_t wanted = run.load->counts().requested + 10;
   run.until([&] { return run.load->counts().requested >= wanted; });
-  CHECK(run.service->held.size() == 1);
+  run.until([&] { return run.service->held.size() > 1; });  // another member might answer
   if (forgets) run.service->highest_slot = 0;
   run.service->release_newest_first();
   run.until_more_signed(3);

@@ -205,6 +205,19 @@ class SlotControls(Accounts):
         run.ask(3040, result="refused", endpoint=1, key={"slot": 100, "purpose": "heartbeat"})
         self.is_open(run, "standby-did-not-refuse")
 
+    def test_the_only_url_must_refuse_the_last_slot_after_each_fault_of_a_member(self):
+        run = SigningRun([fault("m1", 3000), fault("m2", 7000, signal="SIGSTOP")], members=2,
+                         threshold=1, conflicting_slots=True)
+        for slot, request in enumerate(run.requests, 1):
+            request["key"] = {"slot": slot}
+        run.ask(4000, result="refused", key={"slot": 8, "purpose": "conflict"})
+        for at_ms, slot in ((3010, 8), (7010, 24)):
+            self.is_open(run, "standby-did-not-refuse")
+            ahead = run.ask(at_ms, result="refused", key={"slot": slot, "purpose": "conflict"})
+        self.passes(run, "one-signature-per-slot")
+        ahead["end"] = 7900
+        self.is_open(run, "standby-did-not-refuse")
+
     def test_each_restart_needs_its_own_refusal(self):
         run, _ = restarted_signer()
         run.faults.append(fault("m1", 7000))
@@ -290,6 +303,15 @@ class Recovery(Accounts):
         self.fails(run, "success-missed", "endpoint-outcomes")
         run.stalls = [("cpu", 5000, 11000)]
         self.is_open(run, "success-unclear")
+
+    def test_a_request_that_the_run_kept_back_is_no_failure(self):
+        run = killed()
+        kept = run.between(7000, 8000)
+        for request in kept:
+            retry(run, request, "not-sent")
+        self.is_open(run, "fewer-signatures-after-recovery")
+        run.holds = [("requests", one["at"], one["end"]) for one in kept]
+        self.passes(run)
 
     def test_the_objective_holds_in_a_run_without_faults(self):
         run = SigningRun(success_percent=70)

@@ -97,11 +97,6 @@ WorkloadLabels SigningWorkload::labels() const {
 void SigningWorkload::before_requests(const std::function<void()>& go) {
   if (!conflicts_) return go();
   weigh_new_kill();
-  // Behind one URL, a signature does not show that the lead has finished changing hands.
-  const bool may_change_lead =
-      loop_.now() < last_change_ + milliseconds(setup_.plan.objectives.outage_ms);
-  if (may_change_lead && endpoints().size() == 1 && quorum().needed == 1 && quorum().all > 1)
-    conflicts_->note_change();
   conflicts_->before_requests(go);
 }
 

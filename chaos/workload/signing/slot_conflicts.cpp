@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "chaos/engine/load/open_loop.h"
+#include "chaos/workload/signing/heartbeat_pace.h"
 #include "chaos/workload/signing/signing_lines.h"
 
 namespace roulette::chaos::workload::signing {
@@ -15,6 +16,7 @@ constexpr std::size_t kMostRemembered = 32;
 constexpr std::size_t kMostQueued = 4096;
 constexpr std::size_t kMostConflictsKept = 2 * kMostQueued;
 constexpr std::size_t kMostQueuedInFlight = 4;
+constexpr std::size_t kMostAheadInFlight = 64;  // at one endpoint
 constexpr int kMostAttempts = 3;
 // For the response to a conflict that was sent ahead. Short enough not to make a turn late.
 constexpr Duration kLongestHold = engine::kLateTurn - milliseconds(10);
@@ -34,7 +36,10 @@ void SlotConflicts::note_answer(std::size_t endpoint, std::int64_t slot, Instant
   if (const auto found = in_flight_.find(slot); found != in_flight_.end()) in_flight_.erase(found);
   endpoints_[endpoint].standby.note_fresh(sent, loop_.now(), outcome_or_unknown(answer), holds_);
   std::optional<Instant>& suspect_since = endpoints_[endpoint].suspect_since;
-  if (!answer.ok() || answer->outcome == ReplyOutcome::Unknown) suspect_since = loop_.now();
+  if (!answer.ok() || answer->outcome == ReplyOutcome::Unknown) {
+    suspect_since = loop_.now();
+    skip_gateway_turn();
+  }
   if (!answer.ok() || answer->outcome != ReplyOutcome::Accepted) return;
   if (suspect_since && sent > *suspect_since) suspect_since.reset();
   if (!first_signed_) first_signed_ = slot;
@@ -46,8 +51,27 @@ void SlotConflicts::note_answer(std::size_t endpoint, std::int64_t slot, Instant
   // Half of the queue stays free for the slots of a fault.
   if (queue_.size() >= kMostQueued / 2) return;
   enqueue(slot, (endpoint + 1) % endpoints_.size());
-  // The next endpoint may be a standby, and no fault holds requests back before the first refusal.
+  // The next endpoint may be a standby, and a restarted quorum is held only after a first refusal.
   if (!has_refused_ && endpoints_.size() > 1) enqueue(slot, endpoint);
+}
+
+// A gateway that asks two members in turn would give every conflict to the one that works, and
+// every fresh request to the other.
+void SlotConflicts::skip_gateway_turn() {
+  const std::optional<std::int64_t> highest = digests_.highest_signed();
+  if (!std::exchange(last_ahead_refused_, false) || !may_change_lead_ || endpoints_.size() > 1 ||
+      !highest)
+    return;
+  enqueue(*highest, 0);
+  send_queued();
+}
+
+bool SlotConflicts::is_due_ahead(const Endpoint& endpoint) const {
+  if (endpoint.asking == 0) return may_change_lead_ || endpoint.suspect_since;
+  // Behind the only endpoint, a conflict may wait at a silent member while another could answer.
+  const Instant now = loop_.now();
+  return endpoints_.size() == 1 && (endpoint.standby.holds(now) || endpoint.slow.holds(now)) &&
+         now >= endpoint.asked + kHeartbeat && endpoint.asking < kMostAheadInFlight;
 }
 
 void SlotConflicts::before_requests(std::function<void()> go) {
@@ -55,7 +79,7 @@ void SlotConflicts::before_requests(std::function<void()> go) {
   if (awaited_ > 0) return;
   const std::optional<std::int64_t> highest = digests_.highest_signed();
   for (std::size_t i = 0; i < endpoints_.size(); ++i) {
-    if (highest && endpoints_[i].suspect_since && !endpoints_[i].asking) send_ahead(i, *highest);
+    if (highest && is_due_ahead(endpoints_[i])) send_ahead(i, *highest);
   }
   if (awaited_ == 0) return release();
   deadline_.arm(loop_.now() + kLongestHold);
@@ -76,18 +100,22 @@ void SlotConflicts::send(std::size_t endpoint, std::int64_t slot, Client::Answer
 }
 
 void SlotConflicts::send_ahead(std::size_t endpoint, std::int64_t slot) {
-  endpoints_[endpoint].asking = true;
+  ++endpoints_[endpoint].asking;
+  endpoints_[endpoint].asked = loop_.now();
+  endpoints_[endpoint].slow.note_sent(loop_.now());
   ++awaited_;
   send(endpoint, slot,
        [this, endpoint, round = round_, since = back_since_,
         sent = loop_.now()](const Result<Answer>& answer) {
-         endpoints_[endpoint].asking = false;
-         endpoints_[endpoint].standby.note_conflict(sent, loop_.now(), outcome_or_unknown(answer),
-                                                    holds_);
-         endpoints_[endpoint].returning.note_conflict(loop_.now(), answer, holds_);
-         if (since && since == back_since_ && answer.ok() &&
-             answer->outcome != ReplyOutcome::Unknown) {
-           endpoints_[endpoint].owes_answer = false;
+         Endpoint& one = endpoints_[endpoint];
+         const ReplyOutcome outcome = outcome_or_unknown(answer);
+         --one.asking;
+         last_ahead_refused_ = outcome == ReplyOutcome::Refused;
+         one.standby.note_conflict(sent, loop_.now(), outcome, holds_);
+         one.returning.note_conflict(loop_.now(), answer, holds_);
+         one.slow.note_conflict(sent, loop_.now(), outcome, holds_);
+         if (since && since == back_since_ && outcome != ReplyOutcome::Unknown) {
+           one.owes_answer = false;
            if (std::ranges::none_of(endpoints_, &Endpoint::owes_answer)) stop_withholding();
          }
          if (round == round_ && --awaited_ == 0) release();
@@ -153,14 +181,10 @@ void SlotConflicts::stop_withholding() {
 }
 
 void SlotConflicts::hold_standbys(Duration limit) {
-  if (!has_refused_) return;
+  may_change_lead_ = true;
   if (endpoints_.size() == 1) {
-    // A gateway may hide the error, so the fault counts as one. That gets only half of the time,
-    // because the conflict may be waiting at a silent member while another one could sign.
-    ReturnHold& hold = endpoints_[0].returning;
-    hold.expect_takeover(loop_.now() + Duration{limit.us / 2});
-    hold.note_conflict(loop_.now(), not_sent_error("a fault begins"), holds_);
-    return hold.expect_takeover(loop_.now() + limit);
+    endpoints_[0].standby.expect_takeover(loop_.now(), limit);
+    return endpoints_[0].slow.enable(limit, Duration{kLongestHold.us / 2});
   }
   for (Endpoint& endpoint : endpoints_) {
     endpoint.standby.note_fault(loop_.now(), limit);
@@ -170,7 +194,9 @@ void SlotConflicts::hold_standbys(Duration limit) {
 
 bool SlotConflicts::keeps_from_standby(std::size_t endpoint) {
   Endpoint& one = endpoints_[endpoint];
-  return one.standby.holds(loop_.now()) || (one.asking && one.returning.keeps_back(loop_.now()));
+  const Instant now = loop_.now();
+  return one.standby.holds(now) || one.slow.keeps_back(now) ||
+         (one.asking > 0 && one.returning.keeps_back(now));
 }
 
 void SlotConflicts::enqueue(std::int64_t slot, std::size_t endpoint) {

@@ -53,7 +53,8 @@ class SlotConflicts {
   [[nodiscard]] bool withholds_requests() const { return withholding_; }
 
   // ---- a signer whose members sign alone ----
-  // Before a fault: see standby_hold.h.
+  // Before a fault: see standby_hold.h. A signature does not show who leads, so from now on every
+  // endpoint is treated as one that may have restarted.
   void hold_standbys(Duration limit);
   // Whether a fresh request for this endpoint is not to be sent now.
   [[nodiscard]] bool keeps_from_standby(std::size_t endpoint);
@@ -67,16 +68,20 @@ class SlotConflicts {
  private:
   struct Endpoint {
     std::optional<Instant> suspect_since;  // until it signs a request that was sent later
-    bool asking = false;                   // a conflict that was sent ahead is in flight
+    std::size_t asking = 0;                // conflicts that were sent ahead, and are in flight
+    Instant asked{};                       // when the last of them was sent
     bool owes_answer = false;              // while it is withholding
     StandbyHold standby;
     ReturnHold returning;
+    SlowConflictHold slow;
   };
   struct Queued {
     std::int64_t slot;
     std::size_t endpoint;
     int attempts;
   };
+  [[nodiscard]] bool is_due_ahead(const Endpoint& endpoint) const;
+  void skip_gateway_turn();
   void enqueue(std::int64_t slot, std::size_t endpoint);
   void send(std::size_t endpoint, std::int64_t slot, Client::Answered done);
   void send_ahead(std::size_t endpoint, std::int64_t slot);
@@ -101,6 +106,8 @@ class SlotConflicts {
   std::size_t awaited_ = 0;  // in that round
   runtime::Timer deadline_{loop_, [this] { release(); }};
   bool has_refused_ = false;  // otherwise the wait for a refusal would be in vain
+  bool may_change_lead_ = false;
+  bool last_ahead_refused_ = false;
   bool withholding_ = false;
   std::optional<Instant> back_since_;  // while it is withholding
   record::OwnDelayLog holds_;

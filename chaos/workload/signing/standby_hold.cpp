@@ -14,6 +14,11 @@ void StandbyHold::note_fault(Instant now, Duration limit) {
   until_ = is_standby ? now + limit : Instant{};
 }
 
+void StandbyHold::expect_takeover(Instant now, Duration limit) {
+  has_signed_ = false;
+  note_fault(now, limit);
+}
+
 void StandbyHold::note_conflict(Instant sent, Instant now, ReplyOutcome outcome,
                                 record::OwnDelayLog& log) {
   if (!since_ || now >= until_ || sent < *since_) return;
@@ -47,12 +52,37 @@ void ReturnHold::note_conflict(Instant now, const Result<Answer>& answer,
                                record::OwnDelayLog& log) {
   const std::optional<Instant> since = std::exchange(since_, std::nullopt);
   const bool failed = !answer.ok() || answer->outcome == ReplyOutcome::Unknown;
-  // A gateway may have given the conflict to a silent member, and a fresh request to another.
-  if (since && (!failed || *since < takeover_until_))
-    log.add(kHeldRequests, *since, std::min(now, until_));
+  if (since && !failed) log.add(kHeldRequests, *since, std::min(now, until_));
   // An endpoint may fail only conflicts, so an error that kept a request back renews nothing.
   if (!answer.ok() || !since) until_ = now + limit_;
-  until_ = failed ? std::max(until_, takeover_until_) : Instant{};
+  if (!failed) until_ = {};
+}
+
+void SlowConflictHold::enable(Duration limit, Duration prompt) {
+  limit_ = limit;
+  prompt_ = prompt;
+}
+
+void SlowConflictHold::note_sent(Instant now) {
+  if (!std::exchange(was_prompt_, false) || since_) return;
+  sent_ = now;
+  until_ = now + limit_;
+}
+
+bool SlowConflictHold::keeps_back(Instant now) {
+  if (!holds(now)) return false;
+  if (!since_) since_ = now;
+  return true;
+}
+
+void SlowConflictHold::note_conflict(Instant sent, Instant now, ReplyOutcome outcome,
+                                     record::OwnDelayLog& log) {
+  was_prompt_ = now - sent < prompt_;
+  // The error of a later conflict may come from another member than the slow one.
+  if (sent < sent_ || (sent > sent_ && outcome == ReplyOutcome::Unknown)) return;
+  if (since_) log.add(kHeldRequests, *since_, std::min(now, until_));
+  since_.reset();
+  until_ = {};
 }
 
 }  // namespace roulette::chaos::workload::signing

@@ -1,8 +1,8 @@
 // Keeps fresh requests from a standby after a fault, until it has answered a conflict.
 //
 // Once it has signed a higher slot, a refusal no longer shows that it knew the leader's last one.
-// Invariant: a hold ends at the latest `limit` after the fault, or after the endpoint last failed
-// a conflict. Has no clock: the caller passes the time.
+// Invariant: a hold ends at the latest `limit` after the fault, after the endpoint last failed
+// a conflict, or after the slow conflict was sent. Has no clock: the caller passes the time.
 #pragma once
 
 #include <optional>
@@ -17,6 +17,8 @@ namespace roulette::chaos::workload::signing {
 class StandbyHold {
  public:
   void note_fault(Instant now, Duration limit);
+  // For the only endpoint, which leads to the standby too.
+  void expect_takeover(Instant now, Duration limit);
   // Every part is up and the signer signs, so no takeover is due.
   void end() { until_ = {}; }
   [[nodiscard]] bool holds(Instant now) const { return since_ && now < until_; }
@@ -37,8 +39,6 @@ class StandbyHold {
 class ReturnHold {
  public:
   void enable(Duration limit) { limit_ = limit; }
-  // The only endpoint leads to the standby too, so until then any error may precede a takeover.
-  void expect_takeover(Instant until) { takeover_until_ = until; }
   // For a fresh request, while a conflict is in flight.
   [[nodiscard]] bool keeps_back(Instant now);
   // Adds to `log` the time in which the endpoint might have signed, had it been asked.
@@ -46,9 +46,28 @@ class ReturnHold {
 
  private:
   Duration limit_{};
-  Instant takeover_until_{};
   std::optional<Instant> since_;  // the first request that was kept back for this conflict
   Instant until_{};
+};
+
+// Of the only endpoint, behind which the lead may change at any time. A member that has just taken
+// over may be slow once, so a fresh request must not pass a conflict that takes unusually long.
+class SlowConflictHold {
+ public:
+  // A conflict that ends within `prompt` shows that the next one need not take longer.
+  void enable(Duration limit, Duration prompt);
+  void note_sent(Instant now);
+  [[nodiscard]] bool holds(Instant now) const { return now < until_; }
+  // For a fresh request.
+  [[nodiscard]] bool keeps_back(Instant now);
+  // Adds to `log` the time in which the endpoint might have signed, had it been asked.
+  void note_conflict(Instant sent, Instant now, ReplyOutcome outcome, record::OwnDelayLog& log);
+
+ private:
+  Duration limit_{}, prompt_{};
+  bool was_prompt_ = false;
+  Instant sent_{}, until_{};      // of the conflict that is awaited
+  std::optional<Instant> since_;  // the first request that was kept back for it
 };
 
 }  // namespace roulette::chaos::workload::signing

@@ -39,7 +39,7 @@ std::vector<QuietTime> quiet_times(const SigningHistory& history) {
 }
 
 FirstAttempts::FirstAttempts(const SigningHistory& history)
-    : history_(history), rising_slots_(rising_slots(history)) {}
+    : history_(history), delays_(history.events), rising_slots_(rising_slots(history)) {}
 
 bool FirstAttempts::is_first_attempt(const SignRequest& request, std::int64_t until_us) const {
   const Digest& digest = history_.digests[request.digest];
@@ -49,7 +49,7 @@ bool FirstAttempts::is_first_attempt(const SignRequest& request, std::int64_t un
   const bool has_ended =
       request.answered_us < until_us && (request.answered || !history_.interrupted);
   return &history_.requests[digest.requests.front()] == &request && digest.purpose != "conflict" &&
-         std::ranges::none_of(digest.requests, is_copy) &&
+         std::ranges::none_of(digest.requests, is_copy) && !was_kept_back(request) &&
          (has_ended || until_us - request.invoked_us > history_.outage_limit_us());
 }
 
@@ -62,6 +62,13 @@ std::int64_t FirstAttempts::higher_slot_sent_us(const SignRequest& request) cons
 bool FirstAttempts::is_overtaken(const SignRequest& request) const {
   const Digest& digest = history_.digests[request.digest];
   return (digest.refused || digest.replaced) && higher_slot_sent_us(request) <= request.answered_us;
+}
+
+// A hold does not name its URL, so with several it could hide one that refuses connections.
+bool FirstAttempts::was_kept_back(const SignRequest& request) const {
+  constexpr std::int64_t kMarginUs = 1000;  // such a request takes no time
+  return request.not_sent && history_.has_one_endpoint() &&
+         delays_.held_us(kHeldRequests, {request.invoked_us, request.answered_us + kMarginUs}) > 0;
 }
 
 bool FirstAttempts::counts_for_rate(const SignRequest& request, std::int64_t until_us) const {

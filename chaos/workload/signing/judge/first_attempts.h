@@ -9,6 +9,7 @@
 #include <map>
 #include <vector>
 
+#include "chaos/judge/own_delays.h"
 #include "chaos/workload/signing/judge/signing_records.h"
 
 namespace roulette::chaos::workload::signing {
@@ -30,7 +31,7 @@ class FirstAttempts {
   explicit FirstAttempts(const SigningHistory& history);
 
   // Not a conflict, a retry or one of several copies, which a correct signer may refuse; nor one
-  // that the next fault met, or that a stop closed, while it was young.
+  // that the next fault met, or that a stop closed, while it was young; nor one that was kept back.
   [[nodiscard]] bool is_first_attempt(const SignRequest& request, std::int64_t until_us) const;
   [[nodiscard]] std::int64_t higher_slot_sent_us(const SignRequest& request) const;
   // A request for a higher slot may have arrived first. One that only overtook its retry does not
@@ -43,7 +44,10 @@ class FirstAttempts {
   [[nodiscard]] std::vector<const SignRequest*> baseline() const;
 
  private:
+  [[nodiscard]] bool was_kept_back(const SignRequest& request) const;
+
   const SigningHistory& history_;
+  const judge::OwnDelays delays_;
   const std::map<std::int64_t, std::int64_t> rising_slots_;
 };
 

@@ -85,6 +85,8 @@ struct SigningHistory : judge::RunRecords {
 
   [[nodiscard]] const judge::Events& log() const override { return events; }
   [[nodiscard]] const SigningPlan& plan() const { return signing_plan(*experiment.system); }
+  // Also with a driver.
+  [[nodiscard]] bool has_one_endpoint() const { return plan().client.request.urls.size() <= 1; }
   [[nodiscard]] std::int64_t outage_limit_us() const {
     return std::int64_t{plan().objectives.outage_ms} * 1000;
   }

@@ -39,10 +39,23 @@ std::optional<bool> refuses_first(const SigningHistory& history, const std::stri
   return std::nullopt;
 }
 
+// Whether the faults that began in this time took some members down, and left another to take over.
+bool leaves_successor(const SigningHistory& history, const judge::Interval& time) {
+  const QuorumPlan& quorum = history.plan().quorum;
+  std::set<std::string> down;
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (fault.sent_us >= time.from && fault.sent_us < time.to && takes_part_down(fault) &&
+        is_member(quorum, history.part_of(fault.victim)))
+      down.insert(history.part_of(fault.victim));
+  }
+  return !down.empty() && down.size() < quorum.parts.size();
+}
+
 }  // namespace
 
 // With a threshold of 1, no other member refuses for a standby that has not learnt the slots. One
-// refusal for each URL is enough, because it may take over after the run has stopped waiting.
+// refusal for each URL is enough, because it may take over after the run has stopped waiting. The
+// only URL may lead to another standby each time, so it needs one after each fault of a member.
 void check_takeovers(const SigningHistory& history, judge::Findings& findings) {
   if (history.plan().quorum.threshold > 1 || history.plan().quorum.parts.size() == 1) return;
   const std::vector<judge::Interval> faults = fault_times(history);
@@ -57,6 +70,13 @@ void check_takeovers(const SigningHistory& history, judge::Findings& findings) {
         last_slot = std::max(last_slot, history.digests[request.digest].slot);
     }
     if (!last_slot) continue;
+    if (history.has_one_endpoint()) {
+      const std::string endpoint = history.requests[0].coordinator.str();
+      if (leaves_successor(history, after) &&
+          !refuses_first(history, endpoint, after, *last_slot).value_or(true))
+        has_refused[endpoint] = false;
+      continue;
+    }
     for (const std::string& endpoint : standbys_in(history, before)) {
       if (const std::optional<bool> refused = refuses_first(history, endpoint, after, *last_slot))
         has_refused[endpoint] = has_refused[endpoint] || *refused;

@@ -199,8 +199,8 @@ std::span<const judge::Wording> signing_wording() {
        "Read that member's log. List only URLs that sign while a quorum is up. If only a leader "
        "signs, list a gateway that finds it, and set `member_error`."},
       {"standby-did-not-refuse",
-       "{endpoint} took over and signed before it had refused the last slot for another digest, "
-       "so it may not know which slots are used",
+       "a standby at {endpoint} may have taken over, and signed before it had refused the last "
+       "slot for another digest, so it may not know which slots are used",
        "The run waits `outage_ms` after a fault for that refusal. Let the "
        "standby answer with an error until it can refuse a slot at once."},
       {"last-slot-not-refused",
