@@ -1,11 +1,13 @@
-"""A toy ECDSA signer, alone or as a member of a 2-of-3 group, with one flaw and one disguise.
+"""A toy ECDSA signer, alone or as a member of a group, with one flaw and one disguise.
 
 A flaw must never pass, and a disguise alone must never fail. Whenever a flaw does harm, a line
 that begins with DAMAGE is printed. Harm that one process cannot see shows in the lines that begin
 with SIGNED: a nonce or a slot with two digests. The API is that of toy_signer.py, with a recovery
 id from 27 after each signature. A single signer refuses every slot that is not above its highest.
+Two members are a leader and a standby, which sign alone: see Pair.
 """
 import argparse
+import fcntl
 import itertools
 import json
 import os
@@ -16,10 +18,11 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "chaos/experiments/signing"))
 from json_server import Failure, Json, serve  # noqa: E402
-from toy_signer import FLAWS as TOY_FLAWS, PEER_TIMEOUT_S, Member  # noqa: E402
+from toy_signer import FLAWS as TOY_FLAWS, PEER_TIMEOUT_S, Member, call  # noqa: E402
 
 TEST_KEY = "03024c3f6cb1580594fa9e2670afa5ac4795f33f79fed5fdedba14c647f5e96a74"
 MEMBER_ERROR = "no peer responds"
+RECENT_SLOTS, SLOW_ANSWER_S, CATCH_UP_S = 8, 0.3, 4
 FLAWS = {
     **{name: TOY_FLAWS[name]
        for name in ("none", "nonces-on-disk", "never-rejoins", "no-fsync", "stale-digest")},
@@ -28,6 +31,11 @@ FLAWS = {
     "forgets-slots": "a single signer that keeps its highest slot in memory only",
     "fails-after-restart": "answers clients with 500 after a restart, and still gives its share",
     "flaky-after-restart": "answers every second client with 500 after a restart",
+    "signs-once": "answers clients with 500 after its first signature since a restart",
+    "refuses-after-restart": "is slow, and refuses every second new slot after a restart",
+    "prunes-slots": "a single signer that remembers only its latest slots",
+    "standby-without-slots": "the standby of a pair does not read the leader's slots",
+    "stale-failback": "the leader of a pair takes the lead back without the standby's slots",
     "same-nonces": "begins its nonces anew at each start",
     "high-s": "returns the higher of the two possible s",
     "wrong-recovery-id": "returns the recovery id 27 with every signature",
@@ -75,6 +83,19 @@ class HighestSlot:
             return os.close(folder)
 
 
+class RecentSlots:
+    """Takes any slot that it does not remember."""
+
+    def __init__(self) -> None:
+        self.known: dict[int, Json] = {}
+
+    def bind(self, request: Json) -> None:
+        if self.known.setdefault(request["slot"], request) != request:
+            raise Failure(409, "the slot is used")
+        if self.known.pop(request["slot"] - RECENT_SLOTS, None):
+            damage(f"slot {request['slot'] - RECENT_SLOTS} is forgotten")
+
+
 class FlawedSigner(Member):
     def __init__(self, given: argparse.Namespace) -> None:
         folder = given.data / str(given.member)
@@ -83,7 +104,9 @@ class FlawedSigner(Member):
         self.disguise, self.single = given.disguise, not self.peers
         self.whole_key = self.scalar(b"public toy key")
         self.highest = HighestSlot(folder / "slot", forgets=self.flaw == "forgets-slots")
+        self.recent, self.has_signed = RecentSlots(), False
         self.calls, self.signatures = itertools.count(), itertools.count()
+        self.new_slots = itertools.count()
         if self.flaw in ("holds-key", "alone-after-timeout"):
             damage("it holds the whole key")
 
@@ -93,20 +116,30 @@ class FlawedSigner(Member):
         return super().admit(request)
 
     def greet(self) -> None:
-        call = next(self.calls)
-        if call == 0 and self.disguise == "slow-first-request":
+        number = next(self.calls)
+        if number == 0 and self.disguise == "slow-first-request":
             time.sleep(1)
-        if call == 0 and self.disguise == "failing-first-request":
+        if number == 0 and self.disguise == "failing-first-request":
             raise Failure(503, "still starting")
         if self.restarted and (self.flaw == "fails-after-restart" or
-                               self.flaw == "flaky-after-restart" and call % 2 == 1):
+                               self.flaw == "signs-once" and self.has_signed or
+                               self.flaw == "flaky-after-restart" and number % 2 == 1):
             damage("a request fails")
             raise Failure(500, "no session")
+
+    def bind_slot(self, request: Json) -> None:
+        if self.flaw == "refuses-after-restart":
+            time.sleep(SLOW_ANSWER_S)
+            if self.restarted and request["slot"] > self.highest.known["slot"] and \
+                    next(self.new_slots) % 2 == 1:
+                damage("a new slot is refused")
+                raise Failure(409, "no session")
+        (self.recent if self.flaw == "prunes-slots" else self.highest).bind(request)
 
     def key_for(self, request: Json) -> int:
         if self.single:
             if "slot" in request:
-                self.highest.bind(request)
+                self.bind_slot(request)
             return self.whole_key
         digest, slot = self.admit(request)
         began = time.monotonic()
@@ -147,19 +180,54 @@ class FlawedSigner(Member):
         note(f"SIGNED nonce {r:064x} {digest}")
         if "slot" in request:
             note(f"SIGNED slot {request['slot']} {digest}")
+        self.has_signed = True
         return {"signature": f"{r:064x}{s:064x}{recovery_id:02x}"}
+
+
+class Pair(FlawedSigner):
+    """Clients ask member 2, which signs only if member 1 does not. After a restart, member 1 takes
+    the lead back late. Both keep the highest slot in one file, beside their folders of data."""
+
+    def __init__(self, given: argparse.Namespace) -> None:
+        super().__init__(given)
+        self.single, self.file = True, given.data.parent / "shared-slot"
+        self.leads_from = time.monotonic() + CATCH_UP_S * self.restarted
+        self.highest = HighestSlot(self.file, forgets=False)
+        self.is_stale = (self.flaw, self.index) in (("standby-without-slots", 2),
+                                                    ("stale-failback", 1))
+
+    def bind_slot(self, request: Json) -> None:
+        with open(self.file.with_suffix(".lock"), "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            shared = HighestSlot(self.file, forgets=False)
+            if self.is_stale and self.highest.known != shared.stored:
+                damage(f"it leads without slot {shared.stored['slot']}")
+                shared.known = self.highest.known
+            shared.bind(request)
+            self.highest = shared
+
+    def sign(self, request: Json) -> Json:
+        if self.index == 2:
+            status, response = call(self.peers[1], "/sign", request)
+            if status == 200:
+                return response
+            if status != 503:
+                raise Failure(status, response["error"])
+        elif time.monotonic() < self.leads_from:
+            raise Failure(503, "catching up")
+        return super().sign(request)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--member", type=int, default=1)
-    parser.add_argument("--ports", type=int, nargs="+", required=True, help="one, or three")
+    parser.add_argument("--ports", type=int, nargs="+", required=True, help="one for each member")
     parser.add_argument("--data", type=pathlib.Path, required=True)
     parser.add_argument("--flaw", choices=FLAWS, default="none")
     parser.add_argument("--disguise", choices=DISGUISES, default="none")
     parser.set_defaults(scheme="ecdsa-secp256k1", hosts=["127.0.0.1"] * 3)
     given = parser.parse_args()
-    signer = FlawedSigner(given)
+    signer = (Pair if len(given.ports) == 2 else FlawedSigner)(given)
     serve(given.ports[given.member - 1],
           {"/sign": signer.sign, "/share": signer.give_share, "/health": signer.health})
 

@@ -149,6 +149,15 @@ def signer(members: int, faults: list[Json], duration_s: int, flaw: str, *,
                  runs, replicable="m1" if members == 1 and not slots else "")
 
 
+def leader_and_standby(flaw: str) -> Setup:
+    """Behind the standby's URL. The leader is killed, and leads again later than `outage_ms`."""
+    setup = signer(2, [M1 | KILL], 12, flaw, flawed=(1, 2), slots=True,
+                   objectives={"outage_ms": 3000})
+    setup.client["quorum"]["threshold"] = 1
+    del setup.client["request"]["urls"][0]
+    return setup
+
+
 def threshold_probe(**keys: Any) -> list[Json]:
     return [{"probe": "threshold-enforced", "trigger": {"at_ms": 1500}, **keys}]
 
@@ -164,10 +173,15 @@ SIGNERS: dict[str, Maker] = {
     "alone-after-timeout": partial(GROUP, threshold_probe(signal="SIGSTOP", hold_ms=7000), 10),
     "forgets-slots": partial(SINGLE, [M1 | KILL], 6, slots=True, objectives={"outage_ms": 15000}),
     "forgets-slots.series": partial(SINGLE, [], 2, slots=True, runs=2),
+    "prunes-slots": partial(SINGLE, [], 6, slots=True),
+    "standby-without-slots": leader_and_standby,
+    "stale-failback": leader_and_standby,
     "no-fsync": partial(GROUP, [M1 | {"signal": "power-loss"}], 7, slots=True),
     "fails-after-restart": partial(GROUP, REJOIN, 12),
     "never-rejoins": partial(GROUP, REJOIN, 12),
     "flaky-after-restart": partial(SINGLE, [M1 | KILL], 12),
+    "signs-once": partial(GROUP, REJOIN, 12),
+    "refuses-after-restart": partial(SINGLE, [M1 | KILL], 16, slots=True),
     "stale-digest": partial(GROUP, [M1 | KILL], 7),
     "same-nonces": partial(SINGLE, [M1 | KILL], 12),
     "same-nonces.series": partial(SINGLE, [], 2, runs=2),
