@@ -2,7 +2,6 @@
 #include "chaos/workload/payments/series_nonces.h"
 
 #include <map>
-#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -15,6 +14,21 @@ namespace roulette::chaos::workload::payments {
 namespace {
 
 constexpr char kNoncesFormat[] = "roulette-nonces";
+
+// The other blocks are still read after an error, so that later runs lack as little as possible.
+Status collect_mined_signatures(const std::string& run, const RecordedChain& chain,
+                                std::vector<EarlierSignature>& out) {
+  Status parsed;
+  for (std::size_t i = 0; i < chain.blocks.size(); ++i) {
+    const auto mined = mined_signatures(run, chain.blocks[i]);
+    if (mined)
+      out.insert(out.end(), mined->begin(), mined->end());
+    else if (parsed)
+      parsed = mined.error().with_context("block " + std::to_string(i + 1) +
+                                          " of this run does not parse");
+  }
+  return parsed;
+}
 
 Status find_reused_nonces(const std::vector<std::filesystem::path>& files,
                           const std::vector<EarlierSignature>& own, NodeFacts& facts) {
@@ -36,30 +50,22 @@ Status find_reused_nonces(const std::vector<std::filesystem::path>& files,
   return {};
 }
 
-Status keep_nonces(const std::filesystem::path& folder, const std::string& run,
-                   const std::vector<EarlierSignature>& own) {
-  const std::string draft = run + ".new";
-  record::RecordWriter file;
-  if (Status made = file.create(folder, {draft.c_str(), kNoncesFormat}); !made) return made;
-  for (const EarlierSignature& one : own)
-    file.write(EarlierSignature::kKind, 0, EarlierSignature(one));
-  if (Status ended = file.end(0); !ended) return ended;
-  std::error_code error;
-  std::filesystem::rename(folder / draft, folder / (run + ".ndjson"), error);
-  if (error) return Error{ErrorKind::Io, (folder / draft).string() + ": " + error.message()};
-  return {};
-}
-
 }  // namespace
 
 Status compare_series_nonces(const std::filesystem::path& series, const std::string& run,
                              const RecordedChain& chain, NodeFacts& facts) {
   const std::filesystem::path folder = series / "nonces";
-  const auto files = series_files(folder);
+  const auto files = series_files(folder, FullSeries::ForgetsOldest);
   if (!files) return files.error();
-  const std::vector<EarlierSignature> own = mined_signatures(run, chain);
+  std::vector<EarlierSignature> own;
+  const Status parsed = collect_mined_signatures(run, chain, own);
   const Status read = find_reused_nonces(*files, own, facts);
-  const Status kept = keep_nonces(folder, run, own);
+  const Status kept =
+      write_series_file(folder, run, kNoncesFormat, [&own](record::RecordWriter& file) {
+        for (const EarlierSignature& one : own)
+          file.write(EarlierSignature::kKind, 0, EarlierSignature(one));
+      });
+  if (!parsed) return parsed;
   return read ? kept : read;
 }
 

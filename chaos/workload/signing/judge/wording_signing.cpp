@@ -199,8 +199,8 @@ std::span<const judge::Wording> signing_wording() {
        "Read that member's log. List only URLs that sign while a quorum is up. If only a leader "
        "signs, list a gateway that finds it, and set `member_error`."},
       {"standby-did-not-refuse",
-       "{endpoint} took over and signed before it had refused the last slot for another digest, "
-       "so it may not know which slots are used",
+       "a standby at {endpoint} may have taken over, and signed before it had refused the last "
+       "slot for another digest, so it may not know which slots are used",
        "The run waits `outage_ms` after a fault for that refusal. Let the "
        "standby answer with an error until it can refuse a slot at once."},
       {"last-slot-not-refused",
@@ -231,6 +231,11 @@ std::span<const judge::Wording> signing_wording() {
        "that did not sign",
        "Read the logs of those members from the start of this run. If you have added a standby, "
        "begin a new series."},
+      {"endpoint-stopped-in-series",
+       "the URL {endpoint} signed in an earlier run of the series. In this one it signed nothing, "
+       "and did not answer as a standby did before",
+       "Read that member's log from the start of this run. A former leader must answer with the "
+       "same status as any other standby."},
       {"earlier-slot-not-refused",
        "the signer did not refuse the highest slot of the run before for another digest, so it may "
        "have forgotten every slot when it stopped",
@@ -241,6 +246,11 @@ std::span<const judge::Wording> signing_wording() {
        "nonce",
        "Give each member its own source of randomness. If the driver repeats a commitment, make it "
        "list each once."},
+      {"commitments-too-few",
+       "the driver reported {count#commitment} for a signature of {threshold} members, so reuse by "
+       "the others would not be seen",
+       "Make the driver list the commitments of every member that signed. If it cannot, say how "
+       "many it lists with `least_commitments`."},
 
       // ---- not exercised
       {"nonces-not-observable",
@@ -261,9 +271,6 @@ std::span<const judge::Wording> signing_wording() {
       {"member-nonces-unseen",
        "only the combined nonce of each signature was compared, so reuse by a single member would "
        "not be seen"},
-      {"commitments-too-few",
-       "the driver reported {count#commitment} for a signature of {threshold} members, so reuse by "
-       "the others would not be seen"},
       {"commitments-trusted",
        "the members' nonces were compared as the driver reported them; the judge cannot check them "
        "against the signatures"},
