@@ -8,6 +8,7 @@
 #include "chaos/engine/preflight.h"
 #include "chaos/engine/run_alarms.h"
 #include "chaos/record/interruption.h"
+#include "chaos/workload/series_files.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::engine {
@@ -141,6 +142,8 @@ void Run::watch_rules() {
 void Run::phase(const std::string& name, record::PhaseEvent event) {
   event.holds = subject_->take_holds();
   for (record::OwnDelay& hold : workload_->take_holds()) event.holds.push_back(std::move(hold));
+  event.series_full =
+      !settings_.series_dir.empty() && workload::is_series_full(settings_.series_dir);
   folder_->phase(name, std::move(event));
   watcher_.phase(name, subject_->victims());
 }

@@ -93,6 +93,8 @@ void check_run(const RunRecords& records, const std::vector<std::string>& enviro
   note_graceful_stops(records, out);
   note_spared_connections(records, out);
   note_own_cores(records, out);
+  if (records.log().series_full)
+    out.state(Claim::waived("all-earlier-runs-compared", "--series", Finding("series-full")));
   if (out.facts.schedule_hash.empty()) out.doubt(Topic::Ending, {"schedule-not-recorded"});
 }
 

@@ -160,6 +160,7 @@ class EventReader {
     out_.stalls.insert(out_.stalls.end(), line.stalls.begin(), line.stalls.end());
     out_.holds.insert(out_.holds.end(), line.holds.begin(), line.holds.end());
     out_.own_cores = out_.own_cores || line.own_cores;
+    out_.series_full = out_.series_full || line.series_full;
   }
 
   Events& out_;

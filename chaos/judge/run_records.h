@@ -117,7 +117,7 @@ struct Events {
   std::vector<Phase> phases;
   std::vector<MachinePause> machine_pauses;
   std::vector<record::OwnDelay> stalls, holds;  // see own_delays.h
-  bool own_cores = false;                       // see record::PhaseEvent
+  bool own_cores = false, series_full = false;  // see record::PhaseEvent
   std::vector<FaultMoment> moments;
   std::set<std::string> processes;  // who wrote any event
 };

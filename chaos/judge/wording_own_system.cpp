@@ -73,6 +73,8 @@ std::span<const Wording> own_system_wording() {
       {"run-queue-ignored",
        "the machine's run queue was ignored, so a silent member may only have lacked a core",
        "Unset ROULETTE_OWN_CORES for a run that is to be evidence of the threshold."},
+      {"series-full",
+       "the series has outgrown its limit, so this run was not compared with its oldest runs"},
       {"only-bystanders-hit",
        "no fault hit a part that is shown to take part in an operation, only {parts}",
        "Give each part that serves requests its `ready` address, inject the fault at a message "

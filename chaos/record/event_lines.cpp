@@ -65,6 +65,7 @@ void PhaseEvent::fields(FieldVisitor& field) {
   field.nested_list("stalls", stalls, kIfSet);
   field.nested_list("holds", holds, kIfSet);
   field("own_cores", &own_cores, kIfSet);
+  field("series_full", &series_full, kIfSet);
 }
 
 void FaultEvent::fields(FieldVisitor& field) {

@@ -77,7 +77,8 @@ struct PhaseEvent {
   std::string_view name = {};
   std::vector<MachinePause> machine_paused = {};  // since the last phase, like the next two
   std::vector<OwnDelay> stalls = {}, holds = {};
-  bool own_cores = false;  // `stalls` leaves out the machine's run queue
+  bool own_cores = false;    // `stalls` leaves out the machine's run queue
+  bool series_full = false;  // its series forgets the oldest runs
   void fields(FieldVisitor& field);
 };
 

@@ -4,10 +4,21 @@
 #include <algorithm>
 #include <functional>
 
-namespace roulette::chaos::workload {
+#include "common/runtime/durable_file.h"
 
-Result<std::vector<std::filesystem::path>> series_files(const std::filesystem::path& folder,
-                                                        FullSeries when_full) {
+namespace roulette::chaos::workload {
+namespace {
+
+constexpr char kFullSeriesMarker[] = "full";
+
+}  // namespace
+
+bool is_series_full(const std::filesystem::path& series) {
+  std::error_code error;
+  return std::filesystem::exists(series / kFullSeriesMarker, error) || error;
+}
+
+Result<std::vector<std::filesystem::path>> series_files(const std::filesystem::path& folder) {
   namespace fs = std::filesystem;
   std::error_code error;
   fs::create_directories(folder, error);
@@ -17,19 +28,19 @@ Result<std::vector<std::filesystem::path>> series_files(const std::filesystem::p
   }
   std::ranges::sort(files, std::greater{});
   std::uintmax_t bytes = 0;
+  const bool may_forget = is_series_full(folder.parent_path());
   for (auto file = files.begin(); !error && file != files.end(); ++file) {
     bytes += fs::file_size(*file, error);
-    if (!error && bytes > kMaxSeriesBytes && when_full == FullSeries::IsRefused)
-      return Error{ErrorKind::Preflight,
-                   folder.string() + " has more than " + std::to_string(kMaxSeriesBytes >> 20U) +
-                       " MiB, which is the limit of a series: begin a new one, or remove its "
-                       "oldest files to forget those runs"};
-    if (error || bytes <= kMaxSeriesBytes || kept.empty())
+    if (error || bytes <= kMaxSeriesBytes || kept.empty() || !may_forget)
       kept.push_back(*file);
     else
       fs::remove(*file, error);
   }
   if (error) return Error{ErrorKind::Preflight, folder.string() + ": " + error.message()};
+  if (bytes <= kMaxSeriesBytes || may_forget) return kept;
+  const Status marked =
+      runtime::write_file_durably(folder.parent_path() / kFullSeriesMarker, Bytes(), 0644);
+  if (!marked) return marked.error();
   return kept;
 }
 

@@ -1,7 +1,7 @@
 // The files in which a workload keeps what the earlier runs of a series did, one for each run.
 //
-// Invariant: a file has the name of its run's folder, which begins with its time. The newest is
-// never deleted.
+// Invariant: a file has the name of its run's folder, which begins with its time. The oldest are
+// deleted beyond `kMaxSeriesBytes`, but never the newest, and only once is_series_full() says so.
 #pragma once
 
 #include <cstdint>
@@ -17,12 +17,11 @@ namespace roulette::chaos::workload {
 
 inline constexpr std::uintmax_t kMaxSeriesBytes = std::uintmax_t{64} << 20;  // 250,000 lines
 
-// What happens beyond `kMaxSeriesBytes`.
-enum class FullSeries : std::uint8_t { ForgetsOldest, IsRefused };
-
 // The newest first. Creates the folder.
 [[nodiscard]] Result<std::vector<std::filesystem::path>> series_files(
-    const std::filesystem::path& folder, FullSeries when_full);
+    const std::filesystem::path& folder);
+// Whether one of the folders in `series` has outgrown its limit. It then stays so.
+[[nodiscard]] bool is_series_full(const std::filesystem::path& series);
 // Replaces the file of that run, whole or not at all, with the lines that `fill` writes.
 [[nodiscard]] Status write_series_file(const std::filesystem::path& folder, const std::string& run,
                                        const char* format,

@@ -135,20 +135,19 @@ TEST_CASE("an order that cannot be written to the series is an error") {
   CHECK_FALSE(kept.note(Series::order(3), {}).ok());
 }
 
-TEST_CASE("a series with more orders than its limit is refused, and forgets none") {
+TEST_CASE("a series forgets its oldest run only after it has been marked as full") {
   const bool is_full = GENERATE(false, true);
   const roulette::test::SystemRun run;
-  const std::filesystem::path series = run.path() + "/series",
-                              oldest = series / "orders/run-1.ndjson";
-  auto kept = SeriesOrders::open(series, "run-2");
-  REQUIRE(kept.ok());
-  REQUIRE(kept->note(Series::order(1), {}).ok());
+  const std::filesystem::path series = run.path() + "/series";
+  const std::filesystem::path oldest = series / "orders/run-1.ndjson";
+  std::filesystem::create_directories(oldest.parent_path());
   std::ofstream(oldest).close();
-  const std::uintmax_t room =
-      kMaxSeriesBytes - std::filesystem::file_size(series / "orders/run-2.ndjson");
-  std::filesystem::resize_file(oldest, is_full ? room + 1 : room);
-  CHECK(SeriesOrders::open(series, "run-3").ok() != is_full);
-  CHECK(std::filesystem::exists(oldest));
+  std::ofstream(series / "orders/run-2.ndjson") << "x";
+  std::filesystem::resize_file(oldest, is_full ? kMaxSeriesBytes : kMaxSeriesBytes - 1);
+  CHECK(series_files(oldest.parent_path()).value().size() == 2);
+  CHECK(is_series_full(series) == is_full);
+  CHECK(series_files(oldest.parent_path()).value().size() == (is_full ? 1 : 2));
+  CHECK(std::filesystem::exists(oldest) != is_full);
 }
 
 TEST_CASE("an order that is paid again after the node lost blocks leaves a doubt") {

@@ -37,15 +37,21 @@ class Records(Judged):
         self.is_open(run, "record-invalid", edit)
         self.assertIn(words, " ".join(self.screen.split()))
 
-    def test_a_run_that_ignored_the_run_queue_says_so(self) -> None:
-        def with_own_cores(files: dict[str, str]) -> None:
+    def is_waived_by(self, flag: str, code: str) -> None:
+        def with_flag(files: dict[str, str]) -> None:
             lines = [json.loads(line) for line in files["events.ndjson"].splitlines()]
-            next(line for line in lines if line.get("event") == "phase")["own_cores"] = True
+            next(line for line in lines if line.get("event") == "phase")[flag] = True
             files["events.ndjson"] = "".join(json.dumps(line) + "\n" for line in lines)
         self.passes(killed())
-        self.assertNotIn("run-queue-ignored", self.limits)
-        self.assertEqual(self.judge(killed(), with_own_cores), "pass", self.screen)
-        self.assertIn("run-queue-ignored", self.limits)
+        self.assertNotIn(code, self.limits)
+        self.assertEqual(self.judge(killed(), with_flag), "pass", self.screen)
+        self.assertIn(code, self.limits)
+
+    def test_a_run_that_ignored_the_run_queue_says_so(self) -> None:
+        self.is_waived_by("own_cores", "run-queue-ignored")
+
+    def test_a_run_of_a_full_series_says_so(self) -> None:
+        self.is_waived_by("series_full", "series-full")
 
     def test_a_stored_signature_does_not_pass_for_a_new_one(self) -> None:
         run = killed()

@@ -30,7 +30,7 @@ Status share_usual_coins(const std::filesystem::path& series, const std::string&
                          const std::vector<Order>& orders, const RecordedChain& chain,
                          NodeFacts& facts) {
   const std::filesystem::path folder = series / "coins";
-  const auto files = series_files(folder, FullSeries::IsRefused);
+  const auto files = series_files(folder);
   if (!files) return files.error();
   if (!files->empty()) return recall_usual_coins(files->back(), facts);
   // No fault is listed: a run whose transactions changed after one has that doubt itself.

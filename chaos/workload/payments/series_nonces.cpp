@@ -55,7 +55,7 @@ Status find_reused_nonces(const std::vector<std::filesystem::path>& files,
 Status compare_series_nonces(const std::filesystem::path& series, const std::string& run,
                              const RecordedChain& chain, NodeFacts& facts) {
   const std::filesystem::path folder = series / "nonces";
-  const auto files = series_files(folder, FullSeries::ForgetsOldest);
+  const auto files = series_files(folder);
   if (!files) return files.error();
   std::vector<EarlierSignature> own;
   const Status parsed = collect_mined_signatures(run, chain, own);

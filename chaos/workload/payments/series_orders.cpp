@@ -70,7 +70,7 @@ Result<SeriesOrders> SeriesOrders::open(const std::filesystem::path& series, std
   SeriesOrders out;
   out.folder_ = series / "orders";
   out.run_ = std::move(run);
-  auto files = series_files(out.folder_, FullSeries::IsRefused);
+  auto files = series_files(out.folder_);
   if (!files) return files.error();
   out.earlier_ = std::move(files).value();
   const auto take_tip = [&out](record::FieldReader& line) {

@@ -19,8 +19,7 @@ namespace roulette::chaos::workload::payments {
 
 class SeriesOrders {
  public:
-  // `run`: the name of this run's folder. An error beyond `kMaxSeriesBytes`, because a second
-  // payment of a forgotten order would look like a stranger's.
+  // `run`: the name of this run's folder.
   [[nodiscard]] static Result<SeriesOrders> open(const std::filesystem::path& series,
                                                  std::string run);
 

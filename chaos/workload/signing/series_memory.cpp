@@ -50,7 +50,7 @@ SeriesMemory::SeriesMemory(const SigningPlan& plan, signature::VerifyingKey key,
 Status SeriesMemory::open(const fs::path& series) {
   const fs::path folder =
       series / ("signatures-" + to_hex(key_.bytes()).substr(0, kKeyDigitsInName));
-  auto files = series_files(folder, FullSeries::ForgetsOldest);
+  auto files = series_files(folder);
   if (!files) return files.error();
   earlier_ = std::move(files).value();
   if (Status found = plan_.uses_slots() ? find_slots() : Status{}; !found) return found;
