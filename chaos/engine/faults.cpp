@@ -322,8 +322,17 @@ struct FaultEngine::State {
     const experiment::FaultInstance& plan = instance.plan;
     const std::string& victim =
         instance.late_target.empty() ? plan.victims.front().name : instance.late_target;
-    points.arm(*plan.trigger_process,
-               {plan.id, plan.point, passes, victim, plan.fault->watches_writes});
+    points.arm(*plan.trigger_process, {plan.id, plan.point, passes, victim,
+                                       plan.fault->watches_writes, own_since_us(instance)});
+  }
+
+  // In a sequence, the operations from before a fault's turn are those of other cells.
+  [[nodiscard]] std::int64_t own_since_us(const Instance& instance) const {
+    const experiment::FaultRule* rule = rule_of(instance);
+    const auto* point =
+        rule == nullptr ? nullptr : std::get_if<experiment::PointTrigger>(&rule->trigger);
+    if (point == nullptr || !point->own) return 0;
+    return instance.due && !rule->during_recovery ? instance.due->us : 1;
   }
 
   // Those of the group that are down, paused or standing still, plus those this fault would take.

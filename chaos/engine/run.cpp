@@ -1,4 +1,5 @@
 // Start and load of a run: see run.h.
+#include "chaos/experiment/system_faults.h"
 #include "chaos/engine/run.h"
 
 #include <algorithm>
@@ -170,6 +171,11 @@ Status Run::start() {
       Load::create(folder_->loop(), e_.workload, *workload_, folder_->path() + "/history.ndjson");
   if (!load) return load.error();
   load_ = std::move(load).value();
+  if (experiment::follows_operations(e_)) {
+    load_->watch_new([this](const std::vector<std::string>& marks) {
+      subject_->points().follow(folder_->loop().now(), marks);
+    });
+  }
   const auto hits_client = [](const experiment::FaultRule& rule) {
     return rule.target.workload == experiment::kClient;
   };

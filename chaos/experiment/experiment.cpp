@@ -47,6 +47,7 @@ Trigger read_trigger(const json& object) {
     read_key(object, "point", trigger.point);
     read_key(object, "occurrence", trigger.occurrence);
     read_key(object, "after", trigger.after);
+    read_key(object, "own", trigger.own);
     return trigger;
   }
   if (object.contains("at_ms")) return AtTrigger{object.at("at_ms").get<std::uint32_t>()};

@@ -71,6 +71,7 @@ struct PointTrigger {
   std::optional<targets::Victim>
       process;  // which one; without: the first victim when the groups agree, else drawn
   std::string after = {};  // another point: passes count only from its next pass on
+  bool own = false;        // only the messages of the run's new operations count
 };
 struct AtTrigger {
   std::uint32_t at_ms = 0;

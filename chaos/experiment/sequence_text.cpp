@@ -12,16 +12,17 @@ std::string fault_sentence(const Experiment& experiment, const FaultInstance& in
   const FaultRule& rule = experiment.faults.at(instance.rule);
   const auto* point = std::get_if<PointTrigger>(&rule.trigger);
   const std::string anchor = point != nullptr ? point->after : "";
+  const std::string own = point != nullptr && point->own ? ", in a new operation's message" : "";
   const std::string among = is_found_late(rule.target.part) && !rule.target.parts.empty()
                                 ? ", if that is " + joined(rule.target.parts, " or ")
                                 : "";
   if (!experiment.sequence)
-    return fault_sentence(instance) + (anchor.empty() ? "" : ", and only after " + anchor) + among;
+    return fault_sentence(instance) + (anchor.empty() ? "" : ", and only after " + anchor) + own + among;
   std::string out = fault_action(instance);
   if (!among.empty()) out += among + ",";
   if (point != nullptr) {
     out += " at pass " + std::to_string(instance.occurrence) + " of " + instance.point +
-           (anchor.empty() ? "" : " after " + anchor) + (rule.during_recovery ? "," : "");
+           (anchor.empty() ? "" : " after " + anchor) + own + (rule.during_recovery ? "," : "");
   }
   if (rule.during_recovery) return out + " during the recovery from the previous fault";
   return point != nullptr ? out : out + " in its turn";

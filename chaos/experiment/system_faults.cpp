@@ -147,4 +147,13 @@ MemberLimit member_limit(const Experiment& experiment) {
   return {quorum.parts, std::max(spare, 1U), std::max(spare + (probes ? 1 : 0), 1U)};
 }
 
+bool follows_operations(const Experiment& experiment) {
+  const auto waits_for_own = [](const FaultRule& rule) {
+    const auto* point = std::get_if<PointTrigger>(&rule.trigger);
+    return point != nullptr && point->own;
+  };
+  return experiment.system && (experiment.system->observed || experiment.sequence ||
+                               std::ranges::any_of(experiment.faults, waits_for_own));
+}
+
 }  // namespace roulette::chaos::experiment

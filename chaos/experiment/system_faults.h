@@ -41,4 +41,7 @@ struct MemberLimit {
 };
 [[nodiscard]] MemberLimit member_limit(const Experiment& experiment);
 
+// Whether the taps have to know which messages belong to which operation.
+[[nodiscard]] bool follows_operations(const Experiment& experiment);
+
 }  // namespace roulette::chaos::experiment

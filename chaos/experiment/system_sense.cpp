@@ -220,6 +220,17 @@ Found anchor_defect(const std::string& name, const SystemPlan& system) {
   return point_defect(name, system);
 }
 
+Found own_message_defect(const PointTrigger& trigger, const SystemPlan& system) {
+  const auto point = parse_tap_point(trigger.point);
+  const auto is_its_local_tap = [&point](const TapPlan& tap) {
+    return point && tap.name == point->tap && tap.beside.empty();
+  };
+  if (!trigger.own || std::ranges::any_of(system.taps, is_its_local_tap)) return std::nullopt;
+  return PlanDefect{"/trigger/own",
+                    "only a tap on this machine follows operations: remove `own`, and select the "
+                    "pass with `after` and `occurrence`"};
+}
+
 Found probe_defect(const FaultRule& rule, const SystemPlan& system) {
   if (rule.probe.empty()) return std::nullopt;
   return registry().at<ProbeKind>(rule.probe).defect(rule, system);
@@ -278,7 +289,8 @@ Found fault_defect(const FaultRule& rule, const Experiment& e) {
   if (trigger == nullptr) return std::nullopt;
   if (Found defect = trigger->after.empty() ? Found{} : anchor_defect(trigger->after, system))
     return PlanDefect{"/trigger/after", defect->what};
-  return point_defect(trigger->point, system);
+  if (Found defect = point_defect(trigger->point, system)) return defect;
+  return own_message_defect(*trigger, system);
 }
 
 }  // namespace

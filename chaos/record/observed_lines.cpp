@@ -17,6 +17,8 @@ void ObservedMessage::fields(FieldVisitor& field) {
   field("client", &client, kOptional);
   field("txid", &txid);
   field("broadcasts", &broadcasts);
+  field("access", &access, kIfSet);
+  field("own", &own, kIfSet);
 }
 
 void ObservedCall::fields(FieldVisitor& field) {
@@ -31,6 +33,7 @@ void ObservedCall::fields(FieldVisitor& field) {
   field("tapped", &tapped);
   field("receiver", &receiver, kOptional);
   field("received", &received, kIfSet);
+  field("own", &own, kIfSet);
 }
 
 void ObservedPeriod::fields(FieldVisitor& field) {

@@ -24,6 +24,8 @@ struct ObservedMessage {
   bool client = false;  // the connection is that of the run's own client
   std::string txid = {};
   bool broadcasts = false;
+  std::string access = {};  // see message_access.h
+  bool own = false;         // it belongs to the newest operation
   void fields(FieldVisitor& field);
 };
 
@@ -40,6 +42,7 @@ struct ObservedCall {
   bool serves = false, client = false, tapped = false;
   std::string receiver = {};
   std::optional<std::uint64_t> received = {};  // bytes on this connection so far
+  bool own = false;                            // it has a mark of the newest operation
   void fields(FieldVisitor& field);
 };
 

@@ -26,6 +26,13 @@ void TapMessage::fields(FieldVisitor& field) {
   field("transactions_omitted", &transactions_omitted, kIfSet);
   field("failed", &failed, kUncheckedIfSet);
   if (fate == "held") field("sender", &sender, kUnchecked);
+  std::string word(access_name(access));
+  field("access", &word, kUncheckedIfSet);
+  access = access_named(word);
+  std::optional<std::int64_t> requested_us;
+  if (operation_us != 0) requested_us = operation_us;
+  field("operation_us", &requested_us, kUncheckedIfSet);
+  operation_us = requested_us.value_or(0);
 }
 
 void PartLine::fields(FieldVisitor& field) {

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "chaos/record/message_access.h"
 #include "chaos/record/run_files.h"
 
 namespace roulette::chaos::record {
@@ -50,6 +51,9 @@ struct TapMessage {
   std::vector<std::string> transactions = {};
   bool transactions_omitted = false;  // it broadcasts more than fit into a record
   bool failed = false;                // an answer that reports an error, and so is not a point
+  // Both only while the run has its operations followed (chaos/tap/link_calls.h).
+  Access access = Access::Unknown;
+  std::int64_t operation_us = 0;  // when the operation that it belongs to was requested; 0: none
 
   void fields(FieldVisitor& field);  // `at_us` is the time of the line's head
 };

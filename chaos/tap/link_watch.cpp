@@ -51,7 +51,7 @@ std::optional<std::int64_t> LinkWatch::waits_until_us(const TapLink& link,
 }
 
 json LinkWatch::seen(const TapLink& link, const record::TapMessage& message,
-                     const MessageNames& names) {
+                     const MessageNames& names, std::int64_t newest_operation_us) {
   std::vector<std::string> recorded = split_at(names.recorded, ',');
   std::erase_if(recorded,
                 [&](const std::string& name) { return !any_name_matches(name, names.points); });
@@ -69,6 +69,8 @@ json LinkWatch::seen(const TapLink& link, const record::TapMessage& message,
           {"names", recorded},
           {"aliases", aliases},
           {"txid", message.txid},
+          {"access", std::string(record::access_name(message.access))},
+          {"own", message.operation_us != 0 && message.operation_us == newest_operation_us},
           {"broadcasts", !message.transactions.empty() || message.transactions_omitted}};
 }
 

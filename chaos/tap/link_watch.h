@@ -35,7 +35,7 @@ class LinkWatch {
 
   // The line for the run; null for a message that is not a point, and beyond the limit.
   [[nodiscard]] json seen(const TapLink& link, const record::TapMessage& message,
-                          const MessageNames& names);
+                          const MessageNames& names, std::int64_t newest_operation_us);
 
  private:
   struct Known {

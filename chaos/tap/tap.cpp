@@ -43,6 +43,7 @@ struct Point {
   TapLink* holds = nullptr;
   record::TapMessage message = {};         // that it holds
   std::vector<std::int64_t> matches = {};  // the points for whose count it holds it
+  std::int64_t own_since_us = 0;           // see TapHolder::arm()
 };
 
 // Whoever speaks on the control channel.
@@ -72,6 +73,7 @@ struct Tap::State final : TapGate {
   std::vector<experiment::OwnPoint> own;  // of the holder's file
   RecordBudget budget;
   std::optional<LinkWatch> observed;  // if the holder has asked for it
+  FollowedOperations operations;
   std::vector<HeldProcess> paused;    // or about to be
   bool stopped = false;
 
@@ -105,6 +107,9 @@ struct Tap::State final : TapGate {
   }
   std::span<const experiment::OwnPoint> own_points() override { return own; }
   TapNetwork* network() override { return &faults; }
+  FollowedOperations* followed() override {
+    return operations.newest() == 0 ? nullptr : &operations;
+  }
   bool has_room() override { return memory < kMaxTapMemory; }
   bool holds(TapLink& link, record::TapMessage& message,
              const std::vector<std::string>& names) override {
@@ -113,6 +118,7 @@ struct Tap::State final : TapGate {
     std::vector<std::int64_t> matches;
     for (Point& point : points) {
       const bool counts = point.answer == message.answer && point.holds == nullptr &&
+                          message.operation_us >= point.own_since_us &&
                           any_name_matches(point.method, names);
       if (counts && !leased && lapsed()) return false;  // nobody would say when it goes on
       leased = leased || counts;
@@ -145,7 +151,8 @@ struct Tap::State final : TapGate {
   void seen(const TapLink& link, const record::TapMessage& message,
             const MessageNames& names) override {
     if (!observed) return;
-    if (const json line = observed->seen(link, message, names); !line.is_null()) say(*holder, line);
+    const json line = observed->seen(link, message, names, operations.newest());
+    if (!line.is_null()) say(*holder, line);
   }
   void unread(const std::string& what) override {
     report("unread", what, "passed unread, so it has only raw TCP points: " + what);
@@ -186,6 +193,9 @@ struct Tap::State final : TapGate {
     if (!message.transactions.empty()) line["transactions"] = message.transactions;
     if (message.transactions_omitted) line["transactions_omitted"] = true;
     if (message.failed) line["failed"] = true;
+    if (message.access != record::Access::Unknown)
+      line["access"] = std::string(record::access_name(message.access));
+    if (message.operation_us != 0) line["operation_us"] = message.operation_us;
     if (of != nullptr) {
       line["point"] = of->id;
       line["route"] = addresses_of(*of->holds);
@@ -254,6 +264,7 @@ struct Tap::State final : TapGate {
     lease_key.clear();
     budget = {};
     observed.reset();
+    operations = {};
     let_go_on();
     // Without points nothing that is released can be held again.
     std::vector<Point> left = std::exchange(points, {});
@@ -282,6 +293,7 @@ struct Tap::State final : TapGate {
       say(speaker, {{"told", "status"},
                     {"protocol", kTapProtocol},
                     {"observes", true},
+                    {"follows", true},
                     {"network_faults", true},
                     {"listen", place.listen},
                     {"to", place.to},
@@ -309,6 +321,11 @@ struct Tap::State final : TapGate {
       observed->traced(order.value("link", std::int64_t{0}));
       return "";
     }
+    if (what == "follow") {
+      operations.follow(order.at("t_us").get<std::int64_t>(),
+                        order.at("marks").get<std::vector<std::string>>());
+      return "";
+    }
     if (what == "define") return define(order);
     if (what == "guard") return guard(speaker, order);
     if (what == "unguard") {
@@ -325,6 +342,7 @@ struct Tap::State final : TapGate {
       if (points.size() >= kMaxTapPoints) return "too many points are armed";
       points.push_back({id, order.at("method").get<std::string>(), order.at("answer").get<bool>(),
                         order.at("occurrence").get<std::int64_t>()});
+      points.back().own_since_us = order.value("own_since_us", std::int64_t{0});
       return "";
     }
     if (what != "release" && what != "lose") return "unknown control command";

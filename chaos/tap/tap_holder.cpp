@@ -32,7 +32,9 @@ record::TapMessage message_of(const json& report, const std::string& tap) {
           "",
           report.value("transactions", std::vector<std::string>{}),
           report.value("transactions_omitted", false),
-          report.value("failed", false)};
+          report.value("failed", false),
+          record::access_named(report.value("access", std::string())),
+          report.value("operation_us", std::int64_t{0})};
 }
 
 }  // namespace
@@ -49,7 +51,7 @@ struct TapHolder::State {
   TapRoute route;
   std::set<std::string> unread;
   bool lost = false, saw_message = false, outdated = false, sampled = false;
-  bool observes = false;  // the tap can
+  bool observes = false, follows = false;  // the tap can
 
   State(runtime::EventLoop& l, std::string n, Hooks h, std::unique_ptr<TapChannel> c)
       : loop(l), name(std::move(n)), hooks(std::move(h)), channel(std::move(c)) {}
@@ -116,6 +118,7 @@ struct TapHolder::State {
       if (what == "message" || what == "hit") saw_message = true;
       if (what == "hit") route = route_in(report);
       if (what == "status") observes = report.value("observes", false);
+      if (what == "status") follows = report.value("follows", false);
       if (observer) hear_observed(what, report);
       if (what == "message")
         hooks.on_message(message_of(report, name));
@@ -242,13 +245,22 @@ void TapHolder::observe(Observer observer) {
   state_->order({{"do", "observe"}});
 }
 
+void TapHolder::follow(Instant requested, const std::vector<std::string>& marks) {
+  if (state_->follows) state_->order({{"do", "follow"}, {"t_us", requested.us}, {"marks", marks}});
+}
+
 void TapHolder::arm(std::int64_t point, const std::string& method, bool answer,
-                    std::int64_t occurrence) {
+                    std::int64_t occurrence, std::int64_t own_since_us) {
+  if (own_since_us != 0 && !state_->follows)
+    return state_->lose_it(
+        "it was started by an older version, which cannot wait for `own` messages: stop it with "
+        "`roulette tap stop` and start it again");
   state_->order({{"do", "arm"},
                  {"point", point},
                  {"method", method},
                  {"answer", answer},
-                 {"occurrence", occurrence}});
+                 {"occurrence", occurrence},
+                 {"own_since_us", own_since_us}});
 }
 void TapHolder::renew() {
   state_->renew();

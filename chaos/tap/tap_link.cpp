@@ -182,6 +182,9 @@ void TapLink::add_to_burst(Pipe& pipe, std::string_view data) {
     burst.withheld = !pipe.held && gate_.waits_for_whole_burst(burst.message.answer, !protocol_) &&
                      gate_.has_room();
     if (protocol_) protocol_->burst_begins(direction_of(pipe));
+    // It can be held only at its beginning, so only its first read is searched.
+    if (FollowedOperations* followed = protocol_ ? nullptr : gate_.followed())
+      calls_.describe(burst.message, burst_names(pipe, burst), data, *followed);
   }
   burst.last_us = now_us;
   burst.message.bytes += std::ssize(data);
@@ -259,10 +262,12 @@ void TapLink::act_on(Pipe& pipe, Framed&& framed) {
   if (framed.urgent) pipe.out += std::exchange(pipe.withheld, {});
   if (!framed.unread.empty()) gate_.unread(framed.unread);
   if (std::optional<record::TapMessage>& message = framed.message) {
+    message->answer = &pipe == &down_;
+    if (FollowedOperations* followed = gate_.followed())
+      calls_.describe(*message, framed.names, framed.payload, *followed);
     // A failed answer has no built-in point, and so none of the file's own.
     add_own_names(gate_.own_points(), framed.payload, message->bytes, !framed.names.points.empty(),
                   framed.names);
-    message->answer = &pipe == &down_;
     message->fate = "passed";
     message->failed = message->answer && framed.names.points.empty();
     message->at_us = runtime::monotonic_us();

@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "chaos/tap/link_calls.h"
 #include "chaos/tap/tap_network.h"
 #include "chaos/tap/tap_protocol.h"
 #include "common/runtime/descriptor.h"
@@ -49,6 +50,8 @@ class TapGate {
   [[nodiscard]] virtual std::span<const experiment::OwnPoint> own_points() { return {}; }
   // Null: there are no network faults.
   [[nodiscard]] virtual TapNetwork* network() { return nullptr; }
+  // Null: no operation is followed.
+  [[nodiscard]] virtual FollowedOperations* followed() { return nullptr; }
   // Memory for messages is left.
   [[nodiscard]] virtual bool has_room() = 0;
   // A message or burst that can still be held; `points` are its names. True: it is held. It may add
@@ -148,6 +151,7 @@ class TapLink {
   TapGate& gate_;
   Pipe up_, down_;
   std::unique_ptr<TapProtocol> protocol_;
+  LinkCalls calls_;
   std::span<const TapProtocolKind> untried_;        // empty once the protocol has been decided
   std::string why_unread_ = "an unknown protocol";  // while there is no protocol
   std::optional<std::int64_t> half_closed_since_us_;

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "chaos/targets/victim.h"
 #include "common/base/result.h"
@@ -22,6 +23,8 @@ struct Arm {
   std::uint64_t passes = 1;  // the last of so many from now on is the hit
   std::string victim = {};   // whom the fault will ask about: a name, kSender or the like
   bool cuts_power = false;   // then no sync should end between the hit and the fault
+  // Not 0: only the messages of operations count that were requested at that time or later.
+  std::int64_t own_since_us = 0;
 
   [[nodiscard]] Arm for_next_pass() const {
     Arm next = *this;
@@ -54,6 +57,8 @@ class PointWatcher {
 class Points {
  public:
   virtual ~Points() = default;
+  // A new operation is about to be sent. `marks` are the texts by which its messages are known.
+  virtual void follow(Instant /*requested*/, const std::vector<std::string>& /*marks*/) {}
   // `by`: who passes the point; a process, or a tap.
   virtual void arm(const Victim& by, const Arm& arm) = 0;
   virtual void disarm(const Victim& by, std::uint32_t arm_id) = 0;

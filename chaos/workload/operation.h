@@ -54,6 +54,10 @@ class Generator {
                                           const Answer& /*answer*/) const {
     return false;
   }
+  // Texts that only this operation has, besides its key. Taps follow it by them.
+  [[nodiscard]] virtual std::vector<std::string> marks(const RecordFields& /*payload*/) const {
+    return {};
+  }
   // The states that an accepted operation passes, in order. They have static storage.
   [[nodiscard]] virtual std::span<const std::string_view> states() const { return {}; }
 };

@@ -40,6 +40,14 @@ PaymentGenerator::PaymentGenerator(const experiment::WorkloadPlan& plan, std::ui
     : plan_(plan), seed_(seed), accounts_(std::move(accounts)) {}
 
 // Nobody holds a key to these: the chain only has to show that they were paid, once.
+// A transaction has the script in place of the address. An amount is too short to be a mark.
+std::vector<std::string> PaymentGenerator::marks(const RecordFields& payload) const {
+  std::vector<std::string> out{order_of({"", payload}).address};
+  if (const Result<Bytes> script = bitcoin::script_from_address(out.front()))
+    out.push_back(to_hex(*script));
+  return out;
+}
+
 std::string PaymentGenerator::fresh_address(std::uint64_t number) const {
   const std::string text =
       "roulette/address/" + std::to_string(seed_) + "/" + std::to_string(number);

@@ -36,6 +36,7 @@ class PaymentGenerator final : public Generator {
   [[nodiscard]] RecordFields next(std::uint64_t number, experiment::Prng& prng) override;
   [[nodiscard]] RecordFields repeated(std::uint64_t number, const RecordFields& payload) override;
   [[nodiscard]] RecordFields conflicting(const RecordFields& payload) override;
+  [[nodiscard]] std::vector<std::string> marks(const RecordFields& payload) const override;
   [[nodiscard]] std::span<const std::string_view> states() const override;
 
  private:

@@ -192,6 +192,26 @@ TEST_CASE("an answer is held when the node has done it, and goes on when it is r
   CHECK(stage.hits.size() == 1);
 }
 
+TEST_CASE("a point that waits for a new operation's own message lets the others pass") {
+  Stage stage;
+  stage.hold();
+  stage.settle();
+  const auto claim = [&stage](const std::string& job) {
+    return stage.post(json{{"id", 1}, {"method", "claim"}, {"params", json::array({job})}}.dump());
+  };
+  stage.holder->follow(Instant{1}, {"operation number one"});
+  stage.holder->follow(Instant{2}, {"operation number two"});
+  stage.holder->arm(1, "claim", false, 1, 2);
+  stage.settle();
+  for (const char* job : {"none", "operation number one"}) {
+    const auto poll = claim(job);
+    stage.until([&] { return poll->has_value(); });
+  }
+  claim("operation number two");
+  stage.until([&] { return !stage.hits.empty(); });
+  CHECK(stage.hits[0].operation_us == 2);
+}
+
 TEST_CASE("an answer that says error is no pass of a point") {
   Stage stage;
   stage.hold();

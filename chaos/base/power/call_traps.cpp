@@ -48,12 +48,20 @@ std::vector<NotedCall> CallTraps::take_noted() {
   return std::exchange(noted_, {});
 }
 
+void CallTraps::follow(std::int64_t requested_us, const std::vector<std::string>& marks) {
+  const std::lock_guard lock(mutex_);
+  followed_ = {};
+  followed_.follow(requested_us, marks);
+}
+
 void CallTraps::note(const SystemCall& call, const NamedCall& named) {
   const std::int64_t now_us = runtime::monotonic_us();
   const std::lock_guard lock(mutex_);
   if (notes_left_ == 0) return;
   --notes_left_;
-  noted_.push_back({named, call.thread(), now_us});
+  const std::vector<char> sent = followed_.newest() == 0 ? std::vector<char>{} : sent_bytes(call);
+  noted_.push_back(
+      {named, call.thread(), now_us, followed_.newest_in({sent.data(), sent.size()}) != 0});
 }
 
 std::optional<HeldCall> CallTraps::take_held() {

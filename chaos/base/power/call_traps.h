@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "chaos/base/power/named_call.h"
+#include "chaos/base/text/followed_operations.h"
 
 namespace roulette::chaos::inline base::power {
 
@@ -34,6 +35,7 @@ struct NotedCall {
   NamedCall call;
   pid_t thread = 0;
   std::int64_t at_us = 0;  // before it was made, on the monotonic clock
+  bool own = false;        // it sends a mark of the newest operation
 };
 
 class CallTraps {
@@ -50,6 +52,8 @@ class CallTraps {
   // Keeps the next `most` calls for take_noted(), whether or not traps are enabled.
   void note_calls(std::size_t most);
   [[nodiscard]] std::vector<NotedCall> take_noted();
+  // For NotedCall::own.
+  void follow(std::int64_t requested_us, const std::vector<std::string>& marks);
 
   // Readable when take_held() has something.
   [[nodiscard]] int fd() const { return announced_.get(); }
@@ -83,6 +87,7 @@ class CallTraps {
   bool enabled_ = false;
   std::size_t notes_left_ = 0;
   std::vector<NotedCall> noted_;
+  FollowedOperations followed_;
   Stage stage_ = Stage::Free;
   std::optional<HeldCall> untaken_;
   CallTrap sprung_;  // the trap of the held call

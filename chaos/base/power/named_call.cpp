@@ -243,6 +243,11 @@ std::optional<NamedCall> name_call(const SystemCall& call, Callers& callers) {
   return std::nullopt;
 }
 
+std::vector<char> sent_bytes(const SystemCall& call) {
+  const std::optional<Sending> sending = read_sending(call);
+  return sending ? read_payload(call, *sending).value_or(std::vector<char>{}) : std::vector<char>{};
+}
+
 CallAnswer carry_out(SystemCall& call, Callers& callers) {
   if (is_sync(call.data().nr)) return carry_out_sync(call, callers);
   if (is_rename(call.data().nr)) return carry_out_rename(call);

@@ -35,6 +35,9 @@ struct NamedCall {
 // Nothing for other calls, such as a write to a file, a pipe or a socketpair(2).
 [[nodiscard]] std::optional<NamedCall> name_call(const SystemCall& call, Callers& callers);
 
+// What a send is about to send; empty for any other call, and if that cannot be read.
+[[nodiscard]] std::vector<char> sent_bytes(const SystemCall& call);
+
 // Of a call that has a name. Nothing where it had no effect here, and the caller must make it
 // itself: it would fail, would send nothing, or is of a kind that cannot be reproduced.
 [[nodiscard]] CallAnswer carry_out(SystemCall& call, Callers& callers);

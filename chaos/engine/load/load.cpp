@@ -92,6 +92,7 @@ struct Load::State {
   std::size_t resolving = 0;
   std::function<void()> resolved;
   std::function<void(const AcceptedOperation&)> on_accepted;
+  std::function<void(const std::vector<std::string>&)> on_new;
 
   State(runtime::EventLoop& l, const experiment::WorkloadPlan& p, workload::Workload& w)
       : loop(l), plan(p), workload(w) {}
@@ -124,6 +125,11 @@ struct Load::State {
     }
     const std::string replaces = instead_of != nullptr ? instead_of->key : "";
     history.key(loop.now(), {w.key, w.payload}, client, replaces);
+    if (on_new) {
+      std::vector<std::string> marks = generator.marks(w.payload);
+      marks.push_back(w.key);
+      on_new(marks);
+    }
     return w;
   }
 
@@ -525,6 +531,10 @@ void Load::request_copies(Copies copies) {
     if (!s.stopping()) s.start_copies(copies);
   });
   s.send_soon();
+}
+
+void Load::watch_new(std::function<void(const std::vector<std::string>&)> made) {
+  state_->on_new = std::move(made);
 }
 
 void Load::watch_accepted(std::function<void(const AcceptedOperation&)> accepted) {

@@ -11,6 +11,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "chaos/experiment/experiment.h"
 #include "chaos/workload/workload.h"
@@ -100,6 +101,9 @@ class Load final : public workload::ExtraOperations {
 
   // The operation is then retried and counted like any other. Not sent once the load has stopped.
   void request_copies(Copies copies);
+  // Reports the key and the other marks of each new operation before it is sent, except those of
+  // send_once().
+  void watch_new(std::function<void(const std::vector<std::string>& marks)> made);
   // Reports the first acceptance of each operation, except those of send_once().
   void watch_accepted(std::function<void(const AcceptedOperation&)> accepted);
 

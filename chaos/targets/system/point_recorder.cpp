@@ -160,7 +160,9 @@ void PointRecorder::on_message(const std::string& tap, const json& message) {
                                .receiver = ends.receiver,
                                .client = ends.client,
                                .txid = message.at("txid").get<std::string>(),
-                               .broadcasts = message.at("broadcasts").get<bool>()};
+                               .broadcasts = message.at("broadcasts").get<bool>(),
+                               .access = message.value("access", std::string()),
+                               .own = message.value("own", false)};
   if (message.contains("location")) line.location = message.at("location").get<std::string>();
   const Instant at{message.at("t_us").get<std::int64_t>()};
   write_pass(record::ObservedMessage::kKind, tap + " [" + joined(line.names, ",") + "]", at, line);
@@ -187,7 +189,7 @@ void PointRecorder::on_call(const std::string& part, const power::NotedCall& not
   if (const std::string local = address_text(call.local); !local.empty())
     owners_[local] = {part, noted.thread};
   record::ObservedCall line{
-      .part = part, .call = call.name, .thread = noted.thread, .paths = call.paths};
+      .part = part, .call = call.name, .thread = noted.thread, .paths = call.paths, .own = noted.own};
   if (line.call == record::ObservedCall::kSend) describe_send(call, line);
   const std::string key = part + " " + call.name + " " + std::to_string(line.port);
   write_pass(record::ObservedCall::kKind, key, Instant{noted.at_us}, line);

@@ -47,6 +47,11 @@ void SystemPoints::allow() {
   on_parts_changed();
 }
 
+void SystemPoints::follow(Instant requested, const std::vector<std::string>& marks) {
+  taps_.follow(requested, marks);
+  for (const auto& [part, traps] : traps_) traps->follow(requested.us, marks);
+}
+
 void SystemPoints::arm(const Victim& by, const Arm& arm) {
   const std::optional<experiment::CallPoint> point = experiment::parse_call_point(arm.point);
   if (!point) return taps_.arm(by, arm);

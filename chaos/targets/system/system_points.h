@@ -25,6 +25,7 @@ class SystemPoints final : public Points, public Senders {
  public:
   SystemPoints(SystemState& system, PartVictims& parts, TapPoints& taps);
 
+  void follow(Instant requested, const std::vector<std::string>& marks) override;
   void arm(const Victim& by, const Arm& arm) override;
   void disarm(const Victim& by, std::uint32_t arm_id) override;
   void take(const Victim& by, const Hit& hit) override;

@@ -168,6 +168,14 @@ void TapPoints::unguard(pid_t pid) {
   if (can_guard()) taps_.at(guarding_)->unguard(pid);
 }
 
+// The marks could reach a tap on another host later than the operation does.
+void TapPoints::follow(Instant requested, const std::vector<std::string>& marks) {
+  for (const experiment::TapPlan& tap : system_.plan.taps) {
+    if (tap.beside.empty() && taps_.contains(tap.name))
+      taps_.at(tap.name)->follow(requested, marks);
+  }
+}
+
 void TapPoints::arm(const Victim& by, const Arm& arm) {
   const auto point = experiment::parse_tap_point(arm.point);
   ROULETTE_ASSERT(point && taps_.contains(by.name));  // a file that names another is refused
@@ -182,7 +190,7 @@ void TapPoints::send_armed() {
 void TapPoints::send(std::int64_t number) {
   const Armed& armed = armed_.at(number);
   taps_.at(armed.tap)->arm(number, armed.point.method, armed.point.answer,
-                           static_cast<std::int64_t>(armed.arm.passes));
+                           static_cast<std::int64_t>(armed.arm.passes), armed.arm.own_since_us);
 }
 
 void TapPoints::disarm(const Victim& by, std::uint32_t arm_id) {
@@ -199,6 +207,7 @@ void TapPoints::count_pass(const record::TapMessage& message) {
   if (!system_.faults_allowed || message.failed) return;
   for (auto& [number, armed] : armed_) {
     if (armed.passed + 1 >= armed.arm.passes || armed.tap != message.tap ||
+        message.operation_us < armed.arm.own_since_us ||
         armed.point.answer != message.answer || !has_point_name(message, armed.point.method))
       continue;
     ++armed.passed;

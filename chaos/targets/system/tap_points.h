@@ -26,6 +26,7 @@ class TapPoints final : public Points, public Senders {
  public:
   TapPoints(SystemState& system, PartVictims& parts) : system_(system), parts_(parts) {}
 
+  void follow(Instant requested, const std::vector<std::string>& marks) override;
   void arm(const Victim& by, const Arm& arm) override;
   void disarm(const Victim& by, std::uint32_t arm_id) override;
   void take(const Victim& by, const Hit& hit) override;

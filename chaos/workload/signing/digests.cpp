@@ -64,6 +64,10 @@ RecordFields Digests::conflicting(const RecordFields& /*payload*/) {
   return fresh();  // never the same slot: that needs the file's opt-in
 }
 
+std::vector<std::string> Digests::marks(const RecordFields& payload) const {
+  return {to_hex(request_of(payload).digest)};
+}
+
 // A signer that requires rising slots rejects a slot once it has seen a higher one. Some report
 // that as a server error, which a retry of the same slot would get for ever.
 bool Digests::is_overtaken(const RecordFields& payload, const Answer& answer) const {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "chaos/workload/operation.h"
 #include "common/base/bytes.h"
@@ -40,6 +41,7 @@ class Digests final : public Generator {
   [[nodiscard]] RecordFields next(std::uint64_t number, experiment::Prng& prng) override;
   [[nodiscard]] RecordFields repeated(std::uint64_t number, const RecordFields& payload) override;
   [[nodiscard]] RecordFields conflicting(const RecordFields& payload) override;
+  [[nodiscard]] std::vector<std::string> marks(const RecordFields& payload) const override;
   [[nodiscard]] bool is_overtaken(const RecordFields& payload, const Answer& answer) const override;
 
  private:
