@@ -186,7 +186,8 @@ struct FaultEngine::State {
     if (ended || instance.phase != Phase::Waiting) return;
     if (instance.timed() && !victims.admits_faults()) return postpone(instance);
     if (waits_for_turn(instance)) return schedule(instance, loop.now() + kDeferral);
-    if (instance.timed() && instance.late_target == experiment::kLeader)
+    const std::string& late = instance.late_target;
+    if (instance.timed() && (late == experiment::kLeader || late == experiment::kFollower))
       return victims.with_leader([this, &instance] { inject_or_defer(instance); });
     if (instance.timed()) return inject_or_defer(instance);
     instance.phase = Phase::Armed;
@@ -258,8 +259,10 @@ struct FaultEngine::State {
   bool aim(Instance& instance, const std::optional<targets::Victim>& by) {
     const std::string& late = instance.late_target;
     if (!late.empty()) {
-      const Result<targets::Victim> found =
-          late == experiment::kLeader ? victims.leader() : party_to_message(late);
+      const Result<targets::Victim> found = late == experiment::kLeader ? victims.leader()
+                                            : late == experiment::kFollower
+                                                ? follower(*rule_of(instance))
+                                                : party_to_message(late);
       if (!found) instance.why_not = found.error().message;
       if (!found) return false;
       const experiment::FaultRule* rule = rule_of(instance);
@@ -289,6 +292,15 @@ struct FaultEngine::State {
           experiment::recovery_delay_ms(experiment, *rule, instance.plan.victims.front().name);
     }
     return true;
+  }
+
+  // The first part of `among` that does not lead. The file lists at least two.
+  [[nodiscard]] Result<targets::Victim> follower(const experiment::FaultRule& rule) const {
+    const Result<targets::Victim> leader = victims.leader();
+    if (!leader) return leader.error();
+    const std::vector<std::string>& parts = rule.target.parts;
+    const std::string& part = parts.at(parts.front() == leader->name ? 1 : 0);
+    return targets::Victim{part, part};
   }
 
   [[nodiscard]] Result<targets::Victim> party_to_message(const std::string& which) const {

@@ -49,8 +49,9 @@ enum class TargetMode : std::uint8_t { One, All, Fixed, FixedPercent, RandomMaxP
 inline constexpr char kSender[] = "(sender)";
 inline constexpr char kReceiver[] = "(receiver)";
 inline constexpr char kLeader[] = "(leader)";
+inline constexpr char kFollower[] = "(follower)";
 [[nodiscard]] inline bool is_found_late(const std::string& target) {
-  return target == kSender || target == kReceiver || target == kLeader;
+  return target == kSender || target == kReceiver || target == kLeader || target == kFollower;
 }
 // The clients of the workload, named likewise.
 inline constexpr char kClient[] = "(client)";

@@ -42,7 +42,8 @@ Cast cast_of(const SystemPlan& system, const std::vector<FaultRule>& faults) {
   cast.rests_after_repeats = true;
   for (const PartPlan& part : system.parts) cast.groups[part.name] = {{part.name, part.name}};
   for (const TapPlan& tap : system.taps) cast.groups[tap.name] = {{tap.name, tap.name}};
-  for (const char* name : {kSender, kReceiver, kLeader}) cast.groups[name] = {{name, name}};
+  for (const char* name : {kSender, kReceiver, kLeader, kFollower})
+    cast.groups[name] = {{name, name}};
   for (const FaultRule& rule : faults) {
     if (const std::string& own = rule.target.workload; !own.empty())
       cast.groups[own] = {{own, own}};

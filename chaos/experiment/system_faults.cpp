@@ -47,7 +47,7 @@ std::string workload_target(const json& target) {
 
 // "`sender`, ... or `client`"
 std::string target_words() {
-  Names words{"sender", "receiver", "leader", "member"};
+  Names words{"sender", "receiver", "leader", "follower", "member"};
   for (const std::string& word : fault::workload_targets()) words.push_back(word);
   const std::string last = words.back();
   words.pop_back();
@@ -63,9 +63,10 @@ Found fault_target_defect(const json& target, const SystemPlan& system) {
     return PlanDefect{"/target", "a " + workload.key + " experiment has no " +
                                      target.get<std::string>() + ": remove this fault"};
   }
-  const bool known = target.is_object() ? target.size() == 1
-                                        : target == "sender" || target == "receiver" ||
-                                              target == "leader" || target == "member";
+  const bool known = target.is_object()
+                         ? target.size() == 1
+                         : target == "sender" || target == "receiver" || target == "leader" ||
+                               target == "follower" || target == "member";
   if (known) return std::nullopt;
   return PlanDefect{"/target",
                     "write {part: NAME}, {parts: [NAME, ...]}, {tap: NAME}, " + target_words()};
@@ -86,8 +87,10 @@ Found fault_keys_defect(const json& object, const SystemPlan& system, bool in_se
                       "write exactly one of `signal` (a fault of a part, such as SIGKILL) and `do` "
                       "(a fault of a message, the chain or a client, such as lose-answer)"};
   const json& target = object.at("target");
-  if (object.contains("among") && target != "sender" && target != "receiver" && target != "leader")
-    return PlanDefect{"/among", "it applies only to the targets `sender`, `receiver` and `leader`"};
+  if (object.contains("among") && target != "sender" && target != "receiver" &&
+      target != "leader" && target != "follower")
+    return PlanDefect{
+        "/among", "it applies only to the targets `sender`, `receiver`, `leader` and `follower`"};
   return fault_target_defect(target, system);
 }
 

@@ -79,6 +79,7 @@ json step_target(const Experiment& experiment, const std::string& group, std::ui
   const auto rule = std::ranges::find(experiment.faults, "", &FaultRule::probe);
   std::vector<std::string> parts = rule->target.parts;
   if (group == kLeader) return "leader";
+  if (group == kFollower) return "follower";
   if (parts.empty()) return {{"part", group}};
   if (rule->target.mode == TargetMode::One) return "member";
   parts.resize(victims);

@@ -174,8 +174,12 @@ Found trigger_defect(const FaultRule& rule, const SystemPlan& system) {
     return PlanDefect{"/trigger", rule.fault->name +
                                       " reaches the container long after the message has passed: "
                                       "write `signal: SIGTERM` for a stop at a point, or `at_ms`"};
-  if (target.part == kLeader && !system.leader)
+  if ((target.part == kLeader || target.part == kFollower) && !system.leader)
     return PlanDefect{"/target", "say how the leader is found: add `leader` under `system`"};
+  if (target.part == kFollower && (trigger != nullptr || target.parts.size() < 2))
+    return PlanDefect{"/target",
+                      "`target: follower` needs `among` with at least two parts that can lead, and "
+                      "cannot wait for a `point`"};
   if (target.part == kSender && trigger == nullptr)
     return PlanDefect{"/target",
                       "only a message has a sender: trigger this fault by a `point`, or write "

@@ -54,15 +54,18 @@ class Targets(unittest.TestCase):
                    [tap, self.ports["signer-2"], self.ports["signer-3"]], 8,
                    [{"target": "receiver", "trigger": {"point": "api.post.request.before"}, **stop},
                     {"target": "leader", "trigger": {"at_ms": 2000}, **stop},
+                    {"target": "follower", "among": ["signer-2", "signer-3"],
+                     "trigger": {"at_ms": 3000}, **stop},
                     {"target": "member", "trigger": {"every_ms": 2200}, **stop}],
                    leader={"command": ["echo", "2"], "names": {"2": "signer-2", "3": "signer-3"}},
                    taps={"api": {"listen": "127.0.0.1:" + tap,
                                  "to": "127.0.0.1:" + self.ports["signer-1"]}})
         self.copy.run("targets.yaml").expect()
-        receiver, leader, *drawn = self.faults()
-        self.assertEqual((receiver["victim"], leader["victim"]), ("signer-1", "signer-2"))
+        receiver, leader, follower, *drawn = self.faults()
+        self.assertEqual((receiver["victim"], leader["victim"], follower["victim"]),
+                         ("signer-1", "signer-2", "signer-3"))
         self.assertGreaterEqual(len(drawn), 2)
-        self.assertEqual(self.copy.verdict["faults"]["proven"], 2 + len(drawn))
+        self.assertEqual(self.copy.verdict["faults"]["proven"], 3 + len(drawn))
         environment = json.loads((self.copy.results / "environment.json").read_text())
         self.assertEqual(environment["terms"]["endpoint_members"],
                          {"service-" + name[-1]: [name] for name in MEMBERS})

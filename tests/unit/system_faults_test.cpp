@@ -135,6 +135,7 @@ TEST_CASE("a fault that cannot be carried out on a quorum is refused with its re
       {kill(R"({"parts": ["m1", "m1"]})"), "listed twice"},
       {kill(R"("receiver")"), "only a message has a receiver"},
       {kill(R"("leader")"), "add `leader`"},
+      {kill(R"("follower")"), "add `leader`"},
       {kill(R"({"part": "relay"})", point, R"(, "recover": {"how": "none"})"), "signal: SIGSTOP"},
       {kill(R"("member")", R"({"every_ms": 20000})"), "no fault would be injected"},
       {kill(R"("member")", point, R"(, "do": "lose-answer")"), "exactly one of `signal`"},
