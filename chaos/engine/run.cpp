@@ -1,6 +1,6 @@
 // Start and load of a run: see run.h.
-#include "chaos/experiment/system_faults.h"
 #include "chaos/engine/run.h"
+#include "chaos/experiment/system_faults.h"
 
 #include <algorithm>
 #include <filesystem>

@@ -2,7 +2,10 @@
 #include "chaos/experiment/explore_scope.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
+#include <string_view>
+#include <utility>
 
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/read_key.h"
@@ -19,6 +22,29 @@ namespace {
 using Names = std::vector<std::string>;
 
 constexpr char kExplore[] = "/extensions/0/explore";
+
+// Version 2 of explore.json had these by default. Any other kind is newer, or had to be requested.
+constexpr std::array<std::string_view, 21> kKindsOfVersion2{"SIGKILL",
+                                                            "SIGSTOP",
+                                                            "power-loss",
+                                                            "rolled-back",
+                                                            "lose-request",
+                                                            "lose-answer",
+                                                            "delay",
+                                                            "partition",
+                                                            "inbound-partition",
+                                                            "black-hole",
+                                                            "connection-reset",
+                                                            "evict-pod",
+                                                            "delete-pod",
+                                                            "duplicate",
+                                                            "late-retry",
+                                                            "hold-blocks",
+                                                            "evict",
+                                                            "reorganise",
+                                                            "lag",
+                                                            "member-rejoins",
+                                                            "threshold-enforced"};
 
 bool lists(const Names& names, const std::string& name) {
   return std::ranges::count(names, name) > 0;
@@ -70,6 +96,10 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
   if (auto defect = names_defect(object, "skip", known)) return defect;
   if (auto defect = names_defect(object, "also", known)) return defect;
   out.skipped = skip;
+  out.requested = also;
+  for (const PartPlan& part : system.parts) {
+    if (!out.hits(part.name)) out.spared_parts.push_back(part.name);
+  }
   out.pause_ms = object.value("pause_ms", terms.pause_ms);
   return unpausable_part_defect(out, system);
 }
@@ -115,8 +145,22 @@ Result<ExploreScope> explore_scope(const Experiment& experiment) {
                   "explore" + defect->pointer + ": " + defect->what);
 }
 
+ExploreScope with_unapproved(ExploreScope scope, const Names& kinds) {
+  for (std::string& kind : std::exchange(scope.unapproved, {}))
+    scope.kinds.push_back(std::move(kind));
+  for (const std::string& kind : kinds) {
+    if (std::erase(scope.kinds, kind) > 0) scope.unapproved.push_back(kind);
+  }
+  return scope;
+}
+
 ExploreScope scope_of_version(ExploreScope scope, const Experiment& explored,
                               std::uint64_t version) {
+  if (version > 2) return scope;
+  std::erase_if(scope.kinds, [&scope](const std::string& kind) {
+    return std::ranges::count(kKindsOfVersion2, std::string_view(kind)) == 0 &&
+           !lists(scope.requested, kind);
+  });
   // A file with remote parts is newer than version 1, whatever its exploration claims.
   if (version > 1 || std::ranges::any_of(explored.system->parts, &PartPlan::is_remote))
     return scope;

@@ -18,10 +18,14 @@ namespace roulette::chaos::experiment {
 struct ExploreTerms;
 
 struct ExploreScope {
-  std::vector<std::string> parts;    // that may be hit
-  std::vector<std::string> kinds;    // names of explore_kinds()
-  std::vector<std::string> skipped;  // kinds that the file leaves out
-  std::uint32_t pause_ms = 0;        // of a fault that must outlast a lease
+  std::vector<std::string> parts;                // that may be hit
+  std::vector<std::string> kinds;                // names of explore_kinds()
+  std::vector<std::string> skipped;              // kinds that the file leaves out
+  std::uint32_t pause_ms = 0;                    // of a fault that must outlast a lease
+  std::uint32_t most_pause_ms = kLongestWaitMs;  // if the system turns out to have a longer lease
+  std::vector<std::string> requested = {};       // kinds under `also`
+  std::vector<std::string> unapproved = {};      // kinds that only the approval leaves out
+  std::vector<std::string> spared_parts = {};    // that may not be hit
 
   [[nodiscard]] bool hits(const std::string& part) const;
   [[nodiscard]] bool allows(const std::string& kind) const;
@@ -32,6 +36,10 @@ struct ExploreScope {
 
 // Usage, with the line, if the file cannot be explored.
 [[nodiscard]] Result<ExploreScope> explore_scope(const Experiment& experiment);
+
+// The scope in which exactly these of the file's kinds are left out for lack of an approval.
+[[nodiscard]] ExploreScope with_unapproved(ExploreScope scope,
+                                           const std::vector<std::string>& kinds);
 
 // The scope without the kinds that the planner of this version of explore.json did not know.
 [[nodiscard]] ExploreScope scope_of_version(ExploreScope scope, const Experiment& explored,

@@ -1,7 +1,8 @@
 // A kind of fault as the scope of an exploration (explore_scope.h) and its approval (footprint.h)
 // know it. The registry has those that any workload can have, and ExploreTerms a workload's own.
 //
-// Invariant: signed audit logs contain footprints, so the values of a released kind never change.
+// Invariant: signed audit logs contain footprints, so the bounds of a released kind never change.
+// An approval that does not name a default kind runs without it.
 #pragma once
 
 #include <cstdint>

@@ -17,7 +17,8 @@ std::string fault_sentence(const Experiment& experiment, const FaultInstance& in
                                 ? ", if that is " + joined(rule.target.parts, " or ")
                                 : "";
   if (!experiment.sequence)
-    return fault_sentence(instance) + (anchor.empty() ? "" : ", and only after " + anchor) + own + among;
+    return fault_sentence(instance) + (anchor.empty() ? "" : ", and only after " + anchor) + own +
+           among;
   std::string out = fault_action(instance);
   if (!among.empty()) out += among + ",";
   if (point != nullptr) {

@@ -24,6 +24,7 @@ std::uint32_t danger_at(const FaultPlace& place, std::uint32_t nearest, std::uin
 std::uint32_t quick_danger(const FaultPlace& place) {
   const bool before = place.step->kind == StepKind::Request;
   if (place.is_effect) return kAtEffect - (before ? kPerQuickStep : 0);
+  if (place.is_hand_over) return kAtHandOver - (before ? kPerQuickStep : 0);
   return danger_at(place, place.distance == 0 ? kAtPromise : kQuickFault, kPerQuickStep) -
          (before && place.distance > 0 ? kBeforeEffect : 0);
 }

@@ -10,6 +10,7 @@ namespace roulette::chaos::explore {
 
 // ---- ranks, beside those of explored_kind.h ----
 
+inline constexpr std::uint32_t kAtHandOver = 998;
 inline constexpr std::uint32_t kAtPromise = 985;  // as kAtEffect, where an operation is accepted
 inline constexpr std::uint32_t kSlowFault = 950;  // a pause or a delay that is not near an effect
 inline constexpr std::uint32_t kPerSlowStep = 15;
@@ -36,7 +37,7 @@ inline constexpr std::uint32_t kPerSlowStep = 15;
 [[nodiscard]] CellDraft restart_cell(const Situation& at, std::uint32_t danger);
 // What a part has forgotten of an accepted operation shows only when a client asks for it again.
 [[nodiscard]] CellDraft with_late_retry(const PlanContext& context, CellDraft draft);
-// At Site::Recovery: the first cell, with this rule during its recovery.
+// With Situation::first: that cell, with this rule during its recovery.
 [[nodiscard]] CellDraft after_first(const Situation& at, CellRule second);
 
 }  // namespace roulette::chaos::explore

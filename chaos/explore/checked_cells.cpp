@@ -32,13 +32,17 @@ std::string sentence_of(const WorkloadCells& workload, const Observation& observ
     out += " at " + trigger->point;
     if (trigger->occurrence > 1) out += ", pass " + std::to_string(trigger->occurrence);
     if (!trigger->after.empty()) out += ", after " + trigger->after;
+    if (trigger->own) out += ", in the operation's own message";
   }
   if (rule.during_recovery) return out + ", during the recovery";
   const bool is_sender = rule.target.kind == TargetKind::Sender;
   if (!trigger || (!is_sender && rule.target.kind != TargetKind::Receiver)) return out;
+  const auto may_be_hit = [&](const std::string& part) {
+    return is_sender && lists(rule.among, part);
+  };
   for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
     for (const Step& step : *steps) {
-      if (trigger_of(step) == *trigger)
+      if (trigger_of(step) == *trigger && std::ranges::none_of(step.other_senders, may_be_hit))
         return out + (is_sender ? "; the observed sender was " : "; the observed receiver was ") +
                joined(is_sender ? step.senders : step.receivers, " or ");
     }

@@ -37,7 +37,7 @@ struct FaultPlace {
   const Step* step = nullptr;  // null: any time
   std::uint32_t distance = 0;  // to the nearest effect, in calls
   bool background = false;     // it has nothing to do with an operation
-  bool polled = false;         // operations pass it, and so does an idle system
+  bool polled = false;         // see Step::incidental
   bool is_effect = false;      // one of the few irreversible steps that get the most faults, first
   bool is_hand_over = false;   // the operation changes hands here: it is queued, taken or recorded
   // How often an operation waits for a result from here until the next effect, if there is one.
@@ -46,7 +46,7 @@ struct FaultPlace {
 
 // In the order in which the planner offers them.
 enum class Site : std::uint8_t {
-  // ---- at each place
+  // ---- at each place, unless its step is spared that (Step::spared)
   Sender,       // its sender
   AfterEffect,  // its sender, when an irreversible call has been carried out
   Receiver,     // the receiver of an operation's call, when it has answered
@@ -74,6 +74,12 @@ enum class Site : std::uint8_t {
   Pods,           // a part in pods, at any time
   // ---- later
   Recovery,  // an answer while the victim of another cell recovers
+  // A call that only the faults of another cell provoke.
+  ProvokedSender,
+  ProvokedRequest,
+  ProvokedAnswer,
+  // ---- with `leader` in the file
+  Role,  // the leader, and a follower, at any time
 };
 
 struct Situation {
@@ -84,7 +90,7 @@ struct Situation {
   CellRule aim = {};
   std::uint32_t length_ms = 0;            // how long the victim should be down, or cut off
   std::vector<std::string> cut_off = {};  // the parts that have to connect again, where known
-  const Cell* first = nullptr;            // at Site::Recovery
+  const Cell* first = nullptr;            // at Site::Recovery, and at a provoked call
 };
 
 struct PlanContext {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "chaos/explore/kind_table.h"
+#include "chaos/explore/observe/folding.h"
 #include "chaos/explore/places.h"
 #include "common/base/strings.h"
 
@@ -80,6 +81,8 @@ void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& p
   for (const auto& [missing, parts] : without_signals)
     note("crashes, pauses and partitions of ", parts, ": " + missing);
   note("faults of the kinds ", context.scope.skipped, ": listed under `explore.skip`");
+  note("faults of the kinds ", context.scope.unapproved, ": the approval does not name them");
+  std::ranges::copy(spared_sentences(observation), std::back_inserter(plan.not_planned));
   std::ranges::copy(context.workload.not_judged, std::back_inserter(plan.not_planned));
   for (const ExploredKind* kind : explored_kinds(context.workload)) {
     const std::string sentence = kind->not_planned ? kind->not_planned(context) : "";
@@ -92,7 +95,8 @@ void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& p
       untraced.push_back(step.point);
   }
   note("faults of the sender of ", untraced, ": it is not a part, or cannot be traced");
-  note("faults at ", observation.rare, ": seen too seldom to wait for");
+  note("faults at ", observation.rare,
+       ": these syncs are rare, and a kill leaves the same files without them");
 }
 
 }  // namespace roulette::chaos::explore

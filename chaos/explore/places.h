@@ -1,4 +1,4 @@
-// The steps of an observation that are worth a fault, and how far each is from an effect.
+// The steps of an observation as places for faults, and how far each is from an effect.
 //
 // An effect is an irreversible call, or the last call before the service accepts the operation,
 // where it makes its promise. Invariant: the rows of the places differ from each other.

@@ -40,6 +40,10 @@ std::optional<std::string> row_of_effect(const WorkloadCells& workload,
   return std::nullopt;
 }
 
+bool is_paused_at(const FaultPlace& place) {
+  return is_wait(*place.step) && !place.background && !place.step->spared.pause;
+}
+
 class Planner {
  public:
   Planner(const experiment::Experiment& explored, const experiment::ExploreScope& scope,
@@ -54,11 +58,16 @@ class Planner {
     const std::vector<FaultPlace> places = places_of(workload_.operation, observation_);
     for (const FaultPlace& place : places) faults_at(place);
     for (const std::string& part : context_.scope.parts) faults_of_part(part, places);
+    faults_of_role(TargetKind::Leader, topology_.leaders);
+    faults_of_role(TargetKind::Follower, topology_.followers);
     faults_of_workload(places);
     for (const Situation& at : network_situations(context_, places, out_.not_planned))
       offer(at.site, at);
     out_.cells = checked_cells(explored_, workload_, observation_, std::move(out_.cells));
     note_omissions(context_, places, out_);
+    if (explored_.system->leader && topology_.leaders.empty())
+      out_.not_planned.emplace_back(
+          "faults of the leader as such: a part that can lead is in pods, or may not be hit");
     return std::move(out_);
   }
 
@@ -93,6 +102,43 @@ class Planner {
       offer(Site::Recovery, at);
     }
     return {checked_cells(explored_, workload_, observation_, std::move(out_.cells)), {}};
+  }
+
+  // A member of a quorum is not killed, because the first fault may have used up the spare ones.
+  std::vector<Cell> provoked_faults(const Cell& first, const Step& step) {
+    const FaultPlace place{first.result.point, &step};
+    const auto offer_after_first = [&](Site site, Situation at) {
+      at.victim = first.victim;
+      at.first = &first;
+      offer(site, at);
+    };
+    const auto can_be_hit = [this](const std::string& part) {
+      return topology_.takes_signals(part);
+    };
+    const std::optional<Situation> sender = party_at(place, TargetKind::Sender, step.senders);
+    if (sender && changes_state(step.access) && !workload_.quorum &&
+        std::ranges::all_of(step.senders, can_be_hit))
+      offer_after_first(Site::ProvokedSender, *sender);
+    offer_after_first(is_wait(step) ? Site::ProvokedAnswer : Site::ProvokedRequest,
+                      message_at(place));
+    for (Cell& cell : out_.cells) {
+      cell.changes_disk = first.changes_disk;
+      if (step.irreversible) cell.danger = kAtEffect - kPerQuickStep;
+    }
+    return std::move(out_.cells);
+  }
+
+  std::vector<Cell> pauses() {
+    for (const FaultPlace& place : places_of(workload_.operation, observation_)) {
+      const std::optional<Situation> sender =
+          party_at(place, TargetKind::Sender, place.step->senders);
+      if (sender && is_paused_at(place)) offer(Site::Wait, *sender);
+    }
+    std::erase_if(out_.cells, [this](const Cell& cell) {
+      return duration_ms(cell.rules.front()) != context_.scope.pause_ms;
+    });
+    for (Cell& cell : out_.cells) add_duration_to_id(cell);
+    return std::move(out_.cells);
   }
 
  private:
@@ -145,7 +191,10 @@ class Planner {
     std::erase_if(seen, is_spared);
     if (seen.empty()) return std::nullopt;
     Names among = context_.scope.parts;
-    std::erase_if(among, is_spared);
+    std::erase_if(among, [&](const std::string& part) {
+      return is_spared(part) ||
+             (party == TargetKind::Sender && lists(place.step->other_senders, part));
+    });
     const auto member = [this](const std::string& part) { return is_member(part); };
     if (std::ranges::all_of(seen, member)) std::erase_if(among, std::not_fn(member));
     Situation at = situation_at(place, {party});
@@ -185,9 +234,9 @@ class Planner {
   void faults_at(const FaultPlace& place) {
     const Step& step = *place.step;
     const bool is_answer = step.kind == StepKind::Answer;
-    const bool of_operation = !place.background && !place.polled;
+    const Spared& spared = step.spared;
     const std::optional<Situation> sender = party_at(place, TargetKind::Sender, step.senders);
-    if (sender) offer(Site::Sender, *sender);
+    if (sender && spared.kill == KillSpared::No) offer(Site::Sender, *sender);
     if (sender && step.irreversible && step.kind != StepKind::Request)
       offer(Site::AfterEffect, *sender);
     Names receivers = step.receivers;
@@ -195,12 +244,21 @@ class Planner {
       return !step.irreversible && topology_.is_dependency(part);
     });
     const std::optional<Situation> receiver = party_at(place, TargetKind::Receiver, receivers);
-    if (receiver && is_answer && of_operation) offer(Site::Receiver, *receiver);
-    if (is_message(step)) offer(is_answer ? Site::Answer : Site::Request, message_at(place));
-    if (!of_operation) return;
-    if (sender && is_wait(step)) offer(Site::Wait, *sender);
-    if (is_message(step) && (!is_answer || step.irreversible))
+    if (receiver && is_answer && !place.background && !spared.receiver)
+      offer(Site::Receiver, *receiver);
+    if (is_message(step) && !spared.loss)
+      offer(is_answer ? Site::Answer : Site::Request, message_at(place));
+    if (sender && is_paused_at(place)) offer(Site::Wait, *sender);
+    if (is_message(step) && (!is_answer || step.irreversible) && !place.background && !spared.delay)
       offer(Site::SlowCall, message_at(place));
+  }
+
+  void faults_of_role(TargetKind role, const Names& parts) {
+    if (parts.empty()) return;
+    Situation at = situation_at({}, {role});
+    at.aim.among = parts;
+    at.length_ms = down_ms(parts);
+    offer(Site::Role, at);
   }
 
   void faults_of_part(const std::string& name, const std::vector<FaultPlace>& places) {
@@ -314,6 +372,21 @@ CellPlan plan_second_faults(const experiment::Experiment& explored,
                             const Observation& observation, const Cell& first,
                             const std::vector<Step>& recovery) {
   return Planner(explored, scope, workload, observation).second_faults(first, recovery);
+}
+
+std::vector<Cell> draft_provoked_faults(const experiment::Experiment& explored,
+                                        const experiment::ExploreScope& scope,
+                                        const WorkloadCells& workload,
+                                        const Observation& observation, const Cell& first,
+                                        const Step& provoked) {
+  return Planner(explored, scope, workload, observation).provoked_faults(first, provoked);
+}
+
+std::vector<Cell> draft_longer_pauses(const experiment::Experiment& explored,
+                                      const experiment::ExploreScope& scope,
+                                      const WorkloadCells& workload,
+                                      const Observation& observation) {
+  return Planner(explored, scope, workload, observation).pauses();
 }
 
 Cell gap_cell(const std::string& name, const std::string& reason) {

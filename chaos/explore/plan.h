@@ -35,6 +35,19 @@ struct CellPlan {
                                           const Observation& observation, const Cell& first,
                                           const std::vector<Step>& recovery);
 
+// These two leave checked_cells() to the caller, which keeps only the new cells.
+// `first` followed by each fault at a step that it provokes (observe/provoked.h).
+[[nodiscard]] std::vector<Cell> draft_provoked_faults(const experiment::Experiment& explored,
+                                                      const experiment::ExploreScope& scope,
+                                                      const WorkloadCells& workload,
+                                                      const Observation& observation,
+                                                      const Cell& first, const Step& provoked);
+// The pauses of senders again, for a scope with a longer `pause_ms`.
+[[nodiscard]] std::vector<Cell> draft_longer_pauses(const experiment::Experiment& explored,
+                                                    const experiment::ExploreScope& scope,
+                                                    const WorkloadCells& workload,
+                                                    const Observation& observation);
+
 // Stands for something that a `pass` needs and no run can show. It has no fault and is never tried.
 [[nodiscard]] Cell gap_cell(const std::string& name, const std::string& reason);
 

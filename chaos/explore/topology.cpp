@@ -8,6 +8,27 @@
 
 namespace roulette::chaos::explore {
 
+namespace {
+
+// Without `names` or a quorum, the file does not say which parts are the leader's peers.
+void add_roles(const experiment::LeaderPlan& leader, const WorkloadCells& workload, Topology& out) {
+  const bool has_peers = !leader.names.empty() || workload.quorum;
+  std::vector<std::string> candidates;
+  for (const ExploredPart& part : out.parts) {
+    const auto is_named = [&part](const auto& named) { return named.second == part.name; };
+    const bool can_lead = !leader.names.empty() ? std::ranges::any_of(leader.names, is_named)
+                          : workload.quorum     ? lists(workload.quorum->members, part.name)
+                                                : !part.is_dependency;
+    if (!can_lead) continue;
+    if (!part.takes_signals() || part.in_pods) return;
+    candidates.push_back(part.name);
+  }
+  out.leaders = candidates;
+  if (has_peers && candidates.size() > 1) out.followers = candidates;
+}
+
+}  // namespace
+
 bool Topology::takes_signals(const std::string& part) const {
   const auto found = std::ranges::find(parts, part, &ExploredPart::name);
   return found != parts.end() && found->takes_signals();
@@ -47,6 +68,7 @@ Topology topology_of(const experiment::Experiment& explored, const experiment::E
   for (const auto& place : system.places) {
     for (const std::string& host : place->host_names()) out.hosts.push_back(host);
   }
+  if (system.leader) add_roles(*system.leader, workload, out);
   return out;
 }
 

@@ -35,6 +35,8 @@ struct Topology {
   std::vector<ExploredPart> parts;
   std::vector<ExploredTap> taps;
   std::vector<std::string> hosts;
+  // With `leader` in the file: the parts that can have each role, if all of them can be hit.
+  std::vector<std::string> leaders, followers;
 
   // Each is false for a name that no part has.
   [[nodiscard]] bool takes_signals(const std::string& part) const;

@@ -15,6 +15,7 @@
 
 #include "chaos/explore/explored_kind.h"
 #include "chaos/explore/observe/follower.h"
+#include "chaos/explore/observe/stalls.h"
 
 namespace roulette::chaos::explore {
 
@@ -80,6 +81,8 @@ struct WorkloadCells {
   bool declines_by_design = false;  // the observation then sends another operation instead
   double watch_s = 0;               // about how long a run goes on after its last cell
   std::optional<WorkloadHold> hold;
+  // Of a run that passed. Unset: no lease is learnt from a stalled operation.
+  std::function<Result<EffectTimes>(const std::string& run_dir)> effect_times;
   // The arguments by which its findings name an operation and an effect of it. The records of taps
   // name the effect by the same key.
   std::string operation_argument, effect_argument;

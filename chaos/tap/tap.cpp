@@ -74,7 +74,7 @@ struct Tap::State final : TapGate {
   RecordBudget budget;
   std::optional<LinkWatch> observed;  // if the holder has asked for it
   FollowedOperations operations;
-  std::vector<HeldProcess> paused;    // or about to be
+  std::vector<HeldProcess> paused;  // or about to be
   bool stopped = false;
 
   ~State() override {

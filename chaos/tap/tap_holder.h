@@ -72,8 +72,8 @@ class TapHolder {
   // The tap looks for the marks of this new operation. A tap of an older version does not.
   void follow(Instant requested, const std::vector<std::string>& marks);
   // Holds the `occurrence`-th message from now on that has the name `method`: a request, or an
-  // answer that reports success. Once. With `own_since_us`, only the messages of followed operations
-  // count that were requested at that time or later.
+  // answer that reports success. Once. With `own_since_us`, only the messages of followed
+  // operations count that were requested at that time or later.
   void arm(std::int64_t point, const std::string& method, bool answer, std::int64_t occurrence,
            std::int64_t own_since_us = 0);
   void release(std::int64_t point);  // also one that was not hit yet

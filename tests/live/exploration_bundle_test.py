@@ -49,7 +49,7 @@ def experiment(port, flaw):
         "name": "quorum-roulette", "version": 1, "workload": {"rate_per_s": 3, "duration_s": 20},
         "system": {"parts": {"signer": {"command": command, "ready": {"http": url + "health"}}},
                    "signing": signing},
-        "explore": {"pause_ms": 500, "skip": ["duplicate", "late-retry"]}}]}
+        "explore": {"pause_ms": 500, "skip": ["SIGTERM", "duplicate", "late-retry"]}}]}
 
 
 class ExplorationForger(Forger):
@@ -195,7 +195,8 @@ class Explorations(unittest.TestCase):
         self.refused(forger.signed("pass"), "made for another explored file or version")
         forger = self.forger("correct")
         forger.stated["version"] = 1
-        del forger.stated["skipped"], forger.stated["untested"]
+        for key in ("skipped", "untested", "unapproved", "spared_parts"):
+            del forger.stated[key]
         self.refused(forger.signed("pass"), "made for another explored file or version")
 
     def test_a_changed_status(self):

@@ -57,6 +57,7 @@ class Observe(unittest.TestCase):
         self.assertEqual([step["point"] for step in steps if step["irreversible"]], broadcast)
         at = points.index(broadcast[1])
         self.assertEqual((steps[at]["senders"], steps[at]["receivers"]), (["payout"], ["node"]))
+        self.assertTrue(steps[at]["carries"])
         self.assertIn("payout.fsync(books.sqlite).after", points[:at])
         later = steps[points.index("payout.fsync(books.sqlite).before", at)]
         self.assertEqual((later["after"], later["occurrence"]), (broadcast[1], 1))

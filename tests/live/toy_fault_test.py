@@ -95,7 +95,8 @@ class Stutter(StoreCase):
         self.assertNotIn("run-problem", [one["code"] for one in verdict["findings"]])
 
     def test_explored(self):
-        self.write(explore="also: [stutter], skip: [SIGKILL, SIGSTOP, duplicate, late-retry], ")
+        self.write(explore="also: [stutter], "
+                           "skip: [SIGKILL, SIGTERM, SIGSTOP, duplicate, late-retry], ")
         out = self.folder / "explored"
         done = subprocess.run([TOY, "explore", "store.yaml", "--minutes", "2", "--runs", self.runs,
                                "--out", out], cwd=self.folder, text=True, capture_output=True,

@@ -15,9 +15,11 @@
 #include "chaos/explore/cell_drafts.h"
 #include "chaos/explore/checked_cells.h"
 #include "chaos/explore/doubts.h"
+#include "chaos/explore/follow_ups.h"
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/record/exploration_id.h"
+#include "chaos/explore/record/grid.h"
 #include "chaos/explore/search.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
@@ -264,6 +266,60 @@ Observation random_observation(std::uint64_t seed, const chaos::experiment::Syst
   return out;
 }
 
+constexpr char kHoldCell[] = "(chain)/hold-blocks";
+
+// A run that passed. Its cells take turns of 100 s, and the faults of each take 1 s.
+struct FollowedRun {
+  explicit FollowedRun(Planned& its_exploration, const Sentences& cells)
+      : planned(its_exploration) {
+    std::filesystem::create_directories(folder / "runs/2/state");
+    for (const char* name : {"history.ndjson", "state/taps.ndjson", "state/payments.ndjson"})
+      std::ofstream(folder / "runs/2" / name) << "";
+    planned.state.runs.push_back({"runs/2", Purpose::Cells, cells, "pass", "", 0, 0});
+    std::int64_t rule = 0;
+    std::int64_t turn_s = 0;
+    for (const std::size_t i : cells_named(planned.state, cells)) {
+      turn_s += 100;
+      for (std::int64_t n = 0; n < std::ssize(planned.state.cells[i].rules); ++n)
+        write("faults.ndjson", {{"rule", rule++},
+                                {"fired", true},
+                                {"due_us", seconds(turn_s - 1).us},
+                                {"proof", {{"sent_us", seconds(turn_s + n).us}}},
+                                {"ready_us", seconds(turn_s + n + 1).us}});
+    }
+  }
+  void write(const char* name, const json& line) const {
+    std::ofstream(folder / "runs/2" / name, std::ios::app) << line << "\n";
+  }
+  void call(std::int64_t at_s, const char* tap, const char* method, const char* access = "") const {
+    for (const bool answer : {false, true})
+      write("state/taps.ndjson", {{"record", "message"},
+                                  {"t_us", seconds(at_s).us},
+                                  {"tap", tap},
+                                  {"method", method},
+                                  {"answer", answer},
+                                  {"access", access}});
+  }
+  [[nodiscard]] CellPlan follow_ups() const {
+    return plan_after_run(planned.service.file, planned.scope, planned.service.workload,
+                          planned.state, folder.path(), planned.state.runs.back());
+  }
+  // What `verify` says.
+  [[nodiscard]] Sentences false_claims() const {
+    return planned.claims(planned.state)
+        .check_lessons(planned.state.runs.back(), folder / "runs/2");
+  }
+
+  Planned& planned;
+  runtime::test::TemporaryFolder folder;
+};
+
+Sentences ids_in(const CellPlan& plan) {
+  Sentences out;
+  for (const Cell& cell : plan.cells) out.push_back(cell.result.id);
+  return out;
+}
+
 }  // namespace
 
 TEST_CASE("a cell that the file does not allow prevents a pass") {
@@ -335,6 +391,137 @@ TEST_CASE("a service that is ready at once is recovering until its next operatio
   const std::vector<Step> recovery = read_recovery(run.path(), 0).value();
   REQUIRE(recovery.size() == 1);
   CHECK(recovery[0].point == "node.find.answer.before");
+}
+
+TEST_CASE("a fee bump that only a fault provokes gets cells after that fault, once") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kHoldCell});
+  run.call(50, "node", "getnewaddress");  // before any fault
+  run.call(103, "node", "pay");
+  run.call(103, "node", "getblockcount");
+  CHECK(ids_in(run.follow_ups()) == kNoSentences);
+  CHECK(run.false_claims() == kNoSentences);
+  run.call(104, "node", "bumpfee");
+  const CellPlan plan = run.follow_ups();
+  const std::string hold = kHoldCell;
+  CHECK(ids_in(plan) == Sentences{hold + "+SIGKILL/node.bumpfee.answer.before",
+                                  hold + "+lose/node.bumpfee.answer.before",
+                                  hold + "+SIGKILL/node.bumpfee.request.before",
+                                  hold + "+lose/node.bumpfee.request.before"});
+  CHECK(run.false_claims().size() == 4);
+  Search(planned.state, planned.service.workload).add(plan);
+  CHECK(ids_in(run.follow_ups()) == kNoSentences);
+  CHECK(run.false_claims() == kNoSentences);
+  CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
+}
+
+TEST_CASE("a provoked write within a transaction is tried at its commit") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kHoldCell});
+  run.call(103, "db", "update.fees", "uncommitted");
+  run.call(104, "db", "commit", "commits");
+  const Cell cell = cell_of(
+      run.follow_ups(), std::string(kHoldCell) +
+                            "+SIGKILL/db.commit.answer.before after db.update.fees.answer.before");
+  CHECK(cell.rules.back().during_recovery);
+}
+
+TEST_CASE("a call after two faults gets a third, and one after three prevents a pass") {
+  Planned planned{Service()};
+  std::string provoker = kHoldCell;
+  for (const char* method : {"retry", "failover", "abandon"}) {
+    const FollowedRun run(planned, {provoker});
+    run.call(110, "node", method);
+    const CellPlan plan = run.follow_ups();
+    REQUIRE_FALSE(plan.cells.empty());
+    CHECK(prevents_a_pass(plan.cells.front()) == (method == std::string("abandon")));
+    provoker = plan.cells.front().result.id;
+    planned.state.runs.pop_back();
+    planned.add(plan);
+  }
+}
+
+TEST_CASE("a provoked call that one cell missed is tried after another fault, which excuses it") {
+  Planned planned{Service()};
+  const std::string loss = "db.claim.answer.before/lose";
+  const FollowedRun run(planned, {kHoldCell, loss});
+  for (const int at_s : {103, 203}) run.call(at_s, "node", "retry");
+  Search search(planned.state, planned.service.workload);
+  const auto decide_new_cells = [&](chaos::record::CellStatus status) {
+    const CellPlan plan = run.follow_ups();
+    REQUIRE(plan.cells.size() == 2);
+    search.add(plan);
+    for (const std::size_t i : cells_named(planned.state, ids_in(plan))) {
+      planned.state.cells[i].result.status = status;
+      planned.state.cells[i].result.run_folder = "runs/1";
+      planned.state.runs.front().cells.push_back(planned.state.cells[i].result.id);
+    }
+  };
+  decide_new_cells(chaos::record::CellStatus::Unreachable);
+  CHECK(verdict_of(planned.state) == chaos::judge::VerdictKind::Inconclusive);
+  decide_new_cells(chaos::record::CellStatus::Exercised);
+  CHECK(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
+}
+
+TEST_CASE("pauses outlast the time for which a kill stalled an order, or there is no pass") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {"db.claim.answer.before/SIGKILL/sender"});
+  const std::int64_t stalled_s = GENERATE(2, 30);
+  run.write("history.ndjson", {{"intent", "new"}, {"key", "a"}, {"t_us", seconds(99).us}});
+  run.write("state/payments.ndjson",
+            {{"record", "arrival"}, {"key", "a"}, {"absent_us", seconds(100 + stalled_s).us}});
+  const CellPlan plan = run.follow_ups();
+  CHECK(plan.cells.empty() == (stalled_s == 2));
+  CHECK(run.false_claims().empty() == (stalled_s == 2));
+  if (plan.cells.empty()) return;
+  CHECK(duration_ms(cell_of(plan, "db.claim.answer.before/SIGSTOP/sender/39000ms").rules.at(0)) ==
+        39'000);
+  planned.scope.most_pause_ms = planned.scope.pause_ms;
+  CHECK(ids_in(run.follow_ups()) == Sentences{"(missing)/pauses that outlast a lease"});
+  Search(planned.state, planned.service.workload).add(plan);
+  CHECK(ids_in(run.follow_ups()) == kNoSentences);
+  CHECK(run.false_claims() == kNoSentences);
+}
+
+TEST_CASE("SIGTERM is sent at effects, at hand-overs and once to each part, but not in version 2") {
+  Service service;
+  service.seen.steps.at(3).hand_over = true;
+  Sentences stopped = ids_in(service.plan());
+  std::erase_if(stopped,
+                [](const std::string& id) { return id.find("/SIGTERM/") == std::string::npos; });
+  CHECK(stopped == Sentences{"db.claim.answer.before/SIGTERM/sender",
+                             "node.pay.request.before/SIGTERM/sender",
+                             "node.pay.answer.before/SIGTERM/sender", "(any time)/SIGTERM/api",
+                             "(any time)/SIGTERM/store"});
+  const auto older_allows_it = [](const std::string& more) {
+    const Service older((kPayouts + more).c_str());
+    const auto scope = chaos::experiment::explore_scope(older.file).value();
+    return chaos::experiment::scope_of_version(scope, older.file, 2).allows("SIGTERM");
+  };
+  CHECK_FALSE(older_allows_it(""));
+  CHECK(older_allows_it("    explore: {also: [SIGTERM]}\n"));
+}
+
+TEST_CASE("a system with a leader has cells for the leader and for a follower") {
+  std::string text = kSigners;
+  text.insert(text.find("      taps:"), "      leader: {command: [who-leads]}\n");
+  const Planned planned{Service(text.c_str())};
+  const json kill = rules_of(planned.service.plan(), "(any time)/SIGKILL/(follower)").at(0);
+  CHECK(kill.at("target") == "follower");
+  CHECK(rules_of(planned.service.plan(), "(any time)/SIGSTOP/(leader)").at(0).at("target") ==
+        "leader");
+  CHECK(planned.unnoticed_removals() == kNoSentences);
+}
+
+TEST_CASE("the headline of a pass names what an approval or `parts` has left out") {
+  Planned planned{Service()};
+  planned.state.unapproved = {"SIGTERM"};
+  planned.state.spared_parts = {"store"};
+  std::erase_if(planned.state.cells,
+                [](const Cell& cell) { return kind_of(cell.rules) == "SIGTERM"; });
+  CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
+  CHECK_THAT(summary_of(planned.state),
+             Catch::Contains("NOT APPROVED: SIGTERM") && Catch::Contains("NOT HIT: store"));
 }
 
 TEST_CASE("a killed member stays down for longer than the outage, however fast it must return") {
@@ -509,7 +696,9 @@ TEST_CASE("verify notices a delay, a cut or a fault of the chain that was shorte
     CAPTURE(file, doctored.cells[i].result.id);
     rule.parameters.at(rule.kind == "delay" ? kDelayMs : kForMs) = 1;
     const auto lacking = [&] {
-      return chaos::evidence::RequiredCells(doctored, planned.service.file, planned.scope,
+      const auto scope = chaos::experiment::scope_of_version(planned.scope, planned.service.file,
+                                                             doctored.version);
+      return chaos::evidence::RequiredCells(doctored, planned.service.file, scope,
                                             planned.service.workload)
           .lacking();
     };

@@ -206,9 +206,9 @@ TEST_CASE("the network is cut at the payment and where it is recorded, but not i
                  "db.commit.request.before #2/partition"};
   CHECK(cells_with(plan_of(file), {"partition", "black-hole", "reset", "-pod"}) == cuts);
   Ids all = cells_with(plan_of(file, 1), {""});
-  CHECK(all.size() + cuts.size() == plan_of(file).cells.size());
+  CHECK(all.size() + cuts.size() == plan_of(file, 2).cells.size());
   all.insert(cuts.begin(), cuts.end());
-  CHECK(all == cells_with(plan_of(file), {""}));
+  CHECK(all == cells_with(plan_of(file, 2), {""}));
 }
 
 TEST_CASE("a tap that gets no partition is named as not covered") {
@@ -273,7 +273,7 @@ TEST_CASE("pods get only the faults that they can have, and cannot pass without 
   CHECK(cells_with(full, {"(missing)", "power-loss"}).empty());
   CHECK(cells_with(full, {"/partition/"}) == Ids{"node.pay.answer.before/partition/sender",
                                                  "db.commit.request.before #2/partition/store"});
-  CHECK(plan_of(with_agent, 1).cells.size() == full.cells.size());
+  CHECK(plan_of(with_agent, 1).cells.size() == plan_of(with_agent, 2).cells.size());
   const CellPlan plain = plan_of(payout_file("", pod_parts(false)).value());
   CHECK(cells_with(plain, {"/api", "/store", "/sender", "(missing)"}) ==
         Ids{"(any time)/evict-pod/api", "(any time)/delete-pod/api", "(any time)/evict-pod/store",

@@ -425,13 +425,15 @@ Experiment valid(Result<Experiment> read) {
 
 // One minute of exploration, planned by ada.
 struct Exploration {
-  explicit Exploration(const json& file, bool approved = true)
+  // `unknown`: a kind of fault that the release which planned it did not have.
+  explicit Exploration(const json& file, bool approved = true, const std::string& unknown = "")
       : explored(valid(experiment::parse_experiment(file.dump(1), "payout.yaml"))) {
     folder.now = std::max<std::int64_t>(folder.now, std::time(nullptr));
     Experiment budgeted = explored;
     budgeted.workload.duration_s = 60;
     facts = engine::planned(folder.path, budgeted, engine::PlanKind::Exploration).value();
     facts.update({{"from", folder.now}, {"until", folder.now + 86'400}});
+    facts["explore"]["kinds"].erase(unknown);
     REQUIRE(note(folder, "ada", acts::kPlanned, facts).ok());
     if (approved) REQUIRE((folder.approve("bob", 2).ok() && folder.approve("carol", 2).ok()));
   }
@@ -455,7 +457,7 @@ struct Exploration {
 }  // namespace
 
 TEST_CASE("an approved exploration allows only its parts, its kinds of fault and its pause") {
-  const Exploration plan(payout_file());
+  const Exploration plan(payout_file(), true, "SIGTERM");
   CHECK(plan.allows(plan.run({{"observe", true}, {"seed", 99}, {"title", "Observe"}})));
   CHECK(plan.allows(plan.run(pause("payout", 4000))));
   check_refused(plan.folder, plan.run(pause("payout", 4001)), "SIGSTOP for at most 4000 ms");
@@ -535,6 +537,27 @@ TEST_CASE("an approved exploration of a signer binds probes, recoveries and the 
   extension["blast_radius"] = {{"signers", 3}};
   check_refused(wider.folder, valid(experiment::parse_experiment(file.dump(), "payout.yaml")),
                 "explores another file");
+}
+
+TEST_CASE("an approval that lacks a default kind runs without it, and with no longer pause") {
+  json file = payout_file();
+  const Exploration plan(file, true, "SIGTERM");
+  engine::RunOptions options;
+  options.govern = plan.folder.path.string();
+  const experiment::ExploreScope scope =
+      engine::approved_scope(plan.explored, experiment::explore_scope(plan.explored).value(),
+                             options)
+          .value();
+  CHECK(scope.unapproved == std::vector<std::string>{"SIGTERM"});
+  CHECK((scope.allows("SIGKILL") && !scope.allows("SIGTERM")));
+  CHECK(scope.most_pause_ms == 4000);
+  CHECK(plan.seconds_left().value() == 60U);
+  CHECK(engine::checked_plan(plan.folder.path, plan.facts).ok());
+  CHECK_FALSE(
+      plan.allows(plan.run(at_turn({{"target", {{"part", "payout"}}}, {"signal", "SIGTERM"}}))));
+
+  file["extensions"][0]["explore"]["also"] = json::array({"SIGTERM"});
+  CHECK_FALSE(Exploration(file, true, "SIGTERM").seconds_left().ok());
 }
 
 TEST_CASE("the approved minutes of an exploration are shared by all its runs") {

@@ -11,9 +11,10 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/base/text/words.h"
+#include "chaos/explore/cell_drafts.h"
 #include "chaos/explore/observe/diagram.h"
 #include "chaos/explore/observe/point_names.h"
-#include "chaos/explore/workload_cells.h"
+#include "chaos/explore/plan.h"
 #include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 
@@ -110,8 +111,9 @@ class ObservedRun {
     add("end", json::object());
     lines_.insert(lines_.begin(), R"({"format":"roulette-observed","version":1})");
     write("state/observed.ndjson", lines_);
-    const experiment::Experiment file = experiment::parse_experiment(kFile, "file").value();
-    return read_observation(folder_.path(), file, shape.value_or(workload_cells(file).operation));
+    const experiment::Experiment file = experiment::parse_experiment(text, "file").value();
+    return read_observation(folder_.path(), file, shape.value_or(workload_cells(file).operation),
+                            version);
   }
   void write(const std::string& name, const Lines& lines) const {
     std::ofstream file(folder_ / name);
@@ -120,6 +122,8 @@ class ObservedRun {
   [[nodiscard]] std::string path() const { return folder_.path(); }
 
   std::optional<OperationShape> shape;  // instead of that of payments
+  std::string text = kFile;
+  std::uint64_t version = kFoldedVersion;
   std::int64_t now_us = 1'000'000;
   json marks = json::object();  // of the present period
 
@@ -301,7 +305,8 @@ TEST_CASE("a message has the user's name, or else its most specific name that re
   CHECK(described(seen.value().steps) == Lines{"db.claim.request.before",
                                                "db.insert.jobs.answer.before",
                                                "node.get.request.before"});
-  CHECK(seen->rare == Lines{"db.vacuum.request.before"});
+  CHECK(described(seen->background) == Lines{"db.vacuum.request.before"});
+  CHECK(seen->background.at(0).spared.kill == KillSpared::No);  // a rare write is tried too
 }
 
 TEST_CASE("a file pattern has no segment number and no random part") {
@@ -330,15 +335,167 @@ TEST_CASE("replicas are collected, and a call that only some operations make is 
   CHECK(std::ranges::all_of(seen->background, &Step::some_operations));
 }
 
-TEST_CASE("beyond the limit of steps, those nearest to the broadcast are kept, and it says so") {
+TEST_CASE("every step is kept, but version 2 has only those nearest to the broadcast") {
   ObservedRun run;
+  run.version = GENERATE(2U, 3U);
   const auto seen = run.observe([&](int) {
-    for (std::size_t i = 0; i < kMostSteps; ++i) run.exchange("db", "commit");
+    for (int i = 0; i < 150; ++i) run.exchange("db", "commit");
     run.broadcast();
   });
-  REQUIRE(seen.value().steps.size() == kMostSteps);
+  CHECK(seen.value().steps.size() == (run.version == 2 ? 150U : 302U));
   CHECK(seen->steps.back().irreversible);
-  CHECK_THAT(seen->blind_spots.at(0), Contains("only 150 of 302 steps"));
+  CHECK(seen->blind_spots.size() == (run.version == 2 ? 1U : 0U));
+}
+
+// ---- following and folding ----
+
+json sql(const char* access, bool own = false, const char* sender = "api") {
+  return {{"access", access}, {"own", own}, {"sender", sender}, {"receiver", "postgres"}};
+}
+
+Lines points_where(const Observation& seen, const std::function<bool(const Step&)>& test) {
+  Lines out;
+  for (const Step& step : seen.steps) {
+    if (test(step)) out.push_back(step.point);
+  }
+  return out;
+}
+
+Lines killed_points(const Observation& seen) {
+  return points_where(seen, [](const Step& step) { return step.spared.kill == KillSpared::No; });
+}
+
+TEST_CASE("a claim with the name of a poll is a hand-over, and is aimed at its own message") {
+  ObservedRun run;
+  const auto poll = [&] { run.exchange("db", "update.jobs", sql("writes")); };
+  const auto seen = run.observe(
+      [&](int n) {
+        for (int i = 0; i <= n; ++i) {
+          run.wait(200);
+          poll();
+        }
+        run.wait(200);
+        run.message("db", "update.jobs", false, sql("writes"));
+        run.message("db", "update.jobs", true, sql("writes", true));
+        run.wait(150);
+        run.broadcast();
+      },
+      poll);
+  const auto claim = std::ranges::find_if(seen.value().steps, &Step::own);
+  REQUIRE(claim != seen->steps.end());
+  CHECK(trigger_of(*claim) == CellTrigger{"db.update.jobs.answer.before", "", 1, true});
+  CHECK((claim->hand_over && claim->spared.kill == KillSpared::No && !claim->spared.pause));
+}
+
+TEST_CASE("reads and the statements of an open transaction are one crash state") {
+  ObservedRun run;
+  const auto seen = run.observe([&](int) {
+    run.exchange("db", "select.limits", sql("reads"));
+    run.exchange("db", "begin", sql("reads-in-transaction"));
+    run.exchange("db", "insert.jobs", sql("uncommitted", true));
+    run.message("db", "commit", false, sql("commits", true));
+    run.fsync("/db/wal/0001", "postgres");
+    run.message("db", "commit", true, sql("commits", true));
+    run.exchange("node", "listunspent");
+    run.broadcast();
+  });
+  CHECK(killed_points(seen.value()) == Lines{"db.commit.request.before", "db.commit.answer.before",
+                                             "node.submit.request.before",
+                                             "node.submit.answer.before"});
+  const auto is_paused = [](const Step& step) { return is_wait(step) && !step.spared.pause; };
+  CHECK(points_where(*seen, is_paused) ==
+        Lines{"db.select.limits.answer.before", "db.insert.jobs.answer.before",
+              "db.commit.answer.before", "node.listunspent.answer.before",
+              "node.submit.answer.before"});
+  CHECK(parse_observation(observation_json(*seen)).value() == *seen);
+}
+
+TEST_CASE("traffic that cannot be read is not folded") {
+  ObservedRun run;
+  const auto seen = run.observe([&](int) {
+    for (int i = 0; i < 10; ++i) run.exchange("db", "tls.data");
+    run.broadcast();
+  });
+  CHECK(points_where(seen.value(), [](const Step& step) {
+          return step.spared == Spared{};
+        }).size() == 22);
+}
+
+TEST_CASE("two parts that pass one point in every operation have a step each") {
+  ObservedRun run;
+  const auto seen = run.observe([&](int n) {
+    for (const bool is_api : {n % 2 == 0, n % 2 == 1})
+      run.message("db", "commit", true, sql("commits", false, is_api ? "api" : "worker"));
+  });
+  REQUIRE(seen.value().steps.size() == 2);
+  for (const Step& step : seen->steps) {
+    CHECK(step.senders.size() == 1);
+    CHECK(step.other_senders == Lines{step.senders.at(0) == "api" ? "worker" : "api"});
+  }
+}
+
+TEST_CASE("a call that spends is irreversible, also in the background") {
+  ObservedRun run;
+  const auto seen =
+      run.observe([&](int) { run.broadcast(); }, [&] { run.exchange("node", "bumpfee"); });
+  CHECK(described(seen.value().background) ==
+        Lines{"node.bumpfee.request.before !", "node.bumpfee.answer.before !"});
+}
+
+// Three processes. The first queues a job, and only then stores the job's id.
+void gateway_payout(ObservedRun& run, int scale) {
+  const auto read = [&](const char* sender, int count) {
+    for (int i = 0; i < count * scale; ++i)
+      run.exchange("db", std::string("select.") + sender + std::to_string(i % 7),
+                   sql("reads", false, sender));
+  };
+  const auto store = [&](const char* sender, const char* statement, int reads) {
+    run.exchange("db", "begin", sql("reads-in-transaction", false, sender));
+    for (int i = 0; i < reads; ++i)
+      run.exchange("db", "select.accounts", sql("reads-in-transaction", false, sender));
+    run.exchange("db", statement, sql("uncommitted", true, sender));
+    run.exchange("db", "commit", sql("commits", true, sender));
+  };
+  read("api", 20);
+  store("api", "insert.payouts", 1);
+  run.exchange("queue", "rpush", {{"access", "writes"}, {"own", true}});
+  run.exchange("db", "update.jobs", sql("writes", true));
+  run.send(8080, 1);
+  run.marks["answered_us"] = run.now_us;
+  run.message("queue", "brpop", true, {{"access", "writes"}, {"own", true}, {"sender", "worker"}});
+  for (int i = 0; i < 8 * scale; ++i) store("worker", "insert.ledger", 12);
+  read("worker", 40);
+  run.message("db", "select.payouts", true, sql("reads", true, "payer"));
+  read("payer", 100);
+  run.exchange("db", "update.payouts", sql("writes", true, "payer"));
+  run.exchange("node", "sendrawtransaction", {{"sender", "payer"}, {"broadcasts", true}});
+  run.exchange("db", "update.payouts", sql("writes", true, "payer"));
+  read("payer", 62);
+}
+
+TEST_CASE("a gateway with hundreds of steps gets a small plan that kills it after it queues") {
+  const int scale = GENERATE(1, 10);
+  ObservedRun run;
+  run.text.insert(run.text.find("      taps:"),
+                  "        worker: {command: [w]}\n        payer: {command: [p]}\n"
+                  "        postgres: {command: [d]}\n");
+  run.text.insert(run.text.find("      payment:"),
+                  "        queue: {listen: \"127.0.0.1:6380\", to: \"127.0.0.1:6379\"}\n");
+  const Observation seen = run.observe([&](int) { gateway_payout(run, scale); }).value();
+  CHECK(std::ssize(seen.steps) >= 680 * scale);
+  const experiment::Experiment file = experiment::parse_experiment(run.text, "file").value();
+  experiment::ExploreScope scope =
+      experiment::scope_of_version(experiment::explore_scope(file).value(), file, 2);
+  scope.kinds.emplace_back("SIGTERM");
+  const std::vector<Cell> cells = plan_cells(file, scope, workload_cells(file), seen).cells;
+  CHECK(cells.size() <= 120);
+  CHECK(std::ranges::none_of(cells, [](const Cell& cell) { return cell.rules.empty(); }));
+  for (const std::string kind : {"SIGKILL", "SIGTERM"}) {
+    const auto cell = std::ranges::find(cells, "queue.rpush.answer.before/" + kind + "/sender",
+                                        [](const Cell& one) { return one.result.id; });
+    REQUIRE(cell != cells.end());
+    CHECK(cell->danger > kAtPromise);
+  }
 }
 
 TEST_CASE("a recording that was cut short, or is malformed, gives no observation") {
@@ -397,10 +554,10 @@ TEST_CASE("an observation is drawn, and survives its JSON form") {
                                .value();
   CHECK(diagram_text(seen) ==
         "          (client)    api         node\n"
-        "    2 ms  |           *           |  api.fsync(journal)\n"
+        "    2 ms  |           *           |  api.fsync(journal) (hand-over)\n"
         "    3 ms  |           |==========>|  node.submit.request IRREVERSIBLE\n"
         "    4 ms  |           |<==========|  node.submit.answer IRREVERSIBLE\n"
-        "    5 ms  |<----------|           |  api.send(8080)\n");
+        "    5 ms  |<----------|           |  api.send(8080) (hand-over)\n");
   CHECK_THAT(diagram_svg(seen), Contains(">node.submit.answer IRREVERSIBLE</text>"));
   json stored = observation_json(seen);
   CHECK(parse_observation(stored).value() == seen);

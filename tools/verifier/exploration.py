@@ -20,6 +20,7 @@ from .statement import check_envelope, check_time_stamp
 FIRST_EXPLORATION_RULES, FIRST_EXPLORATION_VIEWS = 3, 4
 MOST_EXPLORATION_BYTES = 32 << 20
 BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
+FOLDED_VERSION = 3
 # The status of a cell as that of a test in the statement.
 CELL_RESULTS = {"held": "pass", "violated": "fail", "not-repeated": "fail",
                 "not-tried": "inconclusive", "not-reached": "inconclusive",
@@ -61,7 +62,10 @@ class Explored(TypedDict):
     cells: List[ListedCell]
     findings: List[ListedFinding]
     skipped: List[str]  # from version 3 on
-    untested: str  # likewise
+    untested: str  # likewise, as are the next two
+    unapproved: List[str]
+    spared_parts: List[str]
+    observation: Record
 
 
 class Inside:
@@ -104,6 +108,21 @@ def has_true_id(stated: Explored) -> bool:
         return True
     bound = "%s %d %s" % (random_half, stated["version"], stated["experiment_sha256"])
     return stated["id"] == random_half + hashlib.sha256(bound.encode()).hexdigest()[:ID_HALF_DIGITS]
+
+
+def is_excused(stated: Explored, cell: ListedCell) -> bool:
+    """It missed a call that only faults provoke, and a held cell has its last fault there."""
+    def last_fault(one: ListedCell) -> List[object]:
+        rule = one["faults"][-1] if one["faults"] else {}
+        return [rule.get(key) for key in ("during_recovery", "trigger", "signal", "do")]
+    if stated["version"] < FOLDED_VERSION or cell["status"] != "not-reached" or \
+            not all(last_fault(cell)[:2]):
+        return False
+    trigger, seen = cell["faults"][-1]["trigger"], stated["observation"]
+    return all(step["point"] != trigger.get("after", trigger["point"])
+               for step in seen["steps"] + seen["background"]) and \
+        any(one["status"] == "held" and last_fault(one) == last_fault(cell)
+            for one in stated["cells"])
 
 
 class Exploration:
@@ -157,7 +176,9 @@ class Exploration:
                 self.require_run("the finding " + finding["code"], folder, "fail")
         if self.cells and not any(run["purpose"] == "observe" for _, run in self.bundles.values()):
             self.find("it has cells, but no observing run")
-        due = "pass" if set(results.values()) == {"pass"} else "inconclusive"
+        needed = {results[name] for name, cell in self.cells.items()
+                  if not is_excused(self.stated, cell)}
+        due = "pass" if needed == {"pass"} else "inconclusive"
         if any(run["verdict"] == "fail" for run in self.runs):
             due = "fail"
         if self.stated["verdict"] != due:
@@ -169,9 +190,12 @@ class Exploration:
                         for rule in cell["faults"] for key in ("signal", "do", "probe")
                         if key in rule})
         skipped, untested = self.stated.get("skipped"), self.stated.get("untested")
+        waived = "".join("; %s: %s" % (what, ", ".join(names)) for what, names in (
+            ("kinds of fault NOT APPROVED", self.stated.get("unapproved")),
+            ("parts NOT HIT", self.stated.get("spared_parts"))) if names)
         return "faults: " + (", ".join(kinds) or "none") + (
             "; %d kinds of fault SKIPPED: %s" % (len(skipped), ", ".join(skipped)) if skipped
-            else "") + ("; " + untested if untested else "")
+            else "") + waived + ("; " + untested if untested else "")
 
     def check_names(self) -> None:
         archive, report = self.archive, self.report
@@ -192,6 +216,8 @@ class Exploration:
             "that the runs have the workload of experiment.yaml, and no floors of their own",
             "that the cells are all that the observing run calls for",
             "that each recovery has its second faults, and that the version is the true one",
+            "that each call which a fault provoked has its cells, and that pauses outlast leases",
+            "that the unapproved kinds and the spared parts are the true ones",
             "that the skipped kinds are those of experiment.yaml, and what it calls untested",
             "that each cell's id, point, fault and target are those of its faults",
             "that each inconclusive run lists all its doubts",

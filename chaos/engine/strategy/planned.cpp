@@ -3,6 +3,9 @@
 
 #include <algorithm>
 #include <ctime>
+#include <tuple>
+#include <utility>
+#include <vector>
 
 #include "chaos/engine/strategy/one_run.h"
 #include "chaos/evidence/govern/audit_log.h"
@@ -14,6 +17,7 @@
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/sequence_text.h"
 #include "chaos/experiment/subject_plan.h"
+#include "chaos/fault/fault_kind.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 
@@ -64,6 +68,80 @@ Result<json> widest_run(const experiment::Experiment& explored) {
   return run;
 }
 
+// Removes from a footprint the kinds that another lacks, except those in `kept`, and returns them.
+std::vector<std::string> drop_unnamed_kinds(json& footprint, const json& other,
+                                            const std::vector<std::string>& kept) {
+  std::vector<std::string> out;
+  for (const auto& [kind, most_ms] : footprint.at("kinds").items()) {
+    if (!other.at("kinds").contains(kind) && std::ranges::count(kept, kind) == 0)
+      out.push_back(kind);
+  }
+  for (const std::string& kind : out) footprint.at("kinds").erase(kind);
+  return out;
+}
+
+struct ExploreApproval {
+  json run;                     // the widest that it allows
+  json kinds = json::object();  // the longest of each, in ms
+  std::vector<std::string> unapproved = {};
+  std::uint32_t left_s = 0;
+};
+
+// Of the plans that explore this file: a valid one with time left, the most kinds, and the newest.
+// A kind that the file asks for by name is never left out.
+ExploreApproval best_approval(const evidence::govern::GovernanceState& state, const json& widest,
+                              const std::vector<std::string>& requested, std::int64_t now) {
+  ExploreApproval best{widest};
+  std::optional<std::tuple<bool, bool, std::ptrdiff_t>> best_rank;
+  for (const auto& [number, plan] : state.plans()) {
+    if (!evidence::govern::explores_file_of(plan.facts, widest)) continue;
+    const json& approved = plan.facts.at(evidence::govern::kExplore);
+    ExploreApproval one{widest, approved.at("kinds")};
+    one.unapproved =
+        drop_unnamed_kinds(one.run.at(evidence::govern::kFootprint), approved, requested);
+    const std::tuple rank(state.plan_defect(number, one.run, now).empty(),
+                          state.remaining_s(number) > 0, -std::ssize(one.unapproved));
+    if (best_rank && rank < *best_rank) continue;
+    best = std::move(one);
+    best_rank = rank;
+  }
+  return best;
+}
+
+// Nothing if no governance applies.
+Result<std::optional<ExploreApproval>> approval_of(const experiment::Experiment& explored,
+                                                   const RunOptions& options) {
+  const auto obeyed = evidence::govern::folder_to_obey(options.govern, &explored);
+  if (!obeyed) return obeyed.error();
+  const std::optional<std::string>& folder = *obeyed;
+  if (!folder) return std::optional<ExploreApproval>();
+  const Result<std::string> text = evidence::govern::log_text(*folder);
+  if (!text) return text.error();
+  const Result<experiment::ExploreScope> scope = experiment::explore_scope(explored);
+  const Result<json> widest = scope ? widest_run(explored) : scope.error();
+  if (!widest) return widest.error();
+  const evidence::govern::Reading log = evidence::govern::read_log(*text);
+  const std::string refused = "refused by " + *folder + ": ";
+  if (!log.findings.empty()) return Error{ErrorKind::Preflight, refused + log.findings.front()};
+  const evidence::govern::GovernanceState& state = log.state;
+  const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), state.last_at());
+  ExploreApproval out = best_approval(state, *widest, scope->requested, now);
+  if (const std::string why = evidence::govern::run_defect(state, out.run, now); !why.empty())
+    return Error{ErrorKind::Preflight,
+                 refused + why +
+                     (state.lever() ? ""
+                                    : " (an exploration needs an approved `roulette govern "
+                                      "plan FILE --explore --minutes N`)")};
+  std::uint64_t most_s = 0;
+  for (const auto& [number, plan] : state.plans()) {
+    if (state.plan_defect(number, out.run, now).empty())
+      most_s = std::max(most_s, state.remaining_s(number));
+  }
+  out.left_s = static_cast<std::uint32_t>(
+      std::min<std::uint64_t>(most_s, std::uint64_t{evidence::govern::kMostExploredMinutes} * 60));
+  return std::optional(std::move(out));
+}
+
 }  // namespace
 
 Result<experiment::Experiment> search_step(const experiment::Experiment& experiment,
@@ -103,8 +181,12 @@ Result<std::string> checked_plan(const fs::path& folder, const json& plan) {
   experiment->seed = plan.at("seed");
   experiment->workload.duration_s = plan.at("duration_s");
   const PlanKind kind = kind_of(plan);
-  const Result<json> drawn = facts_of(*experiment, kind);
+  Result<json> drawn = facts_of(*experiment, kind);
   if (!drawn) return Error{ErrorKind::Preflight, drawn.error().message};
+  // An earlier release knew fewer kinds.
+  if (kind == PlanKind::Exploration && evidence::govern::is_valid_exploration(plan))
+    drop_unnamed_kinds(drawn->at(evidence::govern::kExplore), plan.at(evidence::govern::kExplore),
+                       {});
   for (const char* key : {"kind", "schedule", "targets", "blast_radius", "strikes",
                           evidence::govern::kSearch, evidence::govern::kExplore}) {
     if (plan.contains(key) && drawn->at(key) != plan.at(key))
@@ -129,32 +211,24 @@ Result<std::string> checked_plan(const fs::path& folder, const json& plan) {
 
 Result<std::optional<std::uint32_t>> approved_seconds(const experiment::Experiment& explored,
                                                       const RunOptions& options) {
-  const auto obeyed = evidence::govern::folder_to_obey(options.govern, &explored);
-  if (!obeyed) return obeyed.error();
-  const std::optional<std::string>& folder = *obeyed;
-  if (!folder) return std::optional<std::uint32_t>();
-  const Result<std::string> text = evidence::govern::log_text(*folder);
-  if (!text) return text.error();
-  const Result<json> run = widest_run(explored);
-  if (!run) return run.error();
-  const evidence::govern::Reading log = evidence::govern::read_log(*text);
-  const std::string refused = "refused by " + *folder + ": ";
-  if (!log.findings.empty()) return Error{ErrorKind::Preflight, refused + log.findings.front()};
-  const evidence::govern::GovernanceState& state = log.state;
-  const std::int64_t now = std::max<std::int64_t>(std::time(nullptr), state.last_at());
-  if (const std::string why = evidence::govern::run_defect(state, *run, now); !why.empty())
-    return Error{ErrorKind::Preflight,
-                 refused + why +
-                     (state.lever() ? ""
-                                    : " (an exploration needs an approved `roulette govern "
-                                      "plan FILE --explore --minutes N`)")};
-  std::uint64_t most_s = 0;
-  for (const auto& [number, plan] : state.plans()) {
-    if (state.plan_defect(number, *run, now).empty())
-      most_s = std::max(most_s, state.remaining_s(number));
+  const Result<std::optional<ExploreApproval>> approval = approval_of(explored, options);
+  if (!approval) return approval.error();
+  return *approval ? std::optional((*approval)->left_s) : std::optional<std::uint32_t>();
+}
+
+Result<experiment::ExploreScope> approved_scope(const experiment::Experiment& explored,
+                                                const experiment::ExploreScope& scope,
+                                                const RunOptions& options) {
+  const Result<std::optional<ExploreApproval>> approval = approval_of(explored, options);
+  if (!approval) return approval.error();
+  if (!*approval) return scope;
+  experiment::ExploreScope out = experiment::with_unapproved(scope, (*approval)->unapproved);
+  for (const auto& [name, most_ms] : (*approval)->kinds.items()) {
+    const fault::FaultKind* kind = fault::find_fault(name);
+    if (kind != nullptr && kind->effect == fault::FaultEffect::Pauses && out.allows(name))
+      out.most_pause_ms = std::min(out.most_pause_ms, most_ms.get<std::uint32_t>());
   }
-  return std::optional(static_cast<std::uint32_t>(
-      std::min<std::uint64_t>(most_s, std::uint64_t{evidence::govern::kMostExploredMinutes} * 60)));
+  return out;
 }
 
 }  // namespace roulette::chaos::engine

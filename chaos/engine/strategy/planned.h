@@ -12,6 +12,7 @@
 
 #include "chaos/engine/escalation/disturbance.h"
 #include "chaos/experiment/experiment.h"
+#include "chaos/experiment/explore_scope.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::engine {
@@ -35,8 +36,12 @@ enum class PlanKind : std::uint8_t { Run, Search, Exploration };
 
 // The longest `workload.duration_s` that the next run of this file's exploration may have; 0 if the
 // approved minutes are used up. Nothing if no governance applies. Preflight, with the reason, if no
-// approved plan covers the file's whole scope now.
+// approved plan covers the file's scope now, apart from default kinds that it does not name.
 [[nodiscard]] Result<std::optional<std::uint32_t>> approved_seconds(
     const experiment::Experiment& explored, const RunOptions& options);
+// The file's scope within that plan, with the same error.
+[[nodiscard]] Result<experiment::ExploreScope> approved_scope(
+    const experiment::Experiment& explored, const experiment::ExploreScope& scope,
+    const RunOptions& options);
 
 }  // namespace roulette::chaos::engine

@@ -9,6 +9,7 @@
 #include "chaos/evidence/exploration/contents.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/explore/doubts.h"
+#include "chaos/explore/observe/folding.h"
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/record/exploration_id.h"
 #include "chaos/record/exploration_tags.h"
@@ -99,7 +100,9 @@ Claims::Claims(const Exploration& exploration, const experiment::Experiment& exp
                const experiment::ExploreScope& scope)
     : exploration_(exploration),
       explored_(explored),
-      scope_(experiment::scope_of_version(scope, explored, exploration.version)) {
+      scope_(
+          experiment::scope_of_version(experiment::with_unapproved(scope, exploration.unapproved),
+                                       explored, exploration.version)) {
   caveats_.not_checked = {
       "that no untried cell was removed, apart from those that every exploration must have",
       exploration.version < explore::kSkippedKindsVersion
@@ -109,8 +112,8 @@ Claims::Claims(const Exploration& exploration, const experiment::Experiment& exp
   if (!explore::needs_bound_id(exploration))
     caveats_.not_checked.emplace_back(
         "that `explore` in experiment.yaml is what the exploration began with: no run records it");
-  for (const std::string& kind : scope.kinds) {
-    if (!scope_.allows(kind)) later_kinds_.push_back(kind);
+  for (const std::string& kind : experiment::scope_of_version(scope, explored, 2).kinds) {
+    if (exploration.version == 1 && !scope_.allows(kind)) later_kinds_.push_back(kind);
   }
   if (!later_kinds_.empty())
     caveats_.not_checked.emplace_back(
@@ -154,7 +157,7 @@ void Claims::take_lacking(const Sentences& lacking, Sentences& out) {
       std::ranges::any_of(exploration_.cells, [](const Cell& cell) { return cell.rules.empty(); });
   for (const std::string& what : lacking) {
     if (admitted)
-      caveats_.not_covered.push_back(what);
+      record::note_once(caveats_.not_covered, what);
     else
       out.push_back("something that a pass needs is left out: " + what);
   }
@@ -254,11 +257,28 @@ void Claims::check_held(const Cell& cell, const explore::RunEntry& entry, const 
     return out.push_back("cell " + cell.result.id + " is listed as held, but " + why);
   explore::update_untested(workload_, cell, *run.verdict, untested_);
   if (!required_.needs_second_faults(cell)) return;
-  const auto recovery = explore::read_recovery(records.string(), cell.rule);
+  auto recovery = explore::read_recovery(records.string(), cell.rule);
+  if (recovery && exploration_.version >= explore::kFoldedVersion)
+    *recovery = explore::folded_recovery(*recovery, exploration_.observation, explored_,
+                                         workload_.operation);
   if (recovery)
     take_recovery(cell, *recovery);
   else
     out.push_back("the recovery from cell " + cell.result.id + " cannot be read");
+}
+
+Sentences Claims::check_lessons(const explore::RunEntry& entry,
+                                const std::filesystem::path& records) {
+  if (exploration_.version < explore::kFoldedVersion || entry.verdict != "pass" ||
+      entry.cells.empty())
+    return {};
+  const Result<explore::RunLessons> lessons =
+      explore::read_lessons(explored_, workload_, exploration_, entry, records.string());
+  Sentences out;
+  take_lacking(lessons ? required_.lacking_after(*lessons)
+                       : Sentences{"what follows from " + entry.folder + " cannot be read"},
+               out);
+  return out;
 }
 
 Sentences Claims::check_run(std::size_t index, const Verification& run,
@@ -293,8 +313,10 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
     if (shown_by == entry.folder && !is_violation(finding, *run.verdict))
       out.push_back("the run does not show the finding " + finding.code);
   }
+  for (std::string& what : check_lessons(entry, records)) out.push_back(std::move(what));
   if (!exploration_.cells.empty() && index == observing_run(exploration_)) {
-    const auto seen = read_observation(records.string(), explored_, workload_.operation);
+    const auto seen =
+        read_observation(records.string(), explored_, workload_.operation, exploration_.version);
     if (!seen || *seen != exploration_.observation)
       out.emplace_back("the observation does not match the run's records");
   }

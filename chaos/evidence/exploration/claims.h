@@ -41,6 +41,9 @@ class Claims {
                                                       const judge::Verdict& verdict);
   // Part of check_run(): what followed a held cell that needs second faults.
   void take_recovery(const explore::Cell& first, const std::vector<explore::Step>& recovery);
+  // Part of check_run(): each call that a fault provoked, and each lease, must have its cells.
+  [[nodiscard]] std::vector<std::string> check_lessons(const explore::RunEntry& entry,
+                                                       const std::filesystem::path& records);
   // After all runs: each recovery must have its second faults.
   [[nodiscard]] std::vector<std::string> check_recoveries();
   // After all runs: a pass must say what they have left untested.
@@ -61,7 +64,7 @@ class Claims {
 
   const explore::Exploration& exploration_;
   const experiment::Experiment& explored_;
-  const experiment::ExploreScope scope_;  // without `later_kinds_`
+  const experiment::ExploreScope scope_;  // as its version and its approval had it
   std::vector<std::string> later_kinds_;  // that the file allows, and this version did not have
   const explore::WorkloadCells workload_ = explore::workload_cells(explored_);
   const RequiredCells required_{exploration_, explored_, scope_, workload_};

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "chaos/explore/kind_table.h"
+#include "chaos/explore/observe/folding.h"
 #include "chaos/explore/places.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/base/strings.h"
@@ -47,7 +48,12 @@ constexpr BuiltInCell kBuiltInCells[] = {
     {kKill, Site::Dependency},
     {kKill, Site::AnyTime},
     {kKill, Site::Bystander},
+    {kKill, Site::Role},
+    {kKill, Site::ProvokedSender},
     {kTerminate, Site::Sender},
+    {kTerminate, Site::AnyTime},
+    {kTerminate, Site::Role},
+    {"SIGSTOP", Site::Role, CellLength::Pause},
     {"SIGSTOP", Site::Wait, CellLength::Pause},
     {"SIGSTOP", Site::AnyTime, CellLength::Pause},
     {kPowerLoss, Site::Sync},
@@ -57,7 +63,9 @@ constexpr BuiltInCell kBuiltInCells[] = {
     {"rolled-back", Site::Data},
     {"wiped", Site::Data},
     {"lose-request", Site::Request},
+    {"lose-request", Site::ProvokedRequest},
     {kLoseAnswer, Site::Answer},
+    {kLoseAnswer, Site::ProvokedAnswer},
     {"delay", Site::SlowCall, CellLength::Delay},
     {"duplicate", Site::Client},
     {"late-retry", Site::Client, CellLength::Pause},
@@ -89,6 +97,11 @@ std::uint32_t least_own_length_ms(const std::string& name, std::uint32_t pause_m
   return has_length ? std::min(pause_ms, workload.hold->most_ms) : 0;
 }
 
+bool needs_termination(Site site, const explore::FaultPlace& place, std::uint64_t version) {
+  if (version < explore::kFoldedVersion) return site == Site::Sender && !place.background;
+  return site != Site::Sender || place.is_effect || (place.is_hand_over && is_wait(*place.step));
+}
+
 std::vector<const Step*> required_steps(const RequiredSite& site) {
   return site.anywhere ? std::vector<const Step*>() : site.steps;
 }
@@ -113,6 +126,8 @@ std::string place_words(const Step* step) {
 std::string victim_words(const CellTarget& victim) {
   if (victim.kind == TargetKind::Sender) return " for the sender";
   if (victim.kind == TargetKind::Receiver) return " for the receiver";
+  if (victim.kind == TargetKind::Leader) return " for the leader";
+  if (victim.kind == TargetKind::Follower) return " for a follower";
   if (victim.kind == TargetKind::Host) return " for the host " + victim.name;
   return victim.name.empty() ? "" : " for " + victim.name;
 }
@@ -151,7 +166,9 @@ void RequiredCells::add_built_in(const RequiredSite& site, List& out) const {
   for (const BuiltInCell& cell : kBuiltInCells) {
     const std::string kind(cell.kind);
     if (cell.site != site.site || !scope_.allows(kind)) continue;
-    if (kind == kTerminate && sites_.place_of(site.steps.back()).background) continue;
+    if (kind == kTerminate &&
+        !needs_termination(site.site, sites_.place_of(site.steps.back()), version_))
+      continue;
     if (kind == kPowerLoss && explore::lists(observation_.not_intercepted, site.victim.name))
       continue;
     out.push_back({kind, site.victim, required_steps(site),
@@ -239,7 +256,36 @@ std::size_t RequiredCells::cells_needed(const Required& required, const List& al
 
 Sentences RequiredCells::lacking() const {
   Sentences out = sites_.not_observed();
-  const List all = at_sites(sites_.all());
+  for (std::string& what : lacking_of(at_sites(sites_.all()))) out.push_back(std::move(what));
+  return out;
+}
+
+Sentences RequiredCells::lacking_after(const explore::RunLessons& lessons) const {
+  List pauses;
+  for (const RequiredSite& site : lessons.lease_ms == 0 ? RequiredSites::List{} : sites_.all()) {
+    if (site.site == Site::Wait) add_built_in(site, pauses);
+  }
+  for (Required& pause : pauses) pause.least_ms = lessons.lease_ms + 1;
+  Sentences out = lacking_of(pauses);
+  for (const explore::ProvokedStep& provoked : lessons.provoked) {
+    List faults;
+    for (const Site site : sites_.at_provoked(provoked.step))
+      add_built_in({site, {}, {&provoked.step}}, faults);
+    for (const Required& one : faults) {
+      const auto ends_with_it = [&](const Cell& cell) {
+        return !cell.rules.empty() && cell.rules.back().during_recovery &&
+               cell.rules.back().kind == one.kind && is_at(cell.rules.back(), &provoked.step);
+      };
+      if (std::ranges::none_of(cells_, ends_with_it))
+        out.push_back("no cell has " + one.kind + " at " + place_words(&provoked.step) +
+                      ", which a fault provokes");
+    }
+  }
+  return out;
+}
+
+Sentences RequiredCells::lacking_of(const List& all) const {
+  Sentences out;
   for (const Required& one : all) {
     const auto is_it = [&](const Cell& cell) { return meets(cell, one); };
     const auto listed = static_cast<std::size_t>(std::ranges::count_if(cells_, is_it));
@@ -302,6 +348,8 @@ Sentences RequiredCells::not_covered() const {
     const auto is_there = [&](const Cell& cell) {
       return !cell.rules.empty() && is_at(cell.rules.front(), point.step);
     };
+    // spared_sentences() has the reason.
+    if (point.step->spared.kill != explore::KillSpared::No) continue;
     if (std::ranges::any_of(cells_, is_there) || !at_sites(sites_.at_point(point)).empty())
       continue;
     const char* reason = point.excuse != nullptr ? point.excuse
@@ -322,8 +370,10 @@ Sentences RequiredCells::not_covered() const {
   };
   note("faults of ", spared, "not listed under `explore.parts`");
   note("faults of the kinds ", scope_.skipped, "listed under `explore.skip`");
+  note("faults of the kinds ", scope_.unapproved, "the approval does not name them");
   note("faults of the kinds ", unused, "the file allows them, but no cell has them");
   for (const auto& [reason, names] : points) note("faults at ", names, reason);
+  for (std::string& what : explore::spared_sentences(observation_)) out.push_back(std::move(what));
   out.insert(out.end(), workload_.not_judged.begin(), workload_.not_judged.end());
   return out;
 }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "chaos/evidence/exploration/required_sites.h"
+#include "chaos/explore/run_lessons.h"
 
 namespace roulette::chaos::evidence {
 
@@ -32,6 +33,8 @@ class RequiredCells {
   // The same for the points that the recovery from `first` passed, if needs_second_faults().
   [[nodiscard]] std::vector<std::string> lacking_in(const std::vector<explore::Step>& recovery,
                                                     const explore::Cell& first) const;
+  // The same for what a run that passed has shown, from version 3 on.
+  [[nodiscard]] std::vector<std::string> lacking_after(const explore::RunLessons& lessons) const;
   // The points, parts and kinds that have no cell and need none, and why.
   [[nodiscard]] std::vector<std::string> not_covered() const;
 
@@ -49,6 +52,7 @@ class RequiredCells {
   };
   using List = std::vector<Required>;
 
+  [[nodiscard]] std::vector<std::string> lacking_of(const List& all) const;
   [[nodiscard]] List at_sites(const RequiredSites::List& sites) const;
   void add_built_in(const RequiredSite& site, List& out) const;
   void add_of_workload(const RequiredSite& site, List& out) const;
@@ -63,7 +67,7 @@ class RequiredCells {
   const experiment::ExploreScope& scope_;
   const explore::WorkloadCells& workload_;
   const explore::Topology topology_;
-  const RequiredSites sites_{observation_, topology_, workload_};
+  const RequiredSites sites_{observation_, topology_, workload_, version_};
   std::vector<explore::RequiredKind> workload_kinds_;
   std::vector<const explore::ExploredKind*> other_kinds_;  // that the scope allows
 };

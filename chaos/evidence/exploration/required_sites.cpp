@@ -49,15 +49,26 @@ RequiredSite site_anywhere(Site site, const CellTarget& victim, const Step* usua
 
 RequiredSites::RequiredSites(const explore::Observation& observation,
                              const explore::Topology& topology,
-                             const explore::WorkloadCells& workload)
-    : observation_(observation), topology_(topology), workload_(workload) {
-  find_points();
+                             const explore::WorkloadCells& workload, std::uint64_t version)
+    : observation_(observation),
+      topology_(topology),
+      workload_(workload),
+      is_folded_(version >= explore::kFoldedVersion) {
+  is_folded_ ? find_points() : find_older_points();
   find_effects();
 }
 
 // ---- what the observation shows ----
 
 void RequiredSites::find_points() {
+  for (const Step& step : observation_.steps) points_.push_back({&step, !step.incidental});
+  for (const Step& step : observation_.background) {
+    const bool is_idle = !step.irreversible && !step.some_operations;
+    points_.push_back({&step, !is_idle && !step.incidental, is_idle});
+  }
+}
+
+void RequiredSites::find_older_points() {
   constexpr char kSameFiles[] = "a crash there leaves the same files as one before the sync";
   const std::vector<Step>& steps = observation_.steps;
   // A worker's claim often has the name of its poll: it is the last answer before the effect.
@@ -167,7 +178,8 @@ explore::FaultPlace RequiredSites::place_of(const Step* step) const {
   return {.step = step,
           .background = point->is_idle,
           .polled = !point->is_idle && !point->of_operations,
-          .is_effect = std::ranges::count(effects_, step) > 0};
+          .is_effect = std::ranges::count(effects_, step) > 0,
+          .is_hand_over = step->hand_over};
 }
 
 // ---- the sites ----
@@ -175,27 +187,30 @@ explore::FaultPlace RequiredSites::place_of(const Step* step) const {
 RequiredSites::List RequiredSites::at_point(const Point& point) const {
   if (point.excuse != nullptr) return {};
   const Step& step = *point.step;
+  const explore::Spared& spared = step.spared;
+  const bool of_operations = is_folded_ ? !point.is_idle : point.of_operations;
   List out;
   const auto add = [&](Site site, const CellTarget& victim) {
     out.push_back({site, victim, {&step}});
   };
   if (can_be_hit(step.senders)) {
     const CellTarget sender{TargetKind::Sender};
-    add(Site::Sender, sender);
+    if (spared.kill == explore::KillSpared::No) add(Site::Sender, sender);
     if (step.irreversible && step.kind != StepKind::Request) add(Site::AfterEffect, sender);
-    if (point.of_operations && is_wait(step)) add(Site::Wait, sender);
+    if (of_operations && is_wait(step) && !spared.pause) add(Site::Wait, sender);
   }
   if (!is_message(step)) return out;
   const bool is_answer = step.kind == StepKind::Answer;
   const CellTarget tap{TargetKind::Tap, step.via};
-  add(is_answer ? Site::Answer : Site::Request, tap);
-  if (!point.of_operations) return out;
-  if (!is_answer || step.irreversible) add(Site::SlowCall, tap);
+  if (!spared.loss) add(is_answer ? Site::Answer : Site::Request, tap);
+  if (!of_operations) return out;
+  if ((!is_answer || step.irreversible) && !spared.delay) add(Site::SlowCall, tap);
   Names receivers = step.receivers;
   std::erase_if(receivers, [&](const std::string& part) {
     return !step.irreversible && topology_.is_dependency(part);
   });
-  if (is_answer && can_be_hit(receivers)) add(Site::Receiver, {TargetKind::Receiver});
+  if (is_answer && !spared.receiver && can_be_hit(receivers))
+    add(Site::Receiver, {TargetKind::Receiver});
   return out;
 }
 
@@ -279,6 +294,14 @@ RequiredSites::List RequiredSites::of_tap(const std::string& tap) const {
   return out;
 }
 
+RequiredSites::List RequiredSites::of_roles() const {
+  List out;
+  if (is_folded_ && !topology_.leaders.empty()) out.push_back({Site::Role, {TargetKind::Leader}});
+  if (is_folded_ && !topology_.followers.empty())
+    out.push_back({Site::Role, {TargetKind::Follower}});
+  return out;
+}
+
 // The cut of the sender stands for each part that may be it.
 RequiredSites::List RequiredSites::of_network() const {
   List out;
@@ -322,6 +345,7 @@ RequiredSites::List RequiredSites::all() const {
     add(of_disk(part));
   }
   for (const explore::ExploredTap& tap : topology_.taps) add(of_tap(tap.name));
+  add(of_roles());
   add(of_network());
   add(of_workload());
   return out;
@@ -334,6 +358,17 @@ bool RequiredSites::hits_sender_of_effect(const explore::CellRule& rule) const {
          std::ranges::any_of(effects_, [&](const Step* effect) {
            return rule.trigger == trigger_of(*effect) && can_be_hit(effect->senders);
          });
+}
+
+std::vector<Site> RequiredSites::at_provoked(const Step& step) const {
+  std::vector<Site> out{is_wait(step) ? Site::ProvokedAnswer : Site::ProvokedRequest};
+  const auto takes_signals = [this](const std::string& part) {
+    return topology_.takes_signals(part);
+  };
+  if (changes_state(step.access) && !workload_.quorum && !step.senders.empty() &&
+      std::ranges::all_of(step.senders, takes_signals))
+    out.push_back(Site::ProvokedSender);
+  return out;
 }
 
 // An answer that the recovering part waits for. The records of a recovery do not name senders, and

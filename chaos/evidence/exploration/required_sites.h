@@ -1,13 +1,15 @@
-// Where every explore.json of version 1 or 2 must have cells, whichever planner wrote it.
+// Where every explore.json of version 1 to 3 must have cells, whichever planner wrote it.
 // required_cells.h says of which kinds they are.
 //
 // The sites follow from the observation and the explored file. Each observed point has some, unless
-// these two give a reason; no sentence of explore.json counts as one.
+// these two give a reason; no sentence of explore.json counts as one. From version 3 on, the
+// observation has those reasons (Step::spared), and `verify` derives it again from the records.
 //
 // Invariant: this is part of the format, and shares no code with the planner. To add a site would
 // refuse stored explorations, so that needs a new version.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -35,7 +37,7 @@ class RequiredSites {
 
   // The arguments must outlive it.
   RequiredSites(const explore::Observation& observation, const explore::Topology& topology,
-                const explore::WorkloadCells& workload);
+                const explore::WorkloadCells& workload, std::uint64_t version);
 
   [[nodiscard]] List all() const;
   [[nodiscard]] List at_point(const Point& point) const;
@@ -48,11 +50,14 @@ class RequiredSites {
   [[nodiscard]] bool hits_sender_of_effect(const explore::CellRule& rule) const;
   // Whether this step of such a recovery is a site.
   [[nodiscard]] bool is_part_of_recovery(const explore::Step& step) const;
+  // Of a step that only a fault provokes.
+  [[nodiscard]] std::vector<explore::Site> at_provoked(const explore::Step& step) const;
   // Sentences: what a pass needs, and the observation does not show.
   [[nodiscard]] std::vector<std::string> not_observed() const;
 
  private:
   void find_points();
+  void find_older_points();
   void find_effects();
   [[nodiscard]] const explore::Step* first_promise() const;
   [[nodiscard]] const explore::Step* answer_to_remote_sender() const;
@@ -61,12 +66,14 @@ class RequiredSites {
   [[nodiscard]] List of_disk(const explore::ExploredPart& part) const;
   [[nodiscard]] List of_syncs(const std::string& part) const;
   [[nodiscard]] List of_tap(const std::string& tap) const;
+  [[nodiscard]] List of_roles() const;
   [[nodiscard]] List of_network() const;
   [[nodiscard]] List of_workload() const;
 
   const explore::Observation& observation_;
   const explore::Topology& topology_;
   const explore::WorkloadCells& workload_;
+  const bool is_folded_;
   std::vector<Point> points_;
   std::vector<const explore::Step*> effects_;
 };

@@ -21,6 +21,7 @@ constexpr std::size_t kTimeColumns = 10;
 constexpr std::size_t kLaneColumns = 36;  // of all lanes together
 constexpr std::size_t kWidestLane = 12;
 constexpr std::size_t kMostLanes = 12;  // the last one takes all further ones
+constexpr std::size_t kMostStepsInFull = 150;
 constexpr const char* kClientLane = "(client)";
 constexpr const char* kOtherLane = "(other)";
 
@@ -28,12 +29,13 @@ struct Row {
   std::size_t from = 0, to = 0;  // lanes; the same for a call that stays within its part
   std::string label;
   std::uint32_t at_ms = 0;
-  bool irreversible = false, answer = false, some_operations = false;
+  bool irreversible = false, answer = false, some_operations = false, hand_over = false;
 };
 
 struct Diagram {
   std::vector<std::string> lanes;
   std::vector<Row> rows;
+  std::size_t hidden = 0;  // steps
 
   std::size_t lane(const std::string& name) {
     const auto index = static_cast<std::size_t>(std::ranges::find(lanes, name) - lanes.begin());
@@ -69,8 +71,9 @@ Row row_of(const Step& step, Diagram& diagram) {
   if (is_call && step.point.starts_with(step.via + ".send"))
     receiver = step.client ? kClientLane : kOtherLane;
   if (!step.receivers.empty()) receiver = step.receivers.front();
-  Row row{diagram.lane(sender), diagram.lane(receiver),        label_of(step),      step.at_ms,
-          step.irreversible,    step.kind == StepKind::Answer, step.some_operations};
+  Row row{diagram.lane(sender), diagram.lane(receiver), label_of(step),
+          step.at_ms,           step.irreversible,      step.kind == StepKind::Answer,
+          step.some_operations, step.hand_over};
   if (row.answer) std::swap(row.from, row.to);
   if (step.senders.size() > 1) row.label += " of " + joined(step.senders, ", ");
   return row;
@@ -81,6 +84,11 @@ Diagram diagram_of(const Observation& observation) {
   std::ranges::copy_if(observation.background, std::back_inserter(steps), &Step::some_operations);
   std::ranges::stable_sort(steps, {}, &Step::at_ms);
   Diagram diagram{{kClientLane}, {}};
+  const auto is_folded = [](const Step& step) {
+    return step.spared.kill != KillSpared::No && step.spared.kill != KillSpared::SameFiles &&
+           !step.hand_over;
+  };
+  if (steps.size() > kMostStepsInFull) diagram.hidden = std::erase_if(steps, is_folded);
   for (const Step& step : steps) {
     if (step.kind != StepKind::AfterCall) diagram.rows.push_back(row_of(step, diagram));
   }
@@ -89,7 +97,7 @@ Diagram diagram_of(const Observation& observation) {
 
 std::string note_of(const Row& row) {
   return std::string(row.some_operations ? " (some)" : "") +
-         (row.irreversible ? " IRREVERSIBLE" : "");
+         (row.irreversible ? " IRREVERSIBLE" : "") + (row.hand_over ? " (hand-over)" : "");
 }
 
 // ---- text ----
@@ -199,6 +207,8 @@ std::string diagram_text(const Observation& observation) {
   for (const Row& row : diagram.rows) out += text_row(row, diagram.lanes.size(), width);
   if (std::ranges::any_of(diagram.rows, &Row::some_operations))
     out += "(some): not in every operation, as with replicas or a quorum\n";
+  if (diagram.hidden > 0)
+    out += "Not shown: " + counted(diagram.hidden, "step") + " at which a kill adds nothing\n";
   return out + lists_text(observation);
 }
 

@@ -8,9 +8,12 @@
 #include <utility>
 
 #include "chaos/experiment/system_plan.h"
+#include "chaos/explore/observe/folding.h"
 #include "chaos/explore/observe/irreversible.h"
 #include "chaos/explore/observe/point_names.h"
 #include "chaos/explore/observe/selection.h"
+#include "chaos/explore/observe/split_points.h"
+#include "chaos/record/cell_result.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::explore {
@@ -21,6 +24,8 @@ using Timed = std::multimap<std::int64_t, Step>;  // by microseconds since the r
 
 constexpr std::size_t kLeastOperations = 2;
 constexpr std::size_t kMostNamed = 5;  // points in one sentence
+// Before kFoldedVersion.
+constexpr std::size_t kMostOlderSteps = 150, kMostOlderBackground = 80;
 
 std::uint32_t in_ms(std::int64_t us) {
   return static_cast<std::uint32_t>((us + 500) / 1000);
@@ -29,7 +34,12 @@ std::uint32_t in_ms(std::int64_t us) {
 Step step_of(const Recording& recording, const Indexes& passes) {
   const Pass& first = recording.passes[passes.front()];
   Step step;
-  step.point = first.point;
+  step.point = first.trigger_point();
+  if (first.split) {
+    step.own = first.split->own;
+    step.other_senders = first.split->other_senders;
+  }
+  step.access = first.access;
   step.kind = first.kind;
   step.via = first.via;
   std::set<std::string> senders;
@@ -39,6 +49,8 @@ Step step_of(const Recording& recording, const Indexes& passes) {
     if (!pass.sender.empty()) senders.insert(pass.sender);
     if (!pass.receiver.empty()) receivers.insert(pass.receiver);
     step.client = step.client || pass.client;
+    step.access = std::max(step.access, pass.access);
+    step.carries = step.carries || pass.own || (pass.is_call() && recording.passes[pass.last].own);
   }
   step.senders.assign(senders.begin(), senders.end());
   step.receivers.assign(receivers.begin(), receivers.end());
@@ -53,14 +65,6 @@ void add_step(Timed& steps, std::int64_t at_us, Step step, std::uint32_t last_oc
   step.point = step.point.substr(0, step.point.rfind('.')) + ".after";
   step.occurrence = last_occurrence;
   steps.emplace(at_us, std::move(step));
-}
-
-std::string listed(const std::vector<std::string>& points) {
-  const std::size_t shown = std::min(points.size(), kMostNamed);
-  const std::vector<std::string> first(points.begin(),
-                                       points.begin() + static_cast<std::ptrdiff_t>(shown));
-  return joined(first, ", ") +
-         (shown == points.size() ? "" : " and " + std::to_string(points.size() - shown) + " more");
 }
 
 // Keeps those that are nearest to an irreversible step.
@@ -97,14 +101,21 @@ void note_unknown_senders(Observation& observation) {
       points.push_back(step.point);
   }
   if (!points.empty())
-    observation.blind_spots.push_back("no part was found to send " + listed(points) +
+    observation.blind_spots.push_back("no part was found to send " + first_points(points) +
                                       ": add the sender to `parts` (docs/TAPS.md)");
 }
 
 class Reader {
  public:
-  Reader(const Recording& recording, Effect effect)
-      : recording_(recording), traffic_(sort_traffic(recording)), effect_(effect) {
+  // `keeps_all`: as from kFoldedVersion on.
+  Reader(const Recording& recording, Effect effect, bool keeps_all)
+      : recording_(recording),
+        traffic_(sort_traffic(recording)),
+        effect_(effect),
+        keeps_all_(keeps_all) {
+    for (const Pass& pass : recording.passes) {
+      if (pass.irreversible) marked_periods_.insert(pass.period);
+    }
     std::vector<std::int64_t> responses;
     for (std::size_t index = 0; index < recording.periods.size(); ++index) {
       const Period& period = recording.periods[index];
@@ -119,28 +130,33 @@ class Reader {
 
   Observation read() {
     std::vector<std::string> of_status;
+    std::vector<Indexes> rare;
     for (const auto& [point, traffic] : traffic_) {
       if (is_only_asked(traffic)) {
-        of_status.push_back(point);
+        record::note_once(of_status, traffic.trigger_point);
         continue;
       }
       const bool is_step = add_steps(point, traffic);
       Indexes passes;
       for (const Indexes& some : traffic.named)
         passes.insert(passes.end(), some.begin(), some.end());
-      if ((traffic.background || !is_step) && recurs(passes))
+      if ((is_polled(traffic, passes) || !is_step) && recurs(passes))
         add_background(passes);
       else if (!is_step)
-        out_.rare.push_back(point);
+        rare.push_back(std::move(passes));
     }
+    add_rare(rare);
     out_.longest_gap_ms = std::max(out_.longest_gap_ms, most_apart_ * out_.operation_ms);
     out_.blind_spots = recording_.blind_spots;
     out_.not_intercepted = recording_.not_intercepted;
     if (!of_status.empty())
       out_.blind_spots.push_back("passed only when the tool asks for `status`, so not a step: " +
-                                 listed(of_status));
-    out_.steps = at_most(steps_, kMostSteps, "steps", out_.blind_spots);
-    out_.background = at_most(background_, kMostBackground, "background points", out_.blind_spots);
+                                 first_points(of_status));
+    if (keeps_all_) out_.of_status = of_status;
+    out_.steps =
+        at_most(steps_, keeps_all_ ? SIZE_MAX : kMostOlderSteps, "steps", out_.blind_spots);
+    out_.background = at_most(background_, keeps_all_ ? SIZE_MAX : kMostOlderBackground,
+                              "background points", out_.blind_spots);
     return out_;
   }
 
@@ -153,6 +169,38 @@ class Reader {
       return false;
     return std::ranges::any_of(operations_,
                                [&](std::size_t period) { return traffic.named[period].empty(); });
+  }
+
+  // One sender's part of a point counts the polls of the others too.
+  [[nodiscard]] bool is_polled(const PointTraffic& traffic, const Indexes& passes) const {
+    const auto is_idle = [this](std::size_t index) {
+      return recording_.periods[recording_.passes[index].period].idle;
+    };
+    return traffic.split ? std::ranges::any_of(passes, is_idle) : traffic.background;
+  }
+
+  // They join the background, so that they are tried or prevent a pass. A sync changes nothing that
+  // a kill leaves, and part of a point is covered by the steps of the rest.
+  void add_rare(const std::vector<Indexes>& rare) {
+    std::set<std::string> known;
+    for (const Timed* timed : {&steps_, &background_}) {
+      for (const auto& [at_us, step] : *timed) known.insert(step.point);
+    }
+    for (const Indexes& passes : rare) {
+      const Pass& first = recording_.passes[passes.front()];
+      if (!keeps_all_ || first.call == "fsync")
+        out_.rare.push_back(first.point);
+      else if (known.insert(first.trigger_point()).second)
+        add_step(background_, first.at_us, background_step(passes), 1);
+    }
+  }
+
+  [[nodiscard]] Step background_step(const Indexes& passes) const {
+    Step step = step_of(recording_, passes);
+    step.irreversible = keeps_all_ && std::ranges::all_of(passes, [this](std::size_t index) {
+                          return recording_.passes[index].spends;
+                        });
+    return step;
   }
 
   bool add_steps(const std::string& point, const PointTraffic& traffic) {
@@ -211,13 +259,8 @@ class Reader {
     std::size_t with_marks = 0;
     for (const std::size_t index : passes) {
       const Pass& pass = recording_.passes[index];
-      const Period& period = recording_.periods[pass.period];
       marked += pass.irreversible ? 1 : 0;
-      for (std::size_t i = period.begin; i < period.end; ++i) {
-        if (!recording_.passes[i].irreversible) continue;
-        ++with_marks;
-        break;
-      }
+      with_marks += marked_periods_.count(pass.period);
     }
     return marked > 0 && (effect_ == Effect::Response ? 2 * marked : marked) >= with_marks;
   }
@@ -254,7 +297,7 @@ class Reader {
   }
 
   void add_background(const Indexes& passes) {
-    const Step step = step_of(recording_, passes);
+    const Step step = background_step(passes);
     out_.longest_gap_ms = std::max(out_.longest_gap_ms, in_ms(longest_gap_us(passes)));
     // After the steps of some operations, in the order in which a poll passes them.
     add_step(background_, recording_.passes[passes.front()].at_us, step, 1);
@@ -263,13 +306,64 @@ class Reader {
   const Recording& recording_;
   const std::map<std::string, PointTraffic> traffic_;
   Effect effect_;
-  Indexes operations_;            // their periods
+  bool keeps_all_;
+  std::set<std::size_t> marked_periods_;  // that have an irreversible pass
+  Indexes operations_;                    // their periods
   std::uint32_t most_apart_ = 0;  // operations from one pass of a step of only some to the next
   Observation out_;
   Timed steps_, background_;
 };
 
+void apply_known_calls(Recording& recording, const OperationShape& shape) {
+  for (Pass& pass : recording.passes) {
+    if (pass.is_call() || pass.client) continue;
+    pass.spends = is_spending(shape, pass.access, pass.names);
+    pass.irreversible = pass.irreversible || pass.spends;
+    pass.access = known_access(shape, pass.access, pass.names);
+  }
+}
+
 }  // namespace
+
+record::Access known_access(const OperationShape& shape, record::Access access,
+                            const std::vector<std::string>& names) {
+  const auto only_reads = [&shape](const std::string& name) {
+    return std::ranges::count(shape.reading_calls, name) > 0;
+  };
+  const bool reads = !names.empty() && std::ranges::all_of(names, only_reads);
+  return access == record::Access::Unknown && reads ? record::Access::Reads : access;
+}
+
+bool is_spending(const OperationShape& shape, record::Access access,
+                 const std::vector<std::string>& names) {
+  return access == record::Access::Unknown &&
+         std::ranges::find_first_of(names, shape.spending_calls) != names.end();
+}
+
+bool is_sync(const Step& step) {
+  const std::optional<experiment::CallPoint> call = experiment::parse_call_point(step.point);
+  return call && call->call == "fsync";
+}
+
+bool is_unreadable(const Step& step) {
+  if (const std::optional<experiment::CallPoint> call = experiment::parse_call_point(step.point))
+    return call->call == "send" && !step.client;
+  const std::optional<experiment::TapPoint> point = experiment::parse_tap_point(step.point);
+  return point && (experiment::names_burst(point->method) || point->method.starts_with("tls.data"));
+}
+
+std::string call_name(const Step& step) {
+  const std::string name = step.point.substr(0, step.point.rfind('.'));
+  return is_message(step) ? name.substr(0, name.rfind('.')) : name;
+}
+
+std::string first_points(const std::vector<std::string>& points) {
+  const std::size_t shown = std::min(points.size(), kMostNamed);
+  const std::vector<std::string> first(points.begin(),
+                                       points.begin() + static_cast<std::ptrdiff_t>(shown));
+  return joined(first, ", ") +
+         (shown == points.size() ? "" : " and " + std::to_string(points.size() - shown) + " more");
+}
 
 bool has_point(const std::vector<Step>& steps, const std::string& point) {
   return std::ranges::find(steps, point, &Step::point) != steps.end();
@@ -282,7 +376,7 @@ bool has_rare_point(const Observation& observation, const std::string& tap) {
 
 Result<Observation> read_observation(const std::string& run_dir,
                                      const experiment::Experiment& experiment,
-                                     const OperationShape& shape) {
+                                     const OperationShape& shape, std::uint64_t version) {
   if (!experiment.system) return Error{ErrorKind::Usage, "only a file with `system` is observed"};
   const experiment::SystemPlan& plan = *experiment.system;
   Result<Recording> recording = read_recording(run_dir, shape);
@@ -295,7 +389,13 @@ Result<Observation> read_observation(const std::string& run_dir,
                                            ", which is too few: see its verdict"};
   name_passes(recording->passes, plan.taps);
   mark_irreversible(*recording, shape);
-  Observation observation = Reader(*recording, shape.effect).read();
+  const bool folds = version >= kFoldedVersion;
+  if (folds) {
+    apply_known_calls(*recording, shape);
+    split_points(*recording);
+  }
+  Observation observation = Reader(*recording, shape.effect, folds).read();
+  if (folds) fold_steps(observation, plan);
   note_unknown_senders(observation);
   for (const experiment::PartPlan& part : plan.parts) {
     if (!part.is_started_by_run())

@@ -12,15 +12,28 @@
 #include <vector>
 
 #include "chaos/experiment/experiment.h"
+#include "chaos/record/message_access.h"
 #include "common/base/result.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::explore {
 
-inline constexpr std::size_t kMostSteps = 150;
-inline constexpr std::size_t kMostBackground = 80;
+// The first version of explore.json that keeps every step, follows the operation and folds.
+inline constexpr std::uint64_t kFoldedVersion = 3;
 
 enum class StepKind : std::uint8_t { Request, Answer, BeforeCall, AfterCall };
+
+// Why the sender is not killed at a step.
+enum class KillSpared : std::uint8_t { No, SameState, Repeated, SameFiles, Server, Poll };
+
+// The faults that a step needs no cell for (folding.h).
+struct Spared {
+  KillSpared kill = KillSpared::No;
+  bool loss = false, pause = false, delay = false;
+  bool receiver = false;  // its kill
+
+  bool operator==(const Spared&) const = default;
+};
 
 // One pass of a point.
 struct Step {
@@ -43,6 +56,15 @@ struct Step {
   // `after`, `occurrence` and `irreversible` are then set as for a step.
   bool some_operations = false;
 
+  // ---- from kFoldedVersion on
+  record::Access access = record::Access::Unknown;
+  bool carries = false;  // it was seen to belong to the operation (chaos/tap/link_calls.h)
+  bool own = false;      // polls have its point too, so its trigger counts only such messages
+  std::vector<std::string> other_senders = {};  // that have steps of their own at its point
+  bool hand_over = false;                       // the operation changes hands (hand_overs.h)
+  bool incidental = false;  // it may be a poll, or is a system call of a part that only answers
+  Spared spared = {};
+
   bool operator==(const Step&) const = default;
 };
 
@@ -55,6 +77,7 @@ struct Observation {
   std::vector<Step> background;
   std::uint32_t longest_gap_ms = 0;      // between two passes of one of `background`
   std::vector<std::string> rare;         // points that were seen too seldom to wait for
+  std::vector<std::string> of_status;    // points that only the tool's questions pass
   std::vector<std::string> blind_spots;  // sentences: what could not be observed, and why
   // Parts with a `command` whose system calls could not be intercepted.
   std::vector<std::string> not_intercepted;
@@ -69,6 +92,13 @@ struct Observation {
 [[nodiscard]] inline bool is_wait(const Step& step) {
   return step.kind == StepKind::Answer || step.kind == StepKind::AfterCall;
 }
+[[nodiscard]] bool is_sync(const Step& step);
+// Raw TCP, TLS, or a send without a tap that is not a response to the client.
+[[nodiscard]] bool is_unreadable(const Step& step);
+// The point without its side: "db.commit", "api.fsync(journal)".
+[[nodiscard]] std::string call_name(const Step& step);
+// "a, b, c, d, e and 2 more"
+[[nodiscard]] std::string first_points(const std::vector<std::string>& points);
 [[nodiscard]] bool has_point(const std::vector<Step>& steps, const std::string& point);
 [[nodiscard]] bool has_rare_point(const Observation& observation, const std::string& tap);
 
@@ -87,16 +117,27 @@ struct OperationShape {
   std::function<void(Recording&)> mark_irreversible;
   // The run's own messages at these taps are not requests for an operation, and are left out.
   std::vector<std::string> taps_without_requests;
+  // Names of calls whose protocol does not say what they do: those that change nothing, and those
+  // that are irreversible wherever they occur.
+  std::vector<std::string> reading_calls = {}, spending_calls = {};
 };
+
+// `access` as the tap reported it for a message with these names, or what the workload knows.
+[[nodiscard]] record::Access known_access(const OperationShape& shape, record::Access access,
+                                          const std::vector<std::string>& names);
+[[nodiscard]] bool is_spending(const OperationShape& shape, record::Access access,
+                               const std::vector<std::string>& names);
 
 [[nodiscard]] json observation_json(const Observation& observation);
 // ErrorKind::Usage, with the key, for anything that observation_json() cannot have returned.
 [[nodiscard]] Result<Observation> parse_observation(const json& object);
 
-// Of a run of an experiment with `observe: true` that ObservingScript drove.
+// Of a run of an experiment with `observe: true` that ObservingScript drove, as that version of
+// explore.json has it.
 [[nodiscard]] Result<Observation> read_observation(const std::string& run_dir,
                                                    const experiment::Experiment& experiment,
-                                                   const OperationShape& shape);
+                                                   const OperationShape& shape,
+                                                   std::uint64_t version = kFoldedVersion);
 
 // Of any run: the messages at taps from the restart of a fault's victim until a new operation has
 // succeeded after its return, each point once. `rule` is the fault's index in the file.

@@ -21,11 +21,13 @@ Pass observed_pass(record::ObservedMessage line, std::int64_t at_us) {
           .sender = std::move(line.sender),
           .receiver = std::move(line.receiver),
           .client = line.client,
+          .own = line.own,
           .names = std::move(line.names),
           .aliases = std::move(line.aliases),
           .link = line.link,
           .txid = std::move(line.txid),
-          .broadcasts = line.broadcasts};
+          .broadcasts = line.broadcasts,
+          .access = record::access_named(line.access)};
 }
 
 Pass observed_pass(record::ObservedCall line, std::int64_t at_us) {
@@ -35,6 +37,7 @@ Pass observed_pass(record::ObservedCall line, std::int64_t at_us) {
           .sender = line.part,
           .receiver = std::move(line.receiver),
           .client = line.client,
+          .own = line.own,
           .call = std::move(line.call),
           .paths = std::move(line.paths),
           .thread = line.thread,
@@ -121,6 +124,16 @@ Status for_each_line(const std::string& path,
   if (read == record::LinesRead::All) return {};
   const bool opened = read != record::LinesRead::NotOpened;
   return Error{ErrorKind::Preflight, path + " cannot be read" + (opened ? " to its end" : "")};
+}
+
+Result<std::vector<record::FaultLine>> read_injected_faults(const std::string& run_dir) {
+  std::vector<record::FaultLine> out;
+  const Status read = for_each_line(run_dir + "/faults.ndjson", [&](record::FieldReader& line) {
+    if (auto fault = line.read<record::FaultLine>(); fault.fired) out.push_back(std::move(fault));
+  });
+  if (!read) return read.error();
+  std::ranges::stable_sort(out, {}, &record::FaultLine::sent_us);
+  return out;
 }
 
 Result<Recording> read_recording(const std::string& run_dir, const OperationShape& shape) {

@@ -14,9 +14,17 @@
 #include <vector>
 
 #include "chaos/explore/observe/observation.h"
+#include "chaos/record/fault_line.h"
 #include "chaos/record/field_reader.h"
 
 namespace roulette::chaos::explore {
+
+// Of a pass that is told apart from others at its point (split_points.h).
+struct PassSplit {
+  std::string point;  // as a trigger names it
+  bool own = false;
+  std::vector<std::string> other_senders = {};
+};
 
 // One message at a tap, or one system call.
 struct Pass {
@@ -26,12 +34,14 @@ struct Pass {
   bool client = false;
   std::size_t period = 0;  // index in Recording::periods
   bool in_status = false;  // the tool was asking for an operation's status
+  bool own = false;        // it belongs to the newest operation
 
   // ---- a message
   std::vector<std::string> names = {}, aliases = {};
   std::int64_t link = 0;
   std::string txid = {};
   bool broadcasts = false;
+  record::Access access = record::Access::Unknown;
 
   // ---- a system call
   std::string call = {};
@@ -43,12 +53,15 @@ struct Pass {
   std::optional<std::uint64_t> received = {};
 
   // ---- worked out later
-  std::string point = {};             // name_passes(): its own; empty if another pass shows it
-  std::set<std::string> counts = {};  // name_passes(): every point of the run that counts it
-  bool continues = false;             // name_passes(): a further send of the message before it
-  std::size_t last = 0;               // name_passes(): index of the last send of its message
-  bool irreversible = false;          // mark_irreversible()
+  std::string point = {};               // name_passes(): its own; empty if another pass shows it
+  std::set<std::string> counts = {};    // name_passes(): every point of the run that counts it
+  bool continues = false;               // name_passes(): a further send of the message before it
+  std::size_t last = 0;                 // name_passes(): index of the last send of its message
+  bool irreversible = false;            // mark_irreversible()
+  std::optional<PassSplit> split = {};  // split_points()
+  bool spends = false;                  // its name makes it irreversible, also outside an operation
 
+  [[nodiscard]] const std::string& trigger_point() const { return split ? split->point : point; }
   [[nodiscard]] bool is_call() const { return kind == StepKind::BeforeCall; }
 };
 
@@ -75,6 +88,10 @@ struct Recording {
 // Of state/observed.ndjson.
 [[nodiscard]] Result<Recording> read_recording(const std::string& run_dir,
                                                const OperationShape& shape);
+
+// Of any run, in the order in which they were sent.
+[[nodiscard]] Result<std::vector<record::FaultLine>> read_injected_faults(
+    const std::string& run_dir);
 
 // record::read_each_line(), with an error if the file cannot be read to its end.
 [[nodiscard]] Status for_each_line(const std::string& path,

@@ -2,7 +2,7 @@
 // The run has passed, so the judge has checked the lines of these files.
 #include <algorithm>
 #include <limits>
-#include <set>
+#include <map>
 
 #include "chaos/base/text/words.h"
 #include "chaos/experiment/system_plan.h"
@@ -14,6 +14,8 @@
 
 namespace roulette::chaos::explore {
 namespace {
+
+constexpr std::size_t kMostRecoveryPoints = 150;
 
 struct RecoveryWindow {
   std::int64_t from_us = std::numeric_limits<std::int64_t>::max();
@@ -52,7 +54,9 @@ void take_message(record::FieldReader& line, const RecoveryWindow& window, std::
                   .kind = message.answer ? StepKind::Answer : StepKind::Request,
                   .via = message.tap,
                   .sender = message.sender,
+                  .own = message.operation_us != 0,
                   .names = split_at(message.method, ','),
+                  .access = message.access,
                   .irreversible = !message.txid.empty() || !message.transactions.empty()};
   if (!message.failed && !pass.names.empty()) out.push_back(pass);
 }
@@ -74,10 +78,19 @@ Result<std::vector<Step>> read_recovery(const std::string& run_dir, std::size_t 
   std::ranges::stable_sort(passes, {}, &Pass::at_us);
   name_passes(passes, experiment->system->taps);
   std::vector<Step> steps;
-  std::set<std::string> seen;
+  std::map<std::string, std::size_t> seen;  // the index of each point's step
   for (const Pass& pass : passes) {
-    if (steps.size() == kMostSteps || !seen.insert(pass.point).second) continue;
+    if (const auto known = seen.find(pass.point); known != seen.end()) {
+      Step& first = steps[known->second];
+      first.access = std::max(first.access, pass.access);
+      first.carries = first.carries || pass.own;
+      continue;
+    }
+    if (steps.size() == kMostRecoveryPoints) continue;
+    seen.emplace(pass.point, steps.size());
     Step& step = steps.emplace_back();
+    step.access = pass.access;
+    step.carries = pass.own;
     step.point = pass.point;
     step.kind = pass.kind;
     step.via = pass.via;

@@ -36,8 +36,10 @@ class Selector {
   Selector(const Recording& recording, const Traffic& traffic, const std::string& point,
            const Indexes& operations)
       : recording_(recording), traffic_(traffic), own_(traffic.at(point)), operations_(operations) {
-    for (const auto& [name, other] : traffic) {
-      if (name != point) add_anchor(name, other);
+    if (needs_anchors()) {
+      for (const auto& [name, other] : traffic) {
+        if (name != point) add_anchor(name, other);
+      }
     }
     std::ranges::stable_sort(anchors_, {}, &Anchor::at_us);
     for (const std::size_t period : operations) {
@@ -48,7 +50,7 @@ class Selector {
   }
 
   std::vector<Selection> select() {
-    if (is_unique(own_) && !own_.background && !own_.in_status) {
+    if (!needs_anchors()) {
       add_part(start_, end_, false);
       return selected_;
     }
@@ -68,8 +70,12 @@ class Selector {
     return std::ranges::all_of(traffic.counted, [](const Indexes& one) { return one.size() <= 1; });
   }
 
+  [[nodiscard]] bool needs_anchors() const {
+    return !is_unique(own_) || own_.background || own_.in_status;
+  }
+
   void add_anchor(const std::string& name, const PointTraffic& traffic) {
-    if (traffic.background || traffic.in_status) return;
+    if (traffic.background || traffic.in_status || traffic.split) return;
     Indexes firsts;
     for (const std::size_t period : operations_) {
       if (traffic.counted[period].empty()) return;
@@ -82,6 +88,10 @@ class Selector {
 
   static Indexes between(const Indexes& passes, std::size_t from, std::size_t until) {
     return {std::ranges::lower_bound(passes, from), std::ranges::lower_bound(passes, until)};
+  }
+
+  static std::int64_t count_between(const Indexes& passes, std::size_t from, std::size_t until) {
+    return std::ranges::lower_bound(passes, until) - std::ranges::lower_bound(passes, from);
   }
 
   [[nodiscard]] PassLists caused_between(const Anchor& from, const Anchor& until) const {
@@ -162,10 +172,10 @@ class Selector {
         if (place >= lists[n].size()) continue;
         const std::size_t index = selection.passes.emplace_back(lists[n][place]);
         const Indexes& counted = own_.counted[operations_[n]];
-        firsts.push_back(std::ssize(between(counted, from.from[n], index + 1)));
+        firsts.push_back(count_between(counted, from.from[n], index + 1));
         // An anchor is held before its call, so an `after` point still counts that call.
         const std::size_t first = from.point.empty() ? from.from[n] : from.from[n] - 1;
-        lasts.push_back(std::ssize(between(counted, first, recording_.passes[index].last + 1)));
+        lasts.push_back(count_between(counted, first, recording_.passes[index].last + 1));
         known += taken_.count(index);
       }
       if (!is_common(firsts.size())) return;

@@ -48,7 +48,14 @@ Traffic list_passes(const Recording& recording) {
   const PassLists empty(recording.periods.size());
   for (const Pass& pass : recording.passes) {
     if (!pass.point.empty() && !traffic.contains(pass.point))
-      traffic[pass.point] = {empty, empty, empty, false, false, is_opaque(pass)};
+      traffic[pass.point] = {empty,
+                             empty,
+                             empty,
+                             false,
+                             false,
+                             is_opaque(pass),
+                             pass.split.has_value(),
+                             pass.trigger_point()};
   }
   const std::set<std::string> of_status = status_points(recording);
   for (std::size_t i = 0; i < recording.passes.size(); ++i) {
@@ -214,7 +221,7 @@ Traffic sort_traffic(const Recording& recording) {
     const Pass& pass = recording.passes[i];
     const Habit& habit = habits.at(pass.point);
     if (recording.periods[pass.period].idle) continue;
-    if (habit.interval_us == 0 || pass.broadcasts || !pass.txid.empty() ||
+    if (habit.interval_us == 0 || pass.own || pass.broadcasts || !pass.txid.empty() ||
         reacts(recording, i, habit, before[i], caused))
       caused.insert(i);
     if (caused.contains(i)) traffic.at(pass.point).caused[pass.period].push_back(i);

@@ -24,6 +24,8 @@ struct PointTraffic {
   bool background = false;  // it is also passed without an operation
   bool in_status = false;   // it is also passed when the tool asks for an operation's status
   bool opaque = false;      // its name says nothing about what a message is for
+  bool split = false;       // it is a part of a point, so `after` cannot name it
+  std::string trigger_point = {};
 };
 
 // By point. The passes have their names and marks.

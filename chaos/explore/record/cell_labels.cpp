@@ -59,8 +59,10 @@ Cell labelled_cell(const std::string& row, const CellTarget& victim, CellRules r
   labels.victims = victim_label(victim);
   labels.id = labels.point + "/" + labels.fault;
   if (!labels.victims.empty()) labels.id += "/" + labels.victims;
-  if (const CellRule& last = rules.back(); last.during_recovery && last.trigger)
+  if (const CellRule& last = rules.back(); last.during_recovery && last.trigger) {
     labels.id += "/" + last.trigger->point;
+    if (!last.trigger->after.empty()) labels.id += " after " + last.trigger->after;
+  }
   cell.victim = victim;
   cell.rules = std::move(rules);
   return cell;
@@ -88,6 +90,10 @@ std::string victim_label(const CellTarget& victim) {
       return victim.name;
     case TargetKind::Host:
       return "host " + victim.name;
+    case TargetKind::Leader:
+      return "(leader)";
+    case TargetKind::Follower:
+      return "(follower)";
     case TargetKind::None:
     case TargetKind::Workload:
     case TargetKind::Tap:

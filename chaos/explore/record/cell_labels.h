@@ -23,7 +23,7 @@ inline constexpr char kRowNumber[] = " #";
 // For a cell that differs from another only in how long its one rule lasts.
 void add_duration_to_id(Cell& cell);
 
-// "sender", a part's name, "host NAME"; empty for any other target.
+// "sender", a part's name, "host NAME", "(leader)"; empty for any other target.
 [[nodiscard]] std::string victim_label(const CellTarget& victim);
 // Cell::victim of a cell that was read from explore.json.
 [[nodiscard]] CellTarget stored_victim(const Cell& cell);

@@ -6,7 +6,7 @@
 namespace roulette::chaos::explore {
 
 CellTrigger trigger_of(const Step& step) {
-  return {step.point, step.after, step.occurrence};
+  return {step.point, step.after, step.occurrence, step.own};
 }
 
 std::string kind_of(const CellRule& rule) {

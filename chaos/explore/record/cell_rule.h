@@ -17,11 +17,21 @@
 namespace roulette::chaos::explore {
 
 // Workload: something that the workload itself controls, such as its client.
-enum class TargetKind : std::uint8_t { None, Sender, Receiver, Workload, Part, Tap, Host };
+enum class TargetKind : std::uint8_t {
+  None,
+  Sender,
+  Receiver,
+  Workload,
+  Part,
+  Tap,
+  Host,
+  Leader,
+  Follower
+};
 
 struct CellTarget {
   TargetKind kind = TargetKind::None;
-  std::string name = {};  // empty for None, Sender and Receiver
+  std::string name = {};  // only of Workload, Part, Tap and Host
 
   bool operator==(const CellTarget&) const = default;
 };
@@ -33,6 +43,7 @@ struct CellTrigger {
   std::string point;
   std::string after = {};
   std::uint32_t occurrence = 1;
+  bool own = false;
 
   bool operator==(const CellTrigger&) const = default;
 };
@@ -51,7 +62,7 @@ struct CellRule {
   RuleForm form = RuleForm::Do;
   std::string kind = {};  // of the fault table, or a probe
   CellTarget target = {};
-  std::vector<std::string> among = {};  // the parts that a sender or receiver may be; empty: all
+  std::vector<std::string> among = {};  // the parts that the run may choose from; empty: all
   bool other_instance = false;
   std::optional<CellTrigger> trigger = {};  // nothing: any time
   std::optional<CellRecovery> recover = {};

@@ -10,6 +10,32 @@
 
 namespace roulette::chaos::explore {
 
+namespace {
+
+bool is_excused(const Exploration& exploration, const Cell& cell) {
+  const auto has_held = [&cell](const Cell& other) {
+    return other.result.status == record::CellStatus::Exercised && end_alike(cell, other);
+  };
+  if (exploration.version < kFoldedVersion ||
+      cell.result.status != record::CellStatus::Unreachable ||
+      std::ranges::none_of(exploration.cells, has_held))
+    return false;
+  const Observation& seen = exploration.observation;
+  const CellTrigger& trigger = *cell.rules.back().trigger;
+  const std::string& provoked = trigger.after.empty() ? trigger.point : trigger.after;
+  return !has_point(seen.steps, provoked) && !has_point(seen.background, provoked);
+}
+
+}  // namespace
+
+bool end_alike(const Cell& one, const Cell& other) {
+  if (one.rules.empty() || other.rules.empty()) return false;
+  const CellRule& last = one.rules.back();
+  const CellRule& its = other.rules.back();
+  return last.during_recovery && its.during_recovery && last.trigger && last.kind == its.kind &&
+         last.trigger == its.trigger;
+}
+
 judge::VerdictKind verdict_of(const Exploration& exploration) {
   using record::CellStatus;
   bool failed = !exploration.findings.empty(), held = !exploration.cells.empty();
@@ -23,6 +49,7 @@ judge::VerdictKind verdict_of(const Exploration& exploration) {
     const record::CellResult& result = cell.result;
     failed =
         failed || result.status == CellStatus::Failed || result.status == CellStatus::Suspected;
+    if (is_excused(exploration, cell)) continue;
     held = held && result.status == CellStatus::Exercised &&
            passed.contains({result.run_folder, result.id});
   }

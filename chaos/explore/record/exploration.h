@@ -1,7 +1,8 @@
 // The state and result of an exploration: its cells, runs and findings. Stored as explore.json.
 //
 // Invariant: the verdict is `pass` only if there are cells, every one is held, and no run failed.
-// A cell is held only if a run that passed has proven each of its faults.
+// A cell is held only if a run that passed has proven each of its faults. One that did not reach a
+// call which only faults provoke is excused by a held cell that did, after another fault.
 #pragma once
 
 #include <cstdint>
@@ -79,10 +80,12 @@ struct Exploration {
   std::uint64_t seed = 1;
   double used_s = 0;  // over all calls
   Observation observation;
-  std::vector<std::string> rows;         // every `point` of a cell, in the order of the grid
-  std::vector<std::string> not_planned;  // sentences: what has no cell, and why
-  std::vector<std::string> skipped;      // the kinds of fault under `explore.skip`
-  std::string untested;                  // see WorkloadCells::untested
+  std::vector<std::string> rows;          // every `point` of a cell, in the order of the grid
+  std::vector<std::string> not_planned;   // sentences: what has no cell, and why
+  std::vector<std::string> skipped;       // the kinds of fault under `explore.skip`
+  std::string untested;                   // see WorkloadCells::untested
+  std::vector<std::string> unapproved;    // the kinds of fault that its approval does not name
+  std::vector<std::string> spared_parts;  // that `explore.parts` does not list
   std::vector<Cell> cells;
   std::vector<RunEntry> runs;  // every run, in order; the first has NUMBER 1
   std::vector<ExplorationFinding> findings;
@@ -90,6 +93,9 @@ struct Exploration {
   std::string ending;
   std::uint64_t version = kExplorationVersion;  // of the format that it began with
 };
+
+// Whether both end with the same second fault at the same pass.
+[[nodiscard]] bool end_alike(const Cell& one, const Cell& other);
 
 [[nodiscard]] judge::VerdictKind verdict_of(const Exploration& exploration);
 [[nodiscard]] std::vector<record::CellResult> results_of(const Exploration& exploration);

@@ -31,8 +31,9 @@ constexpr std::array kFormKeys{"signal", "do", "probe"};
 constexpr std::array kTargetKeys{std::pair{TargetKind::Part, "part"},
                                  std::pair{TargetKind::Tap, "tap"},
                                  std::pair{TargetKind::Host, "host"}};
-constexpr std::array kTargetWords{std::pair{TargetKind::Sender, "sender"},
-                                  std::pair{TargetKind::Receiver, "receiver"}};
+constexpr std::array kTargetWords{
+    std::pair{TargetKind::Sender, "sender"}, std::pair{TargetKind::Receiver, "receiver"},
+    std::pair{TargetKind::Leader, "leader"}, std::pair{TargetKind::Follower, "follower"}};
 
 json target_json(const CellTarget& target) {
   for (const auto& [kind, key] : kTargetKeys) {
@@ -54,6 +55,7 @@ json rule_json(const CellRule& rule) {
     out["trigger"] = {{"point", trigger->point}};
     if (!trigger->after.empty()) out["trigger"]["after"] = trigger->after;
     if (trigger->occurrence > 1) out["trigger"]["occurrence"] = trigger->occurrence;
+    if (trigger->own) out["trigger"]["own"] = true;
   }
   if (const std::optional<CellRecovery>& recover = rule.recover)
     out["recover"] = {{"how", targets::recover_name(recover->how)},
@@ -97,7 +99,7 @@ CellRule rule_in(const json& from) {
   out.other_instance = from.contains("other_instance");
   if (const auto at = from.find("trigger"); at != from.end())
     out.trigger = CellTrigger{string_member(*at, "point"), string_member(*at, "after"),
-                              std::max(count_in(*at, "occurrence"), 1U)};
+                              std::max(count_in(*at, "occurrence"), 1U), at->contains("own")};
   for (std::size_t how = 0; how < targets::kRecoverNames.size(); ++how) {
     const auto recover = from.find("recover");
     if (recover != from.end() && string_member(*recover, "how") == targets::kRecoverNames.at(how))
@@ -176,6 +178,8 @@ void members(MaybeConst<Exploration> auto& exploration, auto& member) {
   member("not_planned", exploration.not_planned);
   if (exploration.version >= kSkippedKindsVersion) member("skipped", exploration.skipped);
   if (exploration.version >= kSkippedKindsVersion) member("untested", exploration.untested);
+  if (exploration.version >= kFoldedVersion) member("unapproved", exploration.unapproved);
+  if (exploration.version >= kFoldedVersion) member("spared_parts", exploration.spared_parts);
   member("observation", exploration.observation);
 }
 

@@ -105,7 +105,12 @@ std::string skipped_words(const std::vector<std::string>& kinds) {
 }
 
 std::string untested_words(const Exploration& exploration) {
-  return exploration.untested.empty() ? "" : "; " + exploration.untested;
+  std::string out;
+  if (!exploration.unapproved.empty())
+    out += "; kinds of fault NOT APPROVED: " + joined(exploration.unapproved, ", ");
+  if (!exploration.spared_parts.empty())
+    out += "; parts NOT HIT: " + joined(exploration.spared_parts, ", ");
+  return exploration.untested.empty() ? out : out + "; " + exploration.untested;
 }
 
 std::string effort_of(const Exploration& exploration) {

@@ -38,7 +38,7 @@ struct Grid {
 [[nodiscard]] std::string summary_of(const Exploration& exploration);
 // "; 2 kinds of fault SKIPPED: lag, evict", to follow a result; empty without any.
 [[nodiscard]] std::string skipped_words(const std::vector<std::string>& kinds);
-// "; threshold not tested", likewise.
+// "; parts NOT HIT: db; threshold not tested", likewise.
 [[nodiscard]] std::string untested_words(const Exploration& exploration);
 // The runs and time that it took, and why it ended.
 [[nodiscard]] std::string effort_of(const Exploration& exploration);

@@ -9,6 +9,7 @@
 #include "chaos/base/text/shell_word.h"
 #include "chaos/engine/strategy/planned.h"
 #include "chaos/engine/strategy/strategy.h"
+#include "chaos/explore/follow_ups.h"
 #include "chaos/explore/observe/diagram.h"
 #include "chaos/explore/programs.h"
 #include "chaos/explore/search.h"
@@ -63,7 +64,6 @@ class ExploreStrategy final : public engine::Strategy {
   [[nodiscard]] Status take(const engine::RunEnd& end);
   [[nodiscard]] bool ends_with_other_build(const std::string& run_dir);
   [[nodiscard]] Status plan(const std::string& run_dir);
-  [[nodiscard]] Status plan_second_faults(const RunOutcome& outcome);
   [[nodiscard]] Status write_reproduction();
   void print_next_steps() const;
 
@@ -248,7 +248,8 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
   if (end.verdict.verdict == judge::VerdictKind::Fail) return write_reproduction();
   if (trial_.purpose == Purpose::Observe)
     return outcome->interrupted ? Status{} : plan(end.run_dir);
-  return passed ? plan_second_faults(*outcome) : Status{};
+  search_.add(plan_after_run(explored_, scope_, workload_, state_, folder_.path, entry));
+  return {};
 }
 
 Status ExploreStrategy::plan(const std::string& run_dir) {
@@ -260,6 +261,8 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
                      shell_word(run_dir) + "` says why"};
   state_.observation = std::move(observation).value();
   state_.skipped = scope_.skipped;
+  state_.unapproved = scope_.unapproved;
+  state_.spared_parts = scope_.spared_parts;
   search_.add(plan_cells(explored_, scope_, workload_, state_.observation));
   state_.untested = workload_.untested;
   double planned_s = 0;
@@ -270,29 +273,6 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
             << formatted(" planned so far; they take roughly %.0f minutes\n",
                          planned_s * (1 + overhead_s() / kRunLoadS) / 60 + 1);
   return {};
-}
-
-// What a system does during a recovery shows only once it has had one.
-Status ExploreStrategy::plan_second_faults(const RunOutcome& outcome) {
-  Status failed;
-  for (const std::size_t i : trial_.cells) {
-    const Cell first = state_.cells[i];
-    if (!has_second_faults(workload_, state_.observation, first) ||
-        first.result.status != record::CellStatus::Exercised ||
-        first.result.run_folder != outcome.folder)
-      continue;
-    const auto recovery = read_recovery(folder_.path / outcome.folder, first.rule);
-    if (!recovery) {
-      state_.cells[i].result.status =
-          record::CellStatus::Unproven;  // the plan is not complete without them
-      state_.cells[i].result.reason = recovery.error().message;
-      failed = recovery.error();
-      continue;
-    }
-    search_.add(explore::plan_second_faults(explored_, scope_, workload_, state_.observation, first,
-                                            *recovery));
-  }
-  return failed;
 }
 
 Status ExploreStrategy::write_reproduction() {
@@ -343,8 +323,8 @@ Result<int> explore_command(const ExploreOptions& options) {
   if (!explored) return explored.error();
   Result<experiment::ExploreScope> scope = experiment::explore_scope(*explored);
   if (!scope) return scope.error();
-  if (const auto approved = engine::approved_seconds(*explored, options); !approved)
-    return approved.error();
+  scope = engine::approved_scope(*explored, *scope, options);
+  if (!scope) return scope.error();
   std::error_code error;
   if (!options.junit.empty() &&
       !fs::is_directory(fs::absolute(options.junit, error).parent_path(), error))

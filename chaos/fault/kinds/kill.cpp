@@ -53,6 +53,8 @@ std::optional<explore::CellDraft> kill_cell(const explore::PlanContext& context,
       again.trigger = explore::CellTrigger{at.place.step->point};
       return explore::after_first(at, std::move(again));
     }
+    case Site::ProvokedSender:
+      return explore::after_first(at, explore::restart_cell(at, 0).rules.front());
     default:
       return explore::with_late_retry(context, explore::restart_cell(at, explore::kOnceEach));
   }
@@ -63,10 +65,11 @@ std::optional<explore::CellDraft> kill_cell(const explore::PlanContext& context,
 void register_kill(experiment::Registry& registry) {
   using enum explore::Site;
   add_fault(registry, std::make_shared<Kill>(), kKillWording);
-  add_cells(registry, {kKill,
-                       {Sender, Receiver, Dependency, AnyTime, Bystander, Recovery},
-                       kill_cell,
-                       explore::KindRole::Crash});
+  add_cells(registry,
+            {kKill,
+             {Sender, Receiver, Dependency, AnyTime, Bystander, Recovery, ProvokedSender, Role},
+             kill_cell,
+             explore::KindRole::Crash});
 }
 
 }  // namespace roulette::chaos::fault

@@ -51,10 +51,11 @@ class LoseMessage final : public FaultKind {
 
 std::optional<explore::CellDraft> lose_cell(const explore::PlanContext& context,
                                             const explore::Situation& at) {
-  if (at.site != explore::Site::Recovery)
-    return explore::CellDraft{{at.aim}, explore::quick_danger(at.place) - 1};
+  if (at.first == nullptr) return explore::CellDraft{{at.aim}, explore::quick_danger(at.place) - 1};
   // A lookup that only a recovery makes, and that fails, must not be read as "nothing was done".
-  if (explore::has_point(context.observation.steps, at.place.step->point)) return std::nullopt;
+  if (at.site == explore::Site::Recovery &&
+      explore::has_point(context.observation.steps, at.place.step->point))
+    return std::nullopt;
   return explore::after_first(at, at.aim);
 }
 
@@ -69,10 +70,10 @@ void add_loss(experiment::Registry& registry, const char* side, const char* summ
 
 void register_lose_message(experiment::Registry& registry) {
   add_loss(registry, "request", "Drop the request and its connection: the server never sees it.",
-           {explore::Site::Request});
+           {explore::Site::Request, explore::Site::ProvokedRequest});
   add_loss(registry, "answer",
            "Drop the answer and its connection: the work is done, unknown to the client.",
-           {explore::Site::Answer, explore::Site::Recovery});
+           {explore::Site::Answer, explore::Site::Recovery, explore::Site::ProvokedAnswer});
 }
 
 }  // namespace roulette::chaos::fault

@@ -77,10 +77,12 @@ constexpr judge::Wording kPauseWording[] = {
 std::optional<explore::CellDraft> pause_cell(const explore::PlanContext& context,
                                              const explore::Situation& at) {
   std::uint32_t danger = explore::slow_danger(at.place);
+  if (at.place.is_hand_over) danger = explore::kOnceEach;
   if (const auto waits = at.place.waits_to_effect; waits && *waits <= kNearWaits)
     danger = kPauseNearEffect - 2 * *waits;
   if (at.site == explore::Site::AnyTime)
     danger = context.workload.quorum ? explore::kOnceEach : explore::kUnlikely;
+  if (at.site == explore::Site::Role) danger = explore::kOnceEach;
   return explore::CellDraft{
       {explore::signal_rule(at.aim, targets::RecoverHow::Continue, context.scope.pause_ms)},
       danger};
@@ -90,7 +92,9 @@ std::optional<explore::CellDraft> pause_cell(const explore::PlanContext& context
 
 void register_pause(experiment::Registry& registry) {
   add_fault(registry, std::make_shared<Pause>(), kPauseWording);
-  add_cells(registry, {kPause, {explore::Site::Wait, explore::Site::AnyTime}, pause_cell});
+  add_cells(
+      registry,
+      {kPause, {explore::Site::Wait, explore::Site::AnyTime, explore::Site::Role}, pause_cell});
 }
 
 }  // namespace roulette::chaos::fault

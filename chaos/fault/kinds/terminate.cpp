@@ -53,20 +53,22 @@ constexpr judge::Wording kTerminateWording[] = {
     {"no-shutdown-started", "the process logged no shutdown_started event"},
     {"no-clean-exit", "the process was not seen to exit with 0"}};
 
+// Every deployment sends it. A handler that cancels its work does harm where a result is due.
 std::optional<explore::CellDraft> terminate_cell(const explore::PlanContext& /*context*/,
                                                  const explore::Situation& at) {
-  if (at.place.background) return std::nullopt;
-  return explore::restart_cell(
-      at, explore::danger_at(at.place, explore::kOtherVictim, explore::kPerQuickStep));
+  if (at.site != explore::Site::Sender) return explore::restart_cell(at, explore::kOnceEach);
+  if (!at.place.is_effect && !(at.place.is_hand_over && is_wait(*at.place.step)))
+    return std::nullopt;
+  return explore::restart_cell(at, explore::quick_danger(at.place) - 2);
 }
 
 }  // namespace
 
 void register_terminate(experiment::Registry& registry) {
+  using enum explore::Site;
   add_fault(registry, std::make_shared<Terminate>(), kTerminateWording);
   add_cells(registry,
-            {kTerminate, {explore::Site::Sender}, terminate_cell, explore::KindRole::Stop},
-            {.use = experiment::ExploreUse::OnRequest});
+            {kTerminate, {Sender, AnyTime, Role}, terminate_cell, explore::KindRole::Stop});
 }
 
 }  // namespace roulette::chaos::fault

@@ -188,8 +188,11 @@ void PointRecorder::on_call(const std::string& part, const power::NotedCall& not
   const power::NamedCall& call = noted.call;
   if (const std::string local = address_text(call.local); !local.empty())
     owners_[local] = {part, noted.thread};
-  record::ObservedCall line{
-      .part = part, .call = call.name, .thread = noted.thread, .paths = call.paths, .own = noted.own};
+  record::ObservedCall line{.part = part,
+                            .call = call.name,
+                            .thread = noted.thread,
+                            .paths = call.paths,
+                            .own = noted.own};
   if (line.call == record::ObservedCall::kSend) describe_send(call, line);
   const std::string key = part + " " + call.name + " " + std::to_string(line.port);
   write_pass(record::ObservedCall::kKind, key, Instant{noted.at_us}, line);

@@ -207,8 +207,8 @@ void TapPoints::count_pass(const record::TapMessage& message) {
   if (!system_.faults_allowed || message.failed) return;
   for (auto& [number, armed] : armed_) {
     if (armed.passed + 1 >= armed.arm.passes || armed.tap != message.tap ||
-        message.operation_us < armed.arm.own_since_us ||
-        armed.point.answer != message.answer || !has_point_name(message, armed.point.method))
+        message.operation_us < armed.arm.own_since_us || armed.point.answer != message.answer ||
+        !has_point_name(message, armed.point.method))
       continue;
     ++armed.passed;
     system_.hits->passed(victim_named(armed.tap), armed.arm.id);

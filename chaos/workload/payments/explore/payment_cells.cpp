@@ -6,10 +6,13 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/base/text/words.h"
+#include "chaos/record/system_files.h"
 #include "chaos/workload/payments/chain_faults.h"
 #include "chaos/workload/payments/explore/broadcasts.h"
 #include "chaos/workload/payments/explore/payment_follower.h"
 #include "chaos/workload/payments/judge/after_faults.h"
+#include "chaos/workload/payments/judge/payment_files.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "chaos/workload/payments/system_payments.h"
 #include "common/base/strings.h"
@@ -63,6 +66,37 @@ explore::WorkloadHold block_hold() {
 
 // ---- the node ----
 
+// Of Bitcoin Core's RPC. To sign changes nothing either, but a signed transaction is a hand-over.
+std::vector<std::string> reading_node_calls() {
+  return split_at(
+      "analyzepsbt combinepsbt converttopsbt createpsbt createrawtransaction decodepsbt "
+      "decoderawtransaction decodescript deriveaddresses estimatesmartfee finalizepsbt "
+      "getaddressinfo getbalance getbalances getbestblockhash getblock getblockchaininfo "
+      "getblockcount getblockhash getblockheader getdescriptorinfo getmempoolentry getmempoolinfo "
+      "getnetworkinfo getrawmempool getrawtransaction getreceivedbyaddress gettransaction gettxout "
+      "gettxspendingprevout getwalletinfo listlockunspent listreceivedbyaddress listsinceblock "
+      "listtransactions listunspent listwallets scantxoutset testmempoolaccept validateaddress",
+      ' ');
+}
+
+std::vector<std::string> spending_node_calls() {
+  return {"bumpfee",  "psbtbumpfee",        "send",          "sendall",
+          "sendmany", "sendrawtransaction", "sendtoaddress", "submitpackage"};
+}
+
+// The time until which the node did not have each order's payment.
+Result<explore::EffectTimes> payment_times(const std::string& run_dir) {
+  explore::EffectTimes out;
+  const Status read =
+      explore::for_each_line(run_dir + "/" + kPaymentsRecord.path, [&](record::FieldReader& line) {
+        if (line.read<record::StateLineHead>().kind != ArrivalLine::kKind) return;
+        const auto arrival = line.read<ArrivalLine>();
+        out.emplace(arrival.key, arrival.absent_us);
+      });
+  if (!read) return read.error();
+  return out;
+}
+
 bool is_the_node(const experiment::SystemPlan& system, const experiment::PartPlan& part) {
   std::string node = experiment::address_of_url(payout_plan(system).chain.rpc);
   for (const experiment::TapPlan& tap : system.taps) {
@@ -95,6 +129,9 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
   out.operation.mark_irreversible = [system](explore::Recording& recording) {
     mark_broadcasts(recording, *system);
   };
+  out.operation.reading_calls = reading_node_calls();
+  out.operation.spending_calls = spending_node_calls();
+  out.effect_times = payment_times;
   // Through a tap, the questions about the mempool would be recorded as steps.
   out.follower = [system, watches_mempool = out.own_taps.empty()](explore::ObservingRun& run,
                                                                   runtime::EventLoop& loop) {

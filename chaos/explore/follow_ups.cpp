@@ -1,0 +1,201 @@
+// See follow_ups.h.
+#include "chaos/explore/follow_ups.h"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include "chaos/explore/checked_cells.h"
+#include "chaos/explore/kind_table.h"
+#include "chaos/explore/observe/folding.h"
+#include "chaos/explore/run_lessons.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::explore {
+namespace {
+
+using record::CellStatus;
+
+constexpr std::ptrdiff_t kMostProvokers = 3;  // that are tried for one call
+
+// The cell up to this rule. A probe cannot have a second fault, so the fault before it stands for
+// it.
+Cell provoking_cell(Cell cell, std::size_t rule) {
+  while (rule > 0 && cell.rules[rule].form == RuleForm::Probe) --rule;
+  cell.rules.resize(rule + 1);
+  return cell;
+}
+
+// Its last fault, and those whose recovery that belongs to.
+std::ptrdiff_t faults_in_a_row(const Cell& cell) {
+  return std::ranges::find(cell.rules.rbegin(), cell.rules.rend(), false,
+                           &CellRule::during_recovery) -
+         cell.rules.rbegin() + 1;
+}
+
+// The likeliest first. A call can fall into the time of a fault by chance, so the kind that it
+// followed most often is preferred.
+void rank_provokers(std::vector<Cell>& provokers) {
+  std::map<std::string, std::ptrdiff_t> votes;
+  for (const Cell& cell : provokers) ++votes[kind_of(cell.rules)];
+  std::ranges::stable_sort(provokers, {}, [&votes](const Cell& cell) {
+    return std::tuple(cell.rules.front().form == RuleForm::Probe, cell.rules.size(),
+                      cell.changes_disk, -votes.at(kind_of(cell.rules)));
+  });
+}
+
+class FollowUps {
+ public:
+  FollowUps(const experiment::Experiment& explored, experiment::ExploreScope scope,
+            const WorkloadCells& workload, const Exploration& exploration,
+            std::filesystem::path folder)
+      : explored_(explored),
+        scope_(std::move(scope)),
+        workload_(workload),
+        exploration_(exploration),
+        folder_(std::move(folder)) {}
+
+  CellPlan after(const RunEntry& run) {
+    Status read = add_second_faults(run);
+    if (read && exploration_.version >= kFoldedVersion) read = add_lessons(run);
+    if (!read)
+      out_.cells.push_back(gap_cell("what follows from " + run.folder, read.error().message));
+    return std::move(out_);
+  }
+
+ private:
+  // What a system does during a recovery shows only once it has had one.
+  Status add_second_faults(const RunEntry& run) {
+    const Observation& observation = exploration_.observation;
+    for (const std::size_t i : cells_named(exploration_, run.cells)) {
+      const Cell& first = exploration_.cells[i];
+      if (first.result.status != CellStatus::Exercised || first.result.run_folder != run.folder ||
+          !has_second_faults(workload_, observation, first))
+        continue;
+      Result<std::vector<Step>> recovery = read_recovery(folder_ / run.folder, first.rule);
+      if (!recovery) return recovery.error();
+      if (exploration_.version >= kFoldedVersion)
+        *recovery = folded_recovery(*recovery, observation, explored_, workload_.operation);
+      for (Cell& cell :
+           plan_second_faults(explored_, scope_, workload_, observation, first, *recovery).cells)
+        out_.cells.push_back(std::move(cell));
+    }
+    return {};
+  }
+
+  // A call that a cell has missed needs another fault before it, which any run may have shown.
+  Status add_lessons(const RunEntry& run) {
+    const auto has_missed = [this](std::size_t i) {
+      const Cell& cell = exploration_.cells[i];
+      return cell.result.status == CellStatus::Unreachable && has_fault_in_recovery(cell.rules);
+    };
+    const bool reads_all = std::ranges::any_of(cells_named(exploration_, run.cells), has_missed);
+    for (const RunEntry& one : exploration_.runs) {
+      const bool is_earlier = reads_all && one.verdict == "pass" && !one.cells.empty();
+      if (one.folder != run.folder && !is_earlier) continue;
+      const Result<RunLessons> lessons =
+          read_lessons(explored_, workload_, exploration_, one, folder_ / one.folder);
+      if (!lessons) return lessons.error();
+      for (const ProvokedStep& provoked : lessons->provoked) add_provoked(provoked, one);
+      add_longer_pauses(lessons->lease_ms);
+    }
+    return {};
+  }
+
+  [[nodiscard]] std::vector<Cell> provokers_of(const ProvokedStep& provoked,
+                                               const RunEntry& run) const {
+    std::vector<Cell> out;
+    std::size_t index = 0;
+    for (const std::size_t i : cells_named(exploration_, run.cells)) {
+      const Cell& cell = exploration_.cells[i];
+      for (std::size_t rule = 0; rule < cell.rules.size(); ++rule) {
+        if (provoked.rules.contains(index++)) out.push_back(provoking_cell(cell, rule));
+      }
+    }
+    rank_provokers(out);
+    return out;
+  }
+
+  template <class Test>
+  [[nodiscard]] std::ptrdiff_t count_planned(const Test& test) const {
+    return std::ranges::count_if(exploration_.cells, test) +
+           std::ranges::count_if(out_.cells, test);
+  }
+
+  // No cell tries its last fault, or only a few that did not reach it.
+  [[nodiscard]] bool is_needed(const Cell& cell) const {
+    const auto is_alike = [&cell](const Cell& other) { return end_alike(cell, other); };
+    const auto stands_for_it = [&](const Cell& other) {
+      return other.result.id == cell.result.id ||
+             (is_alike(other) && other.result.status != CellStatus::Unreachable);
+    };
+    return count_planned(stands_for_it) == 0 && count_planned(is_alike) < kMostProvokers;
+  }
+
+  void add_provoked(const ProvokedStep& provoked, const RunEntry& run) {
+    for (const Cell& first : provokers_of(provoked, run)) {
+      std::vector<Cell> cells = draft_provoked_faults(
+          explored_, scope_, workload_, exploration_.observation, first, provoked.step);
+      std::erase_if(cells, [this](const Cell& cell) { return !is_needed(cell); });
+      if (cells.empty()) continue;
+      if (faults_in_a_row(first) <= kMostProvokingFaults) return add_checked(std::move(cells));
+      const auto is_alike = [&](const Cell& other) { return end_alike(cells.front(), other); };
+      if (count_planned(is_alike) > 0) return;
+      return out_.cells.push_back(gap_cell(
+          provoked.step.point, "it was seen only after three faults in a row, as in the cell " +
+                                   first.result.id + ". Test it with a `sequence` of your own"));
+    }
+  }
+
+  void add_longer_pauses(std::uint32_t lease_ms) {
+    if (lease_ms < scope_.pause_ms) return;
+    experiment::ExploreScope longer = scope_;
+    const std::uint64_t whole_s = std::uint64_t{lease_ms} * 5 / 4 / 1000 + 2;
+    longer.pause_ms =
+        static_cast<std::uint32_t>(std::min<std::uint64_t>(whole_s * 1000, scope_.most_pause_ms));
+    std::vector<Cell> cells =
+        draft_longer_pauses(explored_, longer, workload_, exploration_.observation);
+    std::erase_if(cells, [&](const Cell& cell) {
+      return count_planned([&](const Cell& other) {
+               return other.result.point == cell.result.point && other.victim == cell.victim &&
+                      other.result.fault == cell.result.fault &&
+                      duration_ms(other.rules.front()) > lease_ms;
+             }) > 0;
+    });
+    if (cells.empty()) return;
+    if (longer.pause_ms > lease_ms) return add_checked(std::move(cells));
+    out_.cells.push_back(gap_cell(
+        "pauses that outlast a lease",
+        formatted("after a kill an operation was stalled for %u ms, and a pause may last only %u "
+                  "ms. Shorten the lease, or raise `explore.pause_ms` and have that approved",
+                  lease_ms, scope_.most_pause_ms)));
+  }
+
+  void add_checked(std::vector<Cell> cells) {
+    for (Cell& cell :
+         checked_cells(explored_, workload_, exploration_.observation, std::move(cells)))
+      out_.cells.push_back(std::move(cell));
+  }
+
+  const experiment::Experiment& explored_;
+  const experiment::ExploreScope scope_;
+  const WorkloadCells& workload_;
+  const Exploration& exploration_;
+  const std::filesystem::path folder_;
+  CellPlan out_;
+};
+
+}  // namespace
+
+// An exploration that is continued keeps the kinds with which it began.
+CellPlan plan_after_run(const experiment::Experiment& explored,
+                        const experiment::ExploreScope& scope, const WorkloadCells& workload,
+                        const Exploration& exploration, const std::filesystem::path& folder,
+                        const RunEntry& run) {
+  experiment::ExploreScope own = experiment::scope_of_version(
+      experiment::with_unapproved(scope, exploration.unapproved), explored, exploration.version);
+  return FollowUps(explored, std::move(own), workload, exploration, folder).after(run);
+}
+
+}  // namespace roulette::chaos::explore

@@ -1,0 +1,157 @@
+// See provoked.h.
+#include "chaos/explore/observe/provoked.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "chaos/base/text/words.h"
+#include "chaos/experiment/system_plan.h"
+#include "chaos/explore/observe/point_names.h"
+#include "chaos/record/system_files.h"
+
+namespace roulette::chaos::explore {
+namespace {
+
+using record::Access;
+using record::TapMessage;
+
+// The fault that the message's operation met, or else the last one before the message.
+const record::FaultLine* provoking_fault(const std::vector<record::FaultLine>& faults,
+                                         const TapMessage& message) {
+  const auto sent_after = [&faults](std::int64_t at_us) {
+    return std::ranges::upper_bound(faults, at_us, {}, &record::FaultLine::sent_us);
+  };
+  const auto next = sent_after(message.at_us);
+  if (next == faults.begin()) return nullptr;
+  return message.operation_us == 0 ? &*std::prev(next)
+                                   : &*std::min(sent_after(message.operation_us), std::prev(next));
+}
+
+class ProvokedReader {
+ public:
+  ProvokedReader(const experiment::SystemPlan& system, const Observation& observation,
+                 const OperationShape& shape, const std::set<std::string>& own_taps)
+      : system_(system), shape_(shape), own_taps_(own_taps) {
+    for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
+      for (const Step& step : *steps) {
+        known_.insert(call_name(step));
+        if (is_message(step) && !step.client)
+          senders_[step.via].insert(step.senders.begin(), step.senders.end());
+      }
+    }
+    for (const std::string& point : observation.of_status) {
+      if (const auto asked = experiment::parse_tap_point(point))
+        known_.insert(asked->tap + "." + asked->method);
+    }
+  }
+
+  void take(const TapMessage& message, std::size_t rule) {
+    const std::vector<std::string> names = split_at(message.method, ',');
+    if (message.failed || names.empty() || !senders_.contains(message.tap)) return;
+    if (message.answer && message.access == Access::Commits) take_commit(message, names);
+    if (is_known(message.tap, names) || is_of_tool(message, names)) return;
+    const Step step = step_for(message, names);
+    if (step.access == Access::Uncommitted) {
+      if (message.answer) uncommitted_.try_emplace(message.tap, step.point, rule);
+    } else if (changes_state(step.access) || step.carries) {
+      add(step, rule);
+    }
+  }
+
+  // A request stands for its call only if that was never answered, or is irreversible.
+  [[nodiscard]] std::vector<ProvokedStep> steps() const {
+    std::set<std::string> answered;
+    for (const auto& [trigger, one] : found_) {
+      if (is_wait(one.step)) answered.insert(call_name(one.step));
+    }
+    std::vector<ProvokedStep> out;
+    for (const auto& [trigger, one] : found_) {
+      if (is_wait(one.step) || one.step.irreversible || !answered.contains(call_name(one.step)))
+        out.push_back(one);
+    }
+    return out;
+  }
+
+ private:
+  // The observation gives a message the first word of its name if the rest is not stable.
+  [[nodiscard]] bool is_known(const std::string& tap, const std::vector<std::string>& names) const {
+    return std::ranges::any_of(names, [&](const std::string& name) {
+      return known_.contains(tap + "." + name) ||
+             known_.contains(tap + "." + name.substr(0, name.find('.')));
+    });
+  }
+
+  // The tool spends only by giving back a transaction that it has evicted.
+  [[nodiscard]] bool is_of_tool(const TapMessage& message, const std::vector<std::string>& names) {
+    if (!own_taps_.contains(message.tap)) return false;
+    if (!message.transactions.empty()) given_back_.insert(message.method);
+    return !is_spending(shape_, message.access, names) || given_back_.contains(message.method);
+  }
+
+  [[nodiscard]] Step step_for(const TapMessage& message,
+                              const std::vector<std::string>& names) const {
+    std::vector<Pass> named{{.kind = message.answer ? StepKind::Answer : StepKind::Request,
+                             .via = message.tap,
+                             .names = names}};
+    name_passes(named, system_.taps);
+    Step step;
+    step.point = named.front().point;
+    step.kind = named.front().kind;
+    step.via = message.tap;
+    step.senders.assign(senders_.at(step.via).begin(), senders_.at(step.via).end());
+    step.irreversible = is_spending(shape_, message.access, names);
+    step.access = known_access(shape_, message.access, names);
+    step.carries = message.operation_us != 0;
+    return step;
+  }
+
+  void take_commit(const TapMessage& message, const std::vector<std::string>& names) {
+    const auto first_write = uncommitted_.extract(message.tap);
+    if (!first_write) return;
+    Step step = step_for(message, names);
+    step.after = first_write.mapped().first;
+    add(step, first_write.mapped().second);
+  }
+
+  void add(const Step& step, std::size_t rule) {
+    ProvokedStep& one =
+        found_.try_emplace({step.point, step.after}, ProvokedStep{step, {}}).first->second;
+    one.step.access = std::max(one.step.access, step.access);
+    one.rules.insert(rule);
+  }
+
+  const experiment::SystemPlan& system_;
+  const OperationShape& shape_;
+  const std::set<std::string>& own_taps_;
+  std::set<std::string> known_, given_back_;
+  std::map<std::string, std::set<std::string>> senders_;  // by tap; none that only the client uses
+  // By tap: the first new write since the last commit, and its fault.
+  std::map<std::string, std::pair<std::string, std::size_t>> uncommitted_;
+  std::map<std::pair<std::string, std::string>, ProvokedStep> found_;  // by point and anchor
+};
+
+}  // namespace
+
+Result<std::vector<ProvokedStep>> read_provoked(const std::string& run_dir,
+                                                const experiment::SystemPlan& system,
+                                                const Observation& observation,
+                                                const OperationShape& shape,
+                                                const std::set<std::string>& own_taps) {
+  const Result<std::vector<record::FaultLine>> faults = read_injected_faults(run_dir);
+  if (!faults) return faults.error();
+  ProvokedReader reader(system, observation, shape, own_taps);
+  const Status read =
+      for_each_line(run_dir + "/" + record::kTapsRecord.path, [&](record::FieldReader& line) {
+        const auto head = line.read<record::StateLineHead>();
+        if (head.kind != TapMessage::kKind) return;
+        auto message = line.read<TapMessage>();
+        message.at_us = head.t_us;
+        if (const record::FaultLine* fault = provoking_fault(*faults, message))
+          reader.take(message, fault->rule);
+      });
+  if (!read) return read.error();
+  return reader.steps();
+}
+
+}  // namespace roulette::chaos::explore

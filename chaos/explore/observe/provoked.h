@@ -1,0 +1,30 @@
+// The calls that a run passed only after a fault, and that the observation does not have: those of
+// a recovery, a failover or a fee bump.
+//
+// Invariant: such a call is left out only if it changes nothing and belongs to no operation, or if
+// the tool may have made it. `verify` reads them again, so this is part of the format.
+#pragma once
+
+#include <cstddef>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "chaos/explore/observe/observation.h"
+
+namespace roulette::chaos::explore {
+
+struct ProvokedStep {
+  // Its `senders` are the parts that were seen to use its tap. For a write within a transaction it
+  // is the commit, `after` that write.
+  Step step;
+  std::set<std::size_t> rules;  // the indexes of the faults that it followed
+};
+
+// `own_taps`: those that the run's own calls pass.
+[[nodiscard]] Result<std::vector<ProvokedStep>> read_provoked(
+    const std::string& run_dir, const experiment::SystemPlan& system,
+    const Observation& observation, const OperationShape& shape,
+    const std::set<std::string>& own_taps);
+
+}  // namespace roulette::chaos::explore

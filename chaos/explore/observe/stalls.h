@@ -1,0 +1,28 @@
+// Learns a lease from a run: an operation that a kill met, and that stayed stalled although the
+// part was back, waited for a lease or a redelivery.
+//
+// Invariant: time in which another fault may have held the operation up counts only if a later
+// operation took effect meanwhile.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include "chaos/explore/observe/observation.h"
+
+namespace roulette::chaos::explore {
+
+// By an operation's key: until when it had not taken effect, on the monotonic clock.
+using EffectTimes = std::map<std::string, std::int64_t>;
+
+// The longest time from one of these kills until an operation that it stalled took effect; 0 if
+// none was stalled. `kills` are indexes of the run's faults.
+[[nodiscard]] Result<std::uint32_t> read_lease_ms(const std::string& run_dir,
+                                                  const std::set<std::size_t>& kills,
+                                                  const EffectTimes& effects,
+                                                  const Observation& observation);
+
+}  // namespace roulette::chaos::explore

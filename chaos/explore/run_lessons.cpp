@@ -1,0 +1,48 @@
+// See run_lessons.h.
+#include "chaos/explore/run_lessons.h"
+
+#include <set>
+#include <utility>
+
+#include "chaos/experiment/system_plan.h"
+#include "chaos/explore/kind_table.h"
+
+namespace roulette::chaos::explore {
+namespace {
+
+// Only the sender of a step can have held the operation that the kill met.
+std::set<std::size_t> kills_of_senders(const WorkloadCells& workload,
+                                       const Exploration& exploration, const RunEntry& run) {
+  std::set<std::size_t> out;
+  std::size_t rule = 0;
+  for (const std::size_t i : cells_named(exploration, run.cells)) {
+    const Cell& cell = exploration.cells[i];
+    if (is_plain_crash(workload, cell) && cell.victim.kind == TargetKind::Sender) out.insert(rule);
+    rule += cell.rules.size();
+  }
+  return out;
+}
+
+}  // namespace
+
+Result<RunLessons> read_lessons(const experiment::Experiment& explored,
+                                const WorkloadCells& workload, const Exploration& exploration,
+                                const RunEntry& run, const std::string& run_dir) {
+  std::set<std::string> own_taps;
+  for (const auto& [tap, key] : workload.own_taps) own_taps.insert(tap);
+  Result<std::vector<ProvokedStep>> provoked = read_provoked(
+      run_dir, *explored.system, exploration.observation, workload.operation, own_taps);
+  if (!provoked) return provoked.error();
+  RunLessons out{std::move(provoked).value()};
+  const std::set<std::size_t> kills = kills_of_senders(workload, exploration, run);
+  if (run.verdict != "pass" || !workload.effect_times || kills.empty()) return out;
+  const Result<EffectTimes> effects = workload.effect_times(run_dir);
+  if (!effects) return effects.error();
+  const Result<std::uint32_t> lease_ms =
+      read_lease_ms(run_dir, kills, *effects, exploration.observation);
+  if (!lease_ms) return lease_ms.error();
+  out.lease_ms = *lease_ms;
+  return out;
+}
+
+}  // namespace roulette::chaos::explore
