@@ -174,8 +174,12 @@ Found trigger_defect(const FaultRule& rule, const SystemPlan& system) {
     return PlanDefect{"/trigger", rule.fault->name +
                                       " reaches the container long after the message has passed: "
                                       "write `signal: SIGTERM` for a stop at a point, or `at_ms`"};
-  if (target.part == kLeader && !system.leader)
+  if ((target.part == kLeader || target.part == kFollower) && !system.leader)
     return PlanDefect{"/target", "say how the leader is found: add `leader` under `system`"};
+  if (target.part == kFollower && (trigger != nullptr || target.parts.size() < 2))
+    return PlanDefect{"/target",
+                      "`target: follower` needs `among` with at least two parts that can lead, and "
+                      "cannot wait for a `point`"};
   if (target.part == kSender && trigger == nullptr)
     return PlanDefect{"/target",
                       "only a message has a sender: trigger this fault by a `point`, or write "
@@ -218,6 +222,17 @@ Found anchor_defect(const std::string& name, const SystemPlan& system) {
   at_anchor.trigger = PointTrigger{name, 1, std::nullopt};
   if (Found defect = part_fault_defect(system, at_anchor)) return defect;
   return point_defect(name, system);
+}
+
+Found own_message_defect(const PointTrigger& trigger, const SystemPlan& system) {
+  const auto point = parse_tap_point(trigger.point);
+  const auto is_its_local_tap = [&point](const TapPlan& tap) {
+    return point && tap.name == point->tap && tap.beside.empty();
+  };
+  if (!trigger.own || std::ranges::any_of(system.taps, is_its_local_tap)) return std::nullopt;
+  return PlanDefect{"/trigger/own",
+                    "only a tap on this machine follows operations: remove `own`, and select the "
+                    "pass with `after` and `occurrence`"};
 }
 
 Found probe_defect(const FaultRule& rule, const SystemPlan& system) {
@@ -278,7 +293,8 @@ Found fault_defect(const FaultRule& rule, const Experiment& e) {
   if (trigger == nullptr) return std::nullopt;
   if (Found defect = trigger->after.empty() ? Found{} : anchor_defect(trigger->after, system))
     return PlanDefect{"/trigger/after", defect->what};
-  return point_defect(trigger->point, system);
+  if (Found defect = point_defect(trigger->point, system)) return defect;
+  return own_message_defect(*trigger, system);
 }
 
 }  // namespace
