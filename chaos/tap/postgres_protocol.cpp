@@ -6,7 +6,6 @@
 // Invariant: bytes are withheld only while their sender goes on without the other side's help.
 #include <algorithm>
 #include <deque>
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -14,6 +13,7 @@
 #include "chaos/base/text/words.h"
 #include "chaos/tap/frame_reader.h"
 #include "chaos/tap/sql_statement.h"
+#include "chaos/tap/statement_table.h"
 #include "chaos/tap/tap_protocol.h"
 
 namespace roulette::chaos::tap {
@@ -22,8 +22,6 @@ namespace {
 constexpr std::size_t kStartupHead = 8, kTypedHead = 5, kLengthBytes = 4;
 constexpr std::uint64_t kMaxStartupBytes = 10'000;  // the server's own limit
 constexpr std::uint64_t kCancelRequest = 80877102, kSslRequest = 80877103, kGssRequest = 80877104;
-constexpr std::size_t kMaxPrepared = 4096, kMaxPendingSql = 100'000, kStatementBytes = 256;
-constexpr std::size_t kMaxTableBytes = 2 * kMaxKeptBody;
 constexpr const char* kMalformedPostgres = "a malformed PostgreSQL message";
 
 bool is_startup(std::string_view head) {
@@ -47,49 +45,6 @@ bool read_typed_frame(FrameReader& frame, std::string_view& data, Framed& out) {
   out.gave_up = kMalformedPostgres;
   return false;
 }
-
-using SharedStatement = std::shared_ptr<const SqlStatement>;
-
-// Prepared statements or portals, by name.
-class StatementTable {
- public:
-  struct Entry {
-    SharedStatement statement;
-    std::string text;  // the SQL, and of a portal also its parameters
-  };
-
-  void put(std::string_view name, Entry entry, Framed& out) {
-    erase(name);
-    if (entries_.size() >= kMaxPrepared) {
-      out.unread = "more than " + std::to_string(kMaxPrepared) + " prepared statements or portals";
-      return;
-    }
-    // Each short Bind copies its statement's text, so one read could fill any memory.
-    if (bytes_ + entry.text.size() > kMaxTableBytes) {
-      out.unread = "more than " + std::to_string(kMaxTableBytes >> 20) +
-                   " MiB of prepared statements or portals";
-      std::string().swap(entry.text);
-    }
-    bytes_ += name.size() + entry.text.size() + kStatementBytes;
-    entries_.emplace(name, std::move(entry));
-  }
-  void erase(std::string_view name) {
-    const auto found = entries_.find(name);
-    if (found == entries_.end()) return;
-    bytes_ -= name.size() + found->second.text.size() + kStatementBytes;
-    entries_.erase(found);
-  }
-  // One that the tap has not seen, as from SQL's PREPARE, is only `sql`.
-  [[nodiscard]] Entry get(std::string_view name) const {
-    if (const auto found = entries_.find(name); found != entries_.end()) return found->second;
-    return {std::make_shared<SqlStatement>(SqlStatement{{{"sql"}, "sql"}, false}), ""};
-  }
-  [[nodiscard]] std::size_t memory() const { return bytes_; }
-
- private:
-  std::map<std::string, Entry, std::less<>> entries_;
-  std::size_t bytes_ = 0;
-};
 
 class PostgresProtocol final : public TapProtocol {
  public:
@@ -166,7 +121,7 @@ class PostgresProtocol final : public TapProtocol {
 
   void on_parse(std::string_view body, Framed& out) {
     const std::string_view name = take_string(body), text = take_string(body);
-    std::vector<SqlStatement> statements = sql_statements(text);
+    std::vector<SqlStatement> statements = sql_statements(text, SqlDialect::Postgres);
     statements.resize(1);
     prepared_.put(
         name, {std::make_shared<SqlStatement>(std::move(statements[0])), std::string(text)}, out);
@@ -194,7 +149,7 @@ class PostgresProtocol final : public TapProtocol {
 
   void on_query(std::string_view text, Framed& out) {
     MessageNames names;
-    for (SqlStatement& statement : sql_statements(text)) {
+    for (SqlStatement& statement : sql_statements(text, SqlDialect::Postgres)) {
       names.merge(statement.names);
       pending_.push_back(std::make_shared<SqlStatement>(std::move(statement)));
     }

@@ -1,4 +1,5 @@
-// See sql_statement.h. The syntax is that of the PostgreSQL manual, "Lexical Structure".
+// See sql_statement.h. The syntax is that of the PostgreSQL manual, "Lexical Structure", and of
+// the MySQL manual, "Language Structure".
 #include "chaos/tap/sql_statement.h"
 
 #include <algorithm>
@@ -19,6 +20,19 @@ constexpr std::string_view kSqlVerbs =
     "delete discard do drop execute explain fetch grant insert listen lock merge move notify "
     "prepare refresh reindex release reset revoke rollback savepoint select set show truncate "
     "unlisten update vacuum values ";
+constexpr std::string_view kMysqlVerbs = " describe flush load rename replace use xa ";
+constexpr std::string_view kWritingVerbs =
+    " call delete insert load merge replace truncate update ";
+// What may stand between a verb and its table.
+constexpr std::string_view kBeforeTable = " from into only table ";
+constexpr std::string_view kMysqlModifiers =
+    " delayed high_priority ignore low_priority quick tables ";
+// MariaDB runs these outside stored programs too.
+constexpr std::string_view kCompoundStarts = " case for if loop repeat while ";
+
+bool has_word(std::string_view list, const std::string& word) {
+  return list.find(" " + word + " ") != kNoEnd;
+}
 
 struct SqlToken {
   std::string text;  // in lower case; "'" for any literal
@@ -26,6 +40,9 @@ struct SqlToken {
   int depth = 0;  // of parentheses
 
   [[nodiscard]] bool is(std::string_view keyword) const { return !quoted && text == keyword; }
+  [[nodiscard]] bool is_among(std::string_view list) const {
+    return !quoted && has_word(list, text);
+  }
 };
 using SqlTokens = std::vector<SqlToken>;
 
@@ -65,43 +82,70 @@ std::size_t dollar_quoted_length(std::string_view text) {
   return close == kNoEnd ? text.size() : close + tag.size();
 }
 
-// Takes one token from `text`. Its text is empty for white space and comments.
-SqlToken take_sql_token(std::string_view& text) {
-  SqlToken token;
-  std::size_t length = 1;
-  if (text.starts_with("--")) {
-    length = text.find_first_of("\r\n");
-  } else if (text.starts_with("/*")) {
-    length = block_comment_length(text);
-  } else if (text.starts_with("E'") || text.starts_with("e'")) {
-    length = 1 + quoted_length(text.substr(1), true);
-    token.text = "'";
-  } else if (text[0] == '\'' || text[0] == '$') {
-    length = text[0] == '$' ? dollar_quoted_length(text) : quoted_length(text, false);
-    token.text = "'";
-  } else if (text[0] == '"') {
-    length = quoted_length(text, false);
-    token.text = lower_case(text.substr(1, std::min(length - 2, kMaxIdentifier)));
-    token.quoted = true;
-  } else if (static_cast<unsigned char>(text[0]) > ' ') {
-    while (is_identifier_byte(text[0]) && length < text.size() && is_identifier_byte(text[length]))
-      ++length;
-    token.text = lower_case(text.substr(0, std::min(length, kMaxIdentifier)));
-  }
+// Each takes one token from `text`. Its text is empty for white space and comments.
+SqlToken take_token(std::string_view& text, std::size_t length, std::string its_text) {
   text.remove_prefix(std::min(length, text.size()));
+  return {std::move(its_text)};
+}
+
+SqlToken take_quoted_name(std::string_view& text) {
+  const std::size_t length = quoted_length(text, false);
+  SqlToken token =
+      take_token(text, length, lower_case(text.substr(1, std::min(length - 2, kMaxIdentifier))));
+  token.quoted = true;
   return token;
+}
+
+SqlToken take_plain_token(std::string_view& text) {
+  if (static_cast<unsigned char>(text[0]) <= ' ') return take_token(text, 1, "");
+  std::size_t length = 1;
+  while (is_identifier_byte(text[0]) && length < text.size() && is_identifier_byte(text[length]))
+    ++length;
+  return take_token(text, length, lower_case(text.substr(0, std::min(length, kMaxIdentifier))));
+}
+
+SqlToken take_postgres_token(std::string_view& text) {
+  if (text.starts_with("--")) return take_token(text, text.find_first_of("\r\n"), "");
+  if (text.starts_with("/*")) return take_token(text, block_comment_length(text), "");
+  if (text.starts_with("E'") || text.starts_with("e'"))
+    return take_token(text, 1 + quoted_length(text.substr(1), true), "'");
+  if (text[0] == '$') return take_token(text, dollar_quoted_length(text), "'");
+  if (text[0] == '\'') return take_token(text, quoted_length(text, false), "'");
+  return text[0] == '"' ? take_quoted_name(text) : take_plain_token(text);
+}
+
+// Whether the server runs the content of /*! ... */ depends on its version, so that is a comment.
+// Double quotes enclose a value unless the SQL mode says otherwise, so they never give a name.
+SqlToken take_mysql_token(std::string_view& text, bool backslash_escapes) {
+  const bool dashes =
+      text.starts_with("--") && (text.size() == 2 || static_cast<unsigned char>(text[2]) <= ' ');
+  if (dashes || text[0] == '#') return take_token(text, text.find('\n'), "");
+  if (text.starts_with("/*"))
+    return take_token(text, std::min(text.find("*/", 2), text.size()) + 2, "");
+  if (text[0] == '\'' || text[0] == '"')
+    return take_token(text, quoted_length(text, backslash_escapes), "'");
+  return text[0] == '`' ? take_quoted_name(text) : take_plain_token(text);
+}
+
+// The body of a stored program or a compound statement has semicolons of its own.
+bool is_compound(const SqlTokens& tokens) {
+  const auto is_begin = [](const SqlToken& token) { return token.is("begin"); };
+  if (tokens.size() < 2) return false;
+  return tokens[0].is_among(kCompoundStarts) || tokens[1].is(":") ||
+         (is_begin(tokens[0]) && tokens[1].is("not")) ||
+         (tokens[0].is_among(" alter create ") && std::ranges::any_of(tokens, is_begin));
 }
 
 class StatementNamer {
  public:
-  explicit StatementNamer(const SqlTokens& tokens) : tokens_(tokens) {}
+  StatementNamer(const SqlTokens& tokens, bool is_mysql) : tokens_(tokens), is_mysql_(is_mysql) {}
 
   SqlStatement name() && {
     std::size_t first = 0;
     while (at(first).is("(")) ++first;
     if (at(first).is("with"))
       name_with(first);
-    else
+    else if (!is_mysql_ || !is_compound(tokens_))
       name_verb(first);
     if (statement_.names.recorded.empty()) statement_.names.add("sql");
     statement_.names.alias("sql");
@@ -125,31 +169,38 @@ class StatementNamer {
     }
   }
 
+  // Empty if it is not a known one.
+  [[nodiscard]] std::string verb_at(std::size_t i) const {
+    if (at(i).is("start")) return !is_mysql_ || at(i + 1).is("transaction") ? "begin" : "";
+    if (is_mysql_ && at(i).is_among(kMysqlVerbs)) return at(i).text;
+    if (!is_mysql_ && at(i).is("end")) return "commit";
+    if (!is_mysql_ && at(i).is("abort")) return "rollback";
+    return at(i).is_among(kSqlVerbs) ? at(i).text : "";
+  }
+
   void name_verb(std::size_t i) {
-    std::string verb = at(i).quoted ? "" : at(i).text;
-    if (verb == "end") verb = "commit";
-    if (verb == "abort") verb = "rollback";
-    if (verb == "start") verb = "begin";
-    if (kSqlVerbs.find(" " + verb + " ") == kNoEnd) return;
-    const bool write = verb == "insert" || verb == "update" || verb == "delete" ||
-                       verb == "merge" || verb == "truncate" || verb == "call";
+    const std::string verb = verb_at(i);
+    if (verb.empty()) return;
+    const bool write = has_word(kWritingVerbs, verb);
     statement_.writes =
-        statement_.writes || write || (verb == "copy" && from_of(i) != tokens_.size());
+        statement_.writes || write || (verb == "copy" && clause_of(i, "from") != tokens_.size());
+    statement_.ends_transaction = verb == "commit" || verb == "rollback";
+    if (verb == "load") return name_table(verb, clause_of(i, "into"));
     if (write || verb == "copy" || verb == "lock") return name_table(verb, i + 1);
     if (verb != "select") return statement_.names.add(verb);
     const bool function = at(i + 2).is("(") || (at(i + 2).is(".") && at(i + 4).is("("));
-    const std::size_t from = from_of(i);
+    const std::size_t from = clause_of(i, "from");
     name_table(verb, from == tokens_.size() && function ? i + 1 : from + 1);
   }
 
-  [[nodiscard]] std::size_t from_of(std::size_t verb) const {
+  [[nodiscard]] std::size_t clause_of(std::size_t verb, std::string_view keyword) const {
     std::size_t i = verb + 1;
-    while (i < tokens_.size() && !(at(i).is("from") && at(i).depth == at(verb).depth)) ++i;
+    while (i < tokens_.size() && !(at(i).is(keyword) && at(i).depth == at(verb).depth)) ++i;
     return i;
   }
 
   void name_table(const std::string& verb, std::size_t i) {
-    while (at(i).is("into") || at(i).is("from") || at(i).is("table") || at(i).is("only")) ++i;
+    while (at(i).is_among(kBeforeTable) || (is_mysql_ && at(i).is_among(kMysqlModifiers))) ++i;
     const bool qualified = at(i + 1).is(".");
     const std::string& table = at(qualified ? i + 2 : i).text;
     statement_.names.add(is_plain_word(table) ? verb + "." + table : verb);
@@ -159,17 +210,20 @@ class StatementNamer {
   }
 
   const SqlTokens& tokens_;
+  bool is_mysql_;
   SqlStatement statement_;
 };
 
 }  // namespace
 
-std::vector<SqlStatement> sql_statements(std::string_view query) {
+std::vector<SqlStatement> sql_statements(std::string_view query, SqlDialect dialect) {
+  const bool is_mysql = dialect != SqlDialect::Postgres;
   std::vector<SqlStatement> statements;
   SqlTokens tokens;
   int depth = 0;
   while (!query.empty() && statements.size() < kMaxSqlStatements) {
-    SqlToken token = take_sql_token(query);
+    SqlToken token = is_mysql ? take_mysql_token(query, dialect == SqlDialect::MySql)
+                              : take_postgres_token(query);
     if (token.is(")")) --depth;
     token.depth = depth;
     if (token.is("(")) ++depth;
@@ -177,7 +231,8 @@ std::vector<SqlStatement> sql_statements(std::string_view query) {
     if (!ends && !token.text.empty() && tokens.size() < kMaxSqlTokens)
       tokens.push_back(std::move(token));
     if ((ends || query.empty()) && !tokens.empty()) {
-      statements.push_back(StatementNamer(tokens).name());
+      statements.push_back(StatementNamer(tokens, is_mysql).name());
+      if (is_mysql && is_compound(tokens)) break;
       tokens.clear();
     }
   }

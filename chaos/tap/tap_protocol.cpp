@@ -5,10 +5,11 @@
 
 namespace roulette::chaos::tap {
 
-extern const TapProtocolKind kHttpProtocol, kHttp2Protocol, kPostgresProtocol, kRedisProtocol;
+extern const TapProtocolKind kHttpProtocol, kHttp2Protocol, kMysqlProtocol, kPostgresProtocol,
+    kRedisProtocol;
 
 std::span<const TapProtocolKind> tap_protocols() {
-  static const std::array kAll{kTlsProtocol,   kPostgresProtocol, kHttp2Protocol,
+  static const std::array kAll{kTlsProtocol,   kPostgresProtocol, kMysqlProtocol,    kHttp2Protocol,
                                kRedisProtocol, kHttpProtocol,     kWebSocketProtocol};
   return kAll;
 }

@@ -1,6 +1,6 @@
 # Fuzz targets for every decoder. The default build runs them on their seeds; the presets `fuzz` and
 # `asan` link libFuzzer, for tools/fuzz.
-add_library(roulette_tap_conversations STATIC tap_conversations.cpp)
+add_library(roulette_tap_conversations STATIC mysql_conversations.cpp tap_conversations.cpp)
 target_link_libraries(roulette_tap_conversations PUBLIC roulette_base)
 add_library(roulette_dkls_targets STATIC dkls_targets.cpp)
 target_link_libraries(roulette_dkls_targets PUBLIC roulette_dkls_parties)
@@ -23,6 +23,9 @@ if(NOT ROULETTE_SANITIZE)
     chaos/tap/http_framer.cpp
     chaos/tap/http_protocol.cpp
     chaos/tap/message_names.cpp
+    chaos/tap/mysql_packet.cpp
+    chaos/tap/mysql_protocol.cpp
+    chaos/tap/mysql_response.cpp
     chaos/tap/postgres_protocol.cpp
     chaos/tap/redis_protocol.cpp
     chaos/tap/resp_reader.cpp

@@ -250,9 +250,12 @@ Conversation redis() {
 }  // namespace
 
 const std::vector<Conversation>& tap_conversations() {
-  static const std::vector<Conversation> kAll{http_routes(), websocket(), socket_io(),
-                                              grpc(),        tls13(),     postgres_over_tls12(),
-                                              postgres(),    redis()};
+  static const std::vector<Conversation> kAll = [] {
+    std::vector<Conversation> all = mysql_conversations();
+    all.insert(all.begin(), {http_routes(), websocket(), socket_io(), grpc(), tls13(),
+                             postgres_over_tls12(), postgres(), redis()});
+    return all;
+  }();
   return kAll;
 }
 

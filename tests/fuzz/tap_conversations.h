@@ -20,5 +20,7 @@ struct Conversation {
 
 // Each secret in them contains "sesame".
 [[nodiscard]] const std::vector<Conversation>& tap_conversations();
+// Those of them that are in mysql_conversations.cpp.
+[[nodiscard]] std::vector<Conversation> mysql_conversations();
 
 }  // namespace roulette::fuzz

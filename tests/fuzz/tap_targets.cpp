@@ -30,10 +30,12 @@ std::string encoded_turns(const Conversation& conversation) {
 
 const chaos::tap::TapProtocolKind& protocol_of(const Conversation& conversation) {
   const std::string& first = std::ranges::find(conversation.turns, false, &Turn::answer)->bytes;
-  return *std::ranges::find_if(chaos::tap::tap_protocols(),
-                               [&](const chaos::tap::TapProtocolKind& kind) {
-                                 return kind.recognise(first, "") == chaos::tap::Recognised::Yes;
-                               });
+  const std::string& greeting = conversation.turns.front().bytes;
+  const auto knows = [&](const chaos::tap::TapProtocolKind& kind) {
+    return kind.recognise(first, "") == chaos::tap::Recognised::Yes ||
+           kind.recognise("", greeting) == chaos::tap::Recognised::Yes;
+  };
+  return *std::ranges::find_if(chaos::tap::tap_protocols(), knows);
 }
 
 std::string messages_in(const chaos::tap::TapProtocolKind& kind, std::string_view input,
@@ -45,6 +47,7 @@ std::string messages_in(const chaos::tap::TapProtocolKind& kind, std::string_vie
     std::string_view turn = input.substr(kTurnHead, chaos::tap::network_number(input.substr(1, 2)));
     input.remove_prefix(kTurnHead + turn.size());
     static_cast<void>(kind.recognise(turn, ""));
+    static_cast<void>(kind.recognise("", turn));
     while (!turn.empty()) {
       const Bytes piece = bytes_of(turn.substr(0, piece_bytes));  // a sanitizer sees its end
       chaos::tap::Framed framed = protocol->read(direction, text_of(piece));

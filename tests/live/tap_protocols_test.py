@@ -32,20 +32,20 @@ class Protocols(unittest.TestCase):
 
     def call(self, *words, **more):
         return subprocess.run([*map(str, words)], env=self.environment, text=True,
-                              capture_output=True, timeout=60 * PATIENCE, stdin=subprocess.DEVNULL,
-                              **{"cwd": self.folder, **more})
+                              capture_output=True, timeout=60 * PATIENCE,
+                              **{"cwd": self.folder, "stdin": subprocess.DEVNULL, **more})
 
     def succeeds(self, *words, **more):
         done = self.call(*words, **more)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
-    def start(self, log, *words, **more):
+    def start(self, log, *words, stop=signal.SIGINT, **more):
         with open(self.folder / log, "w") as output:
             process = subprocess.Popen([*map(str, words)], env=self.environment, stdout=output,
                                        stderr=output, **{"cwd": self.folder, **more})
         self.addCleanup(process.wait)
-        self.addCleanup(process.send_signal, signal.SIGINT)
+        self.addCleanup(process.send_signal, stop)
 
     def start_postgres(self, port):
         programs = ROOT / "build/postgresql/usr/lib/postgresql/15/bin"
@@ -61,6 +61,46 @@ class Protocols(unittest.TestCase):
         wait_for(lambda: "ready to accept" in (self.folder / "postgres.log").read_text(), 30,
                  "PostgreSQL starts")
 
+    def start_mariadb(self, port):
+        programs = ROOT / "build/mariadb-server/usr"
+        data = self.enterContext(kept_folder())
+        server = [programs / "sbin/mariadbd", "--no-defaults", f"--datadir={data}",
+                  f"--tmpdir={data}", f"--lc-messages-dir={programs}/share/mysql",
+                  "--innodb-log-file-size=4M", "--innodb-use-native-aio=0",
+                  *(["--user=root"] if os.geteuid() == 0 else [])]
+        script = ["CREATE DATABASE mysql;", "USE mysql;",
+                  (programs / "share/mysql/mysql_system_tables.sql").read_text(),
+                  "FLUSH PRIVILEGES;", "CREATE DATABASE shop;",
+                  "CREATE USER test IDENTIFIED BY 'sesame';",
+                  "CREATE USER loader IDENTIFIED VIA mysql_native_password USING PASSWORD('old') "
+                  "OR mysql_native_password USING PASSWORD('sesame');",
+                  "GRANT ALL ON shop.* TO test, loader;", ""]
+        self.succeeds(*server, "--bootstrap", stdin=None, input="\n".join(script))
+        self.start("mariadb.log", *server, "--bind-address=127.0.0.1", f"--port={port}",
+                   "--socket=", "--skip-name-resolve", "--max-allowed-packet=64M",
+                   f"--ssl-cert={self.folder}/cert", f"--ssl-key={self.folder}/key",
+                   stop=signal.SIGTERM)
+        wait_for(lambda: listens(port), 30, "MariaDB starts")
+
+    def make_certificate(self):
+        self.succeeds("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", "key",
+                      "-out", "cert", "-subj", "/CN=localhost")
+
+    def check_peers(self, taps):
+        for name, tap in taps.items():
+            listen = f"127.0.0.1:{tap['port']}"
+            self.start(name + "-tap.log", TOOL, "tap", "serve", listen, f"127.0.0.1:{tap['to']}")
+            wait_for(lambda: (self.folder / f"{name}-tap.log").read_text(), 20, "the tap starts")
+            tap["control"] = str(next(self.scratch.rglob(listen)))
+        self.succeeds("node", ROOT / "tests/npm/tap_peers.mjs", json.dumps(taps), "cert", "key")
+
+    def test_mariadb(self):
+        port, to = free_ports(2)
+        self.make_certificate()
+        self.start_mariadb(to)
+        client = str(ROOT / "build/mariadb-client/usr/bin/mariadb")
+        self.check_peers({"mariadb": {"port": port, "to": to, "client": client}})
+
     def test_peers(self):
         names = ["postgres", "redis", "websocket", "grpc", "http2", "tls"]
         ports = iter(free_ports(2 * len(names)))
@@ -70,14 +110,8 @@ class Protocols(unittest.TestCase):
         self.start("redis.log", "redis-server", "--bind", "127.0.0.1", "--port",
                    taps["redis"]["to"], "--save", "", executable="redis-check-rdb")
         wait_for(lambda: listens(taps["redis"]["to"]), 20, "Redis starts")
-        for name, tap in taps.items():
-            listen = f"127.0.0.1:{tap['port']}"
-            self.start(name + "-tap.log", TOOL, "tap", "serve", listen, f"127.0.0.1:{tap['to']}")
-            wait_for(lambda: (self.folder / f"{name}-tap.log").read_text(), 20, "the tap starts")
-            tap["control"] = str(next(self.scratch.rglob(listen)))
-        self.succeeds("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", "key",
-                      "-out", "cert", "-subj", "/CN=localhost")
-        self.succeeds("node", ROOT / "tests/npm/tap_peers.mjs", json.dumps(taps), "cert", "key")
+        self.make_certificate()
+        self.check_peers(taps)
 
     def run_payouts(self, order):
         node, service, database, tap = free_ports(4)

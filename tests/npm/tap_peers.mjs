@@ -3,15 +3,18 @@
 //
 //   tap_peers.mjs TAPS_JSON CERTIFICATE KEY      started by tests/live/tap_protocols_test.py
 import assert from "node:assert/strict";
+import {execFile} from "node:child_process";
 import {once} from "node:events";
-import {readFileSync} from "node:fs";
+import {readFileSync, writeFileSync} from "node:fs";
 import http2 from "node:http2";
 import net from "node:net";
 import {createInterface} from "node:readline";
 import {setTimeout as sleep} from "node:timers/promises";
 import tls from "node:tls";
+import {promisify} from "node:util";
 import grpc from "@grpc/grpc-js";
 import Redis from "ioredis";
+import mysql from "mysql2/promise";
 import pg from "pg";
 import {WebSocket, WebSocketServer} from "ws";
 
@@ -79,6 +82,52 @@ async function postgres(tap, holder) {
     await holder.check("commit", answer, transaction, count, "lose");
     db = await connect(tap.port);
   }
+}
+
+// Debian's Python, which has Debian's PyMySQL. It leaves autocommit off.
+const PYMYSQL = `import pymysql, sys
+db = pymysql.connect(host="${host}", port=int(sys.argv[1]), user="test", password="sesame",
+                     database="shop")
+db.cursor().execute("INSERT INTO payouts VALUES (%s)", ["sesame'; commit"])
+db.commit()`;
+
+async function mariadb(tap, holder) {
+  const connect = (port, more) => mysql.createConnection(
+    {host, port, user: "test", password: "sesame", database: "shop", multipleStatements: true,
+     ...more});
+  const direct = await connect(tap.to);
+  let db = await connect(tap.port);
+  await db.query("CREATE TABLE payouts (note LONGTEXT)");
+  await db.query(`CREATE PROCEDURE pay() BEGIN
+    SELECT 1; INSERT INTO payouts VALUES ('sesame'); SELECT 2; END`);
+  const count = async () => (await direct.query("SELECT 1 FROM payouts"))[0].length;
+  const insert = () => db.execute("INSERT INTO `payouts` VALUES (?)", ["sesame"]);
+  const transaction = () => db.beginTransaction().then(insert).then(() => db.commit());
+  await holder.both("COMMIT", transaction, count);
+  await holder.both("insert.payouts", insert, count);
+  await holder.check("autocommit", true, insert, count);
+  await holder.both("call.pay", () => db.query("SELECT 1; CALL pay()"), count);
+  // The query fills a packet exactly, and the row needs two.
+  await db.query("SELECT REPEAT('x', 17000000) AS a -- ".padEnd(0xffffff - 1, "x"));
+  await db.changeUser({user: "test", password: "sesame", database: "shop"});
+  await holder.check("commit", true, () => assert.rejects(db.query("COMMIT nonsense"))
+    .then(transaction), count);
+  for (const answer of [false, true]) {
+    await holder.check("commit", answer, transaction, count, "lose");
+    db = await connect(tap.port);
+  }
+  const secure = await connect(tap.port, {ssl: {rejectUnauthorized: false}});
+  await holder.both("tls.data", () => secure.query("INSERT INTO payouts VALUES ('a')"), count);
+
+  const run = promisify(execFile);
+  await holder.both("commit", () => run("/usr/bin/python3", ["-c", PYMYSQL, tap.port]), count);
+  writeFileSync("sesame.txt", "sesame\n");
+  // This user's first password is another one, so the server switches the authentication.
+  const load = () => run(tap.client, [
+    "--no-defaults", "--skip-ssl", "--local-infile",
+    `--host=${host}`, `--port=${tap.port}`, "--user=loader", "--password=sesame", "shop", "-e",
+    "SHOW TABLES; LOAD DATA LOCAL INFILE 'sesame.txt' INTO TABLE payouts"]);
+  await holder.both("load.payouts", load, count);
 }
 
 async function redis(tap, holder) {
@@ -165,10 +214,11 @@ async function tlsCalls(tap, holder) {
   }
 }
 
-const checks = {postgres, redis, websocket, grpc: grpcCalls, http2: http2Calls, tls: tlsCalls};
-for (const [name, check] of Object.entries(checks)) {
-  const holder = new Holder(taps[name]);
-  await check(taps[name], holder);
+const checks = {postgres, mariadb, redis, websocket, grpc: grpcCalls, http2: http2Calls,
+                tls: tlsCalls};
+for (const [name, tap] of Object.entries(taps)) {
+  const holder = new Holder(tap);
+  await checks[name](tap, holder);
   assert.doesNotMatch(holder.lines.join("\n"), /sesame/);
 }
 process.exit(0);
