@@ -25,6 +25,7 @@ void TapMessage::fields(FieldVisitor& field) {
   field("transactions", &transactions, kIfSet);
   field("transactions_omitted", &transactions_omitted, kIfSet);
   field("failed", &failed, kUncheckedIfSet);
+  field("error", &error, kIfSet);
   if (fate == "held") field("sender", &sender, kUnchecked);
 }
 

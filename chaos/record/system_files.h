@@ -36,12 +36,13 @@ struct StateEndLine {
   void fields(FieldVisitor& field);
 };
 
-// One message that a tap passed, held back or lost.
+// One message that a tap passed, held back, lost, or replaced with an error.
 struct TapMessage {
   static constexpr std::string_view kKind = "message";
+  static constexpr const char* kReplaced = "replaced";
   std::string tap, method;  // method: its names, with commas between them
   bool answer = false;
-  std::string fate;         // "passed", "held", "lost"
+  std::string fate;         // "passed", "held", "lost", kReplaced
   std::int64_t status = 0;  // of an answer over HTTP
   std::int64_t bytes = 0, at_us = 0;
   std::string txid;         // where the answer names one
@@ -50,7 +51,12 @@ struct TapMessage {
   std::vector<std::string> transactions = {};
   bool transactions_omitted = false;  // it broadcasts more than fit into a record
   bool failed = false;                // an answer that reports an error, and so is not a point
+  std::string error = {};             // that replaced it: "HTTP 503"
+  // Not recorded: the classes of error with which its tap can answer it (tap_error.h).
+  std::vector<std::string> errors = {};
 
+  // Such a message has an earlier line too, as held.
+  [[nodiscard]] bool never_arrived() const { return fate == "lost" || fate == kReplaced; }
   void fields(FieldVisitor& field);  // `at_us` is the time of the line's head
 };
 

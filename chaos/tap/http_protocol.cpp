@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "chaos/tap/http_errors.h"
 #include "chaos/tap/http_framer.h"
 #include "chaos/tap/rpc_message.h"
 #include "chaos/tap/tap_protocol.h"
@@ -12,7 +13,7 @@
 namespace roulette::chaos::tap {
 namespace {
 
-class HttpProtocol final : public TapProtocol {
+class HttpProtocol final : public TapProtocol, public ErrorAnswers {
  public:
   Framed read(Direction direction, std::string_view data) override {
     const bool request = direction == Direction::ToServer;
@@ -53,22 +54,41 @@ class HttpProtocol final : public TapProtocol {
     return requests_.seen().body.size() + responses_.seen().body.size() + asked_calls_ * kCallBytes;
   }
 
+  // The error ends the connection, so no other call may be under way on it.
+  [[nodiscard]] std::vector<TapError> errors(Direction direction,
+                                             std::string_view behind) const override {
+    if (!behind.empty() || !requests_.between() || !responses_.between()) return {};
+    if (direction == Direction::ToClient)
+      return asked_.empty() && !upgraded_ ? std::vector{TapError::Unavailable}
+                                          : std::vector<TapError>{};
+    if (asked_.size() != 1 || asked_.front().head_has_passed) return {};
+    if (!can_be_rejected(asked_.front().request)) return {TapError::Unavailable};
+    return {TapError::Unavailable, TapError::Rejection};
+  }
+
+  ErrorAnswer answer_with(TapError error, Direction direction, std::string_view payload) override {
+    if (direction == Direction::ToClient) return gateway_timeout();
+    asked_calls_ = 0;
+    return error_for_request(error, std::exchange(asked_, {}).front().request, payload);
+  }
+
  private:
   struct Asked {
     RpcRequest request;
     bool head = false;
+    bool head_has_passed = false;  // before the body, for `100 Continue`
   };
 
   void on_request(Framed& out) {
     HttpSeen seen = requests_.take();
-    const bool head = seen.verb == "HEAD";
+    const bool head = seen.verb == "HEAD", waits = seen.waits;
     RpcRequest request = frame_request(std::move(seen), out);
     if (std::exchange(answered_early_, false)) {
       out.names.points.clear();  // it was refused already
       return;
     }
     asked_calls_ += request.calls.size();
-    asked_.push_back({std::move(request), head});
+    asked_.push_back({std::move(request), head, waits});
     if (asked_.size() > kMaxPipelined)
       out.gave_up = "more than " + std::to_string(kMaxPipelined) + " pipelined requests";
   }
@@ -87,7 +107,8 @@ class HttpProtocol final : public TapProtocol {
     const RpcRequest request = std::move(asked_.front().request);
     asked_.pop_front();
     asked_calls_ -= request.calls.size();
-    if (seen.upgrades()) out.successor = kWebSocketProtocol.open();
+    upgraded_ = seen.upgrades();
+    if (upgraded_) out.successor = kWebSocketProtocol.open();
     frame_answer(request, std::move(seen), out);
   }
 
@@ -95,6 +116,7 @@ class HttpProtocol final : public TapProtocol {
   std::deque<Asked> asked_;
   std::size_t asked_calls_ = 0;  // of all of them
   bool answered_early_ = false;  // the request under way has its answer already
+  bool upgraded_ = false;
 };
 
 Recognised recognise_http(std::string_view client, std::string_view server) {

@@ -68,6 +68,7 @@ json LinkWatch::seen(const TapLink& link, const record::TapMessage& message,
           {"answer", message.answer},
           {"names", recorded},
           {"aliases", aliases},
+          {"errors", message.errors},
           {"txid", message.txid},
           {"broadcasts", !message.transactions.empty() || message.transactions_omitted}};
 }

@@ -23,8 +23,8 @@ inline constexpr std::uint64_t kOptionalMetadata = 1U << 25, kZstd = 1U << 26;
 inline constexpr std::uint64_t kQueryAttributes = 1U << 27, kCacheMetadata = 1ULL << 36;
 
 // The server's status.
-inline constexpr std::uint64_t kInTransaction = 1, kMoreResults = 1U << 3, kCursorExists = 1U << 6;
-inline constexpr std::uint64_t kNoBackslashEscapes = 1U << 9;
+inline constexpr std::uint64_t kInTransaction = 1, kAutocommit = 2, kMoreResults = 1U << 3;
+inline constexpr std::uint64_t kCursorExists = 1U << 6, kNoBackslashEscapes = 1U << 9;
 
 // The first byte of a server's packet.
 inline constexpr std::uint64_t kOk = 0x00, kGreeting = 0x0a, kLocalInfile = 0xfb, kEof = 0xfe;

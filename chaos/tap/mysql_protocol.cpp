@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/tap/error_answers.h"
 #include "chaos/tap/mysql_packet.h"
 #include "chaos/tap/mysql_response.h"
 #include "chaos/tap/sql_statement.h"
@@ -24,6 +25,9 @@ namespace {
 // MariaDB's id for the statement that was prepared last, whose real id need not be known yet.
 constexpr std::uint64_t kLastPrepared = 0xffffffff;
 constexpr std::size_t kMaxGreetingBytes = 1024;
+// ER_LOCK_DEADLOCK, after which the server has rolled the whole transaction back.
+constexpr std::string_view kDeadlock =
+    "\xff\xbd\x04#40001Deadlock found when trying to get lock; try restarting transaction";
 
 // Those whose response is not a single packet.
 enum class Command : std::uint8_t {
@@ -56,7 +60,12 @@ SharedStatement merged(std::vector<SqlStatement> statements) {
   return all;
 }
 
-class MysqlProtocol final : public TapProtocol {
+// Of a payload of less than 256 bytes.
+std::string short_packet(char sequence, std::string_view payload) {
+  return std::string{static_cast<char>(payload.size()), '\0', '\0', sequence}.append(payload);
+}
+
+class MysqlProtocol final : public TapProtocol, public ErrorAnswers {
  public:
   Framed read(Direction direction, std::string_view data) override {
     const bool request = direction == Direction::ToServer;
@@ -78,11 +87,34 @@ class MysqlProtocol final : public TapProtocol {
            preparing_bytes_ + pending_.size() * kStatementBytes;
   }
 
+  // One statement that would commit, while nothing else is under way.
+  [[nodiscard]] std::vector<TapError> errors(Direction direction,
+                                             std::string_view behind) const override {
+    if (direction == Direction::ToClient || pending_.size() != 1 || !behind.empty() ||
+        !pending_.front().can_be_left_out)
+      return {};
+    const SqlStatement& statement = *pending_.front().statement;
+    const bool commits = (status_ & kInTransaction) != 0
+                             ? statement.only_commits
+                             : statement.writes && (status_ & kAutocommit) != 0;
+    return commits ? std::vector{TapError::Abort} : std::vector<TapError>{};
+  }
+
+  ErrorAnswer answer_with(TapError /*error*/, Direction /*direction*/,
+                          std::string_view /*payload*/) override {
+    pending_.front() = {Response(Expected::OnePacket)};
+    rolling_back_ = true;
+    std::string query(1, static_cast<char>(Command::Query));
+    if ((capabilities_ & kQueryAttributes) != 0) query += {'\0', '\1'};  // one set of none
+    return {.name = "MySQL 1213", .substitute = short_packet(0, query + "ROLLBACK")};
+  }
+
  private:
   struct Pending {
     Response response;
     SharedStatement statement = {};       // that it executes; null: its answer is not a point
     StatementTable::Entry prepares = {};  // until the response gives it an id
+    bool can_be_left_out = false;         // no later command depends on the server having seen it
   };
 
   void on_client(const Packet& packet, Framed& out) {
@@ -152,8 +184,10 @@ class MysqlProtocol final : public TapProtocol {
   }
 
   void on_query(std::string_view text, const Packet& packet, Framed& out) {
-    const SharedStatement statement = merged(statements_in(text));
-    pending_.push_back({Response(Expected::Result), statement});
+    std::vector<SqlStatement> statements = statements_in(text);
+    const bool is_simple = statements.size() == 1 && packet.size < kFullPacket;
+    const SharedStatement statement = merged(std::move(statements));
+    pending_.push_back({Response(Expected::Result), statement, {}, is_simple});
     out.complete(statement->names, packet.bytes, packet.payload);
   }
 
@@ -167,7 +201,9 @@ class MysqlProtocol final : public TapProtocol {
   void on_execute(Fields fields, const Packet& packet, Framed& out) {
     StatementTable::Entry entry = prepared_.get(std::to_string(fields.number(4)));
     keep_payload(entry.text, fields.rest);
-    pending_.push_back({Response(Expected::Result), entry.statement});
+    // A client may send the types of a statement's parameters only with its first execution.
+    pending_.push_back(
+        {Response(Expected::Result), entry.statement, {}, entry.statement->only_commits});
     out.complete(entry.statement->names, packet.bytes, std::move(entry.text));
   }
 
@@ -189,6 +225,12 @@ class MysqlProtocol final : public TapProtocol {
     const ResponseState state = response.read(packet, capabilities_);
     status_ = response.status().value_or(status_);
     if (state == ResponseState::Continues) return;
+    if (std::exchange(rolling_back_, false)) {
+      if (state == ResponseState::Succeeded)
+        out.replacement = {packet.bytes, short_packet(1, kDeadlock)};
+      else
+        out.gave_up = "MySQL after a failed error answer";
+    }
     sending_file_ = state == ResponseState::AwaitsFile;
     if (state == ResponseState::Succeeded || state == ResponseState::Failed)
       end_response(state == ResponseState::Succeeded, out);
@@ -218,6 +260,7 @@ class MysqlProtocol final : public TapProtocol {
   std::optional<std::uint64_t> offered_;  // by the server
   std::uint64_t capabilities_ = 0, status_ = 0;
   bool logged_in_ = false, sending_file_ = false;
+  bool rolling_back_ = false;  // for an error answer
   StatementTable prepared_;
   std::uint64_t last_id_ = 0;
   std::deque<Pending> pending_;

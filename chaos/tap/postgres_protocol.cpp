@@ -7,10 +7,12 @@
 #include <algorithm>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "chaos/base/text/words.h"
+#include "chaos/tap/error_answers.h"
 #include "chaos/tap/frame_reader.h"
 #include "chaos/tap/sql_statement.h"
 #include "chaos/tap/statement_table.h"
@@ -46,7 +48,22 @@ bool read_typed_frame(FrameReader& frame, std::string_view& data, Framed& out) {
   return false;
 }
 
-class PostgresProtocol final : public TapProtocol {
+std::string typed_frame(char type, const std::string& body = "") {
+  std::string out(1, type);
+  for (const int shift : {24, 16, 8, 0})
+    out += static_cast<char>((body.size() + kLengthBytes) >> shift);
+  return out + body;
+}
+
+std::string error_response(const std::string& code, const std::string& message) {
+  std::string fields;
+  for (const std::string& field :
+       std::vector<std::string>{"SERROR", "VERROR", "C" + code, "M" + message})
+    fields += field + '\0';
+  return typed_frame('E', fields + '\0');
+}
+
+class PostgresProtocol final : public TapProtocol, public ErrorAnswers {
  public:
   Framed read(Direction direction, std::string_view data) override {
     Framed out;
@@ -69,6 +86,36 @@ class PostgresProtocol final : public TapProtocol {
            portals_.memory() + pending_.size() * kStatementBytes;
   }
 
+  // One statement that would commit, while the server is ready and nothing else is under way.
+  [[nodiscard]] std::vector<TapError> errors(Direction direction,
+                                             std::string_view behind) const override {
+    if (direction == Direction::ToClient || pending_.empty() || !pending_.front()) return {};
+    const std::string sync = typed_frame('S');
+    const bool is_alone =
+        last_is_query_
+            ? pending_.size() == 2 && behind.empty()
+            : pending_.size() == 1 && (behind == sync || behind == typed_frame('H') + sync);
+    const SqlStatement& statement = *pending_.front();
+    const bool commits =
+        ready_status_ == "T" ? statement.only_commits : ready_status_ == "I" && statement.writes;
+    return is_alone && commits ? std::vector{TapError::Abort} : std::vector<TapError>{};
+  }
+
+  // A Query takes the place of the Query, or of the Execute and its Sync. What precedes an Execute
+  // is kept, because the client may use that prepared statement again.
+  ErrorAnswer answer_with(TapError /*error*/, Direction /*direction*/,
+                          std::string_view /*payload*/) override {
+    const bool at_commit = pending_.front()->only_commits;
+    const std::string code = at_commit ? "40001" : "40P01";
+    error_ = error_response(code, at_commit ? "could not serialize access due to read/write "
+                                              "dependencies among transactions"
+                                            : "deadlock detected");
+    if (!last_is_query_) expect_ready(true);
+    return {.name = "SQLSTATE " + code,
+            .substitute = typed_frame('Q', std::string(at_commit ? "ROLLBACK" : "") + '\0'),
+            .kept_bytes = before_last_bytes_};
+  }
+
  private:
   void read_startup(std::string_view& data, Framed& out) {
     out.urgent = true;
@@ -87,6 +134,8 @@ class PostgresProtocol final : public TapProtocol {
     if (!read_typed_frame(client_, data, out)) return;
     const FrameReader frame = std::exchange(client_, {});
     if (frame.truncated()) out.unread = body_too_large();
+    before_last_bytes_ = request_bytes_;
+    last_is_query_ = frame.head[0] == 'Q';
     request_bytes_ += frame.bytes();
     std::string_view body = frame.body;
     switch (frame.head[0]) {
@@ -181,7 +230,7 @@ class PostgresProtocol final : public TapProtocol {
     answer_bytes_ += frame.bytes();
     keep_payload(answer_, frame.body);
     std::string_view body = frame.body;
-    const char type = frame.head[0];
+    const char type = error_ ? replace_result(frame, out) : frame.head[0];
     if (type == 'C' || type == 's' || type == 'I') on_result(take_string(body));
     if (type == 'E') on_error();
     if (type == 'G') on_copy_in();
@@ -191,7 +240,17 @@ class PostgresProtocol final : public TapProtocol {
     if (type == 'Z' || type == 'G' || readies_.empty()) end_answer(type != 'G', out);
   }
 
+  // Returns the type of the frame that the client gets.
+  char replace_result(const FrameReader& frame, Framed& out) {
+    const char type = frame.head[0];
+    if (type == 'E' || type == 'Z') out.gave_up = "PostgreSQL after a failed error answer";
+    if (type != 'C' && type != 'I') return type;
+    out.replacement = {frame.bytes(), *std::exchange(error_, {})};
+    return 'E';
+  }
+
   void on_result(std::string_view tag) {
+    ready_status_.clear();
     SqlStatement statement;
     if (!pending_.empty() && pending_.front()) {
       statement = *pending_.front();
@@ -210,6 +269,7 @@ class PostgresProtocol final : public TapProtocol {
 
   // It undoes everything since the last commit.
   void on_error() {
+    ready_status_.clear();
     done_ = {};
     wrote_ = copying_in_ = false;
   }
@@ -223,6 +283,7 @@ class PostgresProtocol final : public TapProtocol {
   }
 
   void on_ready(std::string_view status) {
+    ready_status_ = status.substr(0, 1);
     if (std::exchange(wrote_, false) && status == "I") done_.add("autocommit");
     if (readies_.empty()) return;  // of the start-up
     readies_.pop_front();
@@ -247,6 +308,10 @@ class PostgresProtocol final : public TapProtocol {
   std::string answer_;
   MessageNames committed_, done_;  // of the answer under way: before and after its last COMMIT
   bool wrote_ = false;             // since the last commit or ReadyForQuery
+  std::string ready_status_;       // of the last ReadyForQuery; empty after a later result
+  bool last_is_query_ = false;     // of the client's frames
+  std::uint64_t before_last_bytes_ = 0;  // of the request that this frame belongs to
+  std::optional<std::string> error_;     // for the result of a substitute
 };
 
 Recognised recognise_postgres(std::string_view client, std::string_view server) {

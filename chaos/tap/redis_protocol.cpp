@@ -11,6 +11,7 @@
 
 #include <openssl/sha.h>
 
+#include "chaos/tap/error_answers.h"
 #include "chaos/tap/resp_reader.h"
 #include "chaos/tap/tap_protocol.h"
 #include "common/base/bytes.h"
@@ -39,6 +40,15 @@ constexpr std::string_view kFirstInlineCommands =
     "sadd script select set setex setnx subscribe watch xadd zadd ";
 constexpr std::string_view kSubscriptions =
     " subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe ";
+// The server runs these while it loads its data, in some version.
+constexpr std::string_view kRunWhileLoading =
+    " acl auth client cluster command config debug discard echo exec function hello info lastsave "
+    "latency module multi ping publish pubsub quit readonly readwrite reset role script select "
+    "shutdown slowlog spublish time unwatch watch ";
+constexpr const char* kLoadingError = "-LOADING Redis is loading the dataset in memory\r\n";
+constexpr const char* kExecAbortError =
+    "-EXECABORT Transaction discarded because of: LOADING Redis is loading the dataset in "
+    "memory\r\n";
 
 bool is_listed(std::string_view list, const std::string& word) {
   return word.find(' ') == std::string::npos && list.find(" " + word + " ") != std::string::npos;
@@ -73,7 +83,7 @@ MessageNames command_names(const RespValue& command) {
   return names;
 }
 
-class RedisProtocol final : public TapProtocol {
+class RedisProtocol final : public TapProtocol, public ErrorAnswers {
  public:
   Framed read(Direction direction, std::string_view data) override {
     const bool request = direction == Direction::ToServer;
@@ -85,7 +95,7 @@ class RedisProtocol final : public TapProtocol {
     if (progress == RespReader::Progress::Malformed) out.gave_up = "a malformed Redis message";
     if (progress != RespReader::Progress::Complete) return out;
     RespValue value = reader.take();
-    MessageNames names = request ? on_command(value, out) : on_reply(value);
+    MessageNames names = request ? on_command(value, out) : on_reply(value, out);
     out.urgent = names.points.empty();
     if (!out.urgent) out.complete(std::move(names), value.bytes, std::move(value.payload));
     return out;
@@ -97,16 +107,42 @@ class RedisProtocol final : public TapProtocol {
            (pending_.size() + queued_.size()) * kCommandBytes;
   }
 
+  // A server does not start or stop loading within a pipeline. A transaction fails as a whole.
+  [[nodiscard]] std::vector<TapError> errors(Direction direction,
+                                             std::string_view behind) const override {
+    if (direction == Direction::ToClient || pending_.empty() || !behind.empty() || subscribed_)
+      return {};
+    const Command& last = pending_.back();
+    if (last.follows_multi && last.name == "exec") return {TapError::Abort};
+    if (last.follows_multi || pending_.size() > 1 || last.confirmations > 0 ||
+        is_listed(kRunWhileLoading, last.name))
+      return {};
+    return {TapError::Unavailable};
+  }
+
+  ErrorAnswer answer_with(TapError error, Direction /*direction*/,
+                          std::string_view /*payload*/) override {
+    const bool aborts = error == TapError::Abort;
+    pending_.back().error = aborts ? kExecAbortError : kLoadingError;
+    if (aborts) return {.name = "EXECABORT", .substitute = "*1\r\n$7\r\nDISCARD\r\n"};
+    return {.name = "LOADING", .substitute = "*1\r\n$4\r\nPING\r\n"};
+  }
+
  private:
   struct Command {
     std::string name;
     MessageNames names;
     std::size_t confirmations = 0;  // of a subscription: one for each channel
+    bool follows_multi = false;
+    const char* error = nullptr;  // for the reply to its substitute
   };
 
   MessageNames on_command(const RespValue& value, Framed& out) {
     if (value.element_types.empty()) return {};  // the server ignores it
     Command command{lower_word(value, 0), command_names(value)};
+    command.follows_multi = asked_multi_;
+    if (is_listed(" multi exec discard reset ", command.name))
+      asked_multi_ = command.name == "multi";
     if (is_listed(kSubscriptions, command.name))
       command.confirmations = std::max<std::size_t>(value.element_types.size() - 1, 1);
     if (is_listed(" monitor sync psync ", command.name) || command.names.recorded == "client.reply")
@@ -117,7 +153,7 @@ class RedisProtocol final : public TapProtocol {
     return pending_.back().names;
   }
 
-  MessageNames on_reply(const RespValue& value) {
+  MessageNames on_reply(const RespValue& value, Framed& out) {
     const std::string kind = value.element_types.empty() ? "" : lower_word(value, 0);
     const bool confirms = (value.type == '*' || value.type == '>') && !pending_.empty() &&
                           pending_.front().confirmations > 0 && pending_.front().name == kind;
@@ -130,6 +166,7 @@ class RedisProtocol final : public TapProtocol {
     if (confirms && --pending_.front().confirmations > 0) return {};
     Command command = std::move(pending_.front());
     pending_.pop_front();
+    if (command.error != nullptr) out.replacement = {value.bytes, command.error};
     return names_if_done(std::move(command), value);
   }
 
@@ -144,7 +181,8 @@ class RedisProtocol final : public TapProtocol {
 
   MessageNames names_if_done(Command command, const RespValue& reply) {
     const auto failed = [](const Command& asked, char type) {
-      return type == '-' || type == '!' || (type == '_' && is_listed(kNullIsFailure, asked.name));
+      return asked.error != nullptr || type == '-' || type == '!' ||
+             (type == '_' && is_listed(kNullIsFailure, asked.name));
     };
     if (in_multi_ && reply.type == '+' && lower_word(reply, 0) == "queued") {
       queued_.push_back(std::move(command));
@@ -167,6 +205,7 @@ class RedisProtocol final : public TapProtocol {
   std::deque<Command> pending_;
   std::vector<Command> queued_;  // since MULTI
   bool in_multi_ = false, subscribed_ = false;
+  bool asked_multi_ = false;  // as `in_multi_`, by the commands, whose replies may be outstanding
 };
 
 Recognised recognise_redis(std::string_view client, std::string_view server) {

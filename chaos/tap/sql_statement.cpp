@@ -185,6 +185,8 @@ class StatementNamer {
     statement_.writes =
         statement_.writes || write || (verb == "copy" && clause_of(i, "from") != tokens_.size());
     statement_.ends_transaction = verb == "commit" || verb == "rollback";
+    statement_.only_commits =
+        verb == "commit" && tokens_.size() == (at(1).is_among(" transaction work ") ? 2U : 1U);
     if (verb == "load") return name_table(verb, clause_of(i, "into"));
     if (write || verb == "copy" || verb == "lock") return name_table(verb, i + 1);
     if (verb != "select") return statement_.names.add(verb);

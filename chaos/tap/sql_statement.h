@@ -22,6 +22,7 @@ struct SqlStatement {
   MessageNames names;
   bool writes = false;
   bool ends_transaction = false;  // it commits or rolls back
+  bool only_commits = false;      // a COMMIT without AND CHAIN, PREPARED or the like
 };
 
 // Without the empty ones, for which the server sends no result.

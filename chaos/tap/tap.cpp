@@ -105,6 +105,7 @@ struct Tap::State final : TapGate {
   }
   std::span<const experiment::OwnPoint> own_points() override { return own; }
   TapNetwork* network() override { return &faults; }
+  bool observes() override { return observed.has_value(); }
   bool has_room() override { return memory < kMaxTapMemory; }
   bool holds(TapLink& link, record::TapMessage& message,
              const std::vector<std::string>& names) override {
@@ -170,8 +171,7 @@ struct Tap::State final : TapGate {
     if (holder != nullptr && reported.insert(what).second)
       say(*holder, {{"told", kind}, {"what", what}});
   }
-  // The tap has changed what its clients see, and no fault asked for that.
-  void interfered(const std::string& what) { report("interfered", what, what); }
+  void interfered(const std::string& what) override { report("interfered", what, what); }
 
   void report_message(const char* what, const record::TapMessage& message, const Point* of) {
     if (holder == nullptr) return;
@@ -186,7 +186,9 @@ struct Tap::State final : TapGate {
     if (!message.transactions.empty()) line["transactions"] = message.transactions;
     if (message.transactions_omitted) line["transactions_omitted"] = true;
     if (message.failed) line["failed"] = true;
+    if (!message.error.empty()) line["error"] = message.error;
     if (of != nullptr) {
+      if (!message.errors.empty()) line["errors"] = message.errors;
       line["point"] = of->id;
       line["route"] = addresses_of(*of->holds);
       if (!of->matches.empty()) line["matches"] = of->matches;
@@ -213,6 +215,18 @@ struct Tap::State final : TapGate {
     point.holds->lose(point.answer);
     point.message.fate = "lost";
     report_message("lost", point.message, &point);
+  }
+
+  // Where the connection no longer allows the error, the message goes on, and the report has none.
+  void replace(const Point& settled, const std::string& error) {
+    Point point = settled;
+    std::erase_if(points, [&](const Point& other) { return other.id == point.id; });
+    if (point.holds == nullptr) return;
+    if (std::ranges::count(point.message.errors, error) > 0)
+      point.message.error = point.holds->answer_with(point.answer, error);
+    if (!point.message.error.empty()) point.message.fate = record::TapMessage::kReplaced;
+    report_message("replaced", point.message, &point);
+    if (point.message.error.empty()) point.holds->release(point.answer);
   }
 
   void let_go_on() {
@@ -327,8 +341,12 @@ struct Tap::State final : TapGate {
                         order.at("occurrence").get<std::int64_t>()});
       return "";
     }
-    if (what != "release" && what != "lose") return "unknown control command";
+    if (what != "release" && what != "lose" && what != "replace") return "unknown control command";
     if (found == points.end()) return "";
+    if (what == "replace") {
+      replace(*found, order.at("error").get<std::string>());
+      return "";
+    }
     if (order.value("expects_server", false) && found->holds != nullptr &&
         found->holds->server_hung_up())
       interfered(kServerClosedEarly);

@@ -1,5 +1,5 @@
 // A loopback proxy between somebody's program and what it talks to, whose messages can be waited
-// for, held back and lost.
+// for, held back, lost and answered with errors.
 //
 // Invariant: without a lease, which whoever holds messages renews within two seconds, everything
 // passes, and whoever was paused under it goes on: the end of a run, or its death, cuts nobody off
@@ -25,7 +25,8 @@ inline constexpr std::size_t kMaxTapLinks = 4096;  // fewer if the limit of open
 inline constexpr std::size_t kMaxTapMemory = 256 * 1024 * 1024;
 // Of the control channel. Version 1 did not report senders, unread traffic or its own version.
 // Version 2 read only HTTP/1.x, and knew neither a file's own points nor transactions.
-inline constexpr int kTapProtocol = 3;
+// Version 3 did not read MySQL, and had no error answers.
+inline constexpr int kTapProtocol = 4;
 inline constexpr std::size_t kMaxTapPoints = 64;
 // As a point's occurrence: every matching message is held under a new, negative number, so that the
 // holder can count over several taps.

@@ -32,7 +32,9 @@ record::TapMessage message_of(const json& report, const std::string& tap) {
           "",
           report.value("transactions", std::vector<std::string>{}),
           report.value("transactions_omitted", false),
-          report.value("failed", false)};
+          report.value("failed", false),
+          report.value("error", ""),
+          report.value("errors", std::vector<std::string>{})};
 }
 
 }  // namespace
@@ -121,7 +123,7 @@ struct TapHolder::State {
         hooks.on_message(message_of(report, name));
       else if (what == "hit")
         hooks.on_hit(report.at("point").get<std::int64_t>(), message_of(report, name));
-      else if (what == "lost")
+      else if (what == "lost" || what == "replaced")
         hooks.on_loss(report.at("point").get<std::int64_t>(), message_of(report, name));
       else if (what == "healed")
         on_healed(report);
@@ -264,6 +266,9 @@ void TapHolder::release_after_kill(std::int64_t point) {
 }
 void TapHolder::lose(std::int64_t point) {
   state_->order({{"do", "lose"}, {"point", point}});
+}
+void TapHolder::replace(std::int64_t point, record::TapError error) {
+  state_->order({{"do", "replace"}, {"point", point}, {"error", record::tap_error_name(error)}});
 }
 void TapHolder::guard(const ProcessFacts& process) {
   state_->order({{"do", "guard"}, {"pid", process.pid}, {"start_ticks", process.start_ticks}});

@@ -15,6 +15,7 @@
 #include "chaos/experiment/tap_plan.h"
 #include "chaos/fault/network_control.h"
 #include "chaos/record/system_files.h"
+#include "chaos/record/tap_error.h"
 #include "chaos/tap/tap.h"
 #include "chaos/tap/tap_channel.h"
 #include "chaos/tap/tap_route.h"
@@ -30,7 +31,7 @@ class TapHolder {
     std::function<void(std::int64_t point, const record::TapMessage&)>
         on_hit;  // held until release, lose
     std::function<void(std::int64_t point, const record::TapMessage&)>
-        on_loss;  // as lose() ordered
+        on_loss;  // as lose() or replace() ordered
     std::function<void(const std::string& why)> on_lost;
     std::function<void(pid_t)> on_guarded = nullptr;  // may be paused from now on
     // The tap has met a limit that its clients can notice.
@@ -79,6 +80,9 @@ class TapHolder {
   // just before it wrote it.
   void release_after_kill(std::int64_t point);
   void lose(std::int64_t point);  // with its connection
+  // With one of the held message's `errors`. If its connection no longer allows that, the message
+  // goes on, and is reported as still held.
+  void replace(std::int64_t point, record::TapError error);
 
   // As fault::NetworkControl.
   using Healed = std::function<void(fault::NetworkEvidence)>;

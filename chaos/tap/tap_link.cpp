@@ -41,8 +41,8 @@ TapLink::TapLink(int client, int server, TapGate& gate, std::span<const TapProto
 std::size_t TapLink::memory() const {
   std::size_t bytes = protocol_ ? protocol_->memory() : 0;
   for (const Pipe* pipe : {&up_, &down_}) {
-    bytes += pipe->withheld.size() + pipe->after_held.size() + pipe->out.size() +
-             (pipe->burst ? pipe->burst->bytes.size() : 0);
+    bytes += pipe->withheld.size() + pipe->after_held.size() + pipe->held_payload.size() +
+             pipe->out.size() + (pipe->burst ? pipe->burst->bytes.size() : 0);
   }
   return bytes;
 }
@@ -133,6 +133,7 @@ void TapLink::read(Pipe& pipe, int from) {
   const ssize_t got = ::recv(from, buffer.data(), buffer.size(), 0);
   if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
   if (got <= 0) return on_end(pipe);
+  if (closing_) return;  // a close with unread bytes would be a reset, and lose the last answer
   const std::string_view data(buffer.data(), static_cast<std::size_t>(got));
   end_burst(&pipe == &up_ ? down_ : up_);
   const bool keeps_bytes =
@@ -241,9 +242,10 @@ void TapLink::take(Pipe& pipe, std::string_view data) {
                            ? gate_.waits_for(&pipe == &down_)
                            : gate_.waits_for_one_of(&pipe == &down_, framed.possible_names);
     }
+    pipe.withholds = pipe.withholds || (replacing_ && &pipe == &down_);
     withhold(pipe, data.substr(0, framed.taken));
     data.remove_prefix(framed.taken);
-    act_on(pipe, std::move(framed));
+    act_on(pipe, std::move(framed), data);
   }
   pipe.after_held.append(data);
 }
@@ -255,7 +257,8 @@ void TapLink::withhold(Pipe& pipe, std::string_view data) {
   let_go(pipe);
 }
 
-void TapLink::act_on(Pipe& pipe, Framed&& framed) {
+void TapLink::act_on(Pipe& pipe, Framed&& framed, std::string_view behind) {
+  if (framed.replacement) replace_answer(*framed.replacement);
   if (framed.urgent) pipe.out += std::exchange(pipe.withheld, {});
   if (!framed.unread.empty()) gate_.unread(framed.unread);
   if (std::optional<record::TapMessage>& message = framed.message) {
@@ -266,9 +269,15 @@ void TapLink::act_on(Pipe& pipe, Framed&& framed) {
     message->fate = "passed";
     message->failed = message->answer && framed.names.points.empty();
     message->at_us = runtime::monotonic_us();
+    const bool is_intact = std::ssize(pipe.withheld) == message->bytes;
+    if (!message->failed && (pipe.withholds ? is_intact : gate_.observes())) {
+      for (const TapError error : errors_for(pipe, behind))
+        message->errors.push_back(record::tap_error_name(error));
+    }
     gate_.seen(*this, *message, framed.names);
     message->method = std::move(framed.names.recorded);
     pipe.held = pipe.withholds && gate_.holds(*this, *message, framed.names.points);
+    if (pipe.held && !message->errors.empty()) pipe.held_payload = std::move(framed.payload);
     if (!pipe.held) {
       gate_.passed(*message);
       let_go(pipe);
@@ -280,12 +289,63 @@ void TapLink::act_on(Pipe& pipe, Framed&& framed) {
   if (framed.successor) change_protocol(std::move(framed.successor));
 }
 
+// The protocol does not know what waits in the other direction.
+std::vector<TapError> TapLink::errors_for(const Pipe& pipe, std::string_view behind) const {
+  const auto* answers = dynamic_cast<const ErrorAnswers*>(protocol_.get());
+  const Pipe& other = &pipe == &up_ ? down_ : up_;
+  if (answers == nullptr || lost_ || replacing_ || down_.dead || (&pipe == &up_ && down_.ended) ||
+      blocked(other) || (other.burst && other.burst->withheld))
+    return {};
+  return answers->errors(direction_of(pipe), behind);
+}
+
+std::string TapLink::answer_with(bool answer, const std::string& error) {
+  Pipe& pipe = answer ? down_ : up_;
+  const std::vector<TapError> errors = errors_for(pipe, pipe.after_held);
+  const auto wanted = std::ranges::find(errors, error, record::tap_error_name);
+  if (!pipe.held || pipe.held_as_burst || wanted == errors.end()) return "";
+  const ErrorAnswer made = dynamic_cast<ErrorAnswers&>(*protocol_)
+                               .answer_with(*wanted, direction_of(pipe), pipe.held_payload);
+  pipe.withheld.resize(made.kept_bytes);
+  pipe.withheld += made.substitute;
+  pipe.after_held.clear();
+  replacing_ = !made.substitute.empty();
+  if (!replacing_) close_after(made.last_answer);
+  release(answer);
+  return made.name;
+}
+
+void TapLink::replace_answer(const Replacement& replacement) {
+  if (down_.withheld.size() < replacement.replaced_bytes) return abort_replacing();
+  down_.withheld.resize(down_.withheld.size() - replacement.replaced_bytes);
+  down_.withheld += replacement.error;
+  replacing_ = false;
+}
+
+// The client would take the answer to the substitute for that to its own request.
+void TapLink::abort_replacing() {
+  if (!std::exchange(replacing_, false)) return;
+  gate_.interfered("a connection was reset, because its error answer could not be delivered");
+  abort();
+}
+
+void TapLink::close_after(const std::string& last_answer) {
+  closing_ = up_.dead = down_.ended = true;
+  up_.out.clear();
+  up_.wire.clear();
+  ::shutdown(server(), SHUT_RDWR);
+  down_.out += last_answer;
+  write(down_, client());
+}
+
 void TapLink::let_go(Pipe& pipe) {
+  if (!pipe.held_payload.empty()) std::string().swap(pipe.held_payload);
   if (!pipe.withheld.empty()) pipe.out += std::exchange(pipe.withheld, {});
   pipe.withholds = false;
 }
 
 void TapLink::change_protocol(std::unique_ptr<TapProtocol> next) {
+  abort_replacing();
   protocol_ = std::move(next);
   for (Pipe* pipe : {&up_, &down_}) {
     if (!pipe->held || pipe->held_as_burst) let_go(*pipe);
@@ -303,6 +363,7 @@ void TapLink::on_end(Pipe& pipe) {
   end_burst(pipe);
   if (blocked(pipe)) return;  // its end is read again later
   pipe.ended = true;
+  if (&pipe == &down_) abort_replacing();
   if (protocol_) act_on(pipe, protocol_->end(direction_of(pipe)));
   if (!pipe.held) let_go(pipe);
 }
@@ -345,6 +406,7 @@ void TapLink::abort() {
 }
 
 void TapLink::write(Pipe& pipe, int to) {
+  if (lost_) return;
   if (pipe.dead) pipe.out.clear();
   const std::size_t due = pipe.wire.writable(pipe.out.size(), runtime::monotonic_us());
   std::size_t sent = 0;

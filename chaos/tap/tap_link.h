@@ -2,10 +2,10 @@
 // held back where somebody waits for them.
 //
 // Invariant: what goes out is what came in, in order; only lose() and abort() take anything away,
-// and then the connection ends on both sides. No byte of a held message's body has passed. It knows
-// no protocol (tap_protocol.h). Bytes pass two stages, each of which can hold them: first as
-// bursts, which are the points of raw TCP, and then as the messages of the protocol, if one reads
-// them.
+// and then the connection ends on both sides; only answer_with() adds anything. No byte of a held
+// message's body has passed. It knows no protocol (tap_protocol.h). Bytes pass two stages, each of
+// which can hold them: first as bursts, which are the points of raw TCP, and then as the messages
+// of the protocol, if one reads them.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "chaos/tap/error_answers.h"
 #include "chaos/tap/tap_network.h"
 #include "chaos/tap/tap_protocol.h"
 #include "common/runtime/descriptor.h"
@@ -49,6 +50,8 @@ class TapGate {
   [[nodiscard]] virtual std::span<const experiment::OwnPoint> own_points() { return {}; }
   // Null: there are no network faults.
   [[nodiscard]] virtual TapNetwork* network() { return nullptr; }
+  // Whether seen() needs a message's `errors`. Otherwise only one that can be held has them.
+  [[nodiscard]] virtual bool observes() { return false; }
   // Memory for messages is left.
   [[nodiscard]] virtual bool has_room() = 0;
   // A message or burst that can still be held; `points` are its names. True: it is held. It may add
@@ -62,6 +65,8 @@ class TapGate {
                     const MessageNames& /*names*/) {}
   // Traffic passed that no point can wait for. `what` is one of a few fixed texts.
   virtual void unread(const std::string& what) = 0;
+  // The tap has changed what its clients see, and no fault asked for that.
+  virtual void interfered(const std::string& /*what*/) {}
 };
 
 class TapLink {
@@ -85,6 +90,10 @@ class TapLink {
   void release(bool answer);  // what is held goes on
   void lose(bool answer);     // what is held is gone, and so is the connection
   void abort();               // resets the connection on both sides
+  // The client gets an error for what is held. `error` is one of the message's `errors`. Returns
+  // the name of the protocol's error; empty if the connection no longer allows it: nothing has
+  // changed.
+  [[nodiscard]] std::string answer_with(bool answer, const std::string& error);
   // Who asked says no more: it is dead, or waits for its answer all the same (RFC 9112, 9.6).
   [[nodiscard]] bool client_hung_up() const;
   [[nodiscard]] bool server_hung_up() const;
@@ -111,6 +120,7 @@ class TapLink {
     std::optional<std::int64_t> waits_until_us;  // for the other side's reply
     std::string withheld;                        // the message under way, or the one that is held
     std::string after_held;                      // what came after the one that is held
+    std::string held_payload;                    // if an error can take its place
     std::string out;
     bool withholds = false, held = false;
     bool held_as_burst = false;
@@ -137,7 +147,11 @@ class TapLink {
   void resume(Pipe& pipe);
   void take(Pipe& pipe, std::string_view data);
   void withhold(Pipe& pipe, std::string_view data);
-  void act_on(Pipe& pipe, Framed&& framed);
+  void act_on(Pipe& pipe, Framed&& framed, std::string_view behind = {});
+  [[nodiscard]] std::vector<TapError> errors_for(const Pipe& pipe, std::string_view behind) const;
+  void replace_answer(const Replacement& replacement);
+  void abort_replacing();
+  void close_after(const std::string& last_answer);
   static void let_go(Pipe& pipe);
   void on_end(Pipe& pipe);
   void change_protocol(std::unique_ptr<TapProtocol> next);
@@ -152,6 +166,8 @@ class TapLink {
   std::string why_unread_ = "an unknown protocol";  // while there is no protocol
   std::optional<std::int64_t> half_closed_since_us_;
   bool connecting_ = true, lost_ = false;
+  bool replacing_ = false;  // the server has a substitute, whose answer the client must not get
+  bool closing_ = false;    // the tap has given the last answer
 };
 
 }  // namespace roulette::chaos::tap

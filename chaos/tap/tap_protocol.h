@@ -2,7 +2,8 @@
 // A protocol is one source file and one row of tap_protocols(); see docs/TAPS.md.
 //
 // Invariant: a protocol only reads. The link (tap_link.h) passes every byte on unchanged, whatever
-// a protocol returns. What a protocol cannot read it reports; it never guesses a point.
+// a protocol returns, unless a fault asks for an error (error_answers.h). What a protocol cannot
+// read it reports; it never guesses a point.
 #pragma once
 
 #include <cstddef>
@@ -24,6 +25,12 @@ enum class Direction : std::uint8_t { ToServer, ToClient };
 
 class TapProtocol;
 
+// The error that takes the place of the answer to ErrorAnswer::substitute.
+struct Replacement {
+  std::uint64_t replaced_bytes = 0;  // the last ones that were taken
+  std::string error;
+};
+
 // What a protocol made of some bytes. `unread` and `gave_up` are shown to the user: each is one of
 // a few fixed texts, and never quotes traffic.
 struct Framed {
@@ -40,6 +47,7 @@ struct Framed {
   MessageNames names = {};
   std::string payload = {};  // what `contains` searches; never recorded
   std::string unread = {};   // why this message may lack some of its points
+  std::optional<Replacement> replacement = {};
   // Either ends the reading, in both directions. After `gave_up` the connection has only its raw
   // TCP points; a `successor` reads on after an upgrade.
   std::string gave_up = {};

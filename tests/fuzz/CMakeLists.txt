@@ -20,6 +20,7 @@ if(NOT ROULETTE_SANITIZE)
     chaos/base/files/file_reader.cpp
     chaos/base/scratch/json_line.cpp
     chaos/tap/http2_protocol.cpp
+    chaos/tap/http_errors.cpp
     chaos/tap/http_framer.cpp
     chaos/tap/http_protocol.cpp
     chaos/tap/message_names.cpp

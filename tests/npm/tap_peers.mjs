@@ -31,7 +31,7 @@ class Holder {
     createInterface({input: this.socket}).on("line", (line) => {
       this.lines.push(line);
       const told = JSON.parse(line);
-      assert(!["refused", "unread"].includes(told.told), line);
+      assert(!["refused", "unread", "interfered"].includes(told.told), line);
       this.socket.emit(told.told, told);
     });
     setInterval(() => this.order({do: "lease"}), 100);
@@ -57,6 +57,20 @@ class Holder {
     assert.equal(await count(), before + (answer || fate === "release" ? 1 : 0));
   }
 
+  // The client sees `expected`, the server has done nothing, and the same call then succeeds.
+  async fail(method, error, call, count, expected) {
+    console.log(method, error);
+    const before = await count();
+    this.order({do: "arm", point: ++this.point, method, answer: false, occurrence: 1});
+    this.order({do: "status"});
+    await once(this.socket, "status");
+    this.socket.once("hit", ({point}) => this.order({do: "replace", point, error}));
+    await assert.rejects(call(), expected);
+    assert.equal(await count(), before);
+    await call();
+    assert.equal(await count(), before + 1);
+  }
+
   async both(method, call, count) {
     for (const answer of [false, true]) await this.check(method, answer, call, count);
   }
@@ -78,6 +92,11 @@ async function postgres(tap, holder) {
   await holder.both("COMMIT", transaction, count);
   await holder.both("insert.payouts", insert, count);
   await holder.check("autocommit", true, insert, count);
+  const preparedCommit = () =>
+    db.query("BEGIN").then(insert).then(() => db.query({name: "end", text: "COMMIT"}));
+  for (const call of [transaction, preparedCommit])
+    await holder.fail("commit", "abort", call, count, {code: "40001"});
+  await holder.fail("insert", "abort", insert, count, {code: "40P01"});
   for (const answer of [false, true]) {
     await holder.check("commit", answer, transaction, count, "lose");
     db = await connect(tap.port);
@@ -106,6 +125,8 @@ async function mariadb(tap, holder) {
   await holder.both("COMMIT", transaction, count);
   await holder.both("insert.payouts", insert, count);
   await holder.check("autocommit", true, insert, count);
+  for (const [point, call] of [["commit", transaction], ["call", () => db.query("CALL pay()")]])
+    await holder.fail(point, "abort", call, count, {code: "ER_LOCK_DEADLOCK", sqlState: "40001"});
   await holder.both("call.pay", () => db.query("SELECT 1; CALL pay()"), count);
   // The query fills a packet exactly, and the row needs two.
   await db.query("SELECT REPEAT('x', 17000000) AS a -- ".padEnd(0xffffff - 1, "x"));
@@ -138,6 +159,9 @@ async function redis(tap, holder) {
   await holder.both("exec", () => client.multi().incr("sesame").get("a").exec(), count);
   await holder.both("eval", () => client.eval("return redis.call('incr', KEYS[1])", 1, "sesame"),
                     count);
+  await holder.fail("incr", "unavailable", () => client.incr("sesame"), count, /LOADING/);
+  await holder.fail("exec", "abort", () => client.multi().incr("sesame").exec(), count,
+                    /EXECABORT/);
   await subscriber.subscribe("a", "b");
   await holder.check("push", true, () => Promise.all([
     once(subscriber, "message"), direct.multi().incr("sesame").publish("b", "x").exec()]), count);

@@ -245,6 +245,10 @@ TEST_CASE("each line of the taps and the parts round-trips") {
               R"("status":200,"tap":"t","transactions":["00"],"transactions_omitted":true,)"
               R"("txid":")" +
                   kHash + R"("})");
+  TapMessage replaced{"t", "m", false, "replaced", 0, 2, 0, ""};
+  replaced.error = "e";
+  round_trips(replaced, R"({"answer":false,"bytes":2,"error":"e","fate":"replaced","method":"m",)"
+                        R"("status":0,"tap":"t"})");
   const auto part_line_is = [](std::string_view kind, const std::string& literal) {
     check_lists(PartLine{kind, "p", 1, "at", "s", 2, 3, 4}, PartLine{kind}, PartLine{kind}, literal,
                 sorted);

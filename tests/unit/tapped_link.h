@@ -42,12 +42,14 @@ struct Tapped final : TapGate {
              const std::vector<std::string>& names) override {
     if (awaited != "everything" && !any_name_matches(awaited, names)) return false;
     hits += message.answer ? 'a' : 'r';
+    errors = message.errors;
     return held.at(message.answer) = true;
   }
   void passed(const record::TapMessage& message) override {
     if (message.method != "tcp") log.push_back(message.method);
   }
   void unread(const std::string& what) override { reported.insert(what); }
+  void interfered(const std::string& /*what*/) override { ++interferences; }
 
   void pump() {
     for (bool moved = true; std::exchange(moved, false);) {
@@ -90,7 +92,9 @@ struct Tapped final : TapGate {
   std::array<std::string, 2> sent, arrived;  // by `answer`
   std::array<bool, 2> held{};
   std::vector<std::string> log;
+  std::vector<std::string> errors;  // of the message that was held last
   std::set<std::string> reported;
+  int interferences = 0;
   std::optional<TapLink> link;
 };
 
