@@ -4098,6 +4098,7 @@ CUTS = ("partition", "outbound-partition", "inbound-partition", "connection-rese
         "lose-node")
 NETWORK_FAULTS = (*CUTS, "network-delay")
 POD_REMOVALS = ("evict-pod", "delete-pod")
+ERROR_ANSWERS = ("error-answer", "reject-broadcast")
 
 
 def network_unproven(fault: Fault) -> str:
@@ -4124,8 +4125,8 @@ PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the se
 
 def takes_nothing_down(fault: Fault) -> bool:
     """It affects one message at a tap, the chain or a client."""
-    return fault["signal"] in ("lose-request", "lose-answer", "delay", *CHAIN_FAULTS,
-                               *CLIENT_FAULTS)
+    return fault["signal"] in ("lose-request", "lose-answer", "delay", *ERROR_ANSWERS,
+                               *CHAIN_FAULTS, *CLIENT_FAULTS)
 
 
 def keeps_running(fault: Fault) -> bool:
@@ -4265,7 +4266,7 @@ def last_used_share(run: Run, signer: str) -> float:
 # Refuses a bundle with a kind of fault whose proof this file cannot check.
 KNOWN_FAULTS = {"SIGKILL", "SIGTERM", "SIGSTOP", "power-loss", "lose-request", "lose-answer",
                 "delay", *TOKEN_ANSWERS, *CHAIN_FAULTS, *CLIENT_FAULTS, *POD_REMOVALS,
-                *NETWORK_FAULTS}
+                *NETWORK_FAULTS, *ERROR_ANSWERS}
 NAMED_FAULT = re.compile(rb"""\b(?:signal|do)["']?\s*:\s*["']?([\w-]+)""")
 
 
@@ -4475,7 +4476,8 @@ def check_claims(report: Report, verdict: Verdict) -> None:
 CLUSTER_ROLES = ("signer", "coordinator", "ledger", "etcd", "bitcoind")
 FAULT_CLASSES = (("crash", ("SIGKILL", "power-loss")), ("power-loss", ("power-loss",)),
                  ("graceful-stop", ("SIGTERM", *POD_REMOVALS)), ("pause", ("SIGSTOP",)),
-                 ("network-cut", CUTS), ("message", ("lose-request", "lose-answer", "delay")))
+                 ("network-cut", CUTS),
+                 ("message", ("lose-request", "lose-answer", "delay", *ERROR_ANSWERS)))
 
 
 def build_of(environment: Record) -> Optional[str]:
@@ -4547,7 +4549,7 @@ class OwnSystem(Run):
     ENVIRONMENT = {"format", "parts", "taps", "terms", "version"}
     doubts: Spool[str]
     messages: Spool[Tuple[str, bool, List[str], int]]  # held: tap, whether an answer, names, time
-    losses: Table[Tuple[str, Optional[int]], None]  # tap, time
+    losses: Table[Tuple[str, str, Optional[int]], None]  # fate, tap, time
     broadcasts: Spool[str]
     part_records: Spool[Record]
     parts: Dict[str, Record]
@@ -4630,8 +4632,8 @@ class OwnSystem(Run):
                                       text(record, "method").split(","), integer(record, "t_us")))
             self.broadcasts += record.get("transactions") or []
             self.unread_broadcasts += record.get("transactions_omitted") is True
-            if record["fate"] == "lost":
-                self.losses.add((record["tap"], integer(record, "t_us")))
+            if record["fate"] in ("lost", "replaced"):
+                self.losses.add((record["fate"], record["tap"], integer(record, "t_us")))
 
     def load_parts(self) -> None:
         present = PARTS_RECORD in self.archive.files
@@ -4684,7 +4686,10 @@ class OwnSystem(Run):
             return "its target was not seen to exit"
         if fault["signal"] == "power-loss" and not power_was_lost(proof):
             return "the loss of its unsynced writes is not proven"
-        loses = fault["signal"] in ("lose-request", "lose-answer")  # nobody is away
+        replaces = fault["signal"] in ERROR_ANSWERS
+        if replaces and not isinstance((proof.get("seen") or {}).get("error"), str):
+            return "its tap did not answer with an error"
+        loses = replaces or fault["signal"] in ("lose-request", "lose-answer")  # nobody is away
         moments = [("sent", sent), ("reaped", gone), ("restarted", fault.get("restarted_us")),
                    ("continued" if paused else "ready", None if loses else fault.get("ready_us"))]
         for moment, at in moments:
@@ -4694,7 +4699,7 @@ class OwnSystem(Run):
                     -NEAR_US <= when - at <= (math.inf if may_be_late else NEAR_US)
                     for when in self.moments(fault, moment)):
                 return "the tool's log does not show that it was %s" % moment
-        if loses and (fault["victim"], gone) not in self.losses:
+        if loses and ("replaced" if replaces else "lost", fault["victim"], gone) not in self.losses:
             return "its tap has no record of the loss"
         timed = point.endswith(".at_time")
         why = self.data_unchanged(fault) or ("" if timed else self.missed(fault))

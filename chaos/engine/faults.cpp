@@ -322,8 +322,8 @@ struct FaultEngine::State {
     const experiment::FaultInstance& plan = instance.plan;
     const std::string& victim =
         instance.late_target.empty() ? plan.victims.front().name : instance.late_target;
-    points.arm(*plan.trigger_process,
-               {plan.id, plan.point, passes, victim, plan.fault->watches_writes});
+    points.arm(*plan.trigger_process, {plan.id, plan.point, passes, victim,
+                                       plan.fault->watches_writes, plan.fault->tap_errors});
   }
 
   // Those of the group that are down, paused or standing still, plus those this fault would take.

@@ -15,6 +15,7 @@
 #include "chaos/fault/fault.h"
 #include "chaos/fault/fault_facts.h"
 #include "chaos/fault/network_action.h"
+#include "chaos/record/tap_error.h"
 #include "chaos/targets/recovery.h"
 
 namespace roulette::chaos::targets {
@@ -79,7 +80,8 @@ struct FaultTraits {
   std::string last_moment = "ready";
   std::string message_side = {};  // "request" or "answer", where it applies to only one
   std::string tap_fate = {};      // what the tap itself must have recorded of the message
-  std::string cell_label = {};    // in the grid of an exploration, if that is not its name
+  std::vector<record::TapError> tap_errors = {};  // it waits for a message that can get one
+  std::string cell_label = {};  // in the grid of an exploration, if that is not its name
   // Of a fault with FaultEffect::Workload: its `target` in a rule, such as "client".
   std::string workload_target = {};
   std::string mistaken_for = {};  // a kind that is suggested when its target is another one

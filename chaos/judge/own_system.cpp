@@ -298,14 +298,14 @@ void doubt_if_inconclusive(const InvariantResult& result, Assessment& out) {
     out.doubt(Topic::Invariants, doubt_about(result));
 }
 
-// A lost message is also recorded as held.
+// A lost or replaced message is also recorded as held.
 std::map<std::string, std::uint64_t> observed_points(const RunRecords& records) {
   std::map<std::string, std::uint64_t> out;
   const auto count = [&](const std::string& name) {
     if (out.size() < kMaxPointsObserved || out.contains(name)) ++out[name];
   };
   for (const TapSeen& seen : records.taps) {
-    if (seen.fate == "lost") continue;
+    if (seen.fate == "lost" || seen.fate == record::TapMessage::kReplaced) continue;
     std::istringstream methods(seen.method.str());
     for (std::string method; std::getline(methods, method, ',');)
       count(seen.tap.str() + "." + method + (seen.answer ? ".answer.before" : ".request.before"));

@@ -17,6 +17,7 @@ void ObservedMessage::fields(FieldVisitor& field) {
   field("client", &client, kOptional);
   field("txid", &txid);
   field("broadcasts", &broadcasts);
+  field("errors", &errors, kIfSet);
 }
 
 void ObservedCall::fields(FieldVisitor& field) {

@@ -24,6 +24,7 @@ struct ObservedMessage {
   bool client = false;  // the connection is that of the run's own client
   std::string txid = {};
   bool broadcasts = false;
+  std::vector<std::string> errors = {};  // with which its tap could have answered it (tap_error.h)
   void fields(FieldVisitor& field);
 };
 

@@ -2,19 +2,25 @@
 // message that passes a tap.
 //
 // Invariant: at a hit of an armed point the work stands still, and goes on only by release(), by
-// lose(), or by the end of who does it. An armed point stays armed, and its count goes on, over
-// restarts of who passes it; a hit uses it up. Who is struck meanwhile is not its business.
+// lose() or answer_with_error(), or by the end of who does it. An armed point stays armed, and its
+// count goes on, over restarts of who passes it; a hit uses it up. Who is struck meanwhile is not
+// its business.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "chaos/record/tap_error.h"
 #include "chaos/targets/victim.h"
 #include "common/base/result.h"
 #include "common/base/time.h"
 
 namespace roulette::chaos::targets {
+
+// In End::proof, after answer_with_error(): the name of the error that was sent.
+inline constexpr char kSeenError[] = "error";
 
 struct Arm {
   std::uint32_t id = 0;  // the fault's
@@ -22,6 +28,8 @@ struct Arm {
   std::uint64_t passes = 1;  // the last of so many from now on is the hit
   std::string victim = {};   // whom the fault will ask about: a name, kSender or the like
   bool cuts_power = false;   // then no sync should end between the hit and the fault
+  // If there are any, the hit is a message that can be answered with one of them.
+  std::vector<record::TapError> errors = {};
 
   [[nodiscard]] Arm for_next_pass() const {
     Arm next = *this;
@@ -38,6 +46,7 @@ struct Hit {
   Instant at{};
   // When the point was reached, where only a message or a call waits and not its whole process.
   std::optional<Instant> reached = {};
+  std::optional<record::TapError> error = {};  // that one of Arm::errors
 };
 
 class PointWatcher {
@@ -58,11 +67,15 @@ class Points {
   virtual void arm(const Victim& by, const Arm& arm) = 0;
   virtual void disarm(const Victim& by, std::uint32_t arm_id) = 0;
   virtual void release(const Victim& by, const Hit& hit) = 0;
-  // A fault acts on the held message. The fault lasts until release() or lose() ends it.
+  // A fault acts on the held message. The fault lasts until one of the others ends it.
   virtual void take(const Victim& /*by*/, const Hit& /*hit*/) {}
   // The message that was held never arrives. Refused where there is no message to lose.
   [[nodiscard]] virtual Status lose(const Victim& by, const Hit& hit) {
     return Error{ErrorKind::Refused, hit.point + " of " + by.name + " is a step, not a message"};
+  }
+  // The client gets Hit::error for the held message. Refused likewise.
+  [[nodiscard]] virtual Status answer_with_error(const Victim& by, const Hit& hit) {
+    return Error{ErrorKind::Refused, hit.point + " of " + by.name + " cannot get an error"};
   }
 };
 

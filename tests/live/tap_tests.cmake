@@ -21,6 +21,10 @@ tool_test(NAME "a dry run finds a tap that cannot start, and one of an older ver
   COMMAND tap_test.py Taps.test_dry_run Taps.test_older_tap)
 tool_test(NAME "taps hold the messages of real PostgreSQL, Redis, WebSocket, gRPC and TLS peers"
   TIMEOUT 60 COMMAND tap_protocols_test.py Protocols.test_peers)
+tool_test(NAME "a careful service passes a rejected broadcast and two error answers" TIMEOUT 200
+  COMMAND error_answers_test.py ErrorAnswers.test_careful_passes)
+tool_test(NAME "a careless service pays twice after a gateway's error" TIMEOUT 200
+  SLOW COMMAND error_answers_test.py ErrorAnswers.test_careless_pays_twice)
 tool_test(NAME "a tap holds the messages of a real MariaDB server and three real clients"
   TIMEOUT 120 SLOW COMMAND tap_protocols_test.py Protocols.test_mariadb)
 tool_test(NAME "a careless service that is killed before the answer to COMMIT pays twice"

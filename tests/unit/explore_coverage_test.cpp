@@ -642,6 +642,37 @@ TEST_CASE("the second faults of one recovery do not count towards the eight of a
   CHECK(required.lacking_in({step_of("node.resend", StepKind::Answer)}, payment).size() == 2);
 }
 
+TEST_CASE("errors are planned at effects and commits, where the tap could give them") {
+  Service service;
+  const auto planned_errors = [&service] {
+    Sentences out;
+    for (const Cell& cell : service.plan().cells) {
+      if (lists({"error-answer", "reject-broadcast"}, kind_of(cell.rules)))
+        out.push_back(cell.result.id);
+    }
+    std::ranges::sort(out);
+    return out;
+  };
+  CHECK(planned_errors() == kNoSentences);
+  std::vector<Step>& steps = service.seen.steps;
+  steps.at(3).errors =
+      steps.at(5).errors = {"unavailable"};  // answers to the claim and the payment
+  steps.at(4).errors = {"unavailable", "rejection"};
+  steps.at(6).errors = {"abort"};
+  CHECK(planned_errors() == Sentences{"db.update.request.before/error-answer",
+                                      "node.pay.answer.before/error-answer",
+                                      "node.pay.request.before/error-answer",
+                                      "node.pay.request.before/reject-broadcast"});
+  CHECK(parse_observation(observation_json(service.seen)).value() == service.seen);
+  const Planned planned(service);
+  CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
+  CHECK_FALSE(planned.claims(planned.without("node.pay.request.before/error-answer"))
+                  .check_cells()
+                  .empty());
+  steps.at(2).irreversible = true;
+  CHECK_FALSE(lists(planned_errors(), "node.pay.request.before/reject-broadcast"));
+}
+
 TEST_CASE("to claim version 1 removes network cells only openly, and only all of them") {
   Planned planned{Service()};
   planned.state.version = 1;

@@ -109,9 +109,9 @@ TEST_CASE("the scope of an exploration lists the built-in kinds in their release
     names.push_back(kind.name);
   CHECK(names == std::vector<std::string>{"SIGKILL", "SIGTERM", "SIGSTOP", "power-loss",
                                           "rolled-back", "wiped", "lose-request", "lose-answer",
-                                          "delay", "partition", "inbound-partition", "black-hole",
-                                          "connection-reset", "evict-pod", "delete-pod",
-                                          "duplicate", "late-retry"});
+                                          "delay", "error-answer", "reject-broadcast", "partition",
+                                          "inbound-partition", "black-hole", "connection-reset",
+                                          "evict-pod", "delete-pod", "duplicate", "late-retry"});
 }
 
 TEST_CASE("the reference page has one row for each fault of the table") {

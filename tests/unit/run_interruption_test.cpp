@@ -156,6 +156,8 @@ class OnePart final : public Subject, Victims, Points, NetworkControl {
     return {};
   }
 
+  Status answer_with_error(const Victim& by, const Hit& hit) override { return lose(by, hit); }
+
   Status begin(const NetworkFault& /*fault*/) override { return {}; }
   void end(std::uint32_t /*id*/, std::function<void(NetworkEvidence)> /*healed*/) override {}
   using Subject::begin;
@@ -238,7 +240,7 @@ class InterruptedRun final : RunScript, RunWatcher {
 Steps undoing(const FaultKind& kind) {
   if (kind.effect == FaultEffect::Pauses) return {"resume"};
   if (kind.applies_to(FaultTarget::Token)) return {"restore token"};
-  if (kind.effect == FaultEffect::Message && kind.tap_fate != "lost") return {"release"};
+  if (kind.effect == FaultEffect::Message && kind.tap_fate.empty()) return {"release"};
   return {};
 }
 

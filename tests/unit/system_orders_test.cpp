@@ -7,6 +7,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/workload/payments/broadcast_log.h"
 #include "chaos/workload/payments/judge/after_faults.h"
 #include "chaos/workload/payments/judge/payment_clock.h"
 #include "chaos/workload/payments/sightings.h"
@@ -53,6 +54,57 @@ Story crashed_service() {
 }
 
 }  // namespace
+
+TEST_CASE("an order may fail after an injected error, but not be paid then, or be lost") {
+  Story story;
+  story.terms.success_percent = 100;
+  story.pay_each(1, 9);
+  const Order order = story.ask(10'000);
+  story.crash(10'100, 10'101);  // a fault of a message is over at once
+  story.pay_each(13, 20);
+  SECTION("it is reported as failed") {
+    story.tell(order, PaymentStatus::Failed, 12'000);
+    CHECK(story.judged().ruling == Ruling::Pass);
+    CHECK(success_of(story) == ClaimState::Shown);
+  }
+  SECTION("a later one fails too") {
+    story.tell(order, PaymentStatus::Failed, 12'000);
+    story.tell(story.ask(21'000), PaymentStatus::Failed, 22'000);
+    CHECK(success_of(story) != ClaimState::Shown);
+  }
+  SECTION("it is reported as failed, and paid") {
+    story.tell(order, PaymentStatus::Failed, 10'200);
+    story.pay(order, 11'000);
+    CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::PaidButReportedFailed});
+  }
+  SECTION("it is paid twice") {
+    story.pay(order, 11'000);
+    story.pay(order, 11'500);
+    CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::PaidTwice});
+  }
+  SECTION("it stays open") {
+    CHECK(wrongs_in(story.judged()) == Wrongs{Wrong::Lost});
+  }
+}
+
+TEST_CASE("a broadcast counts as forwarded, unless its tap lost or replaced it") {
+  Story story;
+  const bitcoin::Transaction tx = story.blocks.pay({story.ask(1'000)});
+  record::TapMessage message;
+  message.transactions = {to_hex(bitcoin::serialize(tx)), "not a transaction"};
+  BroadcastLog log;
+  const auto after = [&](const char* fate) {
+    message.fate = fate;
+    log.note(message);
+    return log.requests_with(bitcoin::txid_to_hex(bitcoin::txid(tx)));
+  };
+  for (const char* fate : {"lost", "replaced"}) {
+    CHECK(after("held") == 1);
+    CHECK(after(fate) == 0);
+  }
+  CHECK(after("passed") == 1);
+  CHECK(after("held") == 2);
+}
 
 TEST_CASE("a payment after its deadline is late and not lost, from rules 4 on") {
   Story story;

@@ -270,6 +270,20 @@ TEST_CASE("a lost message is a fault by its tap's record, and nobody was away") 
   CHECK(has_reason(run.judged(), {"moment-not-logged", {{"moment", "reaped"}}}));
 }
 
+TEST_CASE("an error answer is proven by the error, and by its tap's record of the replacement") {
+  const SystemRun run;
+  run.edit("faults.ndjson", {{"fault_id", 1}},
+           {{"signal", "error-answer"}, {"victim", "node-rpc"}});
+  for (const char* moment : {"sent", "reaped", "restarted"})
+    run.edit("events.ndjson", {{"moment", moment}}, {{"name", "node-rpc"}});
+  CHECK(has_reason(run.judged(), "error-not-sent"));
+  run.edit("faults.ndjson", {{"fault_id", 1}}, {{"proof", {{"seen", {{"error", "HTTP 504"}}}}}});
+  run.edit("state/taps.ndjson", {{"fate", "passed"}}, {{"fate", "lost"}, {"t_us", 7'050'000}});
+  CHECK(has_reason(run.judged(), "loss-not-recorded"));
+  run.edit("state/taps.ndjson", {{"fate", "lost"}}, {{"fate", "replaced"}});
+  CHECK_FALSE(has_reason(run.judged(), "fault-did-not-happen"));
+}
+
 TEST_CASE("a system's run that was not as its file asks is no pass") {
   const auto reported = [](const std::function<void(SystemRun&)>& change,
                            const chaos::judge::Finding& why) {

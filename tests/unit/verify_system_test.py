@@ -160,6 +160,14 @@ class Faults(Forgeries):
                 fault_id=1)
             self.refused(said)
 
+    def test_an_error_answer_needs_its_error_and_its_record(self):
+        for seen, said in (({}, "did not answer with an error"),
+                           ({"error": "HTTP 504"}, "its tap has no record of the loss")):
+            self.setUp()
+            self.passed.edit("faults.ndjson", lambda line: (
+                line.update(signal="error-answer"), line["proof"].update(seen=seen)), fault_id=1)
+            self.refused(said)
+
     def test_the_message_that_was_held(self):
         self.passed.edit("state/taps.ndjson", lambda line: line.update(fate="passed"), fate="held")
         self.refused("no tap recorded the message")

@@ -18,6 +18,7 @@ CUTS = ("partition", "outbound-partition", "inbound-partition", "connection-rese
         "lose-node")
 NETWORK_FAULTS = (*CUTS, "network-delay")
 POD_REMOVALS = ("evict-pod", "delete-pod")
+ERROR_ANSWERS = ("error-answer", "reject-broadcast")
 
 
 def network_unproven(fault: Fault) -> str:
@@ -44,8 +45,8 @@ PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the se
 
 def takes_nothing_down(fault: Fault) -> bool:
     """It affects one message at a tap, the chain or a client."""
-    return fault["signal"] in ("lose-request", "lose-answer", "delay", *CHAIN_FAULTS,
-                               *CLIENT_FAULTS)
+    return fault["signal"] in ("lose-request", "lose-answer", "delay", *ERROR_ANSWERS,
+                               *CHAIN_FAULTS, *CLIENT_FAULTS)
 
 
 def keeps_running(fault: Fault) -> bool:

@@ -8,9 +8,10 @@ from typing import Callable, Dict, Iterator, List, Optional, Set, Tuple
 from .archive import Archive
 from .cluster_records import Run
 from .deadlines import deadlines_of
-from .fault_proofs import (CHAIN_FAULTS, CLIENT_FAULTS, NEAR_US, NETWORK_FAULTS, POD_REMOVALS,
-                           PROXY_STATUSES, chain_unproven, gone_at, keeps_running, network_unproven,
-                           power_was_lost, ready_at, stays_down, takes_nothing_down)
+from .fault_proofs import (CHAIN_FAULTS, CLIENT_FAULTS, ERROR_ANSWERS, NEAR_US, NETWORK_FAULTS,
+                           POD_REMOVALS, PROXY_STATUSES, chain_unproven, gone_at, keeps_running,
+                           network_unproven, power_was_lost, ready_at, stays_down,
+                           takes_nothing_down)
 from .findings import Unreadable
 from .formats import CLAIM_RULES, FIRST_RULES, NONCE_RULES
 from .history import Request
@@ -32,7 +33,7 @@ class OwnSystem(Run):
     ENVIRONMENT = {"format", "parts", "taps", "terms", "version"}
     doubts: Spool[str]
     messages: Spool[Tuple[str, bool, List[str], int]]  # held: tap, whether an answer, names, time
-    losses: Table[Tuple[str, Optional[int]], None]  # tap, time
+    losses: Table[Tuple[str, str, Optional[int]], None]  # fate, tap, time
     broadcasts: Spool[str]
     part_records: Spool[Record]
     parts: Dict[str, Record]
@@ -115,8 +116,8 @@ class OwnSystem(Run):
                                       text(record, "method").split(","), integer(record, "t_us")))
             self.broadcasts += record.get("transactions") or []
             self.unread_broadcasts += record.get("transactions_omitted") is True
-            if record["fate"] == "lost":
-                self.losses.add((record["tap"], integer(record, "t_us")))
+            if record["fate"] in ("lost", "replaced"):
+                self.losses.add((record["fate"], record["tap"], integer(record, "t_us")))
 
     def load_parts(self) -> None:
         present = PARTS_RECORD in self.archive.files
@@ -169,7 +170,10 @@ class OwnSystem(Run):
             return "its target was not seen to exit"
         if fault["signal"] == "power-loss" and not power_was_lost(proof):
             return "the loss of its unsynced writes is not proven"
-        loses = fault["signal"] in ("lose-request", "lose-answer")  # nobody is away
+        replaces = fault["signal"] in ERROR_ANSWERS
+        if replaces and not isinstance((proof.get("seen") or {}).get("error"), str):
+            return "its tap did not answer with an error"
+        loses = replaces or fault["signal"] in ("lose-request", "lose-answer")  # nobody is away
         moments = [("sent", sent), ("reaped", gone), ("restarted", fault.get("restarted_us")),
                    ("continued" if paused else "ready", None if loses else fault.get("ready_us"))]
         for moment, at in moments:
@@ -179,7 +183,7 @@ class OwnSystem(Run):
                     -NEAR_US <= when - at <= (math.inf if may_be_late else NEAR_US)
                     for when in self.moments(fault, moment)):
                 return "the tool's log does not show that it was %s" % moment
-        if loses and (fault["victim"], gone) not in self.losses:
+        if loses and ("replaced" if replaces else "lost", fault["victim"], gone) not in self.losses:
             return "its tap has no record of the loss"
         timed = point.endswith(".at_time")
         why = self.data_unchanged(fault) or ("" if timed else self.missed(fault))

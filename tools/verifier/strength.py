@@ -3,7 +3,7 @@ import collections
 from typing import Dict, List, Optional, Set, cast
 
 from .archive import Archive
-from .fault_proofs import CUTS, POD_REMOVALS
+from .fault_proofs import CUTS, ERROR_ANSWERS, POD_REMOVALS
 from .hashes import sha256
 from .record_types import Record, Verdict
 from .report import Report
@@ -11,7 +11,8 @@ from .report import Report
 CLUSTER_ROLES = ("signer", "coordinator", "ledger", "etcd", "bitcoind")
 FAULT_CLASSES = (("crash", ("SIGKILL", "power-loss")), ("power-loss", ("power-loss",)),
                  ("graceful-stop", ("SIGTERM", *POD_REMOVALS)), ("pause", ("SIGSTOP",)),
-                 ("network-cut", CUTS), ("message", ("lose-request", "lose-answer", "delay")))
+                 ("network-cut", CUTS),
+                 ("message", ("lose-request", "lose-answer", "delay", *ERROR_ANSWERS)))
 
 
 def build_of(environment: Record) -> Optional[str]:

@@ -26,12 +26,24 @@ std::uint32_t in_ms(std::int64_t us) {
   return static_cast<std::uint32_t>((us + 500) / 1000);
 }
 
+std::vector<std::string> usual_errors(const Recording& recording, const Indexes& passes) {
+  std::map<std::string, std::size_t> counts;
+  std::vector<std::string> out;
+  for (const std::size_t index : passes) {
+    for (const std::string& error : recording.passes[index].errors) {
+      if (++counts[error] == passes.size() / 2 + 1) out.push_back(error);
+    }
+  }
+  return out;
+}
+
 Step step_of(const Recording& recording, const Indexes& passes) {
   const Pass& first = recording.passes[passes.front()];
   Step step;
   step.point = first.point;
   step.kind = first.kind;
   step.via = first.via;
+  step.errors = usual_errors(recording, passes);
   std::set<std::string> senders;
   std::set<std::string> receivers;
   for (const std::size_t index : passes) {

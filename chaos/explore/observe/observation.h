@@ -37,6 +37,8 @@ struct Step {
   // Its call has an effect that cannot be taken back.
   bool irreversible = false;
   std::uint32_t at_ms = 0;  // typical time since the operation was requested
+  // With which its tap could have answered it in most operations (chaos/record/tap_error.h).
+  std::vector<std::string> errors = {};
   // The run's own client is at the other end: it uses the tap, or receives what the part sends.
   bool client = false;
   // In `background`: it belongs to operations, but not to each, as with replicas or a quorum.

@@ -28,6 +28,7 @@ json steps_json(const std::vector<Step>& steps) {
                    {"at_ms", step.at_ms},
                    {"client", step.client},
                    {"some_operations", step.some_operations}});
+    if (!step.errors.empty()) out.back()["errors"] = step.errors;
   }
   return out;
 }
@@ -55,6 +56,7 @@ std::vector<Step> steps_of(const json& list) {
     step.occurrence = count_at(object, "occurrence");
     object.at("irreversible").get_to(step.irreversible);
     step.at_ms = count_at(object, "at_ms");
+    if (object.contains("errors")) object.at("errors").get_to(step.errors);
     object.at("client").get_to(step.client);
     object.at("some_operations").get_to(step.some_operations);
   }

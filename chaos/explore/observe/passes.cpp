@@ -23,6 +23,7 @@ Pass observed_pass(record::ObservedMessage line, std::int64_t at_us) {
           .client = line.client,
           .names = std::move(line.names),
           .aliases = std::move(line.aliases),
+          .errors = std::move(line.errors),
           .link = line.link,
           .txid = std::move(line.txid),
           .broadcasts = line.broadcasts};

@@ -29,6 +29,7 @@ struct Pass {
 
   // ---- a message
   std::vector<std::string> names = {}, aliases = {};
+  std::vector<std::string> errors = {};  // with which its tap could have answered it
   std::int64_t link = 0;
   std::string txid = {};
   bool broadcasts = false;

@@ -8,6 +8,7 @@ namespace roulette::chaos::fault {
 void register_client_faults(experiment::Registry& registry);
 void register_data_loss(experiment::Registry& registry);
 void register_delay(experiment::Registry& registry);
+void register_error_answers(experiment::Registry& registry);
 void register_kill(experiment::Registry& registry);
 void register_lose_message(experiment::Registry& registry);
 void register_network_faults(experiment::Registry& registry);

@@ -38,7 +38,7 @@ class FaultObserver {
   // A part serves again, or a fault of a message is over.
   virtual void recovered() {}
 
-  // Every message that a tap passed, held or lost.
+  // Every message that a tap passed, held, lost or replaced.
   virtual void record(const record::TapMessage& message) = 0;
   // Before record(), of a message that passed.
   virtual void delivered(const record::TapMessage& /*message*/) {}
@@ -56,6 +56,10 @@ class FaultObserver {
   // again.
   [[nodiscard]] virtual std::string why_no_fault_at(const record::TapMessage& /*message*/) {
     return "";
+  }
+  // In its place, before the held broadcast is rejected: why the node could not reject it.
+  [[nodiscard]] virtual std::string why_no_rejection_of(const record::TapMessage& /*broadcast*/) {
+    return "this workload does not know which transactions the node has";
   }
 
  protected:

@@ -162,6 +162,7 @@ void PointRecorder::on_message(const std::string& tap, const json& message) {
                                .txid = message.at("txid").get<std::string>(),
                                .broadcasts = message.at("broadcasts").get<bool>()};
   if (message.contains("location")) line.location = message.at("location").get<std::string>();
+  line.errors = message.value("errors", std::vector<std::string>{});
   const Instant at{message.at("t_us").get<std::int64_t>()};
   write_pass(record::ObservedMessage::kKind, tap + " [" + joined(line.names, ",") + "]", at, line);
 }

@@ -30,6 +30,9 @@ class SystemPoints final : public Points, public Senders {
   void take(const Victim& by, const Hit& hit) override;
   void release(const Victim& by, const Hit& hit) override;
   [[nodiscard]] Status lose(const Victim& by, const Hit& hit) override;
+  [[nodiscard]] Status answer_with_error(const Victim& by, const Hit& hit) override {
+    return taps_.answer_with_error(by, hit);
+  }
 
   [[nodiscard]] Sender sender(const std::string& victim) const override;
   [[nodiscard]] std::string blind_spots(const std::string& by) const override;

@@ -31,6 +31,13 @@ bool has_point_name(const record::TapMessage& message, const std::string& writte
   return tap::any_name_matches(written, split_at(message.method, ','));
 }
 
+std::optional<record::TapError> error_for(const Arm& point, const record::TapMessage& message) {
+  for (const record::TapError error : point.errors) {
+    if (record::lists_error(message.errors, error)) return error;
+  }
+  return std::nullopt;
+}
+
 // Read twice, because the kernel may skip a socket in its table while others come and go.
 bool reaches_server(const tap::TapRoute& route) {
   const auto is_open = [&](const TcpSocket& one) {
@@ -77,9 +84,11 @@ tap::TapHolder::Hooks TapPoints::hooks() {
       [this](std::int64_t number, const record::TapMessage& message) { on_hit(number, message); },
       [this](std::int64_t number, const record::TapMessage& message) {
         taken_.erase(number);
-        system_.observer->record(message);
+        if (message.never_arrived()) system_.observer->record(message);
         system_.observer->recovered();
-        system_.ends->ended(victim_named(message.tap), {Instant{message.at_us}, {}, {}, {}});
+        End end{Instant{message.at_us}, {}, {}, {}};
+        if (!message.error.empty()) end.proof[kSeenError] = message.error;
+        system_.ends->ended(victim_named(message.tap), end);
       },
       trouble,
       [this](pid_t pid) { parts_.on_guarded(pid); },
@@ -262,16 +271,25 @@ void TapPoints::decide(std::int64_t number, record::TapMessage message) {
   count_pass(message);
   if (armed) {
     const Arm& point = armed.mapped().arm;
-    const std::string why_not = system_.observer->why_no_fault_at(message);
+    const std::string why_not = why_no_fault(point, message);
     if (why_not.empty())
       return system_.hits->hit(
           tap, {point.id, point.point, point.passes, static_cast<std::uint64_t>(number),
-                system_.loop.now(), Instant{message.at_us}});
+                system_.loop.now(), Instant{message.at_us}, error_for(point, message)});
     system_.hits->declined(point.id, why_not);
     arm(tap, point.for_next_pass());
   }
   end_hold(number);
   taps_.at(message.tap)->release(number);
+}
+
+std::string TapPoints::why_no_fault(const Arm& point, const record::TapMessage& message) const {
+  const std::optional<record::TapError> error = error_for(point, message);
+  if (!point.errors.empty() && !error)
+    return "the tap has no such error for the last message at its point, in that protocol and "
+           "state of its connection: see \"Error answers\" in docs/FAULTS.md";
+  return error == record::TapError::Rejection ? system_.observer->why_no_rejection_of(message)
+                                              : system_.observer->why_no_fault_at(message);
 }
 
 void TapPoints::end_hold(std::int64_t number) {
@@ -376,6 +394,13 @@ void TapPoints::release_waiting() {
 Status TapPoints::lose(const Victim& by, const Hit& hit) {
   end_hold(static_cast<std::int64_t>(hit.sequence));
   taps_.at(by.name)->lose(static_cast<std::int64_t>(hit.sequence));
+  return {};
+}
+
+Status TapPoints::answer_with_error(const Victim& by, const Hit& hit) {
+  if (!hit.error) return Points::answer_with_error(by, hit);
+  end_hold(static_cast<std::int64_t>(hit.sequence));
+  taps_.at(by.name)->replace(static_cast<std::int64_t>(hit.sequence), *hit.error);
   return {};
 }
 

@@ -31,6 +31,7 @@ class TapPoints final : public Points, public Senders {
   void take(const Victim& by, const Hit& hit) override;
   void release(const Victim& by, const Hit& hit) override;
   [[nodiscard]] Status lose(const Victim& by, const Hit& hit) override;
+  [[nodiscard]] Status answer_with_error(const Victim& by, const Hit& hit) override;
 
   [[nodiscard]] Sender sender(const std::string& victim) const override;
   [[nodiscard]] std::string blind_spots(const std::string& tap) const override {
@@ -103,6 +104,7 @@ class TapPoints final : public Points, public Senders {
   void on_hit(std::int64_t number, const record::TapMessage& message);
   void on_examined(std::int64_t number);
   void decide(std::int64_t number, record::TapMessage message);
+  [[nodiscard]] std::string why_no_fault(const Arm& point, const record::TapMessage& message) const;
   void end_hold(std::int64_t number);
   [[nodiscard]] std::vector<RunningPart> running_parts();
   [[nodiscard]] bool kills_server_of(const std::string& tap) const;

@@ -21,7 +21,7 @@ AnswerHold::AnswerHold(runtime::EventLoop& loop, Hooks hooks)
     : loop_(loop), hooks_(std::move(hooks)) {}
 
 void AnswerHold::note(const record::TapMessage& message) {
-  const bool lost = message.fate == "lost";  // it was noted before, as held
+  const bool lost = message.never_arrived();  // it was noted before, as held
   if (std::ranges::none_of(split_at(message.method, ','), tap::may_send_transaction) ||
       (message.answer && lost))
     return;

@@ -289,10 +289,10 @@ std::vector<Bytes> RegtestChain::scripts_paid_by(const std::string& txid) const 
   return state_->kept->scripts_of(txid);
 }
 
-void RegtestChain::await_transaction(const std::string& txid, Duration limit) {
+bool RegtestChain::await_transaction(const std::string& txid, Duration limit) {
   const std::uint64_t wish = ++state_->wishes;
-  state_->wait([&] { return state_->seen >= wish || !scripts_paid_by(txid).empty(); }, limit,
-               [] {});
+  return state_->wait([&] { return state_->seen >= wish || !scripts_paid_by(txid).empty(); }, limit,
+                      [] {});
 }
 
 std::shared_ptr<NodeFault> RegtestChain::begin_fault(const ChainFault& fault) {

@@ -53,8 +53,9 @@ class RegtestChain {
   [[nodiscard]] bool in_block(const std::string& txid) const;
   // The output scripts of a transaction; empty if the node has not shown it. Any thread.
   [[nodiscard]] std::vector<Bytes> scripts_paid_by(const std::string& txid) const;
-  // Waits up to `limit` until the node has shown it, or was seen not to have it. Any thread.
-  void await_transaction(const std::string& txid, Duration limit);
+  // Waits up to `limit` until the node has shown it, or was seen not to have it; false after
+  // that time. Any thread.
+  bool await_transaction(const std::string& txid, Duration limit);
   // Hands a chain fault to the chain's thread. The one before it must be over. finish() and the
   // destructor restore the node from one that is not.
   [[nodiscard]] std::shared_ptr<NodeFault> begin_fault(const ChainFault& fault);

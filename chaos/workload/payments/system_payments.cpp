@@ -14,6 +14,7 @@
 #include "chaos/targets/system/system_subject.h"
 #include "chaos/workload/payments/answer_hold.h"
 #include "chaos/workload/payments/block_hold.h"
+#include "chaos/workload/payments/broadcast_log.h"
 #include "chaos/workload/payments/chain_fault_queue.h"
 #include "chaos/workload/payments/judge/after_faults.h"
 #include "chaos/workload/payments/node_facts.h"
@@ -28,6 +29,7 @@
 #include "chaos/workload/payments/wallet_addresses.h"
 #include "chaos/workload/payments/which_node.h"
 #include "common/bitcoin/address.h"
+#include "common/bitcoin/transaction.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -110,9 +112,11 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   std::function<void()> prepare_hold(const record::TapMessage& message) override;
   void while_held(const record::TapMessage& message, const std::function<void()>& handle) override;
   std::string why_no_fault_at(const record::TapMessage& message) override;
+  std::string why_no_rejection_of(const record::TapMessage& broadcast) override;
 
  private:
   bool is_in_block(const Order& order) const { return chain_->arrived(order.address) > 0; }
+  bool pays_order(const std::vector<Bytes>& scripts) const;
   void continue_series();
   void watch_orders();
   void stop_mining();
@@ -142,6 +146,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   std::optional<ChainFaultQueue> chain_faults_;
   std::optional<AnswerHold> answer_hold_;  // then, if blocks are held around faults
   std::set<std::string> delivered_;        // transactions that the service has heard of
+  BroadcastLog broadcasts_;
   std::uint64_t faults_ = 0;
   std::size_t undecided_messages_ = 0;  // between prepare_hold() and the end of while_held()
   runtime::Timer gate_{loop_, [this] { look_for_payment(); }};
@@ -274,6 +279,7 @@ Outcomes SystemPayments::outcomes() {
 
 void SystemPayments::record(const record::TapMessage& message) {
   recorder_->message(message);
+  broadcasts_.note(message);
   if (answer_hold_) answer_hold_->note(message);
 }
 
@@ -347,12 +353,32 @@ std::string SystemPayments::why_no_fault_at(const record::TapMessage& message) {
   const std::vector<Bytes> scripts = chain_->scripts_paid_by(txid);
   // The node does not have it yet where the tap stands before a signer or a queue.
   if (scripts.empty()) return "";
+  return pays_order(scripts) ? "" : why + "pays no order of this run";
+}
+
+// A rejection tells the service that the transaction was not sent, so that must be true. One that
+// pays an order of this run is new, and no earlier run can have forwarded it.
+std::string SystemPayments::why_no_rejection_of(const record::TapMessage& broadcast) {
+  const std::string why = "the last message at its point broadcast a transaction that ";
+  const Result<bitcoin::Transaction> transaction = bitcoin::parse_transaction_hex(
+      broadcast.transactions.size() == 1 ? broadcast.transactions.front() : "");
+  if (!transaction) return why + "could not be read";
+  std::vector<Bytes> scripts;
+  for (const bitcoin::TxOut& output : transaction->outputs) scripts.push_back(output.script);
+  if (!pays_order(scripts)) return why + "pays no order of this run";
+  const std::string txid = bitcoin::txid_to_hex(bitcoin::txid(*transaction));
+  if (broadcasts_.requests_with(txid) > 1) return why + "a tap had already forwarded";
+  if (!chain_->await_transaction(txid, kTransactionLimit))
+    return why + "the node, which did not answer, may have had";
+  return chain_->scripts_paid_by(txid).empty() ? "" : why + "the node already had";
+}
+
+bool SystemPayments::pays_order(const std::vector<Bytes>& scripts) const {
   const std::vector<Order>& orders = payer_->asked();
-  const bool pays_order = std::any_of(orders.rbegin(), orders.rend(), [&](const Order& order) {
+  return std::any_of(orders.rbegin(), orders.rend(), [&](const Order& order) {
     const Result<Bytes> script = bitcoin::script_from_address(order.address);
     return script && std::ranges::find(scripts, *script) != scripts.end();
   });
-  return pays_order ? "" : why + "pays no order of this run";
 }
 
 // A service may report an order as failed for a while after a crash, and pay it all the same.

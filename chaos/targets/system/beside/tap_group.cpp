@@ -146,7 +146,7 @@ void TapGroup::send_to_all(const json& order) {
 bool TapGroup::send(const json& order) {
   const auto what = order.at("do").get<std::string>();
   json own = order;
-  if (what == "release" || what == "lose") {
+  if (what == "release" || what == "lose" || what == "replace") {
     settle(order);
   } else if (what == "traced") {
     own["link"] = order.at("link").get<Id>() % kLinksOfMember;
@@ -206,7 +206,7 @@ void TapGroup::hear(Id member, json line) {
     if (line.contains("link")) line["link"] = member * kLinksOfMember + line.at("link").get<Id>();
     if (what == "hit") return on_hit(member, std::move(line));
     if (what == "healed") return on_healed(member, line);
-    if (what == "lost") {
+    if (what == "lost" || what == "replaced") {
       const auto lost = std::ranges::find_if(losing_, [&](const auto& one) {
         return one.second.member == member && line.at("point") == one.second.number;
       });

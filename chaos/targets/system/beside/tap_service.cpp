@@ -81,7 +81,7 @@ class AgentTap {
 
   // The connection waits while its route is reported, so its owner can still be found.
   void forward(json line) {
-    if (line.contains("route") && line.at("told") != "lost") {
+    if (line.contains("route") && line.at("told") != "lost" && line.at("told") != "replaced") {
       const SocketOwner owner = find_socket_owner(thread_id_, line.at("route").at(0), addresses_);
       line["client_cgroup"] = owner.cgroups;
       line["client_ancestry"] = owner.ancestry;

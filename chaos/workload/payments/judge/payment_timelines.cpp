@@ -139,9 +139,10 @@ class TimelineBuilder {
     for (const judge::TapSeen& seen : history_.taps) {
       if (!ours.contains(seen.txid) || !listed.emplace(seen.txid, seen.method, seen.fate).second)
         continue;
-      const char* fate = seen.fate == "passed" ? "forwarded"
-                         : seen.fate == "lost" ? "dropped"
-                                               : "held";
+      const char* fate = seen.fate == "passed"     ? "forwarded"
+                         : seen.fate == "lost"     ? "dropped"
+                         : seen.fate == "replaced" ? "replaced with an error"
+                                                   : "held";
       add(seen.t_us, seen.tap,
           seen.method.str() + " returns transaction " + judge::short_hash(seen.txid) +
               "; the response is " + fate,
