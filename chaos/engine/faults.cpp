@@ -335,7 +335,8 @@ struct FaultEngine::State {
     const std::string& victim =
         instance.late_target.empty() ? plan.victims.front().name : instance.late_target;
     points.arm(*plan.trigger_process, {plan.id, plan.point, passes, victim,
-                                       plan.fault->watches_writes, own_since_us(instance)});
+                                       plan.fault->watches_writes, own_since_us(instance),
+ plan.fault->tap_errors});
   }
 
   // In a sequence, the operations from before a fault's turn are those of other cells.

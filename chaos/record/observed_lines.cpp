@@ -19,6 +19,7 @@ void ObservedMessage::fields(FieldVisitor& field) {
   field("broadcasts", &broadcasts);
   field("access", &access, kIfSet);
   field("own", &own, kIfSet);
+  field("errors", &errors, kIfSet);
 }
 
 void ObservedCall::fields(FieldVisitor& field) {

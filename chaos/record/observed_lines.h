@@ -26,6 +26,7 @@ struct ObservedMessage {
   bool broadcasts = false;
   std::string access = {};  // see message_access.h
   bool own = false;         // it belongs to the newest operation
+  std::vector<std::string> errors = {};  // with which its tap could have answered it (tap_error.h)
   void fields(FieldVisitor& field);
 };
 

@@ -6,14 +6,16 @@
 // Invariant: bytes are withheld only while their sender goes on without the other side's help.
 #include <algorithm>
 #include <deque>
-#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "chaos/base/text/words.h"
+#include "chaos/tap/error_answers.h"
 #include "chaos/tap/frame_reader.h"
 #include "chaos/tap/sql_statement.h"
+#include "chaos/tap/statement_table.h"
 #include "chaos/tap/tap_protocol.h"
 
 namespace roulette::chaos::tap {
@@ -22,8 +24,6 @@ namespace {
 constexpr std::size_t kStartupHead = 8, kTypedHead = 5, kLengthBytes = 4;
 constexpr std::uint64_t kMaxStartupBytes = 10'000;  // the server's own limit
 constexpr std::uint64_t kCancelRequest = 80877102, kSslRequest = 80877103, kGssRequest = 80877104;
-constexpr std::size_t kMaxPrepared = 4096, kMaxPendingSql = 100'000, kStatementBytes = 256;
-constexpr std::size_t kMaxTableBytes = 2 * kMaxKeptBody;
 constexpr const char* kMalformedPostgres = "a malformed PostgreSQL message";
 
 bool is_startup(std::string_view head) {
@@ -48,50 +48,22 @@ bool read_typed_frame(FrameReader& frame, std::string_view& data, Framed& out) {
   return false;
 }
 
-using SharedStatement = std::shared_ptr<const SqlStatement>;
+std::string typed_frame(char type, const std::string& body = "") {
+  std::string out(1, type);
+  for (const int shift : {24, 16, 8, 0})
+    out += static_cast<char>((body.size() + kLengthBytes) >> shift);
+  return out + body;
+}
 
-// Prepared statements or portals, by name.
-class StatementTable {
- public:
-  struct Entry {
-    SharedStatement statement;
-    std::string text;  // the SQL, and of a portal also its parameters
-  };
+std::string error_response(const std::string& code, const std::string& message) {
+  std::string fields;
+  for (const std::string& field :
+       std::vector<std::string>{"SERROR", "VERROR", "C" + code, "M" + message})
+    fields += field + '\0';
+  return typed_frame('E', fields + '\0');
+}
 
-  void put(std::string_view name, Entry entry, Framed& out) {
-    erase(name);
-    if (entries_.size() >= kMaxPrepared) {
-      out.unread = "more than " + std::to_string(kMaxPrepared) + " prepared statements or portals";
-      return;
-    }
-    // Each short Bind copies its statement's text, so one read could fill any memory.
-    if (bytes_ + entry.text.size() > kMaxTableBytes) {
-      out.unread = "more than " + std::to_string(kMaxTableBytes >> 20) +
-                   " MiB of prepared statements or portals";
-      std::string().swap(entry.text);
-    }
-    bytes_ += name.size() + entry.text.size() + kStatementBytes;
-    entries_.emplace(name, std::move(entry));
-  }
-  void erase(std::string_view name) {
-    const auto found = entries_.find(name);
-    if (found == entries_.end()) return;
-    bytes_ -= name.size() + found->second.text.size() + kStatementBytes;
-    entries_.erase(found);
-  }
-  // One that the tap has not seen, as from SQL's PREPARE, is only `sql`.
-  [[nodiscard]] Entry get(std::string_view name) const {
-    if (const auto found = entries_.find(name); found != entries_.end()) return found->second;
-    return {std::make_shared<SqlStatement>(SqlStatement{{{"sql"}, "sql"}, false}), ""};
-  }
-  [[nodiscard]] std::size_t memory() const { return bytes_; }
-
- private:
-  std::map<std::string, Entry, std::less<>> entries_;
-  std::size_t bytes_ = 0;
-};
-
-class PostgresProtocol final : public TapProtocol {
+class PostgresProtocol final : public TapProtocol, public ErrorAnswers {
  public:
   Framed read(Direction direction, std::string_view data) override {
     Framed out;
@@ -114,6 +86,36 @@ class PostgresProtocol final : public TapProtocol {
            portals_.memory() + pending_.size() * kStatementBytes;
   }
 
+  // One statement that would commit, while the server is ready and nothing else is under way.
+  [[nodiscard]] std::vector<TapError> errors(Direction direction,
+                                             std::string_view behind) const override {
+    if (direction == Direction::ToClient || pending_.empty() || !pending_.front()) return {};
+    const std::string sync = typed_frame('S');
+    const bool is_alone =
+        last_is_query_
+            ? pending_.size() == 2 && behind.empty()
+            : pending_.size() == 1 && (behind == sync || behind == typed_frame('H') + sync);
+    const SqlStatement& statement = *pending_.front();
+    const bool commits =
+        ready_status_ == "T" ? statement.only_commits : ready_status_ == "I" && statement.writes;
+    return is_alone && commits ? std::vector{TapError::Abort} : std::vector<TapError>{};
+  }
+
+  // A Query takes the place of the Query, or of the Execute and its Sync. What precedes an Execute
+  // is kept, because the client may use that prepared statement again.
+  ErrorAnswer answer_with(TapError /*error*/, Direction /*direction*/,
+                          std::string_view /*payload*/) override {
+    const bool at_commit = pending_.front()->only_commits;
+    const std::string code = at_commit ? "40001" : "40P01";
+    error_ = error_response(code, at_commit ? "could not serialize access due to read/write "
+                                              "dependencies among transactions"
+                                            : "deadlock detected");
+    if (!last_is_query_) expect_ready(true);
+    return {.name = "SQLSTATE " + code,
+            .substitute = typed_frame('Q', std::string(at_commit ? "ROLLBACK" : "") + '\0'),
+            .kept_bytes = before_last_bytes_};
+  }
+
  private:
   void read_startup(std::string_view& data, Framed& out) {
     out.urgent = true;
@@ -132,6 +134,8 @@ class PostgresProtocol final : public TapProtocol {
     if (!read_typed_frame(client_, data, out)) return;
     const FrameReader frame = std::exchange(client_, {});
     if (frame.truncated()) out.unread = body_too_large();
+    before_last_bytes_ = request_bytes_;
+    last_is_query_ = frame.head[0] == 'Q';
     request_bytes_ += frame.bytes();
     std::string_view body = frame.body;
     switch (frame.head[0]) {
@@ -166,7 +170,7 @@ class PostgresProtocol final : public TapProtocol {
 
   void on_parse(std::string_view body, Framed& out) {
     const std::string_view name = take_string(body), text = take_string(body);
-    std::vector<SqlStatement> statements = sql_statements(text);
+    std::vector<SqlStatement> statements = sql_statements(text, SqlDialect::Postgres);
     statements.resize(1);
     prepared_.put(
         name, {std::make_shared<SqlStatement>(std::move(statements[0])), std::string(text)}, out);
@@ -194,7 +198,7 @@ class PostgresProtocol final : public TapProtocol {
 
   void on_query(std::string_view text, Framed& out) {
     MessageNames names;
-    for (SqlStatement& statement : sql_statements(text)) {
+    for (SqlStatement& statement : sql_statements(text, SqlDialect::Postgres)) {
       names.merge(statement.names);
       pending_.push_back(std::make_shared<SqlStatement>(std::move(statement)));
     }
@@ -226,7 +230,7 @@ class PostgresProtocol final : public TapProtocol {
     answer_bytes_ += frame.bytes();
     keep_payload(answer_, frame.body);
     std::string_view body = frame.body;
-    const char type = frame.head[0];
+    const char type = error_ ? replace_result(frame, out) : frame.head[0];
     if (type == 'C' || type == 's' || type == 'I') on_result(take_string(body));
     if (type == 'E') on_error();
     if (type == 'G') on_copy_in();
@@ -236,7 +240,17 @@ class PostgresProtocol final : public TapProtocol {
     if (type == 'Z' || type == 'G' || readies_.empty()) end_answer(type != 'G', out);
   }
 
+  // Returns the type of the frame that the client gets.
+  char replace_result(const FrameReader& frame, Framed& out) {
+    const char type = frame.head[0];
+    if (type == 'E' || type == 'Z') out.gave_up = "PostgreSQL after a failed error answer";
+    if (type != 'C' && type != 'I') return type;
+    out.replacement = {frame.bytes(), *std::exchange(error_, {})};
+    return 'E';
+  }
+
   void on_result(std::string_view tag) {
+    ready_status_.clear();
     SqlStatement statement;
     if (!pending_.empty() && pending_.front()) {
       statement = *pending_.front();
@@ -255,6 +269,7 @@ class PostgresProtocol final : public TapProtocol {
 
   // It undoes everything since the last commit.
   void on_error() {
+    ready_status_.clear();
     done_ = {};
     wrote_ = copying_in_ = false;
   }
@@ -268,6 +283,7 @@ class PostgresProtocol final : public TapProtocol {
   }
 
   void on_ready(std::string_view status) {
+    ready_status_ = status.substr(0, 1);
     if (std::exchange(wrote_, false) && status == "I") done_.add("autocommit");
     if (readies_.empty()) return;  // of the start-up
     readies_.pop_front();
@@ -292,6 +308,10 @@ class PostgresProtocol final : public TapProtocol {
   std::string answer_;
   MessageNames committed_, done_;  // of the answer under way: before and after its last COMMIT
   bool wrote_ = false;             // since the last commit or ReadyForQuery
+  std::string ready_status_;       // of the last ReadyForQuery; empty after a later result
+  bool last_is_query_ = false;     // of the client's frames
+  std::uint64_t before_last_bytes_ = 0;  // of the request that this frame belongs to
+  std::optional<std::string> error_;     // for the result of a substitute
 };
 
 Recognised recognise_postgres(std::string_view client, std::string_view server) {

@@ -64,6 +64,7 @@ json steps_json(const std::vector<Step>& steps) {
                 {"at_ms", step.at_ms},
                 {"client", step.client},
                 {"some_operations", step.some_operations}};
+    if (!step.errors.empty()) object["errors"] = step.errors;
     write_folding(step, object);
     out.push_back(std::move(object));
   }
@@ -93,6 +94,7 @@ std::vector<Step> steps_of(const json& list) {
     step.occurrence = count_at(object, "occurrence");
     object.at("irreversible").get_to(step.irreversible);
     step.at_ms = count_at(object, "at_ms");
+    if (object.contains("errors")) object.at("errors").get_to(step.errors);
     object.at("client").get_to(step.client);
     object.at("some_operations").get_to(step.some_operations);
     read_folding(object, step);

@@ -164,6 +164,7 @@ void PointRecorder::on_message(const std::string& tap, const json& message) {
                                .access = message.value("access", std::string()),
                                .own = message.value("own", false)};
   if (message.contains("location")) line.location = message.at("location").get<std::string>();
+  line.errors = message.value("errors", std::vector<std::string>{});
   const Instant at{message.at("t_us").get<std::int64_t>()};
   write_pass(record::ObservedMessage::kKind, tap + " [" + joined(line.names, ",") + "]", at, line);
 }
