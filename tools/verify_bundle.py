@@ -4117,8 +4117,9 @@ def network_unproven(fault: Fault) -> str:
     return ""
 
 
-CHAIN_FAULTS = ("hold-blocks", "evict", "reorganise", "lag", "orphan")
-ADDS_A_BLOCK = ("reorganise", "orphan")  # the new branch is one empty block longer
+CHAIN_FAULTS = ("hold-blocks", "evict", "reorganise", "lag", "orphan", "confirm")
+TAKES_PAYMENTS_BACK = ("evict", "reorganise", "lag", "orphan")
+MOST_CONFIRMATIONS = 100
 CLIENT_FAULTS = ("duplicate", "late-retry")
 PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the service
 
@@ -4132,6 +4133,13 @@ def takes_nothing_down(fault: Fault) -> bool:
 def keeps_running(fault: Fault) -> bool:
     """It takes its victim out for a time, and no new process is started."""
     return fault["signal"] in ("SIGSTOP", *NETWORK_FAULTS)
+
+
+def blocks_added(fault: Fault) -> int:
+    """By a proven fault. A new branch is one empty block longer than the old one."""
+    if fault["signal"] == "confirm":
+        return min((fault.get("parameters") or {}).get("depth", 0), MOST_CONFIRMATIONS)
+    return int(fault["signal"] in ("reorganise", "orphan"))
 
 
 def chain_unproven(fault: Fault) -> str:
@@ -4158,6 +4166,9 @@ def chain_unproven(fault: Fault) -> str:
              "evict": waited and not during["mempool"],
              "reorganise": replaced,
              "orphan": replaced and not during["mempool"],
+             "confirm": (before["mempool"] == during["mined"] == after["mined"] == payments and
+                         during["height"] - before["height"] == 1 and
+                         after["height"] - before["height"] == given.get("depth", 0)),
              "lag": (unmined and not during["mempool"] and back and after["mined"] == payments and
                      before["height"] - during["height"] == given.get("depth", 0))}
     if not shown[fault["signal"]]:
@@ -4670,6 +4681,8 @@ class OwnSystem(Run):
         elif fault["signal"] in CHAIN_FAULTS:
             if chain_unproven(fault):
                 return chain_unproven(fault)
+            if fault["signal"] == "confirm" and not self.precedes_restart(fault):
+                return "the victim of the fault before it was not down"
         elif fault["signal"] in NETWORK_FAULTS:
             if network_unproven(fault):
                 return network_unproven(fault)
@@ -4700,6 +4713,12 @@ class OwnSystem(Run):
         timed = point.endswith(".at_time")
         why = self.data_unchanged(fault) or ("" if timed else self.missed(fault))
         return why or ("" if fault["proven"] is True else "the tool did not record it as proven")
+
+    def precedes_restart(self, fault: Fault) -> bool:
+        crashes = [one for one in self.faults if one["fault_id"] + 1 == fault["fault_id"]]
+        return bool(crashes) and all(
+            one["fired"] is True and one["proof"]["sent_us"] <= fault["proof"]["sent_us"] and
+            (one.get("restarted_us") or FOREVER) >= ready_at(fault) for one in crashes)
 
     @remembered
     def by_key(self) -> Groups[object, Request]:
@@ -5495,7 +5514,7 @@ class System(OwnSystem):
         """order -> the last time that a fault took its payment from the node."""
         found: Table[str, int] = Table()
         for fault in self.fired():
-            if fault["signal"] in CHAIN_FAULTS and fault["signal"] != "hold-blocks":
+            if fault["signal"] in TAKES_PAYMENTS_BACK:
                 for key in (fault["proof"].get("seen") or {}).get("orders") or []:
                     found[key] = max(fault["proof"]["sent_us"], found.get(key, 0))
         return found
@@ -5601,15 +5620,18 @@ class System(OwnSystem):
     def weigh_coverage(self) -> None:
         self.doubts += ["order %s was still open by its status" % key for key in self.open[:1]]
         added = Sorted(fault["proof"]["sent_us"] for fault in self.faults
-                       if fault["signal"] in ADDS_A_BLOCK and not self.unproven(fault))
+                       if fault["signal"] in CHAIN_FAULTS and not self.unproven(fault)
+                       for _ in range(blocks_added(fault)))
         if any(grew != added.count_between(start, until) for start, until, grew in self.holds):
             self.doubts.append("the chain grew during a hold")
         fired, held_until = self.fired(), latest_end(one[:2] for one in self.holds)
         recovered: Spool[Tuple[Fault, int]] = Spool((fault, fault["ready_us"]) for fault in fired
                                                     if fault["ready_us"] is not None)
         hold = self.terms.get("hold_blocks_s", DEFAULT_HOLD_BLOCKS_S) * 1000000
+        confirmed = Sorted(one["proof"]["sent_us"] for one in fired if one["signal"] == "confirm")
         for fault, ready in iter(recovered) if hold and self.recorded_under > FIRST_RULES else []:
-            if held_until(fault["proof"]["sent_us"] + NEAR_US) < ready + hold - NEAR_US:
+            if held_until(fault["proof"]["sent_us"] + NEAR_US) < ready + hold - NEAR_US or \
+                    confirmed.count_between(ready + 1, ready + hold - NEAR_US - 1):
                 self.doubts.append("blocks were not held around fault %d" % fault["fault_id"])
         over = [ready for _, ready in recovered] + \
             [fault["proof"]["sent_us"] for fault in fired if stays_down(fault)]

@@ -131,6 +131,7 @@ void FaultSequence::await_turn(const workload::Outcomes& outcomes) {
     return;
   }
   if (in_time && (!outcomes.admits_fault || could_hide_a_retry(outcomes))) return;
+  if (in_time && could_end_a_hold(outcomes)) return;
   if (!ready_) ready_ = now_;
   if (now_ - busy_ < kIdleBeforeFault && now_ - *ready_ < kLongestWaitForIdle) return;
   first_ = next_;
@@ -237,6 +238,14 @@ bool FaultSequence::could_hide_a_retry(const workload::Outcomes& outcomes) const
   return (requests_.open() > 0 && is_at_risk(&past_.back())) ||
          std::ranges::any_of(outcomes.unreported,
                              [&](Instant one) { return is_at_risk(cell_that_met(one)); });
+}
+
+// An earlier cell is tested only by the whole of its hold.
+bool FaultSequence::could_end_a_hold(const workload::Outcomes& outcomes) const {
+  for (std::size_t i = next_; outcomes.held && (i == next_ || is_second_fault(i)); ++i) {
+    if (rule_of(i).fault->ends_hold) return true;
+  }
+  return false;
 }
 
 const FaultSequence::PastCell* FaultSequence::cell_that_met(Instant requested) const {

@@ -21,7 +21,8 @@ namespace roulette::chaos::engine {
 namespace {
 
 constexpr std::uint32_t kMaxDeferrals = 2000;  // passes let through because the budget was used up
-constexpr Duration kDeferral = milliseconds(100);  // timed faults try again then
+constexpr Duration kDeferral = milliseconds(100);    // timed faults try again then
+constexpr Duration kRestartLook = milliseconds(10);  // while the next fault keeps a victim down
 // Messages of an unknown sender that a fault lets pass. Then it is injected: it proves nothing, but
 // it may still bring out a double payment.
 constexpr std::uint32_t kMaxUnknownSenders = 30;
@@ -119,7 +120,7 @@ struct FaultEngine::State {
       if (recover.after_ms == kRecoverOnRequest)
         return state_.on_request.push_back(std::move(action));
       const Duration delay = milliseconds(recover.after_ms);
-      if (instance_.plan.fault->ends_victim()) return after(delay, std::move(action));
+      if (instance_.plan.fault->ends_victim()) return restart_after(delay, action);
       undo_after(delay, std::move(action));
     }
     void log(const std::string& moment) override { state_.note(instance_, victim, moment); }
@@ -129,6 +130,13 @@ struct FaultEngine::State {
     void doubt(std::string why) override { instance_.why_not = std::move(why); }
 
    private:
+    void restart_after(Duration delay, const std::function<void()>& action) {
+      after(delay, [this, action] {
+        if (run_is_ending || !state_.is_kept_down(instance_)) return action();
+        restart_after(kRestartLook, action);
+      });
+    }
+
     State& state_;
     Instance& instance_;
     std::vector<std::unique_ptr<runtime::Timer>> timers_;
@@ -361,6 +369,13 @@ struct FaultEngine::State {
     };
     return rule != nullptr && rule->during_recovery && !any_open(victim, still_down) &&
            victims.pid(victim).has_value();
+  }
+
+  // See FaultTraits::precedes_restart.
+  [[nodiscard]] bool is_kept_down(const Instance& crash) const {
+    if (crash.position + 1 == instances.size()) return false;
+    const Instance& next = instances[crash.position + 1];
+    return next.plan.fault->precedes_restart && !next.is_over();
   }
 
   // An earlier fault is still taking effect, so an exit could not be attributed to either.

@@ -263,6 +263,26 @@ Found blast_radius_defect(const FaultRule& rule, const Experiment& e) {
   return std::nullopt;
 }
 
+// See FaultTraits::precedes_restart.
+Found crash_defect(const Experiment& e, std::size_t index) {
+  const FaultRule& rule = e.faults[index];
+  if (!rule.fault->precedes_restart) return std::nullopt;
+  const std::string needs = rule.fault->name + " is injected while a killed part is down";
+  if (!rule.during_recovery || e.faults[index - 1].fault->effect != fault::FaultEffect::Kills ||
+      !e.faults[index - 1].probe.empty())
+    return PlanDefect{"/do", needs +
+                                 ": in a `sequence`, write it after a SIGKILL or a power-loss, "
+                                 "with `during_recovery: true`"};
+  const std::vector<std::string> victims = parts_hit_by(e.faults[index - 1], *e.system);
+  for (const PartPlan& part : e.system->parts) {
+    if (is_restarted_by_others(part) && std::ranges::count(victims, part.name) > 0)
+      return PlanDefect{"/do", needs + ", and " + part.name +
+                                   " may be restarted by its supervisor: kill another part, or "
+                                   "leave it out with `among`"};
+  }
+  return std::nullopt;
+}
+
 Found fault_defect(const FaultRule& rule, const Experiment& e) {
   const SystemPlan& system = *e.system;
   if (Found defect = target_defect(rule, system)) return defect;
@@ -290,8 +310,9 @@ std::optional<PlanDefect> system_defect(const Experiment& experiment) {
   if (!experiment.faults.empty() && experiment.faults.front().during_recovery)
     return PlanDefect{"/faults/0/during_recovery", "there is no fault before this one"};
   for (std::size_t i = 0; i < experiment.faults.size(); ++i) {
-    if (Found defect = fault_defect(experiment.faults[i], experiment))
-      return PlanDefect{"/faults/" + std::to_string(i) + defect->pointer, defect->what};
+    Found defect = fault_defect(experiment.faults[i], experiment);
+    if (!defect) defect = crash_defect(experiment, i);
+    if (defect) return PlanDefect{"/faults/" + std::to_string(i) + defect->pointer, defect->what};
   }
   return std::nullopt;
 }

@@ -40,7 +40,8 @@ Topology topology_of(const experiment::Experiment& explored, const experiment::E
                          .is_remote = part.is_remote(),
                          .in_pods = part.target.removable,
                          .signal_obstacle = part.target.signal_obstacle,
-                         .has_disposable_data = part.data.disposable});
+                         .has_disposable_data = part.data.disposable,
+                         .is_supervised = experiment::is_restarted_by_others(part)});
   }
   for (const experiment::TapPlan& tap : system.taps)
     out.taps.push_back({tap.name, tap.listen.empty() ? tap.to : tap.listen});

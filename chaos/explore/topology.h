@@ -22,6 +22,7 @@ struct ExploredPart {
   bool is_remote = false, in_pods = false;
   std::optional<experiment::SignalObstacle> signal_obstacle;  // then it can only be removed
   bool has_disposable_data = false;
+  bool is_supervised = false;  // others restart it, so the run cannot keep it down
 
   [[nodiscard]] bool takes_signals() const { return in_scope && !signal_obstacle; }
 };

@@ -75,6 +75,10 @@ struct FaultTraits {
   std::vector<FaultParameter> parameters = {};
   bool watches_writes = false;  // the victim must run under chaos/base/power
   bool intermittent = false;    // the victim serves at times, and counts as down until it is over
+  // It follows a crash, with `during_recovery`, and that victim stays down until it is over.
+  bool precedes_restart = false;
+  // It completes the operations that the workload holds back, so earlier holds must have ended.
+  bool ends_hold = false;
   // What the tool's log calls the end of the fault; empty where it logs none.
   std::string last_moment = "ready";
   std::string message_side = {};  // "request" or "answer", where it applies to only one

@@ -108,6 +108,19 @@ std::optional<Finding> disk_defect(const RunRecords& records, const FaultRecord&
   return Finding("data-not-changed", {{"recover", fault.recover}});
 }
 
+// The victims of the fault before it must have been down from its start until its end.
+std::optional<Finding> restart_defect(const RunRecords& records, const FaultRecord& fault) {
+  bool down = false;
+  for (const FaultRecord& crash : records.faults) {
+    if (crash.fault_id + 1 != fault.fault_id) continue;
+    down = crash.fired && crash.sent_us <= fault.sent_us &&
+           crash.restarted_us.value_or(kForever) >= fault.ready_us.value_or(kForever);
+    if (!down) break;
+  }
+  if (down) return std::nullopt;
+  return Finding("victim-not-down");
+}
+
 // What the tool's own log does not tell of it at that time.
 std::optional<Finding> unlogged_moment(const RunRecords& records, const FaultRecord& fault,
                                        const FaultKind& kind) {
@@ -186,6 +199,8 @@ std::optional<Finding> observed_defect(const RunRecords& records, const FaultRec
     if (auto missed = sender_defect(records, fault)) return missed;
   }
   if (auto defect = disk_defect(records, fault)) return defect;
+  if (auto defect = kind.precedes_restart ? restart_defect(records, fault) : std::nullopt)
+    return defect;
   const auto& rules = records.experiment.faults;
   if (fault.rule < rules.size() && rules[fault.rule].probe != fault.probe)
     return Finding("probe-differs");

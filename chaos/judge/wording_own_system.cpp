@@ -38,6 +38,7 @@ std::span<const Wording> own_system_wording() {
       {"probe-differs", "its record and the experiment file disagree on whether it is a probe"},
       {"call-not-recorded",
        "state/parts.ndjson does not show the system call that it was injected at"},
+      {"victim-not-down", "the victim of the fault before it was not down for all of its time"},
       {"data-not-changed",
        "state/parts.ndjson does not show that any file of the part was {recover}",
        "Check `data.dir`, and inject the fault after the part has written to it."},

@@ -58,6 +58,7 @@ struct Outcomes {
   std::vector<Instant> unreported;        // carried out, and still open by the service's own word
   bool admits_fault = true;               // false: the next fault should wait
   std::string violation;                  // that the judge is going to find; usually empty
+  bool held = false;                      // the workload keeps operations from completing
 };
 
 class Workload {

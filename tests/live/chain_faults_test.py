@@ -72,6 +72,18 @@ def chain(do, **more):
     return {"target": "chain", "do": do, **more}
 
 
+CONFIRMED_CRASH = [{"target": {"part": "payout"}, "signal": "SIGKILL", "recover": {"after_ms": 1},
+                    "trigger": {"point": "node-rpc.sendrawtransaction.answer.before"}},
+                   chain("confirm", depth=3, during_recovery=True)]
+
+
+class Confirmed(Service):
+    def test_pays_twice(self):
+        self.split_coin(50)
+        path = self.prepare("reads-only-mempool", [*QUICK, SEQUENCE], CONFIRMED_CRASH)
+        self.check_paid_twice(*self.verdict_of(path))
+
+
 class ChainFaults(Service):
     def words(self, kind):
         shutil.copy(__file__, self.folder)
@@ -87,10 +99,10 @@ class ChainFaults(Service):
         self.split_coin(50)
         faults = [chain("hold-blocks", for_ms=100), chain("evict", for_ms=500),
                   chain("reorganise", depth=2, for_ms=500), chain("lag", depth=2, for_ms=500),
-                  chain("orphan", depth=1)]
+                  chain("orphan", depth=1), *CONFIRMED_CRASH]
         _, verdict = self.passes("careful", [*QUICK, SEQUENCE], faults)
         self.assertEqual(verdict["faults"]["proven"], len(faults))
-        seen = {one["signal"]: one["proof"]["seen"]
+        seen = {one["signal"]: one["proof"].get("seen")
                 for one in records(self.run_dir / "faults.ndjson") if "fault_id" in one}
         for do, is_kept in (("reorganise", False), ("orphan", False), ("lag", True)):
             header = self.node.call("getblockheader", seen[do]["before_tip"])
@@ -132,6 +144,7 @@ class ChainFaults(Service):
                 (chain("evict", **at), "evict needs `for_ms`, from 1 to 40000"),
                 (chain("lag", depth=11, for_ms=1, **at), "lag needs `depth`, from 1 to 10"),
                 (chain("evict", for_ms=1, **point), "write `at_ms`"),
+                (chain("confirm", depth=1, **at), "with `during_recovery: true`"),
                 (chain("lose-answer", **at), "write `do: hold-blocks` or"),
                 (chain("orphan", depth=1, target={"part": "payout"}, **at), "`target: chain`")):
             with self.subTest(json.dumps(fault)):

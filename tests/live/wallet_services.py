@@ -43,6 +43,14 @@ class ReadsMempool(IgnoresMempool):
     least_confirmations = 0
 
 
+class ReadsOnlyMempool(IgnoresMempool):
+    def earlier_payment(self, address):
+        for sent in self.node.call("listtransactions", "*", 1000):
+            if sent.get("address") == address and sent["txid"] in self.node.call("getrawmempool"):
+                return sent["txid"]
+        return None
+
+
 class PaysStuckAgain(payout_service.Payouts):
     """Takes a transaction that is unconfirmed for too long for lost, and pays from other coins."""
 
@@ -127,6 +135,7 @@ class Handler(payout_service.Handler):
 
 
 KINDS = {"ignores-mempool": IgnoresMempool, "reads-mempool": ReadsMempool,
+         "reads-only-mempool": ReadsOnlyMempool,
          "pays-stuck-again": PaysStuckAgain, "bumps-fees": BumpsFees,
          "confirmed-only": ConfirmedCoinsOnly, "plain": payout_service.Payouts,
          "never-closes": payout_service.Payouts, "fails-for-a-while": payout_service.Payouts,

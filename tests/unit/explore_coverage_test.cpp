@@ -292,6 +292,21 @@ TEST_CASE("a late retry asks for what a kill or a power loss may have made a par
   CHECK(rules_of(Service().plan(), id).back().value("do", "") == "late-retry");
 }
 
+TEST_CASE("a payment is confirmed before its sender restarts, if the run can keep that down") {
+  const std::string id = "node.pay.answer.before/SIGKILL+confirm/sender";
+  std::string text = kPayouts;
+  const auto replace = [&text](const std::string& old, const char* by) {
+    text.replace(text.find(old), old.size(), by);
+  };
+  replace("cookie: c", "cookie: c, confirmations: 6");
+  CHECK(rules_of(Service(text.c_str()).plan(), id).at(1) ==
+        json{{"do", "confirm"}, {"target", "chain"}, {"depth", 6}, {"during_recovery", true}});
+  replace("command: [payout-api]", "systemd: api.service");
+  const CellPlan supervised = Service(text.c_str()).plan();
+  CHECK(std::ranges::none_of(supervised.cells, prevents_a_pass));
+  CHECK(std::ranges::none_of(supervised.cells, [&](auto& cell) { return cell.result.id == id; }));
+}
+
 TEST_CASE("a worker is paused at its claim, although its idle polls have the same name") {
   Service service;
   service.seen.background = {step_of("db.claim", StepKind::Answer)};
@@ -536,7 +551,8 @@ TEST_CASE("verify notices a downtime, a probe or an eviction after a kill that w
     for (std::size_t j = 0; j < rules.size() && (signs || has_fault_in_recovery(rules)); ++j) {
       Exploration doctored = planned.state;
       CellRule& rule = doctored.cells[i].rules[j];
-      if (rule.kind == "SIGKILL") --rule.recover->after_ms;
+      // A confirmation keeps the victim down for as long as it needs.
+      if (rule.kind == "SIGKILL" && rules.back().kind != "confirm") --rule.recover->after_ms;
       if (rule.kind == "evict") --rule.parameters.at(kForMs);
       if (rule.kind == "threshold-enforced") --rule.parameters.at("hold_ms");
       if (rule == rules[j]) continue;

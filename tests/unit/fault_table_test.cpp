@@ -147,7 +147,8 @@ TEST_CASE("a chain fault is proven only by answers of the node that show its eff
   };
   const Answers waiting{"old", 7, paid, none}, dropped{"old", 7, none, none},
       confirmed{"old", 7, none, paid}, unconfirmed{"new", 8, paid, none},
-      forgotten{"new", 8, none, none}, behind{"older", 5, none, none};
+      forgotten{"new", 8, none, none}, behind{"older", 5, none, none}, mined{"new", 8, none, paid},
+      buried{"newer", 9, none, paid};
   const auto is_proven = [&](const std::string& name, const std::vector<Answers>& answers,
                              std::int64_t ready_us = 1000) {
     FaultFacts facts;
@@ -178,4 +179,8 @@ TEST_CASE("a chain fault is proven only by answers of the node that show its eff
   CHECK(is_proven("lag", {confirmed, behind, confirmed}));
   CHECK_FALSE(is_proven("lag", {confirmed, behind, behind}));
   CHECK_FALSE(is_proven("lag", {confirmed, dropped, confirmed}));
+  CHECK(is_proven("confirm", {waiting, mined, buried}));
+  CHECK_FALSE(is_proven("confirm", {waiting, mined, mined}));
+  CHECK_FALSE(is_proven("confirm", {waiting, unconfirmed, buried}));
+  CHECK_FALSE(is_proven("confirm", {confirmed, mined, buried}));
 }

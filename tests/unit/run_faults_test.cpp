@@ -388,6 +388,27 @@ TEST_CASE("a fault of the chain that finds its payment after it was withdrawn do
   CHECK(run.record()["fired"] == !withdrawn);
 }
 
+TEST_CASE("a killed part stays down until the confirmation after it is over") {
+  struct Chain final : chaos::workload::payments::ChainControl {
+    void inject(const chaos::workload::payments::ChainFault& /*fault*/,
+                chaos::fault::Injection& run) override {
+      begun = &run;
+    }
+    chaos::fault::Injection* begun = nullptr;
+  } chain;
+  FaultInstance confirm = kill_at_time(2, {"(chain)", "(chain)"}, 0);
+  confirm.fault = chaos::fault::Fault("confirm");
+  Faults run({kill_at_time(1, kPayout, 0), confirm});
+  run.engine.reach({.workload = &chain});
+  const auto is_dead = [&] { return chain.begun != nullptr && run.system.down.contains(kPayout); };
+  REQUIRE(run.loop.run_until(is_dead, kFaultTimeout));
+  CHECK_FALSE(run.loop.run_until([&] { return run.system.down.empty(); }, milliseconds(40)));
+  REQUIRE(chain.begun->take_effect());
+  chain.begun->finish();
+  REQUIRE(run.settled());
+  CHECK(run.system.done == std::vector<std::string>{"SIGKILL payout", "start payout"});
+}
+
 TEST_CASE("a message that was held too long before the run was ready is not used for a kill") {
   Faults run({kill_at_message(1)});
   REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));

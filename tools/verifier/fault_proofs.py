@@ -36,8 +36,9 @@ def network_unproven(fault: Fault) -> str:
     return ""
 
 
-CHAIN_FAULTS = ("hold-blocks", "evict", "reorganise", "lag", "orphan")
-ADDS_A_BLOCK = ("reorganise", "orphan")  # the new branch is one empty block longer
+CHAIN_FAULTS = ("hold-blocks", "evict", "reorganise", "lag", "orphan", "confirm")
+TAKES_PAYMENTS_BACK = ("evict", "reorganise", "lag", "orphan")
+MOST_CONFIRMATIONS = 100
 CLIENT_FAULTS = ("duplicate", "late-retry")
 PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the service
 
@@ -51,6 +52,13 @@ def takes_nothing_down(fault: Fault) -> bool:
 def keeps_running(fault: Fault) -> bool:
     """It takes its victim out for a time, and no new process is started."""
     return fault["signal"] in ("SIGSTOP", *NETWORK_FAULTS)
+
+
+def blocks_added(fault: Fault) -> int:
+    """By a proven fault. A new branch is one empty block longer than the old one."""
+    if fault["signal"] == "confirm":
+        return min((fault.get("parameters") or {}).get("depth", 0), MOST_CONFIRMATIONS)
+    return int(fault["signal"] in ("reorganise", "orphan"))
 
 
 def chain_unproven(fault: Fault) -> str:
@@ -77,6 +85,9 @@ def chain_unproven(fault: Fault) -> str:
              "evict": waited and not during["mempool"],
              "reorganise": replaced,
              "orphan": replaced and not during["mempool"],
+             "confirm": (before["mempool"] == during["mined"] == after["mined"] == payments and
+                         during["height"] - before["height"] == 1 and
+                         after["height"] - before["height"] == given.get("depth", 0)),
              "lag": (unmined and not during["mempool"] and back and after["mined"] == payments and
                      before["height"] - during["height"] == given.get("depth", 0))}
     if not shown[fault["signal"]]:

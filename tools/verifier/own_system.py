@@ -154,6 +154,8 @@ class OwnSystem(Run):
         elif fault["signal"] in CHAIN_FAULTS:
             if chain_unproven(fault):
                 return chain_unproven(fault)
+            if fault["signal"] == "confirm" and not self.precedes_restart(fault):
+                return "the victim of the fault before it was not down"
         elif fault["signal"] in NETWORK_FAULTS:
             if network_unproven(fault):
                 return network_unproven(fault)
@@ -184,6 +186,12 @@ class OwnSystem(Run):
         timed = point.endswith(".at_time")
         why = self.data_unchanged(fault) or ("" if timed else self.missed(fault))
         return why or ("" if fault["proven"] is True else "the tool did not record it as proven")
+
+    def precedes_restart(self, fault: Fault) -> bool:
+        crashes = [one for one in self.faults if one["fault_id"] + 1 == fault["fault_id"]]
+        return bool(crashes) and all(
+            one["fired"] is True and one["proof"]["sent_us"] <= fault["proof"]["sent_us"] and
+            (one.get("restarted_us") or FOREVER) >= ready_at(fault) for one in crashes)
 
     @remembered
     def by_key(self) -> Groups[object, Request]:

@@ -9,8 +9,8 @@ from .bitcoin import Block, Transaction, parse_transaction
 from .cluster_records import Key
 from .deadlines import deadlines_of
 from .earlier_orders import OrderBook, RunPayments
-from .fault_proofs import (ADDS_A_BLOCK, CHAIN_FAULTS, NEAR_US, gone_at, stays_down,
-                           takes_nothing_down)
+from .fault_proofs import (CHAIN_FAULTS, NEAR_US, TAKES_PAYMENTS_BACK, blocks_added, gone_at,
+                           stays_down, takes_nothing_down)
 from .findings import MISREAD, MOST_LISTED, Unreadable
 from .formats import CLAIM_RULES, CURRENT_RULES, FIRST_RULES, NONCE_RULES
 from .history import Operation, Request
@@ -229,7 +229,7 @@ class System(OwnSystem):
         """order -> the last time that a fault took its payment from the node."""
         found: Table[str, int] = Table()
         for fault in self.fired():
-            if fault["signal"] in CHAIN_FAULTS and fault["signal"] != "hold-blocks":
+            if fault["signal"] in TAKES_PAYMENTS_BACK:
                 for key in (fault["proof"].get("seen") or {}).get("orders") or []:
                     found[key] = max(fault["proof"]["sent_us"], found.get(key, 0))
         return found
@@ -335,15 +335,18 @@ class System(OwnSystem):
     def weigh_coverage(self) -> None:
         self.doubts += ["order %s was still open by its status" % key for key in self.open[:1]]
         added = Sorted(fault["proof"]["sent_us"] for fault in self.faults
-                       if fault["signal"] in ADDS_A_BLOCK and not self.unproven(fault))
+                       if fault["signal"] in CHAIN_FAULTS and not self.unproven(fault)
+                       for _ in range(blocks_added(fault)))
         if any(grew != added.count_between(start, until) for start, until, grew in self.holds):
             self.doubts.append("the chain grew during a hold")
         fired, held_until = self.fired(), latest_end(one[:2] for one in self.holds)
         recovered: Spool[Tuple[Fault, int]] = Spool((fault, fault["ready_us"]) for fault in fired
                                                     if fault["ready_us"] is not None)
         hold = self.terms.get("hold_blocks_s", DEFAULT_HOLD_BLOCKS_S) * 1000000
+        confirmed = Sorted(one["proof"]["sent_us"] for one in fired if one["signal"] == "confirm")
         for fault, ready in iter(recovered) if hold and self.recorded_under > FIRST_RULES else []:
-            if held_until(fault["proof"]["sent_us"] + NEAR_US) < ready + hold - NEAR_US:
+            if held_until(fault["proof"]["sent_us"] + NEAR_US) < ready + hold - NEAR_US or \
+                    confirmed.count_between(ready + 1, ready + hold - NEAR_US - 1):
                 self.doubts.append("blocks were not held around fault %d" % fault["fault_id"])
         over = [ready for _, ready in recovered] + \
             [fault["proof"]["sent_us"] for fault in fired if stays_down(fault)]

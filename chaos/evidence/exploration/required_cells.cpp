@@ -365,7 +365,10 @@ Sentences RequiredCells::not_covered() const {
   for (const explore::ExploredPart& part : topology_.parts) {
     if (!part.in_scope) spared.push_back(part.name);
   }
-  for (const Cell& cell : cells_) std::erase(unused, kind_of(cell.rules));
+  for (const Cell& cell : cells_) {
+    std::erase(unused, kind_of(cell.rules));
+    std::erase(unused, second_kind_of(cell.rules));
+  }
   Sentences out;
   const auto note = [&out](const char* what, const Names& names, const std::string& why) {
     if (!names.empty()) out.push_back(what + joined(names, ", ") + ": " + why);

@@ -1,9 +1,10 @@
 // Keeps transactions unconfirmed around a fault, as they would be on a network with slow blocks.
 //
 // Invariant: no block is mined from begin() until every part is back and `after_recovery` has
-// passed. A fault during a hold extends it. New orders are limited from the start of a hold until
-// the first block after it, so that a wallet does not run out of coins or reach the node's limit of
-// 25 unconfirmed ancestors. Whether a hold was long enough is the judge's decision.
+// passed, except by a fault of the chain. A fault during a hold extends it. New orders are limited
+// from the start of a hold until the first block after it, so that a wallet does not run out of
+// coins or reach the node's limit of 25 unconfirmed ancestors. Whether a hold was long enough is
+// the judge's decision.
 #pragma once
 
 #include <cstdint>

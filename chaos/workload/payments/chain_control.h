@@ -13,7 +13,7 @@ namespace roulette::chaos::workload::payments {
 inline constexpr char kChainTarget[] = "chain";    // in a rule
 inline constexpr char kChainVictim[] = "(chain)";  // in a schedule and in records
 
-enum class ChainAction : std::uint8_t { HoldBlocks, Evict, Reorganise, Lag, Orphan };
+enum class ChainAction : std::uint8_t { HoldBlocks, Evict, Reorganise, Lag, Orphan, Confirm };
 
 struct ChainFault {
   ChainAction action = ChainAction::HoldBlocks;
@@ -27,9 +27,10 @@ class ChainControl : public fault::WorkloadControl {
   virtual void inject(const ChainFault& fault, fault::Injection& run) = 0;
 };
 
-// Whether the kind of fault with this name makes the chain one block longer.
-[[nodiscard]] bool adds_a_block(std::string_view name);
-// Whether it takes payments out of blocks or the mempool.
+// By how many blocks a fault of the kind with this name makes the chain longer.
+[[nodiscard]] std::int64_t blocks_added(std::string_view name,
+                                        const fault::FaultParameters& parameters);
+// Whether that kind takes payments out of blocks or the mempool.
 [[nodiscard]] bool takes_payments_back(std::string_view name);
 
 // The payments that the fault hit, and their orders.

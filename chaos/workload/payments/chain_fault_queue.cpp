@@ -16,6 +16,7 @@ using Stage = NodeFault::Stage;
 
 constexpr Duration kTurnLook = milliseconds(10);
 constexpr Duration kLeastSearch = seconds(15), kMostSearch = seconds(45);
+constexpr Duration kConfirmSearch = seconds(3);  // a part is kept down meanwhile
 constexpr Duration kSearchOrderSpacing = seconds(2);
 // For a service that polls. The fault's length is the best guess of how often it does.
 constexpr Duration kLeastTimeToSeeBlock = seconds(1), kMostTimeToSeeBlock = seconds(5);
@@ -90,13 +91,14 @@ void ChainFaultQueue::search(Turn& turn) {
   }
   // Held blocks delay only a fault that needs one. The margin leaves time to try old blocks.
   const Duration spent = turn.at_node->changes_blocks() ? unheld : waited;
-  if (spent < search_limit_ + kTimeForOldBlocks) return;
+  const Duration limit = turn.fault.action == ChainAction::Confirm ? kConfirmSearch : search_limit_;
+  if (spent < limit + kTimeForOldBlocks) return;
   if (!turn.at_node->advance(Stage::Searching, Stage::Over)) return;
   const std::string place = turn.at_node->changes_blocks() ? "the last blocks" : "the mempool";
   const std::string trouble = chain_.trouble();
   turn.run->give_up(
-      "no payment of this run was in " + place + " within " +
-      std::to_string(search_limit_.us / 1'000'000) + " s" +
+      "no payment of this run was in " + place + " within " + std::to_string(limit.us / 1'000'000) +
+      " s" +
       (trouble.empty() ? " (if the load had ended, raise duration_s)" : " (" + trouble + ")"));
 }
 

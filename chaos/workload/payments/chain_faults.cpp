@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "chaos/fault/kinds/irreversible_steps.h"
 #include "chaos/fault/kinds/registration.h"
 #include "chaos/workload/payments/chain_control.h"
 
@@ -20,9 +21,11 @@ constexpr char kEvict[] = "evict";
 constexpr char kReorganise[] = "reorganise";
 constexpr char kLag[] = "lag";
 constexpr char kOrphan[] = "orphan";
+constexpr char kConfirm[] = "confirm";
 
 constexpr char kDepth[] = "depth";
 constexpr std::uint32_t kMostDepth = 10;
+constexpr std::uint32_t kMostConfirmations = 100;  // as for `chain.confirmations`
 constexpr std::uint32_t kEvictionMs = 1500;  // a victim stays down while its payment is evicted
 
 // What the node answered at one moment.
@@ -62,6 +65,9 @@ bool shows_effect(const ChainFault& fault, const std::vector<std::string>& payme
     case ChainAction::Lag:
       return unmined && during.mempool.empty() && before.height - during.height == fault.depth &&
              back && after.mined == payments;
+    case ChainAction::Confirm:
+      return before.mempool == payments && during.mined == payments && after.mined == payments &&
+             during.height - before.height == 1 && after.height - before.height == fault.depth;
   }
   return false;
 }
@@ -129,6 +135,8 @@ void add_chain_fault(experiment::Registry& registry, ChainAction action,
                             .targets = {fault::FaultTarget::Workload},
                             .recoveries = {targets::RecoverHow::None},
                             .parameters = std::move(parameters),
+                            .precedes_restart = action == ChainAction::Confirm,
+                            .ends_hold = action == ChainAction::Confirm,
                             .workload_target = kChainTarget,
                             .mistaken_for = words.mistaken_for};
   fault::add_fault(registry, std::make_shared<ChainFaultKind>(action, std::move(traits)), wording);
@@ -170,17 +178,63 @@ std::optional<explore::CellDraft> orphan_cell(const explore::PlanContext& /*cont
                             explore::kOnceEach};
 }
 
+// Only after the last irreversible call has been answered is the payment sure to be at the node.
+bool is_answer_to_broadcast(const explore::Observation& observation, const explore::Step& step) {
+  const std::vector<const explore::Step*> effects = fault::irreversible_steps(observation);
+  return step.kind == explore::StepKind::Answer && std::ranges::count(effects, &step) > 0 &&
+         (step.some_operations || &step == effects.back());
+}
+
+std::vector<std::string> parts_that_stay_down(const explore::Topology& topology) {
+  std::vector<std::string> out;
+  for (const explore::ExploredPart& part : topology.parts) {
+    if (part.takes_signals() && !part.is_supervised) out.push_back(part.name);
+  }
+  return out;
+}
+
+bool can_confirm_at(const explore::PlanContext& context, const explore::Step& step) {
+  const std::vector<std::string> parts = parts_that_stay_down(context.topology);
+  return is_answer_to_broadcast(context.observation, step) &&
+         std::ranges::find_first_of(step.senders, parts) != step.senders.end();
+}
+
+// The service restarts, and the payment of which it has never heard is no longer in the mempool.
+std::optional<explore::CellDraft> confirm_cell(const explore::PlanContext& context,
+                                               const explore::Situation& at, std::uint32_t depth) {
+  std::optional<explore::CellRule> crash = explore::crash_rule(context, at.aim, at.length_ms);
+  if (!crash || !can_confirm_at(context, *at.place.step)) return std::nullopt;
+  std::vector<std::string> parts = parts_that_stay_down(context.topology);
+  if (parts.size() < context.topology.parts.size()) crash->among = std::move(parts);
+  explore::CellRule confirm = explore::with_parameter(chain_rule(at), kDepth, depth);
+  confirm.during_recovery = true;
+  // It waits for the end of the hold of the cells before it.
+  return explore::CellDraft{{*crash, confirm}, explore::kAtPromise, context.scope.pause_ms};
+}
+
+std::string confirm_not_planned(const explore::PlanContext& context) {
+  const auto has_cell = [&](const explore::Step* step) { return can_confirm_at(context, *step); };
+  if (!context.scope.allows(kConfirm) ||
+      std::ranges::any_of(fault::irreversible_steps(context.observation), has_cell))
+    return "";
+  return "a confirmation before the restart: it needs a tap on the broadcast, and a sender that no "
+         "supervisor restarts";
+}
+
 }  // namespace
 
-bool adds_a_block(std::string_view name) {
+std::int64_t blocks_added(std::string_view name, const fault::FaultParameters& parameters) {
   const auto* kind = dynamic_cast<const ChainFaultKind*>(fault::find_fault(name));
-  return kind != nullptr &&
-         (kind->action() == ChainAction::Reorganise || kind->action() == ChainAction::Orphan);
+  if (kind == nullptr) return 0;
+  if (kind->action() == ChainAction::Confirm && parameters.contains(kDepth))
+    return parameters.at(kDepth);
+  return kind->action() == ChainAction::Reorganise || kind->action() == ChainAction::Orphan ? 1 : 0;
 }
 
 bool takes_payments_back(std::string_view name) {
   const auto* kind = dynamic_cast<const ChainFaultKind*>(fault::find_fault(name));
-  return kind != nullptr && kind->action() != ChainAction::HoldBlocks;
+  return kind != nullptr && kind->action() != ChainAction::HoldBlocks &&
+         kind->action() != ChainAction::Confirm;
 }
 
 experiment::ExploreKinds chain_scope() {
@@ -188,7 +242,8 @@ experiment::ExploreKinds chain_scope() {
           {kEvict},
           {kReorganise},
           {kLag},
-          {kOrphan, experiment::ExploreUse::OnRequest}};
+          {kOrphan, experiment::ExploreUse::OnRequest},
+          {kConfirm}};
 }
 
 std::vector<explore::ExploredKind> chain_kinds(std::uint32_t confirmations) {
@@ -200,11 +255,19 @@ std::vector<explore::ExploredKind> chain_kinds(std::uint32_t confirmations) {
     return std::optional(
         explore::CellDraft{{explore::with_parameter(rule, kDepth, depth)}, explore::kOnceEach});
   };
+  const auto confirmed_cell = [confirmations](const explore::PlanContext& context,
+                                              const explore::Situation& at) {
+    return confirm_cell(context, at, confirmations);
+  };
   return {{kHoldBlocks, {Site::Workload}, hold_cell, explore::KindRole::Hold},
           {kEvict, {Site::AfterEffect, Site::Workload}, evict_cell},
           {kReorganise, {Site::Workload}, deep_cell},
           {kLag, {Site::Workload}, deep_cell},
-          {kOrphan, {Site::Workload}, orphan_cell}};
+          {kOrphan, {Site::Workload}, orphan_cell},
+          {.name = kConfirm,
+           .sites = {Site::AfterEffect},
+           .cell = confirmed_cell,
+           .not_planned = confirm_not_planned}};
 }
 
 void register_chain_faults(experiment::Registry& registry) {
@@ -213,7 +276,7 @@ void register_chain_faults(experiment::Registry& registry) {
                                     .least = 1,
                                     .most = kMostDepth,
                                     .unit = fault::ParameterUnit::Count,
-                                    .most_in_schema = 100};
+                                    .most_in_schema = kMostConfirmations};
   add_chain_fault(registry, ChainAction::HoldBlocks,
                   {kHoldBlocks, "Mine no block while a payment is unconfirmed.",
                    "The node had the payment in its mempool, and its tip did not change.",
@@ -243,6 +306,14 @@ void register_chain_faults(experiment::Registry& registry) {
        "As for `reorganise`, and the payment was not in the mempool.", "Orphan the last blocks of",
        "orphaned branch", "replaces blocks and forgets their payments"},
       {depth});
+  add_chain_fault(
+      registry, ChainAction::Confirm,
+      {kConfirm, "Mine the unconfirmed payments before the part that was just killed restarts.",
+       "The node had the payment in its mempool, and then `depth` blocks deep, while the part was "
+       "down.",
+       "Confirm the payments in the mempool of", "confirmation",
+       "confirms the payments in the node's mempool"},
+      {{kDepth, 1, kMostConfirmations, false, fault::ParameterUnit::Count}});
 }
 
 }  // namespace roulette::chaos::workload::payments

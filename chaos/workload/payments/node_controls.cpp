@@ -11,6 +11,7 @@
 #include <iterator>
 #include <vector>
 
+#include "common/bitcoin/address.h"
 #include "common/bitcoin/script.h"
 #include "common/crypto/hash.h"
 #include "common/json/json.h"
@@ -119,6 +120,13 @@ Status check_clock(NodeRpc& node) {
 }
 
 }  // namespace
+
+// Nobody has the key of the address that gets the mined coins.
+Status NodeControls::mine(std::uint32_t count) {
+  const std::string address = bitcoin::address_from_script(bitcoin::p2wpkh_script({})).value();
+  const Result<json> made = node_.ask("generatetoaddress", {count, address});
+  return made ? Status{} : made.error();
+}
 
 Status NodeControls::empty_mempool(Mempools& seen) {
   return expire(json::array(), seen);

@@ -1,4 +1,4 @@
-// Makes a regtest node drop its mempool, follow another branch or fall behind, by RPC alone.
+// Makes a regtest node mine, drop its mempool, follow another branch or fall behind, by RPC alone.
 //
 // Invariant: the node's clock is changed and reset within one request, so no end of this process
 // can leave it changed. Each block that is marked invalid is remembered before the node is asked,
@@ -17,6 +17,8 @@ namespace roulette::chaos::workload::payments {
 class NodeControls {
  public:
   explicit NodeControls(NodeRpc& node) : node_(node) {}
+
+  [[nodiscard]] Status mine(std::uint32_t count);
 
   // What the mempool held right before and right after a change. Set also after an error.
   struct Mempools {

@@ -64,7 +64,7 @@ Txids NodeFault::in_last_blocks(std::size_t count) const {
 
 // A service is most likely to be watching a payment that has just had its first confirmation.
 bool NodeFault::aim(const Txids& mempool) {
-  if (kept_.blocks().size() < fault_.depth) {
+  if (kept_.blocks().size() < undone_blocks()) {
     accept_old_blocks();  // the missing ones are mined at once, and may be empty
     return false;
   }
@@ -116,9 +116,10 @@ Status NodeFault::ask_node(std::optional<Answers>& out) {
 
 Status NodeFault::inject() {
   if (Status followed = kept_.follow(); !followed) return followed;
-  fork_ = kept_.blocks().size() - fault_.depth;
+  fork_ = kept_.blocks().size() - undone_blocks();
   if (Status asked = ask_node(before_); !asked) return asked;
   hit_ = payments_among(changes_blocks() ? before_->mined : before_->mempool);
+  if (fault_.action == ChainAction::Confirm) return confirm();
   affected_ = before_->mined;
   const bool drops =
       fault_.action != ChainAction::HoldBlocks && fault_.action != ChainAction::Reorganise;
@@ -144,9 +145,19 @@ Status NodeFault::inject() {
   return {};
 }
 
+// The node is asked after the first block, so that the proof shows the depth of the payments.
+Status NodeFault::confirm() {
+  affected_ = hit_;
+  if (Status mined = controls_.mine(1); !mined) return mined;
+  if (Status followed = kept_.follow(); !followed) return followed;
+  if (Status asked = ask_node(during_); !asked) return asked;
+  return fault_.depth > 1 ? controls_.mine(fault_.depth - 1) : Status{};
+}
+
 Status NodeFault::change_node(NodeControls::Mempools& mempools) {
   switch (fault_.action) {
     case ChainAction::HoldBlocks:
+    case ChainAction::Confirm:
       break;
     case ChainAction::Evict:
       return controls_.empty_mempool(mempools);

@@ -1,8 +1,8 @@
 // One chain fault at the node: finds payments to hit, changes the node, undoes the change, and
 // records the node's answers as the proof (chain_control.h).
 //
-// Invariant: no block is mined from Aimed until Over. The chain's thread does all the work; the
-// run's loop decides when the fault begins and ends. Each stage names the one that leaves it.
+// Invariant: no other block is mined from Aimed until Over. The chain's thread does all the work;
+// the run's loop decides when the fault begins and ends. Each stage names the one that leaves it.
 #pragma once
 
 #include <atomic>
@@ -43,7 +43,7 @@ class NodeFault {
   void add_order(const Bytes& script, const std::string& id);
   // From now on, a block that was mined before this fault was due will do.
   void accept_old_blocks() { old_blocks_ = true; }
-  [[nodiscard]] bool changes_blocks() const { return fault_.depth > 0; }
+  [[nodiscard]] bool changes_blocks() const { return undone_blocks() > 0; }
   // Only when it is Over.
   [[nodiscard]] fault::Seen seen() const;
 
@@ -62,11 +62,15 @@ class NodeFault {
     Txids mempool, mined;
   };
 
+  [[nodiscard]] std::uint32_t undone_blocks() const {
+    return fault_.action == ChainAction::Confirm ? 0 : fault_.depth;
+  }
   [[nodiscard]] Txids orders_paid_by(const Txids& txids) const;
   [[nodiscard]] Txids payments_among(const Txids& txids) const;
   [[nodiscard]] Txids in_last_blocks(std::size_t count) const;
   [[nodiscard]] Status ask_node(std::optional<Answers>& out);
   [[nodiscard]] Status inject();
+  [[nodiscard]] Status confirm();
   [[nodiscard]] Status change_node(NodeControls::Mempools& mempools);
   [[nodiscard]] Status replace_blocks();
   [[nodiscard]] Status watch();

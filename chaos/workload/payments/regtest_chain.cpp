@@ -27,11 +27,6 @@ using FaultStage = NodeFault::Stage;
 
 constexpr Duration kLook = milliseconds(100);
 
-// Nobody has its key: mined coins are nobody's business here.
-std::string miner_address() {
-  return bitcoin::address_from_script(bitcoin::p2wpkh_script({})).value();
-}
-
 }  // namespace
 
 struct RegtestChain::State {
@@ -120,11 +115,6 @@ struct RegtestChain::State {
     return mempool;
   }
 
-  Status mine(std::uint32_t count) {
-    const Result<json> made = ask("generatetoaddress", {count, miner_address()});
-    return made ? Status{} : made.error();
-  }
-
   // bitcoind has no call for it; this one begins by writing blocks and coins to the disk.
   Status flush() {
     const Result<json> counted = ask("gettxoutsetinfo", json::array({"none"}));
@@ -145,7 +135,7 @@ struct RegtestChain::State {
     if (open && open->wants_block(*pool)) mine_at = loop.now();
     if (before_kill || !take_turn_to_mine()) return {};
     mine_at = loop.now() + block_interval(milliseconds(plan.mine_every_ms), kept->lead());
-    const Status made = mine(1);
+    const Status made = controls.mine(1);
     return made ? follow() : made;  // await_miner() returns with the new block known
   }
 
@@ -200,7 +190,7 @@ struct RegtestChain::State {
       if (now) {
         quiet = now->empty() && !controls.has_marks() ? quiet + 1 : 0;
         pool = std::move(now).value();
-        last = quiet <= depth ? mine(1) : Status{};
+        last = quiet <= depth ? controls.mine(1) : Status{};
       }
       if (!last) pause(kLook);
     }

@@ -269,6 +269,7 @@ bool SystemPayments::needs_more_load() {
 Outcomes SystemPayments::outcomes() {
   Outcomes out = outcomes_->look();
   out.admits_fault = out.admits_fault && faults_allowed_;
+  out.held = hold_->active();
   return out;
 }
 

@@ -85,11 +85,24 @@ std::uint32_t hold_blocks_s(const SystemHistory& history) {
 }
 
 // A reorganisation needs a longer branch. Its proof shows that this branch confirms no payment.
+// Blocks that do confirm one are weighed by weigh_holds().
 std::int64_t blocks_added_by_faults(const SystemHistory& history, const MiningHold& hold) {
-  return std::ranges::count_if(history.faults, [&](const judge::FaultRecord& fault) {
-    return fault.counts() && hold.from_us <= fault.sent_us && fault.sent_us <= hold.until_us &&
-           adds_a_block(fault.signal);
-  });
+  std::int64_t out = 0;
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (fault.counts() && hold.from_us <= fault.sent_us && fault.sent_us <= hold.until_us)
+      out += blocks_added(fault.signal, fault.parameters);
+  }
+  return out;
+}
+
+// When a fault confirmed the payments that were held back.
+std::vector<std::int64_t> confirmations_us(const SystemHistory& history) {
+  std::vector<std::int64_t> out;
+  for (const judge::FaultRecord& fault : history.faults) {
+    const fault::FaultKind* kind = fault::find_fault(fault.signal);
+    if (fault.fired && kind != nullptr && kind->ends_hold) out.push_back(fault.sent_us);
+  }
+  return out;
 }
 
 void weigh_holds(const SystemHistory& history, const Payments& payments,
@@ -100,12 +113,15 @@ void weigh_holds(const SystemHistory& history, const Payments& payments,
     mined += std::abs(hold.until_height - hold.from_height - blocks_added_by_faults(history, hold));
   if (mined > 0) doubts.push_back(judge::Finding("mined-during-hold", {{"count", mined}}));
   const std::int64_t after_us = std::int64_t{hold_blocks_s(history)} * 1'000'000;
+  const std::vector<std::int64_t> confirmed_us = confirmations_us(history);
   for (const judge::FaultRecord& fault : history.faults) {
     if (after_us == 0 || !fault.fired || !fault.ready_us) continue;
     const std::int64_t due_us = *fault.ready_us + after_us - kClockSlackUs;
-    if (std::ranges::any_of(holds, [&](const MiningHold& hold) {
-          return hold.from_us <= fault.sent_us + kClockSlackUs && hold.until_us >= due_us;
-        }))
+    const auto covers_it = [&](const MiningHold& hold) {
+      return hold.from_us <= fault.sent_us + kClockSlackUs && hold.until_us >= due_us;
+    };
+    const auto ends_it = [&](std::int64_t us) { return *fault.ready_us < us && us < due_us; };
+    if (std::ranges::any_of(holds, covers_it) && std::ranges::none_of(confirmed_us, ends_it))
       continue;
     doubts.push_back(judge::Finding(
         "hold-missing", {{"fault", fault.fault_id}, {"hold_blocks_s", hold_blocks_s(history)}}));

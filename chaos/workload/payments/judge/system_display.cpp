@@ -115,6 +115,8 @@ std::int64_t kept_away_us(const SystemHistory& history, const judge::FaultRecord
   if (judge::keeps_running(fault)) return released_us - fault.sent_us;
   const std::vector<experiment::FaultRule>& rules = history.experiment.faults;
   if (!fault.reaped_us || !fault.restarted_us || fault.rule >= rules.size()) return 0;
+  if (fault.rule + 1 < rules.size() && rules[fault.rule + 1].fault->precedes_restart)
+    return released_us - *fault.reaped_us;
   return std::min(released_us - *fault.reaped_us,
                   milliseconds(rules[fault.rule].recover.after_ms).us);
 }
