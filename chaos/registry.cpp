@@ -18,6 +18,7 @@ namespace {
 void register_faults(Registry& out) {
   fault::register_kill(out);
   fault::register_terminate(out);
+  fault::register_rolling_restart(out);
   fault::register_pause(out);
   fault::register_power_loss(out);
   fault::register_data_loss(out);

@@ -307,6 +307,23 @@ TEST_CASE("a payment is confirmed before its sender restarts, if the run can kee
   CHECK(std::ranges::none_of(supervised.cells, [&](auto& cell) { return cell.result.id == id; }));
 }
 
+TEST_CASE("a rolling restart stops each member in turn, and the ends of its point last") {
+  const std::string text = kSigners + std::string("    explore: {also: [SIGTERM]}\n");
+  const Planned planned{Service(text.c_str())};
+  const Cell cell = cell_of(planned.service.plan(), "node.pay.request.before/rolling-restart");
+  Sentences stopped;
+  for (const CellRule& rule : cell.rules) stopped.push_back(rule.kind + " " + rule.target.name);
+  CHECK(stopped == Sentences{"SIGTERM store", "SIGTERM third", "SIGTERM api"});
+  CHECK(label_defect(cell).empty());
+  CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
+  CHECK_FALSE(planned.claims(planned.without(cell.result.id)).check_cells().empty());
+}
+
+TEST_CASE("a service and its database are not restarted in turn") {
+  const std::string text = kPayouts + std::string("    explore: {also: [SIGTERM]}\n");
+  CHECK(std::ranges::none_of(Service(text.c_str()).plan().cells, is_rolling_restart, &Cell::rules));
+}
+
 TEST_CASE("a worker is paused at its claim, although its idle polls have the same name") {
   Service service;
   service.seen.background = {step_of("db.claim", StepKind::Answer)};

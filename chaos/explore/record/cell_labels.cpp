@@ -24,12 +24,14 @@ std::string fault_label(const CellRules& rules) {
   return first == second ? first + " twice" : first + "+" + second;
 }
 
-std::string row_without_point(const CellRule& rule) {
+// Of a cell that was not planned for a place.
+std::string row_of_rule(const CellRule& rule) {
+  if (rule.trigger) return rule.trigger->point;
   return rule.target.kind == TargetKind::Workload ? "(" + rule.target.name + ")" : "(any time)";
 }
 
 bool is_row_of(std::string_view row, const CellRule& rule) {
-  if (!rule.trigger) return row == row_without_point(rule);
+  if (!rule.trigger) return row == row_of_rule(rule);
   const auto take = [&row](std::string_view start) {
     const bool found = row.starts_with(start);
     if (found) row.remove_prefix(start.size());
@@ -43,7 +45,8 @@ bool is_row_of(std::string_view row, const CellRule& rule) {
 // A second fault is aimed at the part that was the sender when the first was tried alone.
 bool is_victim_of(const CellTarget& victim, const CellRules& rules) {
   const CellRule& first = rules.front();
-  if (victim.kind == TargetKind::None) return victim_label(first.target).empty();
+  if (victim.kind == TargetKind::None)
+    return victim_label(first.target).empty() || is_rolling_restart(rules);
   return hits(first, victim) ||
          (victim.kind == TargetKind::Sender && first.target.kind == TargetKind::Part &&
           first.trigger && rules.back().during_recovery);
@@ -54,7 +57,7 @@ bool is_victim_of(const CellTarget& victim, const CellRules& rules) {
 Cell labelled_cell(const std::string& row, const CellTarget& victim, CellRules rules) {
   Cell cell;
   record::CellResult& labels = cell.result;
-  labels.point = row.empty() ? row_without_point(rules.front()) : row;
+  labels.point = row.empty() ? row_of_rule(rules.front()) : row;
   labels.fault = fault_label(rules);
   labels.victims = victim_label(victim);
   labels.id = labels.point + "/" + labels.fault;

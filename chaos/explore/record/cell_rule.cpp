@@ -15,8 +15,15 @@ std::string kind_of(const CellRule& rule) {
   return rule.kind;
 }
 
+bool is_rolling_restart(const CellRules& rules) {
+  return rules.size() > 1 && std::ranges::all_of(rules, [](const CellRule& rule) {
+           return rule.form == RuleForm::Signal && !rule.during_recovery;
+         });
+}
+
 std::string kind_of(const CellRules& rules) {
   if (rules.empty()) return "";
+  if (is_rolling_restart(rules)) return kRollingRestart;
   const bool prepares_probe =
       rules.front().form == RuleForm::Signal && rules.back().form == RuleForm::Probe;
   return kind_of(prepares_probe ? rules.back() : rules.front());

@@ -68,12 +68,16 @@ using CellRules = std::vector<CellRule>;
 
 inline constexpr char kForMs[] = "for_ms";
 inline constexpr char kDelayMs[] = "delay_ms";
+inline constexpr char kRollingRestart[] = "rolling-restart";
 
 [[nodiscard]] CellTrigger trigger_of(const Step& step);
 
 // As ExploreScope names it: the recovery if that takes data from the victim, else the fault.
 [[nodiscard]] std::string kind_of(const CellRule& rule);
-// What a cell is about: its first rule, or the probe that follows a signal. Empty without rules.
+// Several signals, each after the recovery from the one before it.
+[[nodiscard]] bool is_rolling_restart(const CellRules& rules);
+// What a cell is about: its first rule, the probe that follows a signal, or kRollingRestart. Empty
+// without rules.
 [[nodiscard]] std::string kind_of(const CellRules& rules);
 [[nodiscard]] bool has_fault_in_recovery(const CellRules& rules);
 // Whether the rule names this victim, or a sender that can only be this part.

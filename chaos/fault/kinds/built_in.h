@@ -14,6 +14,7 @@ void register_network_faults(experiment::Registry& registry);
 void register_pause(experiment::Registry& registry);
 void register_pod_removal(experiment::Registry& registry);
 void register_power_loss(experiment::Registry& registry);
+void register_rolling_restart(experiment::Registry& registry);
 void register_terminate(experiment::Registry& registry);
 
 }  // namespace roulette::chaos::fault
