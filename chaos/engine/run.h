@@ -19,6 +19,7 @@
 #include "chaos/engine/kpi_watch.h"
 #include "chaos/engine/load/faulty_client.h"
 #include "chaos/engine/load/load.h"
+#include "chaos/engine/load/run_operations.h"
 #include "chaos/engine/stop_rules.h"
 #include "chaos/engine/subjects.h"
 #include "chaos/evidence/govern/governed_run.h"
@@ -154,6 +155,7 @@ class Run {
   std::unique_ptr<FaultSequence> sequence_;  // where the file has one
   std::unique_ptr<Load> load_;
   std::unique_ptr<FaultyClient> faulty_client_;  // where the file has a fault of the client
+  std::unique_ptr<RunOperations> operations_;
   std::unique_ptr<runtime::Timer> tick_, rules_, sequence_step_;
   StopRules stop_rules_;
   std::vector<experiment::KpiRule> kpi_rules_;

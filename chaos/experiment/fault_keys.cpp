@@ -19,6 +19,7 @@ void set_fault_keys(json& schema, bool of_cluster) {
     if (!(of_cluster ? kind->applies_to_cluster() : kind->applies_to_system())) continue;
     (kind->rule_key == fault::RuleKey::Signal ? signals : actions).push_back(kind->name);
     for (const fault::FaultParameter& one : kind->parameters) {
+      if (of_cluster && !one.on_cluster) continue;
       auto& [least, most] = limits.try_emplace(one.name, one.least, one.most).first->second;
       least = std::min(least, one.least);
       most = std::max({most, one.most, one.most_in_schema});

@@ -59,6 +59,7 @@ struct FaultParameter {
   bool optional = false;
   ParameterUnit unit = ParameterUnit::Milliseconds;
   std::uint32_t most_in_schema = 0;  // only where the published schema admits more than `most`
+  bool on_cluster = true;            // false: only a file with `system` may give it
 };
 
 struct FaultTraits {

@@ -6,8 +6,9 @@
 
 namespace roulette::chaos::fault {
 
-class ClientControl;   // client_control.h
-class NetworkControl;  // network_control.h
+class ClientControl;     // client_control.h
+class NetworkControl;    // network_control.h
+class OperationControl;  // operation_control.h
 
 // What a workload gives its own kinds of fault (FaultTarget::Workload). They cast it to the class
 // that they share with it.
@@ -21,6 +22,7 @@ struct WorkloadTargets {
   WorkloadControl* workload = nullptr;
   ClientControl* client = nullptr;
   NetworkControl* network = nullptr;  // the subject's
+  OperationControl* operations = nullptr;
 };
 
 }  // namespace roulette::chaos::fault

@@ -110,6 +110,12 @@ class Workload {
     return std::nullopt;
   }
 
+  // ---- see fault::OperationControl. By default, no fault sees a takeover ----
+  [[nodiscard]] virtual std::vector<std::string> waiting(Instant /*requested_by*/) const {
+    return {};
+  }
+  [[nodiscard]] virtual bool is_carried_out(const std::string& /*key*/) const { return false; }
+
   // ---- only in a sequence of faults (chaos/engine/fault_sequence.h) ----
   [[nodiscard]] virtual Outcomes outcomes() { return {}; }
   // How long a recovered system may take to complete an operation.

@@ -324,6 +324,17 @@ TEST_CASE("a service and its database are not restarted in turn") {
   CHECK(std::ranges::none_of(Service(text.c_str()).plan().cells, is_rolling_restart, &Cell::rules));
 }
 
+TEST_CASE("only a pause between the acceptance and the payment ends at a takeover") {
+  const CellPlan plan = Service().plan();
+  const auto ends_early = [&](const std::string& call) {
+    return rules_of(plan, call + ".answer.before/SIGSTOP/sender")
+        .at(0)
+        .contains("takeover_after_ms");
+  };
+  CHECK(ends_early("db.claim"));
+  for (const char* call : {"db.insert", "node.pay", "db.update"}) CHECK_FALSE(ends_early(call));
+}
+
 TEST_CASE("a worker is paused at its claim, although its idle polls have the same name") {
   Service service;
   service.seen.background = {step_of("db.claim", StepKind::Answer)};

@@ -86,6 +86,10 @@ TEST_CASE("the schemas admit each parameter of a fault within the limits of the 
       const bool of_system = target != FaultTarget::Process && target != FaultTarget::Token;
       const json keys = fault_keys(of_system ? "system.schema.json" : "experiment.schema.json");
       for (const FaultParameter& one : kind->parameters) {
+        if (!of_system && !one.on_cluster) {
+          CHECK_FALSE(keys.contains(one.name));
+          continue;
+        }
         // Kinds share parameters, and each checks its own limits.
         const json& key = keys.at(one.name);
         CHECK(key.at("type") == "integer");

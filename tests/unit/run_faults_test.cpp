@@ -10,6 +10,8 @@
 #include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/engine/faults.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/fault/fault_kind.h"
+#include "chaos/fault/operation_control.h"
 #include "chaos/targets/senders.h"
 #include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/signing/signing_plan.h"
@@ -148,6 +150,14 @@ FaultInstance kill_at_time(std::uint32_t id, const Victim& victim, std::uint32_t
   fault.recover.after_ms = 1;
   return fault;
 }
+
+struct Orders final : chaos::fault::OperationControl {
+  std::vector<std::string> waiting(Instant /*requested_by*/) const override { return unpaid; }
+  bool is_carried_out(const std::string& key) const override { return paid.contains(key); }
+
+  std::vector<std::string> unpaid;
+  std::set<std::string> paid;
+};
 
 }  // namespace
 
@@ -296,6 +306,38 @@ TEST_CASE("a pause is lifted, and records that are not ours to take leave their 
   CHECK(run.record(2)["proven"] == false);
   CHECK(run.record(2)["why_not"].get<std::string>().find("payout are not ours to take") !=
         std::string::npos);
+}
+
+TEST_CASE("a pause ends early only when all orders that waited for its victim are paid") {
+  Orders orders;
+  using Keys = std::vector<std::string>;
+  orders.unpaid = GENERATE(Keys{"a"}, Keys{"a", "b", "c"}, Keys{});
+  orders.paid = {"a", "b"};
+  const std::string ended_by = orders.unpaid.size() == 1 ? "takeover" : "limit";
+  FaultInstance pause = kill_at_time(1, kPayout, 0);
+  pause.fault = chaos::fault::Fault("SIGSTOP");
+  pause.fault.parameters["takeover_after_ms"] = 1;
+  pause.recover = {RecoverHow::Continue, ended_by == "limit" ? 250U : 3'600'000U};
+  Faults run({pause});
+  run.engine.reach({.operations = &orders});
+  REQUIRE(run.settled());
+  CHECK(run.record()["proof"]["seen"]["ended_by"] == ended_by);
+  CHECK(run.engine.proven(1));
+}
+
+TEST_CASE("a takeover counts only with its orders, and only after they have waited") {
+  chaos::fault::FaultFacts facts;
+  facts.stopped = facts.continued = true;
+  facts.parameters = {{"takeover_after_ms", 1}};
+  facts.restarted_us = 2000;
+  const auto is_proven = [&](const std::vector<std::string>& stalled, std::int64_t at_us) {
+    facts.seen = {{{"progress_us", at_us}}, {{"ended_by", "takeover"}}, {{"stalled", stalled}}};
+    return !chaos::fault::find_fault("SIGSTOP")->defect(facts, {false, "payout", true});
+  };
+  CHECK(is_proven({"a"}, 1000));
+  CHECK_FALSE(is_proven({}, 1000));
+  CHECK_FALSE(is_proven({"a"}, 999));
+  CHECK_FALSE(is_proven({"a"}, 2001));
 }
 
 TEST_CASE("a daemon that is resumed before it is ready has recovered only when it is ready") {

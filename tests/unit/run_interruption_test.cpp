@@ -257,7 +257,7 @@ TEST_CASE("an interruption undoes each kind of fault, finishes the subject and i
                              &chaos::judge::Finding::code) == 1);
     // A late retry waits for an accepted request, and there is none.
     CHECK(run.record.at("fired") == (kind->name != "late-retry"));
-    const bool has_length = !kind->parameters.empty();
+    const bool has_length = !std::ranges::all_of(kind->parameters, &FaultParameter::optional);
     if (has_length) CHECK(run.record.at("proven") == false);
   }
 }

@@ -75,6 +75,11 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
     if (payer_->service().broken()) return payer_->service().problem();
     return orders_->hopeless(rejecting);
   }
+  std::vector<std::string> waiting(Instant requested_by) const override;
+  bool is_carried_out(const std::string& key) const override {
+    const auto order = std::ranges::find(payer_->asked(), key, &Order::id);
+    return order != payer_->asked().end() && chain_->offered(order->address) > 0;
+  }
   Outcomes outcomes() override;
   Duration success_limit() const override { return orders_->success_limit(); }
   bool admit_extra() override;
@@ -264,6 +269,16 @@ bool SystemPayments::needs_more_load() {
       asked.size() >= kOrdersAfterSequence &&
       payer_->first_requested(asked[asked.size() - kOrdersAfterSequence]) > *calm_from_;
   return !has_enough && loop_.now() < *calm_from_ + kLoadAfterSequence;
+}
+
+std::vector<std::string> SystemPayments::waiting(Instant requested_by) const {
+  std::vector<std::string> out;
+  for (const Order& order : payer_->asked()) {
+    if (payer_->first_requested(order) <= requested_by && !payer_->is_declined(order) &&
+        chain_->offered(order.address) == 0)
+      out.push_back(order.id);
+  }
+  return out;
 }
 
 Outcomes SystemPayments::outcomes() {

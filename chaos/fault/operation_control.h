@@ -1,0 +1,31 @@
+// The operations of a run, for a fault that lasts until one of them has made progress.
+//
+// Invariant: an operation counts as carried out only by more than the service's own word.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/base/time.h"
+
+namespace roulette::chaos::fault {
+
+// In FaultFacts::seen: what ended such a fault, and when it saw that progress.
+inline constexpr char kSeenEndedBy[] = "ended_by";
+inline constexpr char kEndedByLimit[] = "limit";
+inline constexpr char kSeenProgressUs[] = "progress_us";
+
+inline constexpr Duration kProgressLook = milliseconds(25);
+
+class OperationControl {
+ public:
+  // The keys of those that were first requested by then, and are neither carried out nor declined.
+  [[nodiscard]] virtual std::vector<std::string> waiting(Instant requested_by) const = 0;
+  // Of a key that waiting() has returned.
+  [[nodiscard]] virtual bool is_carried_out(const std::string& key) const = 0;
+
+ protected:
+  ~OperationControl() = default;
+};
+
+}  // namespace roulette::chaos::fault
