@@ -25,6 +25,7 @@ void register_faults(Registry& out) {
   cluster::register_token_faults(out);
   fault::register_lose_message(out);
   fault::register_delay(out);
+  fault::register_overtake(out);
   workload::payments::register_chain_faults(out);
   fault::register_client_faults(out);
   fault::register_pod_removal(out);

@@ -4126,7 +4126,7 @@ PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the se
 
 def takes_nothing_down(fault: Fault) -> bool:
     """It affects one message at a tap, the chain or a client."""
-    return fault["signal"] in ("lose-request", "lose-answer", "delay", *CHAIN_FAULTS,
+    return fault["signal"] in ("lose-request", "lose-answer", "delay", "overtake", *CHAIN_FAULTS,
                                *CLIENT_FAULTS)
 
 
@@ -4276,7 +4276,7 @@ def last_used_share(run: Run, signer: str) -> float:
 # ---- verifier/known_faults.py --------------------------------------------------------------------
 # Refuses a bundle with a kind of fault whose proof this file cannot check.
 KNOWN_FAULTS = {"SIGKILL", "SIGTERM", "SIGSTOP", "power-loss", "lose-request", "lose-answer",
-                "delay", *TOKEN_ANSWERS, *CHAIN_FAULTS, *CLIENT_FAULTS, *POD_REMOVALS,
+                "delay", "overtake", *TOKEN_ANSWERS, *CHAIN_FAULTS, *CLIENT_FAULTS, *POD_REMOVALS,
                 *NETWORK_FAULTS}
 NAMED_FAULT = re.compile(rb"""\b(?:signal|do)["']?\s*:\s*["']?([\w-]+)""")
 
@@ -4487,7 +4487,8 @@ def check_claims(report: Report, verdict: Verdict) -> None:
 CLUSTER_ROLES = ("signer", "coordinator", "ledger", "etcd", "bitcoind")
 FAULT_CLASSES = (("crash", ("SIGKILL", "power-loss")), ("power-loss", ("power-loss",)),
                  ("graceful-stop", ("SIGTERM", *POD_REMOVALS)), ("pause", ("SIGSTOP",)),
-                 ("network-cut", CUTS), ("message", ("lose-request", "lose-answer", "delay")))
+                 ("network-cut", CUTS),
+                 ("message", ("lose-request", "lose-answer", "delay", "overtake")))
 
 
 def build_of(environment: Record) -> Optional[str]:
@@ -4678,6 +4679,9 @@ class OwnSystem(Run):
             held_us = (fault.get("ready_us") or 0) - sent
             if type(asked) is not int or asked < 1 or held_us < asked * 1000:
                 return "its message was not delayed for the stated time"
+        elif fault["signal"] == "overtake":
+            if not self.shows_overtaking(fault):
+                return "no later operation had the time to overtake its message"
         elif fault["signal"] in CHAIN_FAULTS:
             if chain_unproven(fault):
                 return chain_unproven(fault)
@@ -4761,6 +4765,18 @@ class OwnSystem(Run):
         return any(one.intent == "retry" and accepted <= one.invoked - age_us and
                    (one.told in ("accepted", "refused") or one.status not in PROXY_STATUSES)
                    for one in own)
+
+    def shows_overtaking(self, fault: Fault) -> bool:
+        """An operation began during the hold; in its first half, if the hold met its limit."""
+        seen, sent = fault["proof"].get("seen") or {}, fault["proof"]["sent_us"]
+        ready = fault.get("ready_us") or 0
+        limit_us = (fault.get("parameters") or {}).get("for_ms", FOREVER) * 1000
+        overtaken = seen.get("ended_by") == "overtaken" and \
+            sent <= seen.get("progress_us", -1) <= ready
+        latest = ready if overtaken else sent + limit_us / 2
+        return (overtaken or ready - sent >= limit_us) and any(
+            one.intent == "new" and sent <= one.invoked <= latest
+            for key in seen.get("keys") or [] for one in self.by_key()[as_key(key)])
 
     def missed(self, fault: Fault) -> str:
         """Why a fault at a point is not shown to have hit there."""

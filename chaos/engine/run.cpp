@@ -177,7 +177,7 @@ Status Run::start() {
   };
   if (std::ranges::any_of(e_.faults, hits_client))
     faulty_client_ = std::make_unique<FaultyClient>(*load_, [this] { return faults_->fired(); });
-  operations_ = std::make_unique<RunOperations>(*workload_);
+  operations_ = std::make_unique<RunOperations>(*workload_, *load_);
   faults_->reach(
       {workload_->fault_control(), faulty_client_.get(), subject_->network(), operations_.get()});
   return look_at_kpis();

@@ -39,6 +39,7 @@ struct FaultPlace {
   bool background = false;     // it has nothing to do with an operation
   bool polled = false;         // operations pass it, and so does an idle system
   bool is_effect = false;      // one of the few irreversible steps that get the most faults, first
+  bool is_hand_over = false;   // the operation changes hands here: it is queued, taken or recorded
   // How often an operation waits for a result from here until the next effect, if there is one.
   std::optional<std::uint32_t> waits_to_effect = {};
 };

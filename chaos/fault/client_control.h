@@ -52,15 +52,22 @@ using RequestsByKey = std::map<std::string, std::vector<SentRequest>>;
 // When a fault sends an operation again.
 enum class Repetition : std::uint8_t { AtOnce, Later };
 
-// Every kind with FaultTarget::Client is one of these.
-class ClientFault : public FaultKind {
+// A kind that sends operations itself, and names them under kSeenKeys.
+class RequestingFault : public FaultKind {
  public:
   using FaultKind::FaultKind;
 
-  [[nodiscard]] virtual Repetition repetition() const = 0;
   // Nothing if the requests prove it, for one of the operations that it names.
   [[nodiscard]] virtual std::optional<ProofDefect> history_defect(
       const FaultFacts& facts, const RequestsByKey& requests) const = 0;
+};
+
+// Every kind with FaultTarget::Client is one of these.
+class ClientFault : public RequestingFault {
+ public:
+  using RequestingFault::RequestingFault;
+
+  [[nodiscard]] virtual Repetition repetition() const = 0;
 };
 
 // Null for the name of any other fault.

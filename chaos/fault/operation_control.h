@@ -3,6 +3,7 @@
 // Invariant: an operation counts as carried out only by more than the service's own word.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,10 @@ class OperationControl {
   [[nodiscard]] virtual std::vector<std::string> waiting(Instant requested_by) const = 0;
   // Of a key that waiting() has returned.
   [[nodiscard]] virtual bool is_carried_out(const std::string& key) const = 0;
+  // Requests one new operation, and `sent` gets its key. False: the workload admits none now.
+  [[nodiscard]] virtual bool request(std::function<void(const std::string& key)> sent) = 0;
+  // Whether one has been carried out that was first requested then or later.
+  [[nodiscard]] virtual bool has_succeeded_since(Instant requested) = 0;
 
  protected:
   ~OperationControl() = default;

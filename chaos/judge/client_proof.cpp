@@ -9,7 +9,7 @@ namespace roulette::chaos::judge {
 
 std::optional<Finding> client_fault_defect(
     const FaultRecord& fault, const std::function<std::vector<const ClientRequest*>()>& requests) {
-  const fault::ClientFault* kind = fault::client_fault(fault.signal);
+  const auto* kind = dynamic_cast<const fault::RequestingFault*>(fault::find_fault(fault.signal));
   if (kind == nullptr) return std::nullopt;
   fault::RequestsByKey named;
   for (const std::string& key : fault.seen.list(fault::kSeenKeys)) named[key];

@@ -14,7 +14,7 @@
 
 namespace roulette::chaos::judge {
 
-// Nothing for a fault of another target.
+// Nothing for a fault that sends no operation itself.
 [[nodiscard]] std::optional<Finding> client_fault_defect(
     const FaultRecord& fault, const std::function<std::vector<const ClientRequest*>()>& requests);
 

@@ -116,7 +116,7 @@ class Workload {
   }
   [[nodiscard]] virtual bool is_carried_out(const std::string& /*key*/) const { return false; }
 
-  // ---- only in a sequence of faults (chaos/engine/fault_sequence.h) ----
+  // ---- for a sequence of faults (chaos/engine/fault_sequence.h) and fault::OperationControl ----
   [[nodiscard]] virtual Outcomes outcomes() { return {}; }
   // How long a recovered system may take to complete an operation.
   [[nodiscard]] virtual Duration success_limit() const { return answer_limit(); }

@@ -75,6 +75,9 @@ def chain(do, **more):
 CONFIRMED_CRASH = [{"target": {"part": "payout"}, "signal": "SIGKILL", "recover": {"after_ms": 1},
                     "trigger": {"point": "node-rpc.sendrawtransaction.answer.before"}},
                    chain("confirm", depth=3, during_recovery=True)]
+# The service pays one order at a time, so this meets its limit.
+OVERTAKE = {"target": {"tap": "node-rpc"}, "do": "overtake", "for_ms": 600,
+            "trigger": {"point": "node-rpc.sendrawtransaction.request.before"}}
 
 
 class Confirmed(Service):
@@ -99,7 +102,7 @@ class ChainFaults(Service):
         self.split_coin(50)
         faults = [chain("hold-blocks", for_ms=100), chain("evict", for_ms=500),
                   chain("reorganise", depth=2, for_ms=500), chain("lag", depth=2, for_ms=500),
-                  chain("orphan", depth=1), *CONFIRMED_CRASH]
+                  chain("orphan", depth=1), *CONFIRMED_CRASH, OVERTAKE]
         _, verdict = self.passes("careful", [*QUICK, SEQUENCE], faults)
         self.assertEqual(verdict["faults"]["proven"], len(faults))
         seen = {one["signal"]: one["proof"].get("seen")
@@ -107,6 +110,7 @@ class ChainFaults(Service):
         for do, is_kept in (("reorganise", False), ("orphan", False), ("lag", True)):
             header = self.node.call("getblockheader", seen[do]["before_tip"])
             self.assertEqual(header["confirmations"] > 0, is_kept, do)
+        self.assertEqual(seen["overtake"]["ended_by"], "limit")
         self.check_node_is_restored()
 
     def test_careless_pays_twice(self):

@@ -10,7 +10,8 @@ from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main
 
 KINDS = ["SIGKILL", "SIGSTOP", "power-loss", "lose-request", "lose-answer", "delay", "duplicate",
          "late-retry", "hold-blocks", "evict", "reorganise", "lag", "partition",
-         "inbound-partition", "black-hole", "connection-reset", "confirm", "rolling-restart"]
+         "inbound-partition", "black-hole", "connection-reset", "confirm", "rolling-restart",
+         "overtake"]
 STAND_IN = """#!/bin/sh
 [ "$1" = explore ] || exit 0
 echo call >>{folder}/calls

@@ -61,6 +61,13 @@ TEST_CASE("a duplicate is proven by two overlapping copies that were answered du
   CHECK(unproven({accepted("new", 5'100, "b"), accepted("duplicate", 5'110, "b")}));
 }
 
+TEST_CASE("a hold that was not overtaken is proven by an operation from its first half") {
+  CHECK_FALSE(defect_of("overtake", {accepted("new", 5'100)}).has_value());
+  for (const ClientRequest& other :
+       {accepted("new", 4'999), accepted("new", 6'001), accepted("retry", 5'100)})
+    CHECK(is_finding(defect_of("overtake", {other}), "no-later-operation"));
+}
+
 TEST_CASE("a late retry is proven by the service's answer to an order that it accepted long ago") {
   const ClientRequest order = accepted("new", 3'050), retry = accepted("retry", 5'100);
   CHECK_FALSE(defect_of("late-retry", {order, retry}).has_value());

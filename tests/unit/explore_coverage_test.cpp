@@ -335,6 +335,12 @@ TEST_CASE("only a pause between the acceptance and the payment ends at a takeove
   for (const char* call : {"db.insert", "node.pay", "db.update"}) CHECK_FALSE(ends_early(call));
 }
 
+TEST_CASE("a later order may overtake the payment, for little more than its usual time") {
+  const CellPlan plan = Service().plan();
+  for (const char* id : {"node.pay.request.before/overtake", "node.pay.answer.before/overtake"})
+    CHECK(rules_of(plan, id).at(0).at("for_ms") == 2 * 50 + 500);
+}
+
 TEST_CASE("a worker is paused at its claim, although its idle polls have the same name") {
   Service service;
   service.seen.background = {step_of("db.claim", StepKind::Answer)};

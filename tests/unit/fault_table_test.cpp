@@ -113,9 +113,9 @@ TEST_CASE("the scope of an exploration lists the built-in kinds in their release
     names.push_back(kind.name);
   CHECK(names == std::vector<std::string>{"SIGKILL", "SIGTERM", "rolling-restart", "SIGSTOP",
                                           "power-loss", "rolled-back", "wiped", "lose-request",
-                                          "lose-answer", "delay", "partition", "inbound-partition",
-                                          "black-hole", "connection-reset", "evict-pod",
-                                          "delete-pod", "duplicate", "late-retry"});
+                                          "lose-answer", "delay", "overtake", "partition",
+                                          "inbound-partition", "black-hole", "connection-reset",
+                                          "evict-pod", "delete-pod", "duplicate", "late-retry"});
 }
 
 TEST_CASE("the reference page has one row for each fault of the table") {

@@ -154,7 +154,13 @@ FaultInstance kill_at_time(std::uint32_t id, const Victim& victim, std::uint32_t
 struct Orders final : chaos::fault::OperationControl {
   std::vector<std::string> waiting(Instant /*requested_by*/) const override { return unpaid; }
   bool is_carried_out(const std::string& key) const override { return paid.contains(key); }
+  bool request(std::function<void(const std::string&)> sent) override {
+    if (has_room) sent("later");
+    return has_room;
+  }
+  bool has_succeeded_since(Instant /*requested*/) override { return paid.contains("later"); }
 
+  bool has_room = true;
   std::vector<std::string> unpaid;
   std::set<std::string> paid;
 };
@@ -323,6 +329,27 @@ TEST_CASE("a pause ends early only when all orders that waited for its victim ar
   REQUIRE(run.settled());
   CHECK(run.record()["proof"]["seen"]["ended_by"] == ended_by);
   CHECK(run.engine.proven(1));
+}
+
+TEST_CASE("a message is held until it is overtaken, and is tried only if an order could do that") {
+  Orders orders;
+  const int variant = GENERATE(0, 1, 2);
+  const bool is_serial = variant > 0;
+  orders.has_room = variant < 2;
+  if (!is_serial) orders.paid = {"later"};
+  FaultInstance fault = kill_at_message(1);
+  fault.victims = {kTap};
+  fault.fault = chaos::fault::Fault("overtake");
+  fault.fault.parameters["for_ms"] = is_serial ? 40 : 25'000;
+  fault.recover.how = RecoverHow::None;
+  Faults run({fault});
+  run.engine.reach({.operations = &orders});
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
+  run.system.message(5);
+  REQUIRE(run.settled());
+  CHECK(run.system.done == std::vector<std::string>{"arm node-rpc 1", "release 5"});
+  CHECK(run.record()["proof"]["seen"]["ended_by"] == (is_serial ? "limit" : "overtaken"));
+  CHECK(run.engine.proven(1) == orders.has_room);
 }
 
 TEST_CASE("a takeover counts only with its orders, and only after they have waited") {

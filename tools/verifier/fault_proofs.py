@@ -45,7 +45,7 @@ PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the se
 
 def takes_nothing_down(fault: Fault) -> bool:
     """It affects one message at a tap, the chain or a client."""
-    return fault["signal"] in ("lose-request", "lose-answer", "delay", *CHAIN_FAULTS,
+    return fault["signal"] in ("lose-request", "lose-answer", "delay", "overtake", *CHAIN_FAULTS,
                                *CLIENT_FAULTS)
 
 

@@ -7,7 +7,7 @@ from .fault_proofs import CHAIN_FAULTS, CLIENT_FAULTS, NETWORK_FAULTS, POD_REMOV
 from .report import LaterRules
 
 KNOWN_FAULTS = {"SIGKILL", "SIGTERM", "SIGSTOP", "power-loss", "lose-request", "lose-answer",
-                "delay", *TOKEN_ANSWERS, *CHAIN_FAULTS, *CLIENT_FAULTS, *POD_REMOVALS,
+                "delay", "overtake", *TOKEN_ANSWERS, *CHAIN_FAULTS, *CLIENT_FAULTS, *POD_REMOVALS,
                 *NETWORK_FAULTS}
 NAMED_FAULT = re.compile(rb"""\b(?:signal|do)["']?\s*:\s*["']?([\w-]+)""")
 

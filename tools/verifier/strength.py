@@ -11,7 +11,8 @@ from .report import Report
 CLUSTER_ROLES = ("signer", "coordinator", "ledger", "etcd", "bitcoind")
 FAULT_CLASSES = (("crash", ("SIGKILL", "power-loss")), ("power-loss", ("power-loss",)),
                  ("graceful-stop", ("SIGTERM", *POD_REMOVALS)), ("pause", ("SIGSTOP",)),
-                 ("network-cut", CUTS), ("message", ("lose-request", "lose-answer", "delay")))
+                 ("network-cut", CUTS),
+                 ("message", ("lose-request", "lose-answer", "delay", "overtake")))
 
 
 def build_of(environment: Record) -> Optional[str]:

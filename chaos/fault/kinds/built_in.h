@@ -11,6 +11,7 @@ void register_delay(experiment::Registry& registry);
 void register_kill(experiment::Registry& registry);
 void register_lose_message(experiment::Registry& registry);
 void register_network_faults(experiment::Registry& registry);
+void register_overtake(experiment::Registry& registry);
 void register_pause(experiment::Registry& registry);
 void register_pod_removal(experiment::Registry& registry);
 void register_power_loss(experiment::Registry& registry);
