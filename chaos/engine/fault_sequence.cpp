@@ -7,6 +7,7 @@
 
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/fault/client_control.h"
 #include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos::engine {
@@ -221,9 +222,12 @@ bool FaultSequence::is_idle(const workload::Outcomes& outcomes, Instant since) c
 }
 
 // Many services look for unfinished work only when they start. A restart would then complete an
-// operation that an earlier cell has lost.
+// operation that an earlier cell has lost. So would a client that requests it again.
 bool FaultSequence::could_hide_a_loss(const workload::Outcomes& outcomes) const {
-  return !past_.empty() && !outcomes.unfinished.empty() && !restarted_by_next_cell().empty();
+  if (past_.empty() || outcomes.unfinished.empty()) return false;
+  const fault::ClientFault* client = fault::client_fault(rule_of(next_).fault->name);
+  return (client != nullptr && client->repetition() == fault::Repetition::Later) ||
+         !restarted_by_next_cell().empty();
 }
 
 // Likewise, it would cancel a retry that the service has planned in memory, and that pays again.

@@ -204,9 +204,24 @@ struct FaultEngine::State {
       if (const auto* point = std::get_if<experiment::PointTrigger>(&rule->trigger))
         instance.awaited = point->after;
     }
+    const fault::Fault& kind = instance.plan.fault;
+    for (const targets::Victim& victim : possible_victims(instance))
+      kind->armed(kind.parameters, victims, victim);
     if (instance.awaited.empty()) return arm(instance, instance.plan.occurrence);
     instance.why_not = instance.awaited + ", the point of `after`, was not passed";
     points.arm(armed_at(instance), {instance.plan.id, instance.awaited, 1});
+  }
+
+  [[nodiscard]] std::vector<targets::Victim> possible_victims(const Instance& instance) const {
+    if (instance.late_target.empty()) return instance.plan.victims;
+    std::vector<targets::Victim> out = victims.all();
+    if (const experiment::FaultRule* rule = rule_of(instance);
+        rule != nullptr && !rule->target.parts.empty()) {
+      std::erase_if(out, [rule](const targets::Victim& one) {
+        return std::ranges::count(rule->target.parts, one.name) == 0;
+      });
+    }
+    return out;
   }
 
   void inject_or_defer(Instance& instance) {

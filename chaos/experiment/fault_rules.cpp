@@ -40,6 +40,10 @@ std::optional<PlanDefect> kind_defect(const FaultRule& rule) {
   for (const fault::FaultParameter& wanted : rule.fault->parameters) {
     const auto value = given.extract(wanted.name);
     if (!value && wanted.optional) continue;
+    if (wanted.needs_point && !std::holds_alternative<PointTrigger>(rule.trigger))
+      return PlanDefect{"/" + wanted.name,
+                        "it begins when the fault waits for its point: write a "
+                        "`trigger` with a `point`, or leave it out"};
     if (value && value.mapped() >= wanted.least && value.mapped() <= wanted.most) continue;
     return PlanDefect{"/" + wanted.name, name + " needs `" + wanted.name + "`, from " +
                                              std::to_string(wanted.least) + " to " +

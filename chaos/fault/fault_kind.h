@@ -19,6 +19,8 @@
 
 namespace roulette::chaos::targets {
 struct End;
+struct Victim;
+class Victims;
 }  // namespace roulette::chaos::targets
 
 namespace roulette::chaos::fault {
@@ -60,6 +62,7 @@ struct FaultParameter {
   ParameterUnit unit = ParameterUnit::Milliseconds;
   std::uint32_t most_in_schema = 0;  // only where the published schema admits more than `most`
   bool on_cluster = true;            // false: only a file with `system` may give it
+  bool needs_point = false;          // only a rule that waits for a point may give it
 };
 
 struct FaultTraits {
@@ -107,6 +110,10 @@ class FaultKind : public FaultTraits {
     return effect == FaultEffect::Message || effect == FaultEffect::Workload;
   }
 
+  // The fault begins to wait for its point, and may hit this victim there. Whatever this does must
+  // end by itself within seconds.
+  virtual void armed(const FaultParameters& /*given*/, targets::Victims& /*victims*/,
+                     const targets::Victim& /*victim*/) const {}
   // Must call Injection::sent(), and see to it that the injection is over in the end.
   virtual void inject(Injection& run) const = 0;
   // Nothing if the facts prove the fault (rule fault-proof). The run and the judge both ask.

@@ -78,6 +78,8 @@ class Victims {
   [[nodiscard]] virtual bool has_outrun_power_loss(const Victim&, Instant /*since*/) {
     return false;
   }
+  // For so long, no sync of a victim that can lose power returns.
+  virtual void stall_syncs(const Victim&, Duration) {}
   [[nodiscard]] virtual int remove_pod(const Victim&, PodRemoval) { return -EOPNOTSUPP; }
   // Why remove_pod() has to wait, such as a disruption budget; empty if it need not.
   [[nodiscard]] virtual std::string removal_obstacle(const Victim&, PodRemoval) { return ""; }

@@ -59,7 +59,8 @@ class Group(unittest.TestCase):
         point = "signer-1.fsync(journal).before"
         done = self.run_tool(self.arguments([
             {"target": "sender", "trigger": {"point": point, "occurrence": 2},
-             "signal": "power-loss", "recover": {"how": "rolled-back", "after_ms": 100}}], 5))
+             "signal": "power-loss", "stall_syncs_ms": 200,
+             "recover": {"how": "rolled-back", "after_ms": 100}}], 5))
         run = run_folder(self.runs)
         (fault,) = records(run / "faults.ndjson")
         self.assertEqual((fault["victim"], fault["proven"]), ("signer-1", True), done.stderr)

@@ -341,6 +341,17 @@ TEST_CASE("a later order may overtake the payment, for little more than its usua
     CHECK(rules_of(plan, id).at(0).at("for_ms") == 2 * 50 + 500);
 }
 
+TEST_CASE("a store that syncs on a timer first loses power at the payment, with stalled syncs") {
+  Service service;
+  service.seen.background = {sync_of("store")};
+  const CellPlan plan = service.plan();
+  const Cell at_payment = cell_of(plan, "node.pay.answer.before/power-loss/store");
+  const Cell at_sync = cell_of(plan, "store.fsync.before (background)/power-loss/store");
+  CHECK(at_payment.danger > at_sync.danger);
+  CHECK(at_payment.rules.front().parameters.at("stall_syncs_ms") == 2 * 50 + 1000);
+  CHECK(at_sync.rules.front().parameters.empty());
+}
+
 TEST_CASE("a worker is paused at its claim, although its idle polls have the same name") {
   Service service;
   service.seen.background = {step_of("db.claim", StepKind::Answer)};

@@ -1,7 +1,9 @@
 // See sync_gate.h.
 #include "chaos/base/power/sync_gate.h"
 
+#include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "common/runtime/clock.h"
 
@@ -37,6 +39,32 @@ void SyncGate::slow_down() {
   slow_until_us_ = runtime::monotonic_us() + kSlowSyncsUs;
 }
 
+void SyncGate::stall(std::int64_t for_us) {
+  const std::lock_guard lock(mutex_);
+  stalled_until_us_ = runtime::monotonic_us() + for_us;
+  slow_until_us_ = stalled_until_us_ + kSlowSyncsUs;
+}
+
+std::vector<SyncGate::Wait> SyncGate::take_waits() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(waits_, {});
+}
+
+bool SyncGate::await_stall(std::unique_lock<std::mutex>& lock,
+                           const std::function<bool()>& caller_waits) {
+  const std::int64_t came_us = runtime::monotonic_us();
+  std::int64_t now_us = came_us;
+  bool waits = true;
+  while (waits && !closed_ && now_us < stalled_until_us_) {
+    const std::chrono::microseconds left(stalled_until_us_ - now_us);
+    changed_.wait_for(lock, std::min<std::chrono::microseconds>(left, kHeldSyncLook));
+    waits = caller_waits();
+    now_us = runtime::monotonic_us();
+  }
+  if (now_us > came_us) waits_.push_back({came_us, now_us});
+  return waits;
+}
+
 void SyncGate::close() {
   const std::lock_guard lock(mutex_);
   closed_ = true;
@@ -46,11 +74,12 @@ void SyncGate::close() {
 void SyncGate::reopen() {
   const std::lock_guard lock(mutex_);
   closed_ = false;
-  slow_until_us_ = 0;
+  slow_until_us_ = stalled_until_us_ = 0;
 }
 
 bool SyncGate::pass(const std::function<bool()>& caller_waits) {
   std::unique_lock lock(mutex_);
+  if (!await_stall(lock, caller_waits)) return false;
   const std::int64_t came_us = runtime::monotonic_us();
   if (came_us < slow_until_us_) changed_.wait_for(lock, kSlowSyncDelay, [this] { return closed_; });
   while (holds_ > 0 && !closed_ && runtime::monotonic_us() - came_us < kLongestSyncHoldUs) {

@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <vector>
 
 namespace roulette::chaos::inline base::power {
 
@@ -27,6 +28,14 @@ class SyncGate {
   // A sync was quicker than hold(). For some seconds each takes a little longer, as on a slower
   // disk.
   void slow_down();
+  // A slow disk: no sync returns for so long, and then they are as after slow_down(). A process
+  // that does not wait for its syncs goes on, and has nothing on its disk from then on.
+  void stall(std::int64_t for_us);
+  // When syncs have waited for stall(), since the last call.
+  struct Wait {
+    std::int64_t from_us = 0, to_us = 0;
+  };
+  [[nodiscard]] std::vector<Wait> take_waits();
   // The process has been sent SIGKILL for a power loss.
   void close();
   void reopen();
@@ -35,11 +44,16 @@ class SyncGate {
   [[nodiscard]] bool pass(const std::function<bool()>& caller_waits);
 
  private:
+  // False: its caller has been killed.
+  [[nodiscard]] bool await_stall(std::unique_lock<std::mutex>& lock,
+                                 const std::function<bool()>& caller_waits);
+
   std::mutex mutex_;
   std::condition_variable changed_;
   unsigned holds_ = 0;
   bool closed_ = false;
-  std::int64_t passed_us_ = 0, slow_until_us_ = 0;
+  std::int64_t passed_us_ = 0, slow_until_us_ = 0, stalled_until_us_ = 0;
+  std::vector<Wait> waits_;
 };
 
 }  // namespace roulette::chaos::inline base::power

@@ -1,4 +1,7 @@
 // A power loss: SIGKILL, and what the victim had written but not synced is gone (power/).
+#include <algorithm>
+
+#include "chaos/experiment/part_plan.h"
 #include "chaos/fault/kinds/built_in.h"
 #include "chaos/fault/kinds/registration.h"
 #include "common/base/strings.h"
@@ -7,6 +10,14 @@ namespace roulette::chaos::fault {
 namespace {
 
 constexpr char kPowerLoss[] = "power-loss";
+
+// A part that syncs on a timer could otherwise do so between a write and the point.
+constexpr char kStallSyncsMs[] = "stall_syncs_ms";
+constexpr std::uint32_t kMostSyncStallMs = 5000;
+// A part that waits for its syncs stands still meanwhile, and must reach the point all the same.
+constexpr std::uint32_t kMostExploredSyncStallMs = 2000;
+constexpr std::uint32_t kSyncStallMarginMs = 1000;  // beyond twice the usual time until the point
+constexpr std::uint32_t kSyncStallsInOutage = 8;
 
 class LosePower final : public FaultKind {
  public:
@@ -21,7 +32,19 @@ class LosePower final : public FaultKind {
                    .effect = FaultEffect::Kills,
                    .targets = {FaultTarget::Process, FaultTarget::Part},
                    .recoveries = restarts(),
+                   .parameters = {{.name = kStallSyncsMs,
+                                   .least = 1,
+                                   .most = kMostSyncStallMs,
+                                   .optional = true,
+                                   .on_cluster = false,
+                                   .needs_point = true}},
                    .watches_writes = true}) {}
+
+  void armed(const FaultParameters& given, targets::Victims& victims,
+             const targets::Victim& victim) const override {
+    if (const auto ms = given.find(kStallSyncsMs); ms != given.end())
+      victims.stall_syncs(victim, milliseconds(ms->second));
+  }
 
   void inject(Injection& run) const override { run.sent(run.victims.cut_power(run.victim)); }
 
@@ -41,6 +64,21 @@ constexpr judge::Wording kPowerLossWording[] = {
     {"power-loss-in-doubt", "{doubt}"},
     {"power-loss-unwatched", "no write or sync of its target was observed"}};
 
+bool syncs_when_idle(const explore::Observation& observation, const std::string& part) {
+  return std::ranges::any_of(observation.background, [&part](const explore::Step& step) {
+    const std::optional<experiment::CallPoint> call = experiment::parse_call_point(step.point);
+    return call && call->part == part && call->call == "fsync" && !step.some_operations;
+  });
+}
+
+std::uint32_t sync_stall_ms(const explore::PlanContext& context, const explore::Step& step) {
+  const std::uint32_t out = std::min(
+      {2 * step.at_ms + kSyncStallMarginMs, kMostExploredSyncStallMs, context.scope.pause_ms});
+  const std::optional<explore::Quorum>& quorum = context.workload.quorum;
+  return quorum ? std::clamp(quorum->outage_ms / kSyncStallsInOutage, 1U, out) : out;
+}
+
+// The cell at a timer's sync meets an operation only by chance, so those at a promise come first.
 std::optional<explore::CellDraft> power_loss_cell(const explore::PlanContext& context,
                                                   const explore::Situation& at) {
   using explore::Site;
@@ -50,9 +88,16 @@ std::optional<explore::CellDraft> power_loss_cell(const explore::PlanContext& co
   std::uint32_t danger = explore::kOnceEach +
                          (at.site == Site::LastPromise ? explore::kPerSlowStep : 0) +
                          (sends ? 1 : 0);
-  if (at.site == Site::Sync) danger = explore::kOnceEach - explore::kPerQuickStep;
-  if (at.site == Site::TimedSync) danger = explore::kAtEffect;
-  return explore::with_late_retry(context, explore::restart_cell(at, danger));
+  const bool at_sync = at.site == Site::Sync || at.site == Site::TimedSync;
+  if (at_sync) danger = explore::kOnceEach - explore::kPerQuickStep;
+  if (at.site == Site::LastPromise && syncs_when_idle(context.observation, at.victim.name))
+    danger = explore::kAtEffect;
+  explore::CellDraft out = explore::restart_cell(at, danger);
+  if (!at_sync && at.place.step != nullptr) {
+    out.extra_cost_ms = sync_stall_ms(context, *at.place.step);
+    out.rules.front().parameters[kStallSyncsMs] = out.extra_cost_ms;
+  }
+  return explore::with_late_retry(context, out);
 }
 
 std::string power_loss_not_planned(const explore::PlanContext& context) {

@@ -191,6 +191,21 @@ bool PartVictims::has_outrun_power_loss(const Victim& victim, Instant since) {
   return true;
 }
 
+void PartVictims::stall_syncs(const Victim& victim, Duration length) {
+  const Member& member = members_.at(victim.name);
+  power::SyncGate* gate = gate_at_points(member);
+  if (gate == nullptr) return;
+  gate->stall(length.us);
+  stalled_.insert(gate);
+}
+
+void PartVictims::note_stalled_syncs() {
+  for (power::SyncGate* gate : stalled_) {
+    for (const power::SyncGate::Wait& wait : gate->take_waits())
+      system_.holds.add(record::OwnDelay::kCall, Instant{wait.from_us}, Instant{wait.to_us});
+  }
+}
+
 int PartVictims::begin_workload_fault() {
   if (!system_.faults_allowed) return -EAGAIN;
   system_.observer->before_fault();

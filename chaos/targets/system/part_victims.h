@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -94,6 +95,7 @@ class PartVictims final : public Victims {
   void leave_down(const Victim& victim) override;
   [[nodiscard]] int cut_power(const Victim& victim) override;
   [[nodiscard]] bool has_outrun_power_loss(const Victim& victim, Instant since) override;
+  void stall_syncs(const Victim& victim, Duration length) override;
   [[nodiscard]] int remove_pod(const Victim& victim, PodRemoval how) override;
   [[nodiscard]] std::string removal_obstacle(const Victim& victim, PodRemoval how) override;
   [[nodiscard]] int begin_workload_fault() override;
@@ -116,6 +118,8 @@ class PartVictims final : public Victims {
   // until the result is destroyed.
   using HeldSyncs = std::vector<power::SyncGate::Hold>;
   [[nodiscard]] HeldSyncs hold_syncs(const Arm& fault);
+  // Adds the time for which stall_syncs() has kept syncs waiting to the run's holds.
+  void note_stalled_syncs();
   // A tap will resume this process if the run dies, so it may be paused now.
   void on_guarded(pid_t pid);
   // Resumes or starts every part that is expected back. Runs the loop.
@@ -140,6 +144,7 @@ class PartVictims final : public Victims {
   SystemState& system_;
   TapPoints& taps_;
   std::map<std::string, Member> members_;
+  std::set<power::SyncGate*> stalled_;  // by stall_syncs(), at some time
   std::function<void()> changed_ = [] {};
   std::uint32_t workload_faults_ = 0;                // in progress
   std::optional<Result<std::string>> found_leader_;  // within the `then` of with_leader()

@@ -76,6 +76,11 @@ bool SystemSubject::is_disturbed() const {
   return taps_.holds_for_fault() || parts_.is_recovering();
 }
 
+std::vector<record::OwnDelay> SystemSubject::take_holds() {
+  parts_.note_stalled_syncs();
+  return system_.holds.take();
+}
+
 std::string SystemSubject::environment_json() const {
   const experiment::SystemPlan& plan = system_.plan;
   json out{{"format", "roulette-environment"},

@@ -36,7 +36,7 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   [[nodiscard]] Duration return_limit() const override { return parts_.return_limit(); }
   [[nodiscard]] Status finish(const LastSteps& steps, const Say& say) override;
   void abandon() override;
-  [[nodiscard]] std::vector<record::OwnDelay> take_holds() override { return system_.holds.take(); }
+  [[nodiscard]] std::vector<record::OwnDelay> take_holds() override;
   [[nodiscard]] std::string environment_json() const override;
 
   // With `observe: true`, after begin().
