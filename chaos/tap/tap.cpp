@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <list>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -63,7 +64,8 @@ struct Tap::State final : TapGate {
   TapNetwork faults;
   std::list<TapLink> links;
   std::size_t memory = 0;  // of all links when the turn began, plus their growth since then
-  std::vector<Descriptor> cut_off;  // clients that connected during a partition
+  std::vector<Descriptor> cut_off;       // clients that connected during a partition or an outage
+  std::map<std::int64_t, bool> outages;  // machines without power, and whether each has the server
   std::list<Speaker> speakers;
   Speaker* holder = nullptr;
   std::int64_t lease_until = 0, last_extra_point = 0;
@@ -197,7 +199,7 @@ struct Tap::State final : TapGate {
   [[nodiscard]] bool lapsed() const { return holder == nullptr || monotonic_us() >= lease_until; }
   // A lapse that touched nobody costs its holder nothing: its points wait on when it is back.
   [[nodiscard]] bool keeps_somebody() const {
-    return !paused.empty() || !faults.is_idle() ||
+    return !paused.empty() || !faults.is_idle() || !outages.empty() ||
            std::any_of(points.begin(), points.end(),
                        [](const Point& point) { return point.holds != nullptr; });
   }
@@ -245,12 +247,42 @@ struct Tap::State final : TapGate {
     return "";
   }
 
+  // A long list of clients comes in several orders.
+  std::string begin_outage(Speaker& speaker, const json& order) {
+    const auto id = order.at("outage").get<std::int64_t>();
+    const auto clients = order.at("clients").get<std::set<std::string>>();
+    const bool of_server = order.at("server").get<bool>();
+    if (!outages.contains(id) && outages.size() >= kMaxTapPoints)
+      return "too many machines are without power";
+    outages[id] = of_server;
+    for (TapLink& link : links) {
+      if (!link.over() && (of_server || clients.contains(remote_address(link.client()))))
+        link.fall_silent(id);
+    }
+    say(speaker, {{"told", "silent"}, {"outage", id}});
+    return "";
+  }
+
+  // A host that has booted resets the connections that it does not know.
+  void end_outage(std::int64_t id) {
+    outages.erase(id);
+    for (TapLink& link : links) {
+      if (link.is_silent_for(id)) link.abort();
+    }
+  }
+
+  [[nodiscard]] bool is_server_cut_off() const {
+    return faults.does(fault::NetworkAction::Partition) ||
+           std::ranges::any_of(outages, [](const auto& one) { return one.second; });
+  }
+
   void end_lease() {
     if (holder != nullptr) say(*holder, {{"told", "lapsed"}});
     holder = nullptr;
     reported.clear();
     own.clear();
     faults.clear();
+    while (!outages.empty()) end_outage(outages.begin()->first);
     lease_key.clear();
     budget = {};
     observed.reset();
@@ -283,6 +315,7 @@ struct Tap::State final : TapGate {
                     {"protocol", kTapProtocol},
                     {"observes", true},
                     {"network_faults", true},
+                    {"outages", true},
                     {"listen", place.listen},
                     {"to", place.to},
                     {"pid", ::getpid()},
@@ -303,7 +336,9 @@ struct Tap::State final : TapGate {
     lease_until = monotonic_us() + place.lease.us;
     lease_key = order.value("key", lease_key);
     if (what == "end-fault") faults.end(order.at("fault").get<std::int64_t>());
-    if (what == "lease" || what == "end-fault") return "";
+    if (what == "end-outage") end_outage(order.at("outage").get<std::int64_t>());
+    if (what == "lease" || what == "end-fault" || what == "end-outage") return "";
+    if (what == "begin-outage") return begin_outage(speaker, order);
     if (what == "observe" || what == "traced") {
       if (!observed) observed.emplace();
       observed->traced(order.value("link", std::int64_t{0}));
@@ -390,7 +425,7 @@ struct Tap::State final : TapGate {
     faults.count_connection(fault::NetworkAction::Reset);
     if (faults.does(fault::NetworkAction::Reset)) return abort_connection(client.get());
     faults.count_connection(fault::NetworkAction::Partition);
-    if (faults.does(fault::NetworkAction::Partition)) return cut_off.push_back(std::move(client));
+    if (is_server_cut_off()) return cut_off.push_back(std::move(client));
     Descriptor server = connect_first(to, place.mark);
     if (!server) return;
     send_at_once(client.get());
@@ -428,7 +463,7 @@ struct Tap::State final : TapGate {
   }
 
   void admit_cut_off() {
-    if (faults.does(fault::NetworkAction::Partition)) return;
+    if (is_server_cut_off()) return;
     for (Descriptor& client : std::exchange(cut_off, {})) admit(std::move(client));
   }
 

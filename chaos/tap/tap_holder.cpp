@@ -1,6 +1,7 @@
 // Holding a tap: see tap_holder.h.
 #include "chaos/tap/tap_holder.h"
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <optional>
@@ -19,6 +20,7 @@ namespace roulette::chaos::tap {
 namespace {
 
 constexpr Duration kRenewal = milliseconds(400);
+constexpr std::ptrdiff_t kClientsInOrder = 100;  // a line to the tap has at most 8 KiB
 
 record::TapMessage message_of(const json& report, const std::string& tap) {
   return {tap,
@@ -49,7 +51,8 @@ struct TapHolder::State {
   TapRoute route;
   std::set<std::string> unread;
   bool lost = false, saw_message = false, outdated = false, sampled = false;
-  bool observes = false;  // the tap can
+  bool observes = false, has_outages = false;  // the tap can
+  std::set<std::int64_t> outages;              // that it has confirmed
 
   State(runtime::EventLoop& l, std::string n, Hooks h, std::unique_ptr<TapChannel> c)
       : loop(l), name(std::move(n)), hooks(std::move(h)), channel(std::move(c)) {}
@@ -116,6 +119,8 @@ struct TapHolder::State {
       if (what == "message" || what == "hit") saw_message = true;
       if (what == "hit") route = route_in(report);
       if (what == "status") observes = report.value("observes", false);
+      if (what == "status") has_outages = report.value("outages", false);
+      if (what == "silent") outages.insert(report.at("outage").get<std::int64_t>());
       if (observer) hear_observed(what, report);
       if (what == "message")
         hooks.on_message(message_of(report, name));
@@ -201,6 +206,27 @@ void TapHolder::end_fault(std::uint32_t id, Healed healed) {
   state_->healing[id] = std::move(healed);
   state_->order({{"do", "end-fault"}, {"fault", id}});
   if (state_->lost) state_->fail_healing();
+}
+
+void TapHolder::begin_outage(std::int64_t id, bool of_server,
+                             const std::vector<std::string>& clients) {
+  if (!state_->has_outages) return;
+  auto next = clients.begin();
+  for (bool first = true; std::exchange(first, false) || next != clients.end();) {
+    const auto from = std::exchange(next, next + std::min(kClientsInOrder, clients.end() - next));
+    state_->order({{"do", "begin-outage"},
+                   {"outage", id},
+                   {"server", of_server},
+                   {"clients", std::vector<std::string>(from, next)}});
+  }
+}
+
+bool TapHolder::has_confirmed_outage(std::int64_t id) const {
+  return state_->outages.contains(id);
+}
+
+void TapHolder::end_outage(std::int64_t id) {
+  if (state_->has_outages) state_->order({{"do", "end-outage"}, {"outage", id}});
 }
 
 const TapRoute& TapHolder::route() const {

@@ -85,6 +85,13 @@ class TapHolder {
   [[nodiscard]] Status begin_fault(const fault::NetworkFault& fault);
   void end_fault(std::uint32_t id, Healed healed);
 
+  // A machine is about to lose its power. It has the tap's server, or these ends of connections to
+  // the tap. Their other ends hear nothing until end_outage() or the end of the lease resets them.
+  // A tap of an older version is not asked.
+  void begin_outage(std::int64_t id, bool of_server, const std::vector<std::string>& clients);
+  [[nodiscard]] bool has_confirmed_outage(std::int64_t id) const;
+  void end_outage(std::int64_t id);
+
   // Whoever is to be paused is named first: the tap lets it go on when the lease ends.
   void guard(const ProcessFacts& process);
   void unguard(pid_t pid);

@@ -52,7 +52,7 @@ bool TapLink::over() const {
 }
 
 bool TapLink::can_be_closed(std::int64_t now_us) {
-  const bool held = up_.held || down_.held;
+  const bool held = up_.held || down_.held || silent_for_.has_value();
   if (held || up_.wire.keeps_back() || down_.wire.keeps_back() || !(over(up_) || over(down_)))
     half_closed_since_us_.reset();
   else if (!half_closed_since_us_)
@@ -334,12 +334,14 @@ bool TapLink::server_hung_up() const {
 void TapLink::lose(bool answer) {
   (answer ? down_ : up_).held = false;
   lost_ = true;
+  if (silent_for_) return;
   ::shutdown(client(), SHUT_RDWR);
   ::shutdown(server(), SHUT_RDWR);
 }
 
 void TapLink::abort() {
   lost_ = true;
+  silent_for_.reset();
   abort_connection(client());
   abort_connection(server());
 }
@@ -362,7 +364,7 @@ void TapLink::write(Pipe& pipe, int to) {
   }
   pipe.out.erase(0, sent);
   pipe.wire.written(sent);
-  if (pipe.wire.is_blocked()) return;  // the end of the stream waits, too
+  if (pipe.wire.is_blocked() || silent_for_) return;  // the end of the stream waits, too
   if (!pipe.out.empty() || !pipe.ended || pipe.held || pipe.shut || pipe.dead) return;
   ::shutdown(to, SHUT_WR);
   pipe.shut = true;

@@ -85,6 +85,9 @@ class TapLink {
   void release(bool answer);  // what is held goes on
   void lose(bool answer);     // what is held is gone, and so is the connection
   void abort();               // resets the connection on both sides
+  // One end is about to lose its power. Until abort(), neither side learns that the other has gone.
+  void fall_silent(std::int64_t outage) { silent_for_ = outage; }
+  [[nodiscard]] bool is_silent_for(std::int64_t outage) const { return silent_for_ == outage; }
   // Who asked says no more: it is dead, or waits for its answer all the same (RFC 9112, 9.6).
   [[nodiscard]] bool client_hung_up() const;
   [[nodiscard]] bool server_hung_up() const;
@@ -151,6 +154,7 @@ class TapLink {
   std::span<const TapProtocolKind> untried_;        // empty once the protocol has been decided
   std::string why_unread_ = "an unknown protocol";  // while there is no protocol
   std::optional<std::int64_t> half_closed_since_us_;
+  std::optional<std::int64_t> silent_for_;
   bool connecting_ = true, lost_ = false;
 };
 

@@ -90,6 +90,32 @@ class Connections(tap_test.Taps):
         sender.join()
         self.assertEqual((self.near.recv(9), self.accept().recv(9)), (b"answer", b"late"))
 
+    def outage(self, server, clients=()):
+        self.order(do="begin-outage", outage=1, server=server,
+                   clients=["%s:%d" % one.getsockname() for one in clients])
+        self.assertEqual(self.told("silent", "refused")["told"], "silent")
+
+    def test_server_without_power(self):
+        self.outage(True)
+        self.far.close()
+        self.near.sendall(b"anybody there?")
+        late = self.client()
+        self.assertTrue(is_silent(self.near, late, self.listener))
+        self.order(do="end-outage", outage=1)
+        self.assertRaises(ConnectionResetError, self.near.recv, 9)
+        late.sendall(b"late")
+        self.assertEqual(self.accept().recv(9), b"late")
+
+    def test_client_without_power(self):
+        other, its_far = self.client(), self.accept()
+        self.outage(False, [self.near])
+        self.near.close()
+        other.close()
+        self.assertEqual(its_far.recv(9), b"")
+        self.assertTrue(is_silent(self.far))
+        self.stop_renewing.set()  # the end of the lease ends the outage
+        self.assertRaises(ConnectionResetError, self.far.recv, 9)
+
     def test_one_way(self):
         for action, blocked, free in ((OUTBOUND, self.near, self.far),
                                       (INBOUND, self.far, self.near)):

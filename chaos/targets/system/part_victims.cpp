@@ -9,6 +9,7 @@
 #include "chaos/targets/system/call_watch.h"
 #include "chaos/targets/system/leader.h"
 #include "chaos/targets/system/tap_points.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos::targets {
 namespace {
@@ -161,7 +162,12 @@ int PartVictims::end_part(const std::string& name, bool killed,
 int PartVictims::cut_power(const Victim& victim) {
   Member& member = members_.at(victim.name);
   if (!member.part.plan().needs.power_loss) return -EOPNOTSUPP;
-  const int sent = signal(victim, SIGKILL);
+  const int sent = end_part(victim.name, true, [this](Part& part, const Part::Done& gone) {
+    taps_.begin_outage(part);
+    Status killed = part.kill(SIGKILL, gone);
+    if (!killed) taps_.outages().end(part.plan().name);
+    return killed;
+  });
   if (sent != 0) return sent;
   member.without_power = true;
   member.part.call_watch()->sync_gate().close();
@@ -307,6 +313,8 @@ void PartVictims::on_gone(const std::string& name, const Status& gone) {
     if (std::exchange(member.without_power, false)) end.lost = member.disk->lose_power();
     end.at = system_.loop.now();
     end.proof = member.part.control().proof();
+    if (const std::vector<std::string> taps = taps_.outages().confirmed(name); !taps.empty())
+      end.proof["silent_taps"] = joined(taps, ",");
     system_.ends->ended(victim_named(name), end);
   };
   if (member.without_power) return member.disk->ended(report);
@@ -327,6 +335,8 @@ Status PartVictims::bring_back(const Victim& victim) {
 Status PartVictims::wait_for(const std::string& name, bool start) {
   Member& member = members_.at(name);
   if (member.disk) member.disk->restarts();
+  // Not only when it is ready: it may need a lock that its old connection still holds.
+  taps_.outages().end(name);
   const auto back = [this, name](const Result<Incarnation>& now) {
     on_back(name, now ? Status{} : now.error());
   };
@@ -370,6 +380,7 @@ void PartVictims::restore(const std::string& name) {
 void PartVictims::restore_all() {
   for (const auto& [name, member] : members_) {
     if (!member.left_down) restore(name);
+    taps_.outages().end(name);
   }
 }
 

@@ -15,6 +15,7 @@
 #include "chaos/tap/running_taps.h"
 #include "chaos/tap/tap_address.h"
 #include "chaos/targets/system/beside/tap_group.h"
+#include "chaos/targets/system/network/part_sockets.h"
 #include "chaos/targets/system/system_check.h"
 #include "common/base/assert.h"
 #include "common/base/strings.h"
@@ -162,6 +163,12 @@ void TapPoints::renew() {
   if (system_.loop.now() < next_renewal_) return;  // a tap that is not scheduled reads nothing
   next_renewal_ = system_.loop.now() + milliseconds(50);
   for (const auto& [name, tap] : taps_) tap->renew();
+}
+
+void TapPoints::begin_outage(const Part& part) {
+  const std::optional<ProcessFacts> found = part.local_process();
+  if (!found || system_.plan.taps.empty()) return;
+  with_leases(taps_, [&] { outages_.begin(part.plan().name, tcp_sockets_of(found->pid)); });
 }
 
 void TapPoints::unguard(pid_t pid) {

@@ -19,6 +19,7 @@
 #include "chaos/targets/system/part_victims.h"
 #include "chaos/targets/system/sender.h"
 #include "chaos/targets/system/tap_faults.h"
+#include "chaos/targets/system/tap_outages.h"
 
 namespace roulette::chaos::targets {
 
@@ -43,6 +44,9 @@ class TapPoints final : public Points, public Senders {
   [[nodiscard]] Status start_beside(const Say& say);
   // Network faults whose victim is a tap.
   [[nodiscard]] fault::NetworkControl* network() { return &faults_; }
+  // Before a part loses its power. See tap_outages.h.
+  void begin_outage(const Part& part);
+  [[nodiscard]] TapOutages& outages() { return outages_; }
   // Faults are allowed now: sends the points that were armed before.
   void send_armed();
   // Renews the leases; for callers that keep the loop from running.
@@ -111,6 +115,7 @@ class TapPoints final : public Points, public Senders {
   PartVictims& parts_;
   TapHolders taps_;
   TapFaults faults_{system_.loop, taps_};
+  TapOutages outages_{system_.plan.taps, taps_};
   Instant next_renewal_{};
   std::map<std::int64_t, Instant> held_since_;  // of each message that a tap holds
   std::map<std::int64_t, Examined> examined_;

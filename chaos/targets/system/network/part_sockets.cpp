@@ -87,6 +87,16 @@ PartSockets part_sockets(const std::vector<pid_t>& roots) {
   return out;
 }
 
+std::vector<TcpSocket> tcp_sockets_of(pid_t root) {
+  std::vector<TcpSocket> out;
+  for (const auto& [network, owned] : owned_sockets({root})) {
+    for (const TcpSocket& one : tcp_sockets(owned.process)) {
+      if (owned.inodes.contains(one.inode)) out.push_back(one);
+    }
+  }
+  return out;
+}
+
 std::set<std::uint16_t> ports_in_plan(const experiment::SystemPlan& plan) {
   std::set<std::uint16_t> out;
   const auto add = [&out](const std::string& address) {

@@ -9,6 +9,7 @@
 
 #include <sys/types.h>
 
+#include "chaos/base/process/proc_files.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/targets/system/network/network_side.h"
 #include "common/json/members.h"
@@ -25,6 +26,8 @@ ROULETTE_JSON_MEMBERS(PartSockets, ports, servers, clients)
 
 // Of these processes and their descendants, also in containers.
 [[nodiscard]] PartSockets part_sockets(const std::vector<pid_t>& roots);
+// Likewise.
+[[nodiscard]] std::vector<TcpSocket> tcp_sockets_of(pid_t root);
 // Those of the workload's URLs, the chain, the taps and the readiness probes.
 [[nodiscard]] std::set<std::uint16_t> ports_in_plan(const experiment::SystemPlan& plan);
 
