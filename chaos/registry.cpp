@@ -18,12 +18,14 @@ namespace {
 void register_faults(Registry& out) {
   fault::register_kill(out);
   fault::register_terminate(out);
+  fault::register_rolling_restart(out);
   fault::register_pause(out);
   fault::register_power_loss(out);
   fault::register_data_loss(out);
   cluster::register_token_faults(out);
   fault::register_lose_message(out);
   fault::register_delay(out);
+  fault::register_overtake(out);
   fault::register_error_answers(out);
   workload::payments::register_chain_faults(out);
   fault::register_client_faults(out);

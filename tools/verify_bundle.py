@@ -4118,21 +4118,29 @@ def network_unproven(fault: Fault) -> str:
     return ""
 
 
-CHAIN_FAULTS = ("hold-blocks", "evict", "reorganise", "lag", "orphan")
-ADDS_A_BLOCK = ("reorganise", "orphan")  # the new branch is one empty block longer
+CHAIN_FAULTS = ("hold-blocks", "evict", "reorganise", "lag", "orphan", "confirm")
+TAKES_PAYMENTS_BACK = ("evict", "reorganise", "lag", "orphan")
+MOST_CONFIRMATIONS = 100
 CLIENT_FAULTS = ("duplicate", "late-retry")
 PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the service
 
 
 def takes_nothing_down(fault: Fault) -> bool:
     """It affects one message at a tap, the chain or a client."""
-    return fault["signal"] in ("lose-request", "lose-answer", "delay", *ERROR_ANSWERS,
+    return fault["signal"] in ("lose-request", "lose-answer", "delay", "overtake", *ERROR_ANSWERS,
                                *CHAIN_FAULTS, *CLIENT_FAULTS)
 
 
 def keeps_running(fault: Fault) -> bool:
     """It takes its victim out for a time, and no new process is started."""
     return fault["signal"] in ("SIGSTOP", *NETWORK_FAULTS)
+
+
+def blocks_added(fault: Fault) -> int:
+    """By a proven fault. A new branch is one empty block longer than the old one."""
+    if fault["signal"] == "confirm":
+        return min((fault.get("parameters") or {}).get("depth", 0), MOST_CONFIRMATIONS)
+    return int(fault["signal"] in ("reorganise", "orphan"))
 
 
 def chain_unproven(fault: Fault) -> str:
@@ -4159,6 +4167,9 @@ def chain_unproven(fault: Fault) -> str:
              "evict": waited and not during["mempool"],
              "reorganise": replaced,
              "orphan": replaced and not during["mempool"],
+             "confirm": (before["mempool"] == during["mined"] == after["mined"] == payments and
+                         during["height"] - before["height"] == 1 and
+                         after["height"] - before["height"] == given.get("depth", 0)),
              "lag": (unmined and not during["mempool"] and back and after["mined"] == payments and
                      before["height"] - during["height"] == given.get("depth", 0))}
     if not shown[fault["signal"]]:
@@ -4266,7 +4277,7 @@ def last_used_share(run: Run, signer: str) -> float:
 # ---- verifier/known_faults.py --------------------------------------------------------------------
 # Refuses a bundle with a kind of fault whose proof this file cannot check.
 KNOWN_FAULTS = {"SIGKILL", "SIGTERM", "SIGSTOP", "power-loss", "lose-request", "lose-answer",
-                "delay", *TOKEN_ANSWERS, *CHAIN_FAULTS, *CLIENT_FAULTS, *POD_REMOVALS,
+                "delay", "overtake", *TOKEN_ANSWERS, *CHAIN_FAULTS, *CLIENT_FAULTS, *POD_REMOVALS,
                 *NETWORK_FAULTS, *ERROR_ANSWERS}
 NAMED_FAULT = re.compile(rb"""\b(?:signal|do)["']?\s*:\s*["']?([\w-]+)""")
 
@@ -4478,7 +4489,8 @@ CLUSTER_ROLES = ("signer", "coordinator", "ledger", "etcd", "bitcoind")
 FAULT_CLASSES = (("crash", ("SIGKILL", "power-loss")), ("power-loss", ("power-loss",)),
                  ("graceful-stop", ("SIGTERM", *POD_REMOVALS)), ("pause", ("SIGSTOP",)),
                  ("network-cut", CUTS),
-                 ("message", ("lose-request", "lose-answer", "delay", *ERROR_ANSWERS)))
+                 ("message", ("lose-request", "lose-answer", "delay", "overtake",
+                              *ERROR_ANSWERS)))
 
 
 def build_of(environment: Record) -> Optional[str]:
@@ -4669,9 +4681,14 @@ class OwnSystem(Run):
             held_us = (fault.get("ready_us") or 0) - sent
             if type(asked) is not int or asked < 1 or held_us < asked * 1000:
                 return "its message was not delayed for the stated time"
+        elif fault["signal"] == "overtake":
+            if not self.shows_overtaking(fault):
+                return "no later operation had the time to overtake its message"
         elif fault["signal"] in CHAIN_FAULTS:
             if chain_unproven(fault):
                 return chain_unproven(fault)
+            if fault["signal"] == "confirm" and not self.precedes_restart(fault):
+                return "the victim of the fault before it was not down"
         elif fault["signal"] in NETWORK_FAULTS:
             if network_unproven(fault):
                 return network_unproven(fault)
@@ -4705,6 +4722,12 @@ class OwnSystem(Run):
         timed = point.endswith(".at_time")
         why = self.data_unchanged(fault) or ("" if timed else self.missed(fault))
         return why or ("" if fault["proven"] is True else "the tool did not record it as proven")
+
+    def precedes_restart(self, fault: Fault) -> bool:
+        crashes = [one for one in self.faults if one["fault_id"] + 1 == fault["fault_id"]]
+        return bool(crashes) and all(
+            one["fired"] is True and one["proof"]["sent_us"] <= fault["proof"]["sent_us"] and
+            (one.get("restarted_us") or FOREVER) >= ready_at(fault) for one in crashes)
 
     @remembered
     def by_key(self) -> Groups[object, Request]:
@@ -4747,6 +4770,18 @@ class OwnSystem(Run):
         return any(one.intent == "retry" and accepted <= one.invoked - age_us and
                    (one.told in ("accepted", "refused") or one.status not in PROXY_STATUSES)
                    for one in own)
+
+    def shows_overtaking(self, fault: Fault) -> bool:
+        """An operation began during the hold; in its first half, if the hold met its limit."""
+        seen, sent = fault["proof"].get("seen") or {}, fault["proof"]["sent_us"]
+        ready = fault.get("ready_us") or 0
+        limit_us = (fault.get("parameters") or {}).get("for_ms", FOREVER) * 1000
+        overtaken = seen.get("ended_by") == "overtaken" and \
+            sent <= seen.get("progress_us", -1) <= ready
+        latest = ready if overtaken else sent + limit_us / 2
+        return (overtaken or ready - sent >= limit_us) and any(
+            one.intent == "new" and sent <= one.invoked <= latest
+            for key in seen.get("keys") or [] for one in self.by_key()[as_key(key)])
 
     def missed(self, fault: Fault) -> str:
         """Why a fault at a point is not shown to have hit there."""
@@ -5500,7 +5535,7 @@ class System(OwnSystem):
         """order -> the last time that a fault took its payment from the node."""
         found: Table[str, int] = Table()
         for fault in self.fired():
-            if fault["signal"] in CHAIN_FAULTS and fault["signal"] != "hold-blocks":
+            if fault["signal"] in TAKES_PAYMENTS_BACK:
                 for key in (fault["proof"].get("seen") or {}).get("orders") or []:
                     found[key] = max(fault["proof"]["sent_us"], found.get(key, 0))
         return found
@@ -5606,15 +5641,18 @@ class System(OwnSystem):
     def weigh_coverage(self) -> None:
         self.doubts += ["order %s was still open by its status" % key for key in self.open[:1]]
         added = Sorted(fault["proof"]["sent_us"] for fault in self.faults
-                       if fault["signal"] in ADDS_A_BLOCK and not self.unproven(fault))
+                       if fault["signal"] in CHAIN_FAULTS and not self.unproven(fault)
+                       for _ in range(blocks_added(fault)))
         if any(grew != added.count_between(start, until) for start, until, grew in self.holds):
             self.doubts.append("the chain grew during a hold")
         fired, held_until = self.fired(), latest_end(one[:2] for one in self.holds)
         recovered: Spool[Tuple[Fault, int]] = Spool((fault, fault["ready_us"]) for fault in fired
                                                     if fault["ready_us"] is not None)
         hold = self.terms.get("hold_blocks_s", DEFAULT_HOLD_BLOCKS_S) * 1000000
+        confirmed = Sorted(one["proof"]["sent_us"] for one in fired if one["signal"] == "confirm")
         for fault, ready in iter(recovered) if hold and self.recorded_under > FIRST_RULES else []:
-            if held_until(fault["proof"]["sent_us"] + NEAR_US) < ready + hold - NEAR_US:
+            if held_until(fault["proof"]["sent_us"] + NEAR_US) < ready + hold - NEAR_US or \
+                    confirmed.count_between(ready + 1, ready + hold - NEAR_US - 1):
                 self.doubts.append("blocks were not held around fault %d" % fault["fault_id"])
         over = [ready for _, ready in recovered] + \
             [fault["proof"]["sent_us"] for fault in fired if stays_down(fault)]

@@ -7,6 +7,7 @@
 
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/fault/client_control.h"
 #include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos::engine {
@@ -131,6 +132,7 @@ void FaultSequence::await_turn(const workload::Outcomes& outcomes) {
     return;
   }
   if (in_time && (!outcomes.admits_fault || could_hide_a_retry(outcomes))) return;
+  if (in_time && could_end_a_hold(outcomes)) return;
   if (!ready_) ready_ = now_;
   if (now_ - busy_ < kIdleBeforeFault && now_ - *ready_ < kLongestWaitForIdle) return;
   first_ = next_;
@@ -220,9 +222,12 @@ bool FaultSequence::is_idle(const workload::Outcomes& outcomes, Instant since) c
 }
 
 // Many services look for unfinished work only when they start. A restart would then complete an
-// operation that an earlier cell has lost.
+// operation that an earlier cell has lost. So would a client that requests it again.
 bool FaultSequence::could_hide_a_loss(const workload::Outcomes& outcomes) const {
-  return !past_.empty() && !outcomes.unfinished.empty() && !restarted_by_next_cell().empty();
+  if (past_.empty() || outcomes.unfinished.empty()) return false;
+  const fault::ClientFault* client = fault::client_fault(rule_of(next_).fault->name);
+  return (client != nullptr && client->repetition() == fault::Repetition::Later) ||
+         !restarted_by_next_cell().empty();
 }
 
 // Likewise, it would cancel a retry that the service has planned in memory, and that pays again.
@@ -237,6 +242,14 @@ bool FaultSequence::could_hide_a_retry(const workload::Outcomes& outcomes) const
   return (requests_.open() > 0 && is_at_risk(&past_.back())) ||
          std::ranges::any_of(outcomes.unreported,
                              [&](Instant one) { return is_at_risk(cell_that_met(one)); });
+}
+
+// An earlier cell is tested only by the whole of its hold.
+bool FaultSequence::could_end_a_hold(const workload::Outcomes& outcomes) const {
+  for (std::size_t i = next_; outcomes.held && (i == next_ || is_second_fault(i)); ++i) {
+    if (rule_of(i).fault->ends_hold) return true;
+  }
+  return false;
 }
 
 const FaultSequence::PastCell* FaultSequence::cell_that_met(Instant requested) const {

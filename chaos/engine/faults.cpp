@@ -21,7 +21,8 @@ namespace roulette::chaos::engine {
 namespace {
 
 constexpr std::uint32_t kMaxDeferrals = 2000;  // passes let through because the budget was used up
-constexpr Duration kDeferral = milliseconds(100);  // timed faults try again then
+constexpr Duration kDeferral = milliseconds(100);    // timed faults try again then
+constexpr Duration kRestartLook = milliseconds(10);  // while the next fault keeps a victim down
 // Messages of an unknown sender that a fault lets pass. Then it is injected: it proves nothing, but
 // it may still bring out a double payment.
 constexpr std::uint32_t kMaxUnknownSenders = 30;
@@ -119,7 +120,7 @@ struct FaultEngine::State {
       if (recover.after_ms == kRecoverOnRequest)
         return state_.on_request.push_back(std::move(action));
       const Duration delay = milliseconds(recover.after_ms);
-      if (instance_.plan.fault->ends_victim()) return after(delay, std::move(action));
+      if (instance_.plan.fault->ends_victim()) return restart_after(delay, action);
       undo_after(delay, std::move(action));
     }
     void log(const std::string& moment) override { state_.note(instance_, victim, moment); }
@@ -129,6 +130,13 @@ struct FaultEngine::State {
     void doubt(std::string why) override { instance_.why_not = std::move(why); }
 
    private:
+    void restart_after(Duration delay, const std::function<void()>& action) {
+      after(delay, [this, action] {
+        if (run_is_ending || !state_.is_kept_down(instance_)) return action();
+        restart_after(kRestartLook, action);
+      });
+    }
+
     State& state_;
     Instance& instance_;
     std::vector<std::unique_ptr<runtime::Timer>> timers_;
@@ -197,9 +205,24 @@ struct FaultEngine::State {
       if (const auto* point = std::get_if<experiment::PointTrigger>(&rule->trigger))
         instance.awaited = point->after;
     }
+    const fault::Fault& kind = instance.plan.fault;
+    for (const targets::Victim& victim : possible_victims(instance))
+      kind->armed(kind.parameters, victims, victim);
     if (instance.awaited.empty()) return arm(instance, instance.plan.occurrence);
     instance.why_not = instance.awaited + ", the point of `after`, was not passed";
     points.arm(armed_at(instance), {instance.plan.id, instance.awaited, 1});
+  }
+
+  [[nodiscard]] std::vector<targets::Victim> possible_victims(const Instance& instance) const {
+    if (instance.late_target.empty()) return instance.plan.victims;
+    std::vector<targets::Victim> out = victims.all();
+    if (const experiment::FaultRule* rule = rule_of(instance);
+        rule != nullptr && !rule->target.parts.empty()) {
+      std::erase_if(out, [rule](const targets::Victim& one) {
+        return std::ranges::count(rule->target.parts, one.name) == 0;
+      });
+    }
+    return out;
   }
 
   void inject_or_defer(Instance& instance) {
@@ -334,9 +357,9 @@ struct FaultEngine::State {
     const experiment::FaultInstance& plan = instance.plan;
     const std::string& victim =
         instance.late_target.empty() ? plan.victims.front().name : instance.late_target;
-    points.arm(*plan.trigger_process, {plan.id, plan.point, passes, victim,
-                                       plan.fault->watches_writes, own_since_us(instance),
- plan.fault->tap_errors});
+    points.arm(*plan.trigger_process,
+               {plan.id, plan.point, passes, victim, plan.fault->watches_writes,
+                own_since_us(instance), plan.fault->tap_errors});
   }
 
   // In a sequence, the operations from before a fault's turn are those of other cells.
@@ -383,6 +406,13 @@ struct FaultEngine::State {
     };
     return rule != nullptr && rule->during_recovery && !any_open(victim, still_down) &&
            victims.pid(victim).has_value();
+  }
+
+  // See FaultTraits::precedes_restart.
+  [[nodiscard]] bool is_kept_down(const Instance& crash) const {
+    if (crash.position + 1 == instances.size()) return false;
+    const Instance& next = instances[crash.position + 1];
+    return next.plan.fault->precedes_restart && !next.is_over();
   }
 
   // An earlier fault is still taking effect, so an exit could not be attributed to either.

@@ -20,6 +20,8 @@
 
 namespace roulette::chaos::targets {
 struct End;
+struct Victim;
+class Victims;
 }  // namespace roulette::chaos::targets
 
 namespace roulette::chaos::fault {
@@ -60,6 +62,8 @@ struct FaultParameter {
   bool optional = false;
   ParameterUnit unit = ParameterUnit::Milliseconds;
   std::uint32_t most_in_schema = 0;  // only where the published schema admits more than `most`
+  bool on_cluster = true;            // false: only a file with `system` may give it
+  bool needs_point = false;          // only a rule that waits for a point may give it
 };
 
 struct FaultTraits {
@@ -76,6 +80,10 @@ struct FaultTraits {
   std::vector<FaultParameter> parameters = {};
   bool watches_writes = false;  // the victim must run under chaos/base/power
   bool intermittent = false;    // the victim serves at times, and counts as down until it is over
+  // It follows a crash, with `during_recovery`, and that victim stays down until it is over.
+  bool precedes_restart = false;
+  // It completes the operations that the workload holds back, so earlier holds must have ended.
+  bool ends_hold = false;
   // What the tool's log calls the end of the fault; empty where it logs none.
   std::string last_moment = "ready";
   std::string message_side = {};  // "request" or "answer", where it applies to only one
@@ -104,6 +112,10 @@ class FaultKind : public FaultTraits {
     return effect == FaultEffect::Message || effect == FaultEffect::Workload;
   }
 
+  // The fault begins to wait for its point, and may hit this victim there. Whatever this does must
+  // end by itself within seconds.
+  virtual void armed(const FaultParameters& /*given*/, targets::Victims& /*victims*/,
+                     const targets::Victim& /*victim*/) const {}
   // Must call Injection::sent(), and see to it that the injection is over in the end.
   virtual void inject(Injection& run) const = 0;
   // Nothing if the facts prove the fault (rule fault-proof). The run and the judge both ask.

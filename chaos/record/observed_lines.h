@@ -24,8 +24,8 @@ struct ObservedMessage {
   bool client = false;  // the connection is that of the run's own client
   std::string txid = {};
   bool broadcasts = false;
-  std::string access = {};  // see message_access.h
-  bool own = false;         // it belongs to the newest operation
+  std::string access = {};               // see message_access.h
+  bool own = false;                      // it belongs to the newest operation
   std::vector<std::string> errors = {};  // with which its tap could have answered it (tap_error.h)
   void fields(FieldVisitor& field);
 };

@@ -55,7 +55,7 @@ struct TapMessage {
   // Both only while the run has its operations followed (chaos/tap/link_calls.h).
   Access access = Access::Unknown;
   std::int64_t operation_us = 0;  // when the operation that it belongs to was requested; 0: none
-  std::string error = {};             // that replaced it: "HTTP 503"
+  std::string error = {};         // that replaced it: "HTTP 503"
   // Not recorded: the classes of error with which its tap can answer it (tap_error.h).
   std::vector<std::string> errors = {};
 

@@ -58,6 +58,7 @@ struct Outcomes {
   std::vector<Instant> unreported;        // carried out, and still open by the service's own word
   bool admits_fault = true;               // false: the next fault should wait
   std::string violation;                  // that the judge is going to find; usually empty
+  bool held = false;                      // the workload keeps operations from completing
 };
 
 class Workload {
@@ -109,7 +110,13 @@ class Workload {
     return std::nullopt;
   }
 
-  // ---- only in a sequence of faults (chaos/engine/fault_sequence.h) ----
+  // ---- see fault::OperationControl. By default, no fault sees a takeover ----
+  [[nodiscard]] virtual std::vector<std::string> waiting(Instant /*requested_by*/) const {
+    return {};
+  }
+  [[nodiscard]] virtual bool is_carried_out(const std::string& /*key*/) const { return false; }
+
+  // ---- for a sequence of faults (chaos/engine/fault_sequence.h) and fault::OperationControl ----
   [[nodiscard]] virtual Outcomes outcomes() { return {}; }
   // How long a recovered system may take to complete an operation.
   [[nodiscard]] virtual Duration success_limit() const { return answer_limit(); }

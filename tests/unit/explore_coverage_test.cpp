@@ -348,6 +348,66 @@ TEST_CASE("a late retry asks for what a kill or a power loss may have made a par
   CHECK(rules_of(Service().plan(), id).back().value("do", "") == "late-retry");
 }
 
+TEST_CASE("a payment is confirmed before its sender restarts, if the run can keep that down") {
+  const std::string id = "node.pay.answer.before/SIGKILL+confirm/sender";
+  std::string text = kPayouts;
+  const auto replace = [&text](const std::string& old, const char* by) {
+    text.replace(text.find(old), old.size(), by);
+  };
+  replace("cookie: c", "cookie: c, confirmations: 6");
+  CHECK(rules_of(Service(text.c_str()).plan(), id).at(1) ==
+        json{{"do", "confirm"}, {"target", "chain"}, {"depth", 6}, {"during_recovery", true}});
+  replace("command: [payout-api]", "systemd: api.service");
+  const CellPlan supervised = Service(text.c_str()).plan();
+  CHECK(std::ranges::none_of(supervised.cells, prevents_a_pass));
+  CHECK(std::ranges::none_of(supervised.cells, [&](auto& cell) { return cell.result.id == id; }));
+}
+
+TEST_CASE("a rolling restart stops each member in turn, and the ends of its point last") {
+  const std::string text = kSigners + std::string("    explore: {also: [SIGTERM]}\n");
+  const Planned planned{Service(text.c_str())};
+  const Cell cell = cell_of(planned.service.plan(), "node.pay.request.before/rolling-restart");
+  Sentences stopped;
+  for (const CellRule& rule : cell.rules) stopped.push_back(rule.kind + " " + rule.target.name);
+  CHECK(stopped == Sentences{"SIGTERM store", "SIGTERM third", "SIGTERM api"});
+  CHECK(label_defect(cell).empty());
+  CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
+  CHECK_FALSE(planned.claims(planned.without(cell.result.id)).check_cells().empty());
+}
+
+TEST_CASE("a service and its database are not restarted in turn") {
+  const std::string text = kPayouts + std::string("    explore: {also: [SIGTERM]}\n");
+  CHECK(std::ranges::none_of(Service(text.c_str()).plan().cells, is_rolling_restart, &Cell::rules));
+}
+
+TEST_CASE("only a pause between the acceptance and the payment ends at a takeover") {
+  const CellPlan plan = Service().plan();
+  const auto ends_early = [&](const std::string& call) {
+    return rules_of(plan, call + ".answer.before/SIGSTOP/sender")
+        .at(0)
+        .contains("takeover_after_ms");
+  };
+  CHECK(ends_early("db.claim"));
+  for (const char* call : {"db.insert", "node.pay", "db.update"}) CHECK_FALSE(ends_early(call));
+}
+
+TEST_CASE("a later order may overtake the payment, for little more than its usual time") {
+  const CellPlan plan = Service().plan();
+  for (const char* id : {"node.pay.request.before/overtake", "node.pay.answer.before/overtake"})
+    CHECK(rules_of(plan, id).at(0).at("for_ms") == 2 * 50 + 500);
+}
+
+TEST_CASE("a store that syncs on a timer first loses power at the payment, with stalled syncs") {
+  Service service;
+  service.seen.background = {sync_of("store")};
+  const CellPlan plan = service.plan();
+  const Cell at_payment = cell_of(plan, "node.pay.answer.before/power-loss/store");
+  const Cell at_sync = cell_of(plan, "store.fsync.before (background)/power-loss/store");
+  CHECK(at_payment.danger > at_sync.danger);
+  CHECK(at_payment.rules.front().parameters.at("stall_syncs_ms") == 2 * 50 + 1000);
+  CHECK(at_sync.rules.front().parameters.empty());
+}
+
 TEST_CASE("a worker is paused at its claim, although its idle polls have the same name") {
   Service service;
   service.seen.background = {step_of("db.claim", StepKind::Answer)};
@@ -725,7 +785,8 @@ TEST_CASE("verify notices a downtime, a probe or an eviction after a kill that w
     for (std::size_t j = 0; j < rules.size() && (signs || has_fault_in_recovery(rules)); ++j) {
       Exploration doctored = planned.state;
       CellRule& rule = doctored.cells[i].rules[j];
-      if (rule.kind == "SIGKILL") --rule.recover->after_ms;
+      // A confirmation keeps the victim down for as long as it needs.
+      if (rule.kind == "SIGKILL" && rules.back().kind != "confirm") --rule.recover->after_ms;
       if (rule.kind == "evict") --rule.parameters.at(kForMs);
       if (rule.kind == "threshold-enforced") --rule.parameters.at("hold_ms");
       if (rule == rules[j]) continue;

@@ -86,6 +86,10 @@ TEST_CASE("the schemas admit each parameter of a fault within the limits of the 
       const bool of_system = target != FaultTarget::Process && target != FaultTarget::Token;
       const json keys = fault_keys(of_system ? "system.schema.json" : "experiment.schema.json");
       for (const FaultParameter& one : kind->parameters) {
+        if (!of_system && !one.on_cluster) {
+          CHECK_FALSE(keys.contains(one.name));
+          continue;
+        }
         // Kinds share parameters, and each checks its own limits.
         const json& key = keys.at(one.name);
         CHECK(key.at("type") == "integer");
@@ -107,11 +111,27 @@ TEST_CASE("the scope of an exploration lists the built-in kinds in their release
   std::vector<std::string> names;
   for (const auto& kind : roulette::chaos::experiment::explore_kinds({}))
     names.push_back(kind.name);
-  CHECK(names == std::vector<std::string>{"SIGKILL", "SIGTERM", "SIGSTOP", "power-loss",
-                                          "rolled-back", "wiped", "lose-request", "lose-answer",
-                                          "delay", "error-answer", "reject-broadcast", "partition",
-                                          "inbound-partition", "black-hole", "connection-reset",
-                                          "evict-pod", "delete-pod", "duplicate", "late-retry"});
+  CHECK(names == std::vector<std::string>{"SIGKILL",
+                                          "SIGTERM",
+                                          "rolling-restart",
+                                          "SIGSTOP",
+                                          "power-loss",
+                                          "rolled-back",
+                                          "wiped",
+                                          "lose-request",
+                                          "lose-answer",
+                                          "delay",
+                                          "overtake",
+                                          "error-answer",
+                                          "reject-broadcast",
+                                          "partition",
+                                          "inbound-partition",
+                                          "black-hole",
+                                          "connection-reset",
+                                          "evict-pod",
+                                          "delete-pod",
+                                          "duplicate",
+                                          "late-retry"});
 }
 
 TEST_CASE("the reference page has one row for each fault of the table") {
@@ -147,7 +167,8 @@ TEST_CASE("a chain fault is proven only by answers of the node that show its eff
   };
   const Answers waiting{"old", 7, paid, none}, dropped{"old", 7, none, none},
       confirmed{"old", 7, none, paid}, unconfirmed{"new", 8, paid, none},
-      forgotten{"new", 8, none, none}, behind{"older", 5, none, none};
+      forgotten{"new", 8, none, none}, behind{"older", 5, none, none}, mined{"new", 8, none, paid},
+      buried{"newer", 9, none, paid};
   const auto is_proven = [&](const std::string& name, const std::vector<Answers>& answers,
                              std::int64_t ready_us = 1000) {
     FaultFacts facts;
@@ -178,4 +199,8 @@ TEST_CASE("a chain fault is proven only by answers of the node that show its eff
   CHECK(is_proven("lag", {confirmed, behind, confirmed}));
   CHECK_FALSE(is_proven("lag", {confirmed, behind, behind}));
   CHECK_FALSE(is_proven("lag", {confirmed, dropped, confirmed}));
+  CHECK(is_proven("confirm", {waiting, mined, buried}));
+  CHECK_FALSE(is_proven("confirm", {waiting, mined, mined}));
+  CHECK_FALSE(is_proven("confirm", {waiting, unconfirmed, buried}));
+  CHECK_FALSE(is_proven("confirm", {confirmed, mined, buried}));
 }

@@ -10,6 +10,8 @@
 #include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/engine/faults.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/fault/fault_kind.h"
+#include "chaos/fault/operation_control.h"
 #include "chaos/targets/senders.h"
 #include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/signing/signing_plan.h"
@@ -148,6 +150,20 @@ FaultInstance kill_at_time(std::uint32_t id, const Victim& victim, std::uint32_t
   fault.recover.after_ms = 1;
   return fault;
 }
+
+struct Orders final : chaos::fault::OperationControl {
+  std::vector<std::string> waiting(Instant /*requested_by*/) const override { return unpaid; }
+  bool is_carried_out(const std::string& key) const override { return paid.contains(key); }
+  bool request(std::function<void(const std::string&)> sent) override {
+    if (has_room) sent("later");
+    return has_room;
+  }
+  bool has_succeeded_since(Instant /*requested*/) override { return paid.contains("later"); }
+
+  bool has_room = true;
+  std::vector<std::string> unpaid;
+  std::set<std::string> paid;
+};
 
 }  // namespace
 
@@ -298,6 +314,59 @@ TEST_CASE("a pause is lifted, and records that are not ours to take leave their 
         std::string::npos);
 }
 
+TEST_CASE("a pause ends early only when all orders that waited for its victim are paid") {
+  Orders orders;
+  using Keys = std::vector<std::string>;
+  orders.unpaid = GENERATE(Keys{"a"}, Keys{"a", "b", "c"}, Keys{});
+  orders.paid = {"a", "b"};
+  const std::string ended_by = orders.unpaid.size() == 1 ? "takeover" : "limit";
+  FaultInstance pause = kill_at_time(1, kPayout, 0);
+  pause.fault = chaos::fault::Fault("SIGSTOP");
+  pause.fault.parameters["takeover_after_ms"] = 1;
+  pause.recover = {RecoverHow::Continue, ended_by == "limit" ? 250U : 3'600'000U};
+  Faults run({pause});
+  run.engine.reach({.operations = &orders});
+  REQUIRE(run.settled());
+  CHECK(run.record()["proof"]["seen"]["ended_by"] == ended_by);
+  CHECK(run.engine.proven(1));
+}
+
+TEST_CASE("a message is held until it is overtaken, and is tried only if an order could do that") {
+  Orders orders;
+  const int variant = GENERATE(0, 1, 2);
+  const bool is_serial = variant > 0;
+  orders.has_room = variant < 2;
+  if (!is_serial) orders.paid = {"later"};
+  FaultInstance fault = kill_at_message(1);
+  fault.victims = {kTap};
+  fault.fault = chaos::fault::Fault("overtake");
+  fault.fault.parameters["for_ms"] = is_serial ? 40 : 25'000;
+  fault.recover.how = RecoverHow::None;
+  Faults run({fault});
+  run.engine.reach({.operations = &orders});
+  REQUIRE(run.loop.run_until([&] { return run.system.armed.has_value(); }, kFaultTimeout));
+  run.system.message(5);
+  REQUIRE(run.settled());
+  CHECK(run.system.done == std::vector<std::string>{"arm node-rpc 1", "release 5"});
+  CHECK(run.record()["proof"]["seen"]["ended_by"] == (is_serial ? "limit" : "overtaken"));
+  CHECK(run.engine.proven(1) == orders.has_room);
+}
+
+TEST_CASE("a takeover counts only with its orders, and only after they have waited") {
+  chaos::fault::FaultFacts facts;
+  facts.stopped = facts.continued = true;
+  facts.parameters = {{"takeover_after_ms", 1}};
+  facts.restarted_us = 2000;
+  const auto is_proven = [&](const std::vector<std::string>& stalled, std::int64_t at_us) {
+    facts.seen = {{{"progress_us", at_us}}, {{"ended_by", "takeover"}}, {{"stalled", stalled}}};
+    return !chaos::fault::find_fault("SIGSTOP")->defect(facts, {false, "payout", true});
+  };
+  CHECK(is_proven({"a"}, 1000));
+  CHECK_FALSE(is_proven({}, 1000));
+  CHECK_FALSE(is_proven({"a"}, 999));
+  CHECK_FALSE(is_proven({"a"}, 2001));
+}
+
 TEST_CASE("a daemon that is resumed before it is ready has recovered only when it is ready") {
   FaultInstance pause;
   pause.id = 1;
@@ -386,6 +455,27 @@ TEST_CASE("a fault of the chain that finds its payment after it was withdrawn do
   if (withdrawn) run.engine.withdraw_waiting();
   CHECK(chain.waiting->take_effect() == !withdrawn);
   CHECK(run.record()["fired"] == !withdrawn);
+}
+
+TEST_CASE("a killed part stays down until the confirmation after it is over") {
+  struct Chain final : chaos::workload::payments::ChainControl {
+    void inject(const chaos::workload::payments::ChainFault& /*fault*/,
+                chaos::fault::Injection& run) override {
+      begun = &run;
+    }
+    chaos::fault::Injection* begun = nullptr;
+  } chain;
+  FaultInstance confirm = kill_at_time(2, {"(chain)", "(chain)"}, 0);
+  confirm.fault = chaos::fault::Fault("confirm");
+  Faults run({kill_at_time(1, kPayout, 0), confirm});
+  run.engine.reach({.workload = &chain});
+  const auto is_dead = [&] { return chain.begun != nullptr && run.system.down.contains(kPayout); };
+  REQUIRE(run.loop.run_until(is_dead, kFaultTimeout));
+  CHECK_FALSE(run.loop.run_until([&] { return run.system.down.empty(); }, milliseconds(40)));
+  REQUIRE(chain.begun->take_effect());
+  chain.begun->finish();
+  REQUIRE(run.settled());
+  CHECK(run.system.done == std::vector<std::string>{"SIGKILL payout", "start payout"});
 }
 
 TEST_CASE("a message that was held too long before the run was ready is not used for a kill") {

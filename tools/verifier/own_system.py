@@ -152,9 +152,14 @@ class OwnSystem(Run):
             held_us = (fault.get("ready_us") or 0) - sent
             if type(asked) is not int or asked < 1 or held_us < asked * 1000:
                 return "its message was not delayed for the stated time"
+        elif fault["signal"] == "overtake":
+            if not self.shows_overtaking(fault):
+                return "no later operation had the time to overtake its message"
         elif fault["signal"] in CHAIN_FAULTS:
             if chain_unproven(fault):
                 return chain_unproven(fault)
+            if fault["signal"] == "confirm" and not self.precedes_restart(fault):
+                return "the victim of the fault before it was not down"
         elif fault["signal"] in NETWORK_FAULTS:
             if network_unproven(fault):
                 return network_unproven(fault)
@@ -188,6 +193,12 @@ class OwnSystem(Run):
         timed = point.endswith(".at_time")
         why = self.data_unchanged(fault) or ("" if timed else self.missed(fault))
         return why or ("" if fault["proven"] is True else "the tool did not record it as proven")
+
+    def precedes_restart(self, fault: Fault) -> bool:
+        crashes = [one for one in self.faults if one["fault_id"] + 1 == fault["fault_id"]]
+        return bool(crashes) and all(
+            one["fired"] is True and one["proof"]["sent_us"] <= fault["proof"]["sent_us"] and
+            (one.get("restarted_us") or FOREVER) >= ready_at(fault) for one in crashes)
 
     @remembered
     def by_key(self) -> Groups[object, Request]:
@@ -230,6 +241,18 @@ class OwnSystem(Run):
         return any(one.intent == "retry" and accepted <= one.invoked - age_us and
                    (one.told in ("accepted", "refused") or one.status not in PROXY_STATUSES)
                    for one in own)
+
+    def shows_overtaking(self, fault: Fault) -> bool:
+        """An operation began during the hold; in its first half, if the hold met its limit."""
+        seen, sent = fault["proof"].get("seen") or {}, fault["proof"]["sent_us"]
+        ready = fault.get("ready_us") or 0
+        limit_us = (fault.get("parameters") or {}).get("for_ms", FOREVER) * 1000
+        overtaken = seen.get("ended_by") == "overtaken" and \
+            sent <= seen.get("progress_us", -1) <= ready
+        latest = ready if overtaken else sent + limit_us / 2
+        return (overtaken or ready - sent >= limit_us) and any(
+            one.intent == "new" and sent <= one.invoked <= latest
+            for key in seen.get("keys") or [] for one in self.by_key()[as_key(key)])
 
     def missed(self, fault: Fault) -> str:
         """Why a fault at a point is not shown to have hit there."""

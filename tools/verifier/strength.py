@@ -12,7 +12,8 @@ CLUSTER_ROLES = ("signer", "coordinator", "ledger", "etcd", "bitcoind")
 FAULT_CLASSES = (("crash", ("SIGKILL", "power-loss")), ("power-loss", ("power-loss",)),
                  ("graceful-stop", ("SIGTERM", *POD_REMOVALS)), ("pause", ("SIGSTOP",)),
                  ("network-cut", CUTS),
-                 ("message", ("lose-request", "lose-answer", "delay", *ERROR_ANSWERS)))
+                 ("message", ("lose-request", "lose-answer", "delay", "overtake",
+                              *ERROR_ANSWERS)))
 
 
 def build_of(environment: Record) -> Optional[str]:

@@ -12,9 +12,11 @@ void register_error_answers(experiment::Registry& registry);
 void register_kill(experiment::Registry& registry);
 void register_lose_message(experiment::Registry& registry);
 void register_network_faults(experiment::Registry& registry);
+void register_overtake(experiment::Registry& registry);
 void register_pause(experiment::Registry& registry);
 void register_pod_removal(experiment::Registry& registry);
 void register_power_loss(experiment::Registry& registry);
+void register_rolling_restart(experiment::Registry& registry);
 void register_terminate(experiment::Registry& registry);
 
 }  // namespace roulette::chaos::fault
