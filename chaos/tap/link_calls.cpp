@@ -5,7 +5,6 @@
 #include <optional>
 
 #include "chaos/base/text/words.h"
-#include "common/base/strings.h"
 
 namespace roulette::chaos::tap {
 namespace {
@@ -13,10 +12,10 @@ namespace {
 using record::Access;
 
 constexpr std::size_t kMostAskedAtOnce = 256;
-// Those that change at most their own session. A SELECT is looked at more closely.
+// Those that change at most their own session, unless MessageNames::may_write.
 constexpr std::string_view kReadingSqlVerbs =
-    " close deallocate declare discard fetch listen move release reset savepoint select set show "
-    "unlisten values ";
+    " close deallocate declare describe discard fetch listen move release reset savepoint select "
+    "set show unlisten use values ";
 constexpr std::string_view kReadingRedisCommands =
     " auth client dbsize echo exists get hello hexists hget hgetall hkeys hlen hmget hscan hvals "
     "info keys lindex llen lpos lrange mget ping psubscribe pttl punsubscribe quit scan scard "
@@ -34,20 +33,6 @@ bool lists_verb(std::string_view verbs, const std::string& name) {
 
 bool has_point_named(const MessageNames& names, std::string_view name) {
   return std::ranges::find(names.points, name) != names.points.end();
-}
-
-// `SELECT enqueue(...)` and `SELECT ... FROM claim(...)` may write. Their name ends with that of
-// the function. Functions of locks and notifications also count beside a table.
-bool selects_function(const std::string& name, std::string_view query) {
-  if (verb_of(name) != "select") return false;
-  std::string text = lower_case(query);
-  std::erase_if(text, [](char c) { return c == '"' || c == '`' || c == ' '; });
-  const auto calls = [&text](const std::string& function) {
-    return text.find(function + "(") != std::string::npos;
-  };
-  const std::size_t dot = name.find('.');
-  if (dot == std::string::npos) return text.find('(') != std::string::npos;
-  return calls(name.substr(dot + 1)) || calls("lock") || calls("notify");
 }
 
 // RFC 9110, 9.2.1.
@@ -72,14 +57,13 @@ void LinkCalls::describe(record::TapMessage& message, const MessageNames& names,
   } else {
     for (const std::string& name : names.points)  // the path of a request may have an id
       message.operation_us = std::max(message.operation_us, followed.newest_in(name));
-    take_request(message, names, payload);
+    take_request(message, names);
   }
   transaction_us_ = in_transaction_ ? message.operation_us : 0;
   followed.add_mark(message.operation_us, message.txid);
 }
 
-void LinkCalls::take_request(record::TapMessage& message, const MessageNames& names,
-                             std::string_view payload) {
+void LinkCalls::take_request(record::TapMessage& message, const MessageNames& names) {
   const bool is_sql = has_point_named(names, "sql");
   const bool is_redis = has_point_named(names, "redis");
   const std::vector<std::string> statements = split_at(names.recorded, ',');
@@ -88,8 +72,7 @@ void LinkCalls::take_request(record::TapMessage& message, const MessageNames& na
     message.access = Access::Reads;
     for (const std::string& name : statements) {
       const bool only_reads =
-          is_sql ? lists_verb(kReadingSqlVerbs, name) && !selects_function(name, payload)
-                 : lists_verb(kReadingRedisCommands, name);
+          !names.may_write && lists_verb(is_sql ? kReadingSqlVerbs : kReadingRedisCommands, name);
       const bool discards = is_redis && name == "discard";
       message.access =
           std::max(message.access, take_statement(discards ? "rollback" : name, only_reads));
@@ -107,7 +90,8 @@ Access LinkCalls::take_statement(const std::string& name, bool only_reads) {
   if (name == "begin" || name == "multi") {
     has_written_ = in_transaction_ && has_written_;
     in_transaction_ = true;
-    return Access::ReadsInTransaction;
+    // MySQL commits the open transaction first.
+    return has_written_ ? Access::Commits : Access::ReadsInTransaction;
   }
   if (name == "commit" || name == "exec" || name == "rollback") {
     const bool is_empty = name == "rollback" || (in_transaction_ && !has_written_);

@@ -29,8 +29,7 @@ class LinkCalls {
     record::Access access = record::Access::Unknown;
     std::int64_t operation_us = 0;
   };
-  void take_request(record::TapMessage& message, const MessageNames& names,
-                    std::string_view payload);
+  void take_request(record::TapMessage& message, const MessageNames& names);
   void take_answer(record::TapMessage& message, const MessageNames& names);
   [[nodiscard]] record::Access take_statement(const std::string& name, bool only_reads);
 

@@ -82,6 +82,7 @@ void MessageNames::alias(const std::string& name) {
 }
 
 void MessageNames::merge(const MessageNames& other) {
+  may_write = may_write || other.may_write;
   if (points.size() >= kMaxNames) return;
   for (const std::string& name : other.points) alias(name);
   for (const std::string& name : split_at(other.recorded, ',')) list_name(recorded, name);

@@ -21,6 +21,7 @@ inline constexpr std::size_t kMaxNames = 1024;  // different ones of one message
 struct MessageNames {
   std::vector<std::string> points;  // what a fault can wait for
   std::string recorded;             // with commas between them
+  bool may_write = false;           // even if these are the names of reads
 
   void add(const std::string& name);    // matched and recorded
   void alias(const std::string& name);  // only matched

@@ -29,6 +29,18 @@ constexpr std::string_view kMysqlModifiers =
     " delayed high_priority ignore low_priority quick tables ";
 // MariaDB runs these outside stored programs too.
 constexpr std::string_view kCompoundStarts = " case for if loop repeat while ";
+// What may precede a parenthesis in a query that changes nothing: keywords, types and functions.
+constexpr std::string_view kHarmlessCalls =
+    " all and any array as between by case distinct else except exists filter from group having "
+    "ilike in index intersect join lateral like limit materialized not offset on or over row "
+    "select some then union using values when where "
+    "char datetime decimal numeric timestamp varchar "
+    "abs array_agg avg bool_and bool_or cast ceil clock_timestamp coalesce concat convert count "
+    "current_schema current_setting current_timestamp database date date_add date_sub date_trunc "
+    "decode encode extract floor greatest hex if ifnull json_agg json_build_object json_extract "
+    "jsonb_agg jsonb_build_object least length lower make_interval max min now nullif round "
+    "row_number row_to_json string_agg substring sum to_char to_json to_jsonb to_timestamp trim "
+    "unhex unix_timestamp unnest upper utc_timestamp version ";
 
 bool has_word(std::string_view list, const std::string& word) {
   return list.find(" " + word + " ") != kNoEnd;
@@ -136,6 +148,26 @@ bool is_compound(const SqlTokens& tokens) {
          (tokens[0].is_among(" alter create ") && std::ranges::any_of(tokens, is_begin));
 }
 
+bool calls_unknown_function(const SqlTokens& tokens, std::size_t name) {
+  const SqlToken& token = tokens[name];
+  if (!token.quoted && !is_identifier_byte(token.text[0])) return false;
+  const bool is_of_user =
+      name > 1 && tokens[name - 1].is(".") && !tokens[name - 2].is("pg_catalog");
+  return is_of_user || !token.is_among(kHarmlessCalls);
+}
+
+// Whatever its verb: it calls a function that is not known, locks rows (FOR UPDATE, FOR SHARE and
+// their variants), stores its result, or is too long to be searched.
+bool may_have_effect(const SqlTokens& tokens) {
+  for (std::size_t i = 0; i + 1 < tokens.size(); ++i) {
+    const SqlToken& next = tokens[i + 1];
+    if ((next.is("(") && calls_unknown_function(tokens, i)) || next.is("into") ||
+        (tokens[i].is_among(" for in ") && next.is_among(" key no share update ")))
+      return true;
+  }
+  return tokens.size() == kMaxSqlTokens;
+}
+
 class StatementNamer {
  public:
   StatementNamer(const SqlTokens& tokens, bool is_mysql) : tokens_(tokens), is_mysql_(is_mysql) {}
@@ -149,6 +181,7 @@ class StatementNamer {
       name_verb(first);
     if (statement_.names.recorded.empty()) statement_.names.add("sql");
     statement_.names.alias("sql");
+    statement_.names.may_write = may_have_effect(tokens_);
     return std::move(statement_);
   }
 

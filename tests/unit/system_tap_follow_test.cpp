@@ -7,6 +7,7 @@
 
 #include "chaos/base/text/words.h"
 #include "chaos/tap/link_calls.h"
+#include "chaos/tap/sql_statement.h"
 #include "common/base/base64.h"
 #include "common/base/bytes.h"
 
@@ -74,10 +75,6 @@ TEST_CASE("the commit of an operation's transaction is its own, and that of a po
 
 TEST_CASE("whatever is not known to change nothing counts as a write") {
   FollowedLink sql("sql");
-  CHECK(sql.call("select.jobs", "SELECT count(*) FROM jobs").access == Access::Reads);
-  CHECK(sql.call("select.claim", R"(SELECT * FROM "Claim" ($1))").access == Access::Writes);
-  CHECK(sql.call("select.jobs", "SELECT pg_try_advisory_lock(id) FROM jobs").access ==
-        Access::Writes);
   CHECK(sql.call("commit").access == Access::Commits);  // its beginning was not seen
   FollowedLink redis("redis");
   CHECK(redis.call("hget").access == Access::Reads);
@@ -85,6 +82,35 @@ TEST_CASE("whatever is not known to change nothing counts as a write") {
   CHECK(redis.pass("push.message", "", true).access == Access::Unknown);
   CHECK(FollowedLink("GET /orders").call("get").access == Access::Reads);
   CHECK(FollowedLink("POST /").call("get").access == Access::Unknown);
+}
+
+TEST_CASE("a query is a read only if it locks no row and calls no unknown function") {
+  const SqlDialect dialect = GENERATE(SqlDialect::Postgres, SqlDialect::MySql);
+  const auto access_of = [dialect](const std::string& query) {
+    MessageNames names;
+    for (const SqlStatement& one : sql_statements(query, dialect)) names.merge(one.names);
+    FollowedLink link("sql");
+    record::TapMessage message;
+    link.calls.describe(message, names, query, link.followed);
+    return message.access;
+  };
+  for (const char* query :
+       {"SELECT count(*), coalesce(max(id), 0) FROM jobs WHERE (a OR b) AND id IN (1, 2)",
+        "SELECT * FROM jobs WHERE note = 'claim(1) FOR UPDATE'", "SHOW TABLES"}) {
+    CAPTURE(query);
+    CHECK(access_of(query) == Access::Reads);
+  }
+  for (const char* query :
+       {"SELECT enqueue_job(1)", "SELECT id, enqueue_job (id) FROM jobs", "SELECT * FROM claim(1)",
+        "SELECT 1; SELECT pg_advisory_lock(1)", "SELECT mine.count(id) FROM jobs",
+        "WITH a AS (SELECT id FROM jobs FOR UPDATE SKIP LOCKED) SELECT * FROM a",
+        "SELECT * FROM jobs LOCK IN SHARE MODE", "SELECT * INTO old FROM jobs",
+        "SET @held = GET_LOCK('a', 1)"}) {
+    CAPTURE(query);
+    CHECK(access_of(query) == Access::Writes);
+  }
+  for (const char* query : {"USE payouts", "DESCRIBE jobs"})
+    CHECK((access_of(query) == Access::Reads) == (dialect == SqlDialect::MySql));
 }
 
 TEST_CASE("the id of an operation's transaction is followed too") {
