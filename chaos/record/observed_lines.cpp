@@ -35,6 +35,7 @@ void ObservedCall::fields(FieldVisitor& field) {
   field("receiver", &receiver, kOptional);
   field("received", &received, kIfSet);
   field("own", &own, kIfSet);
+  field("follows_write", &follows_write, kIfSet);
 }
 
 void ObservedPeriod::fields(FieldVisitor& field) {

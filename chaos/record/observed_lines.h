@@ -44,6 +44,7 @@ struct ObservedCall {
   std::string receiver = {};
   std::optional<std::uint64_t> received = {};  // bytes on this connection so far
   bool own = false;                            // it has a mark of the newest operation
+  bool follows_write = false;  // its part has written to a file since its previous call
   void fields(FieldVisitor& field);
 };
 

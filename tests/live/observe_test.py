@@ -60,6 +60,7 @@ class Observe(unittest.TestCase):
         self.assertTrue(steps[at]["carries"])
         self.assertIn("payout.fsync(books.sqlite).after", points[:at])
         later = steps[points.index("payout.fsync(books.sqlite).before", at)]
+        self.assertTrue(later["follows_write"])
         self.assertEqual((later["after"], later["occurrence"]), (broadcast[1], 1))
         self.assertEqual({step["point"] for step in steps if ".send(" in step["point"]},
                          {f"payout.send({port}).before", f"payout.send({port}).after"})

@@ -410,6 +410,25 @@ TEST_CASE("reads and the statements of an open transaction are one crash state")
   CHECK(parse_observation(observation_json(*seen)).value() == *seen);
 }
 
+TEST_CASE("a write to a file separates two crash states, although it is never synced") {
+  ObservedRun run;
+  const bool writes = GENERATE(false, true);
+  const auto seen = run.observe([&](int) {
+    run.exchange("db", "select.limits", sql("reads"));
+    run.add("call", {{"part", "api"},
+                     {"call", "send"},
+                     {"thread", 1},
+                     {"tapped", true},
+                     {"follows_write", writes}});
+    run.exchange("node", "listunspent");
+    run.broadcast();
+  });
+  Lines expected{"node.submit.request.before", "node.submit.answer.before"};
+  if (writes) expected.insert(expected.begin(), "node.listunspent.request.before");
+  CHECK(killed_points(seen.value()) == expected);
+  CHECK(parse_observation(observation_json(*seen)).value() == *seen);
+}
+
 TEST_CASE("traffic that cannot be read is not folded") {
   ObservedRun run;
   const auto seen = run.observe([&](int) {

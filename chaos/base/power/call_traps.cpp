@@ -60,8 +60,14 @@ void CallTraps::note(const SystemCall& call, const NamedCall& named) {
   if (notes_left_ == 0) return;
   --notes_left_;
   const std::vector<char> sent = followed_.newest() == 0 ? std::vector<char>{} : sent_bytes(call);
-  noted_.push_back(
-      {named, call.thread(), now_us, followed_.newest_in({sent.data(), sent.size()}) != 0});
+  noted_.push_back({named, call.thread(), now_us,
+                    followed_.newest_in({sent.data(), sent.size()}) != 0,
+                    std::exchange(has_written_, false)});
+}
+
+void CallTraps::note_write(const SystemCall& call) {
+  const std::lock_guard lock(mutex_);
+  if (notes_left_ > 0 && !has_written_) has_written_ = writes_file(call, callers_);
 }
 
 std::optional<HeldCall> CallTraps::take_held() {
@@ -147,7 +153,10 @@ CallAnswer CallTraps::answer(SystemCall& call, const CallListener::Handler& next
   const auto proceed = [&] { return next ? next(call) : std::nullopt; };
   bool repeats = false;
   const auto named = is_watching(call.thread(), repeats) ? name_call(call, callers_) : std::nullopt;
-  if (!named) return proceed();
+  if (!named) {
+    note_write(call);
+    return proceed();
+  }
   if (!repeats) note(call, *named);
   if (const auto trap = repeats ? std::nullopt : count(*named, false)) {
     if (hold(call, {*trap, *named})) return kRestartCall;

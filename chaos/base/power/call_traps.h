@@ -34,8 +34,9 @@ struct HeldCall {
 struct NotedCall {
   NamedCall call;
   pid_t thread = 0;
-  std::int64_t at_us = 0;  // before it was made, on the monotonic clock
-  bool own = false;        // it sends a mark of the newest operation
+  std::int64_t at_us = 0;      // before it was made, on the monotonic clock
+  bool own = false;            // it sends a mark of the newest operation
+  bool follows_write = false;  // a file was written since the call that was noted before it
 };
 
 class CallTraps {
@@ -74,6 +75,7 @@ class CallTraps {
   enum class Stage : std::uint8_t { Free, Chosen, Held, Released, Paused };
   [[nodiscard]] bool is_watching(pid_t thread, bool& repeats);
   void note(const SystemCall& call, const NamedCall& named);
+  void note_write(const SystemCall& call);
   [[nodiscard]] std::optional<std::uint32_t> count(const NamedCall& call, bool after);
   // Returns whether the call was released into a pause.
   bool hold(SystemCall& call, const HeldCall& held);
@@ -84,7 +86,7 @@ class CallTraps {
   std::mutex mutex_;  // of everything below
   std::condition_variable released_;
   std::map<std::uint32_t, CallTrap> traps_;
-  bool enabled_ = false;
+  bool enabled_ = false, has_written_ = false;
   std::size_t notes_left_ = 0;
   std::vector<NotedCall> noted_;
   FollowedOperations followed_;

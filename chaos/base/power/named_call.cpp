@@ -16,6 +16,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 namespace roulette::chaos::inline base::power {
 namespace {
@@ -241,6 +242,18 @@ std::optional<NamedCall> name_call(const SystemCall& call, Callers& callers) {
       return NamedCall{"rename", {renaming->from.path(), renaming->to.path()}};
   }
   return std::nullopt;
+}
+
+bool writes_file(const SystemCall& call, Callers& callers) {
+  const int number = call.data().nr;
+  const int written = written_descriptor(call.data());
+  const bool writes = writes_data(number) || number == SYS_pwrite64 || number == SYS_pwritev ||
+                      number == SYS_pwritev2 || number == SYS_copy_file_range ||
+                      number == SYS_ftruncate;
+  if (!writes || written == STDOUT_FILENO || written == STDERR_FILENO) return false;
+  const Descriptor file = callers.copy_of(call.thread(), written);
+  struct stat status {};
+  return file && fstat(file.get(), &status) == 0 && S_ISREG(status.st_mode);
 }
 
 std::vector<char> sent_bytes(const SystemCall& call) {

@@ -35,6 +35,9 @@ struct NamedCall {
 // Nothing for other calls, such as a write to a file, a pipe or a socketpair(2).
 [[nodiscard]] std::optional<NamedCall> name_call(const SystemCall& call, Callers& callers);
 
+// Whether it changes the content of a regular file, other than the standard output or error.
+[[nodiscard]] bool writes_file(const SystemCall& call, Callers& callers);
+
 // What a send is about to send; empty for any other call, and if that cannot be read.
 [[nodiscard]] std::vector<char> sent_bytes(const SystemCall& call);
 

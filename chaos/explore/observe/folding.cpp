@@ -98,9 +98,12 @@ void fold_background(const std::vector<Step*>& steps) {
     const bool is_result = is_wait(*step) || !answered.contains(call_name(*step));
     step->spared = all_spared(KillSpared::Poll);
     if (is_result && step->carries) step->spared.loss = false;
-    if (!changes_state(step->access)) continue;
-    step->spared.kill = is_result ? KillSpared::No : KillSpared::SameState;
-    step->spared.loss = !is_result;
+    if (changes_state(step->access)) {
+      step->spared.kill = is_result ? KillSpared::No : KillSpared::SameState;
+      step->spared.loss = !is_result;
+    }
+    if (step->follows_write && !is_wait(*step) && !is_sync(*step))
+      step->spared.kill = KillSpared::No;
   }
 }
 
@@ -119,7 +122,7 @@ std::vector<std::string> signatures_of(const SenderCalls& calls) {
 }
 
 // After each write, and before it unless that is the state after the one before it. `is_observed`:
-// the sender's own files are, so a sync would have been seen.
+// the sender's own files are, so a write to one would have been seen.
 void choose_kills(const SenderCalls& calls, bool is_observed) {
   const std::vector<std::string> writes = signatures_of(calls);
   std::map<std::tuple<std::size_t, std::string, std::string>, std::size_t> repetitions;
@@ -141,6 +144,17 @@ void choose_kills(const SenderCalls& calls, bool is_observed) {
   }
   if (writes.empty() || awaits_commit || !is_known)
     calls.back()->last().spared.kill = KillSpared::No;
+}
+
+// What a process has written to a file survives its kill, also without a sync.
+void kill_after_file_writes(const SenderCalls& calls) {
+  std::map<std::pair<std::size_t, std::string>, std::size_t> repetitions;
+  for (const ObservedExchange* call : calls) {
+    Step& step = call->first();
+    if (!step.follows_write || step.spared.kill == KillSpared::No) continue;
+    const std::size_t seen = ++repetitions[{call->effects, step.point}];
+    step.spared.kill = seen > kTriedRepetitions ? KillSpared::Repeated : KillSpared::No;
+  }
 }
 
 // The result of each kind of write, and of a few reads. The receiver is killed at the first write.
@@ -216,6 +230,7 @@ void fold_operation(std::vector<Step*> steps, const Observation& observation,
   };
   for (const auto& [senders, own] : by_senders) {
     choose_kills(own, std::ranges::all_of(senders, is_observed));
+    kill_after_file_writes(own);
     choose_losses(own);
   }
   keep_dangerous_calls(calls, mark_hand_overs(calls, observation.accepted_ms));
@@ -271,6 +286,7 @@ std::vector<Step> folded_recovery(std::vector<Step> recovery, const Observation&
     for (const Step& step : *steps) {
       if (step.irreversible) senders.insert(step.senders.begin(), step.senders.end());
       if (!is_message(step) && !step.client && !is_unreadable(step)) with_files.insert(step.via);
+      if (step.follows_write) with_files.insert(step.senders.begin(), step.senders.end());
     }
   }
   const auto may_write_unseen = [&](const std::string& part) {

@@ -64,6 +64,8 @@ Step step_of(const Recording& recording, const Indexes& passes) {
     step.access = std::max(step.access, pass.access);
     step.carries = step.carries || pass.own || (pass.is_call() && recording.passes[pass.last].own);
   }
+  const auto follows_write = [&](std::size_t i) { return recording.passes[i].follows_write; };
+  step.follows_write = 2 * std::ranges::count_if(passes, follows_write) >= std::ssize(passes);
   step.senders.assign(senders.begin(), senders.end());
   step.receivers.assign(receivers.begin(), receivers.end());
   return step;

@@ -60,8 +60,9 @@ struct Step {
 
   // ---- from kFoldedVersion on
   record::Access access = record::Access::Unknown;
-  bool carries = false;  // it was seen to belong to the operation (chaos/tap/link_calls.h)
-  bool own = false;      // polls have its point too, so its trigger counts only such messages
+  bool carries = false;        // it was seen to belong to the operation (chaos/tap/link_calls.h)
+  bool follows_write = false;  // its sender usually writes to a file just before it
+  bool own = false;            // polls have its point too, so its trigger counts only such messages
   std::vector<std::string> other_senders = {};  // that have steps of their own at its point
   bool hand_over = false;                       // the operation changes hands (hand_overs.h)
   bool incidental = false;  // it may be a poll, or is a system call of a part that only answers

@@ -39,6 +39,7 @@ Pass observed_pass(record::ObservedCall line, std::int64_t at_us) {
           .receiver = std::move(line.receiver),
           .client = line.client,
           .own = line.own,
+          .follows_write = line.follows_write,
           .call = std::move(line.call),
           .paths = std::move(line.paths),
           .thread = line.thread,
@@ -97,10 +98,21 @@ struct Lines {
   }
 };
 
+// A send through a tap is no step, so the request that the tap saw next stands for it.
+void carry_file_writes(std::vector<Pass>& passes) {
+  std::set<std::string> writers;
+  for (Pass& pass : passes) {
+    if (pass.follows_write) writers.insert(pass.sender);
+    if (!pass.tapped && pass.kind != StepKind::Answer)
+      pass.follows_write = writers.erase(pass.sender) > 0;
+  }
+}
+
 void assign_periods(Lines& lines, const OperationShape& shape) {
   Recording& recording = lines.recording;
   std::vector<Pass> all = std::exchange(recording.passes, {});
   std::ranges::stable_sort(all, {}, &Pass::at_us);
+  carry_file_writes(all);
   auto next = all.begin();
   for (std::size_t index = 0; index < recording.periods.size(); ++index) {
     Period& period = recording.periods[index];

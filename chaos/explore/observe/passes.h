@@ -32,9 +32,10 @@ struct Pass {
   StepKind kind = StepKind::Request;  // never AfterCall
   std::string via = {}, sender = {}, receiver = {};
   bool client = false;
-  std::size_t period = 0;  // index in Recording::periods
-  bool in_status = false;  // the tool was asking for an operation's status
-  bool own = false;        // it belongs to the newest operation
+  std::size_t period = 0;      // index in Recording::periods
+  bool in_status = false;      // the tool was asking for an operation's status
+  bool own = false;            // it belongs to the newest operation
+  bool follows_write = false;  // its sender has written to a file since its previous pass
 
   // ---- a message
   std::vector<std::string> names = {}, aliases = {};

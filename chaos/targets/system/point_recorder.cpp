@@ -193,7 +193,8 @@ void PointRecorder::on_call(const std::string& part, const power::NotedCall& not
                             .call = call.name,
                             .thread = noted.thread,
                             .paths = call.paths,
-                            .own = noted.own};
+                            .own = noted.own,
+                            .follows_write = noted.follows_write};
   if (line.call == record::ObservedCall::kSend) describe_send(call, line);
   const std::string key = part + " " + call.name + " " + std::to_string(line.port);
   write_pass(record::ObservedCall::kKind, key, Instant{noted.at_us}, line);
