@@ -51,6 +51,7 @@ enum class Site : std::uint8_t {
   AfterEffect,  // its sender, when an irreversible call has been carried out
   Receiver,     // the receiver of an operation's call, when it has answered
   Request,      // a request at a tap
+  Change,       // an operation's request that writes, hands it over or is irreversible
   Answer,       // an answer at a tap
   Wait,         // the sender of an operation's call, when its result is due
   SlowCall,     // an operation's request, or the answer to an irreversible one

@@ -248,6 +248,8 @@ class Planner {
       offer(Site::Receiver, *receiver);
     if (is_message(step) && !spared.loss)
       offer(is_answer ? Site::Answer : Site::Request, message_at(place));
+    if (step.kind == StepKind::Request && !place.background && !spared.change)
+      offer(Site::Change, message_at(place));
     if (sender && is_paused_at(place)) offer(Site::Wait, *sender);
     if (is_message(step) && (!is_answer || step.irreversible) && !place.background && !spared.delay)
       offer(Site::SlowCall, message_at(place));

@@ -475,6 +475,19 @@ TEST_CASE("a fee bump that only a fault provokes gets cells after that fault, on
   CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
 }
 
+TEST_CASE("a provoked fee bump gets an error if the usual payment can get one") {
+  Service service;
+  service.seen.steps.at(4).errors = {"unavailable"};
+  Planned planned{service};
+  const FollowedRun run(planned, {kHoldCell});
+  run.call(104, "node", "bumpfee");
+  const std::string id = std::string(kHoldCell) + "+error-answer/node.bumpfee.request.before";
+  Search(planned.state, planned.service.workload).add(run.follow_ups());
+  CHECK(run.false_claims() == kNoSentences);
+  planned.state = planned.without(id);
+  CHECK(run.false_claims().size() == 1);
+}
+
 TEST_CASE("a provoked write within a transaction is tried at its commit") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kHoldCell});
@@ -842,9 +855,9 @@ TEST_CASE("verify requires the second faults at each point of a recovery") {
 TEST_CASE("verify notices the removal of any cell of a plug-in's kind, at each site") {
   using enum Site;
   const Site site =
-      GENERATE(Sender, AfterEffect, Receiver, Request, Answer, Wait, SlowCall, Dependency, AnyTime,
-               Bystander, Sync, TimedSync, EarlyPromise, LastPromise, Data, Member, Workload,
-               Client, EffectAnswer, EffectRequest, Cut);
+      GENERATE(Sender, AfterEffect, Receiver, Request, Change, Answer, Wait, SlowCall, Dependency,
+               AnyTime, Bystander, Sync, TimedSync, EarlyPromise, LastPromise, Data, Member,
+               Workload, Client, EffectAnswer, EffectRequest, Cut);
   std::size_t removed = 0;
   for (const std::string& file : explored_files()) {
     CAPTURE(site, file);

@@ -507,6 +507,9 @@ TEST_CASE("a gateway with hundreds of steps gets a small plan that kills it afte
       experiment::scope_of_version(experiment::explore_scope(file).value(), file, 2);
   scope.kinds.emplace_back("SIGTERM");
   const std::vector<Cell> cells = plan_cells(file, scope, workload_cells(file), seen).cells;
+  const auto queues = std::ranges::find(seen.steps, "queue.rpush.request.before", &Step::point);
+  REQUIRE(queues != seen.steps.end());
+  CHECK((queues->spared.loss && !queues->spared.change));  // it gets an error, and is overtaken
   CHECK(cells.size() <= 120);
   CHECK(std::ranges::none_of(cells, [](const Cell& cell) { return cell.rules.empty(); }));
   for (const std::string kind : {"SIGKILL", "SIGTERM"}) {

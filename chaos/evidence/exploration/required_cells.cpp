@@ -51,10 +51,10 @@ constexpr BuiltInCell kBuiltInCells[] = {
     {kKill, Site::AnyTime, CellLength::Down},
     {kKill, Site::Bystander},
     {kTerminate, Site::Sender, CellLength::Down},
-    {kKill, Site::Role},
+    {kKill, Site::Role, CellLength::Down},
     {kKill, Site::ProvokedSender},
-    {kTerminate, Site::AnyTime},
-    {kTerminate, Site::Role},
+    {kTerminate, Site::AnyTime, CellLength::Down},
+    {kTerminate, Site::Role, CellLength::Down},
     {"SIGSTOP", Site::Role, CellLength::Pause},
     {"SIGSTOP", Site::Wait, CellLength::Pause},
     {"SIGSTOP", Site::AnyTime, CellLength::Pause},
@@ -169,12 +169,14 @@ RequiredCells::RequiredCells(const explore::Exploration& exploration,
 }
 
 // A member that the others can spare stays down for longer than the outage that the file allows.
-// The file states no other downtime. `step` is null only for a part.
+// The file states no other downtime. `step` is null only for a part or a role.
 std::uint32_t RequiredCells::least_down_ms(const CellTarget& victim, const Step* step) const {
   if (version_ < kAllLengthsVersion || !workload_.quorum) return 0;
   Names parts{victim.name};
   if (victim.kind == TargetKind::Sender) parts = step->senders;
   if (victim.kind == TargetKind::Receiver) parts = step->receivers;
+  if (victim.kind == TargetKind::Leader) parts = topology_.leaders;
+  if (victim.kind == TargetKind::Follower) parts = topology_.followers;
   const auto is_spare = [this](const std::string& part) {
     return workload_.quorum->can_spare(part) && topology_.takes_signals(part);
   };
@@ -303,6 +305,24 @@ Sentences RequiredCells::lacking() const {
   return out;
 }
 
+// After whichever fault.
+Names RequiredCells::kinds_at_provoked(const Step& step) const {
+  const Cell any_first;
+  Names out;
+  for (const Site site : sites_.at_provoked(step)) {
+    List built_in;
+    add_built_in({site, {}, {&step}}, built_in);
+    for (const Required& one : built_in) out.push_back(one.kind);
+    explore::Situation at = explore::situation_at(
+        {.step = &step}, site == Site::ProvokedSender ? CellTarget{TargetKind::Sender}
+                                                      : CellTarget{TargetKind::Tap, step.via});
+    at.site = site;
+    at.first = &any_first;
+    for (const explore::CellRules& rules : other_cells(at)) out.push_back(rules.back().kind);
+  }
+  return out;
+}
+
 Sentences RequiredCells::lacking_after(const explore::RunLessons& lessons) const {
   List pauses;
   for (const RequiredSite& site : lessons.lease_ms == 0 ? RequiredSites::List{} : sites_.all()) {
@@ -311,16 +331,13 @@ Sentences RequiredCells::lacking_after(const explore::RunLessons& lessons) const
   for (Required& pause : pauses) pause.least_ms = lessons.lease_ms + 1;
   Sentences out = lacking_of(pauses);
   for (const explore::ProvokedStep& provoked : lessons.provoked) {
-    List faults;
-    for (const Site site : sites_.at_provoked(provoked.step))
-      add_built_in({site, {}, {&provoked.step}}, faults);
-    for (const Required& one : faults) {
+    for (const std::string& kind : kinds_at_provoked(provoked.step)) {
       const auto ends_with_it = [&](const Cell& cell) {
         return !cell.rules.empty() && cell.rules.back().during_recovery &&
-               cell.rules.back().kind == one.kind && is_at(cell.rules.back(), &provoked.step);
+               cell.rules.back().kind == kind && is_at(cell.rules.back(), &provoked.step);
       };
       if (std::ranges::none_of(cells_, ends_with_it))
-        out.push_back("no cell has " + one.kind + " at " + place_words(&provoked.step) +
+        out.push_back("no cell has " + kind + " at " + place_words(&provoked.step) +
                       ", which a fault provokes");
     }
   }

@@ -57,6 +57,7 @@ class RequiredCells {
                                             const explore::Step* step) const;
   [[nodiscard]] std::uint32_t least_down_ms(const explore::CellRule& kill_of_sender) const;
   [[nodiscard]] std::vector<std::string> lacking_of(const List& all) const;
+  [[nodiscard]] std::vector<std::string> kinds_at_provoked(const explore::Step& step) const;
   [[nodiscard]] List at_sites(const RequiredSites::List& sites) const;
   void add_built_in(const RequiredSite& site, List& out) const;
   void add_of_workload(const RequiredSite& site, List& out) const;

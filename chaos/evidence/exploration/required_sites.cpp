@@ -204,6 +204,7 @@ RequiredSites::List RequiredSites::at_point(const Point& point) const {
   const CellTarget tap{TargetKind::Tap, step.via};
   if (!spared.loss) add(is_answer ? Site::Answer : Site::Request, tap);
   if (!of_operations) return out;
+  if (is_folded_ && !is_answer && !spared.change) add(Site::Change, tap);
   if ((!is_answer || step.irreversible) && !spared.delay) add(Site::SlowCall, tap);
   Names receivers = step.receivers;
   std::erase_if(receivers, [&](const std::string& part) {

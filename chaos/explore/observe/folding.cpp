@@ -33,7 +33,7 @@ constexpr std::array<const char*, 6> kKillReasons{
     "they are polls that change nothing, like a kill at any time"};
 
 Spared all_spared(KillSpared why) {
-  return {why, true, true, true, true};
+  return {why, true, true, true, true, true};
 }
 
 bool is_observed_part(const std::string& name, const Observation& observation,
@@ -139,6 +139,7 @@ void choose_kills(const SenderCalls& calls, bool is_observed) {
     const bool missed_commit = awaits_commit && call->first().access != Access::Commits;
     if (!is_known || !is_observed || missed_commit) call->first().spared.kill = tried;
     call->last().spared.kill = tried;
+    call->first().spared.change = seen > 1;
     is_known = call->after != nullptr;
     awaits_commit = false;
   }
@@ -195,7 +196,7 @@ void pause_before(const std::vector<ObservedExchange>& calls, std::size_t acting
 void keep_hand_over(const ObservedExchange& call) {
   if (call.is_write()) call.first().spared.kill = KillSpared::No;
   call.last().spared.kill = KillSpared::No;
-  call.last().spared.loss = false;
+  call.last().spared.loss = call.first().spared.change = false;
   if (!call.last().client) call.last().spared.pause = false;
 }
 

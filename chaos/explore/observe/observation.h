@@ -31,6 +31,7 @@ struct Spared {
   KillSpared kill = KillSpared::No;
   bool loss = false, pause = false, delay = false;
   bool receiver = false;  // its kill
+  bool change = false;    // the faults of Site::Change
 
   bool operator==(const Spared&) const = default;
 };

@@ -22,15 +22,12 @@ constexpr std::array<std::string_view, 6> kKillSparedNames{"",           "same-s
 // Each is written only if it is set, so that older observations keep their text.
 template <class AnyStep>
 auto flags_of(AnyStep& step) {
-  return std::array{std::pair{"carries", &step.carries},
-                    std::pair{"own", &step.own},
-                    std::pair{"hand_over", &step.hand_over},
-                    std::pair{"incidental", &step.incidental},
-                    std::pair{"no_loss", &step.spared.loss},
-                    std::pair{"no_pause", &step.spared.pause},
-                    std::pair{"no_delay", &step.spared.delay},
-                    std::pair{"no_receiver", &step.spared.receiver},
-                    std::pair{"follows_write", &step.follows_write}};
+  return std::array{
+      std::pair{"carries", &step.carries},         std::pair{"own", &step.own},
+      std::pair{"hand_over", &step.hand_over},     std::pair{"incidental", &step.incidental},
+      std::pair{"no_loss", &step.spared.loss},     std::pair{"no_pause", &step.spared.pause},
+      std::pair{"no_delay", &step.spared.delay},   std::pair{"no_receiver", &step.spared.receiver},
+      std::pair{"no_change", &step.spared.change}, std::pair{"follows_write", &step.follows_write}};
 }
 
 void write_folding(const Step& step, json& object) {

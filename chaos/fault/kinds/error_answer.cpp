@@ -7,6 +7,7 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/workload_kind.h"
 #include "chaos/fault/kinds/built_in.h"
+#include "chaos/fault/kinds/irreversible_steps.h"
 #include "chaos/fault/kinds/registration.h"
 #include "chaos/record/system_files.h"
 
@@ -71,11 +72,26 @@ std::optional<explore::CellDraft> draft_if(bool wanted, const explore::Situation
   return explore::CellDraft{{at.aim}, explore::quick_danger(at.place) - kAfterLoss};
 }
 
+// The records of a provoked call do not say whether its tap can answer it. It can if it could
+// answer the usual irreversible request.
+std::optional<explore::CellDraft> provoked_error_cell(const explore::PlanContext& context,
+                                                      const explore::Situation& at) {
+  const auto can_fail = [&at](const explore::Step* usual) {
+    return usual->via == at.place.step->via && usual->kind == explore::StepKind::Request &&
+           lists_error(usual->errors, TapError::Unavailable);
+  };
+  if (!at.place.step->irreversible ||
+      std::ranges::none_of(irreversible_steps(context.observation), can_fail))
+    return std::nullopt;
+  return explore::after_first(at, at.aim);
+}
+
 // At most answers, an error that leaves the outcome open shows no more than their loss does.
-std::optional<explore::CellDraft> error_cell(const explore::PlanContext& /*context*/,
+std::optional<explore::CellDraft> error_cell(const explore::PlanContext& context,
                                              const explore::Situation& at) {
+  if (at.site == explore::Site::ProvokedRequest) return provoked_error_cell(context, at);
   const explore::FaultPlace& place = at.place;
-  const bool matters = place.is_effect || (place.is_hand_over && at.site == explore::Site::Request);
+  const bool matters = place.is_effect || (place.is_hand_over && at.site == explore::Site::Change);
   const bool commits = lists_error(place.step->errors, TapError::Abort);
   const bool can_fail = commits || lists_error(place.step->errors, TapError::Unavailable);
   return draft_if(can_fail && (matters || (commits && !place.polled)), at);
@@ -123,7 +139,10 @@ void register_error_answers(experiment::Registry& registry) {
   error.noun = "error answer";
   error.tap_errors = {TapError::Abort, TapError::Unavailable};
   add_fault(registry, std::make_shared<ErrorFault>(error), kErrorWording);
-  add_cells(registry, {kErrorAnswer, {explore::Site::Request, explore::Site::Answer}, error_cell},
+  add_cells(registry,
+            {kErrorAnswer,
+             {explore::Site::Change, explore::Site::Answer, explore::Site::ProvokedRequest},
+             error_cell},
             {.has_target = has_any_tap});
 
   FaultTraits rejection;
@@ -136,7 +155,7 @@ void register_error_answers(experiment::Registry& registry) {
   add_fault(registry, std::make_shared<ErrorFault>(rejection));
   add_cells(registry,
             {.name = kRejectBroadcast,
-             .sites = {explore::Site::Request},
+             .sites = {explore::Site::Change},
              .cell = rejection_cell,
              .not_planned = rejections_not_planned},
             {.has_target = has_tap_and_node});

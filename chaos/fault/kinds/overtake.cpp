@@ -111,7 +111,7 @@ std::optional<explore::CellDraft> overtake_cell(const explore::PlanContext& cont
                                                 const explore::Situation& at) {
   const explore::FaultPlace& place = at.place;
   const bool before_hand_over =
-      place.is_hand_over && at.site == explore::Site::Request && !place.polled && !place.background;
+      place.is_hand_over && at.site == explore::Site::Change && !place.polled;
   const std::vector<const explore::Step*> effects = irreversible_steps(context.observation);
   if (effects.empty() || (!place.is_effect && !before_hand_over)) return std::nullopt;
   std::uint32_t for_ms = std::min(
@@ -128,7 +128,7 @@ std::optional<explore::CellDraft> overtake_cell(const explore::PlanContext& cont
 void register_overtake(experiment::Registry& registry) {
   add_fault(registry, std::make_shared<Overtake>(), kOvertakeWording);
   add_cells(
-      registry, {kOvertake, {explore::Site::Request, explore::Site::Answer}, overtake_cell},
+      registry, {kOvertake, {explore::Site::Change, explore::Site::Answer}, overtake_cell},
       {.has_target = [](const experiment::SystemPlan& system) { return !system.taps.empty(); }});
 }
 
