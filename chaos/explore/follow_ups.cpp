@@ -20,8 +20,13 @@ using record::CellStatus;
 constexpr std::ptrdiff_t kMostProvokers = 3;  // that are tried for one call
 
 // The cell up to this rule. A probe cannot have a second fault, so the fault before it stands for
-// it.
+// it. Of a rolling restart, one stop is enough.
 Cell provoking_cell(Cell cell, std::size_t rule) {
+  if (is_rolling_restart(cell.rules)) {
+    cell.victim = cell.rules[rule].target;
+    cell.rules = CellRules{cell.rules[rule]};
+    return cell;
+  }
   while (rule > 0 && cell.rules[rule].form == RuleForm::Probe) --rule;
   cell.rules.resize(rule + 1);
   return cell;

@@ -488,6 +488,16 @@ TEST_CASE("a provoked fee bump gets an error if the usual payment can get one") 
   CHECK(run.false_claims().size() == 1);
 }
 
+TEST_CASE("a call that a rolling restart provokes is tried after the stop that preceded it") {
+  Planned planned{Service(kSigners)};
+  const FollowedRun run(planned, {"node.pay.request.before/rolling-restart"});
+  run.call(101, "node", "reshare");
+  const Cell cell = cell_of(
+      run.follow_ups(), "node.pay.request.before/SIGTERM+lose/third/node.reshare.answer.before");
+  CHECK(cell.rules.size() == 2);
+  CHECK(label_defect(cell).empty());
+}
+
 TEST_CASE("a provoked write within a transaction is tried at its commit") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kHoldCell});
