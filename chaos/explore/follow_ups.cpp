@@ -114,8 +114,11 @@ class FollowUps {
     std::size_t index = 0;
     for (const std::size_t i : cells_named(exploration_, run.cells)) {
       const Cell& cell = exploration_.cells[i];
+      bool provokes = false;  // a call counts for its operation's first fault, and may need more
       for (std::size_t rule = 0; rule < cell.rules.size(); ++rule) {
-        if (provoked.rules.contains(index++)) out.push_back(provoking_cell(cell, rule));
+        provokes =
+            provoked.rules.contains(index++) || (provokes && cell.rules[rule].during_recovery);
+        if (provokes) out.push_back(provoking_cell(cell, rule));
       }
     }
     rank_provokers(out);

@@ -546,6 +546,24 @@ TEST_CASE("a provoked call that one cell missed is tried after another fault, wh
   CHECK(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
 }
 
+TEST_CASE("a provoked call that a kill alone missed is tried after the kill's second fault too") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {"node.pay.answer.before/SIGKILL+confirm/sender"});
+  run.write("state/taps.ndjson", {{"record", "message"},
+                                  {"t_us", seconds(103).us},
+                                  {"tap", "node"},
+                                  {"method", "gettransaction"},
+                                  {"answer", true},
+                                  {"operation_us", seconds(99).us}});
+  for (const std::string faults : {"SIGKILL+lose", "SIGKILL+confirm+lose"}) {
+    const CellPlan plan = run.follow_ups();
+    REQUIRE(ids_in(plan) == Sentences{"node.pay.answer.before/" + faults +
+                                      "/sender/node.gettransaction.answer.before"});
+    Search(planned.state, planned.service.workload).add(plan);
+    planned.state.cells.back().result.status = chaos::record::CellStatus::Unreachable;
+  }
+}
+
 TEST_CASE("pauses outlast the time for which a kill stalled an order, or there is no pass") {
   Planned planned{Service()};
   const FollowedRun run(planned, {"db.claim.answer.before/SIGKILL/sender"});

@@ -18,8 +18,11 @@ std::string kind_label(const std::string& kind) {
 }
 
 std::string fault_label(const CellRules& rules) {
-  const std::string first = kind_label(kind_of(rules));
+  std::string first = kind_label(kind_of(rules));
   if (!rules.back().during_recovery) return first;
+  for (std::size_t i = 1; i + 1 < rules.size(); ++i) {
+    if (rules[i].during_recovery) first += "+" + kind_label(kind_of(rules[i]));
+  }
   const std::string second = kind_label(kind_of(rules.back()));
   return first == second ? first + " twice" : first + "+" + second;
 }
