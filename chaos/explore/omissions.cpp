@@ -17,9 +17,31 @@ namespace {
 
 using Names = std::vector<std::string>;
 
+// A part that `explore.parts` leaves out is named in the result, so it is no such gap.
+void note_untried_hand_overs(const PlanContext& context, const std::vector<FaultPlace>& places,
+                             CellPlan& plan) {
+  Names points;
+  for (const FaultPlace& place : places) {
+    const Step& step = *place.step;
+    const auto accounts_for_it = [&step](const ExploredPart& part) {
+      return lists(step.senders, part.name) && (part.takes_signals() || !part.in_scope);
+    };
+    if ((step.hand_over || step.irreversible) && !step.client &&
+        std::ranges::none_of(context.topology.parts, accounts_for_it))
+      record::note_once(points, step.point);
+  }
+  if (points.empty()) return;
+  plan.cells.push_back(gap_cell(
+      "a crash at a hand-over",
+      "the sender of " + first_points(points) +
+          " is not a part that can be killed. List it under `parts`, and put no proxy before the "
+          "tap. To pass without killing it, also leave it out of `explore.parts`"));
+}
+
 // Faults at random moments rarely meet an operation, so they alone must not give a pass.
 void note_blindness(const PlanContext& context, const std::vector<FaultPlace>& places,
                     CellPlan& plan) {
+  const std::size_t planned = plan.cells.size();
   const std::vector<const FaultPlace*> effects = first_and_last_effect(places);
   const auto is_traced = [](const FaultPlace& place) {
     return place.step->irreversible && !place.step->senders.empty();
@@ -44,6 +66,7 @@ void note_blindness(const PlanContext& context, const std::vector<FaultPlace>& p
   const auto sender = std::ranges::find_if(context.topology.parts, cannot_crash);
   if (sender != context.topology.parts.end())
     plan.cells.push_back(gap_cell("a crash of its sender", sender->signal_obstacle->crash_gap));
+  if (plan.cells.size() == planned) note_untried_hand_overs(context, places, plan);
   for (const ExploredTap& tap : context.topology.taps) {
     const auto passes_it = [&](const FaultPlace& place) { return place.step->via == tap.name; };
     if (std::ranges::none_of(places, passes_it) && !has_rare_point(context.observation, tap.name))

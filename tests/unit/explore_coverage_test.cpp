@@ -1065,6 +1065,19 @@ TEST_CASE("to remove what the observation could not see gives no pass") {
         Sentences{"something that a pass needs is left out: no message passed the tap db"});
 }
 
+TEST_CASE("a hand-over whose sender is not a part prevents a pass") {
+  Service service;
+  Step& claim = service.seen.steps.at(3);
+  claim.senders.clear();
+  CHECK(verdict_of(Planned(service).state) == chaos::judge::VerdictKind::Pass);
+  claim.hand_over = true;
+  const Planned planned(service);
+  CHECK(verdict_of(planned.state) == chaos::judge::VerdictKind::Inconclusive);
+  CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
+  const Exploration doctored = planned.without("(missing)/a crash at a hand-over");
+  CHECK(planned.claims(doctored).check_cells().size() == 1);
+}
+
 TEST_CASE("a probe without evidence is a lasting doubt only if its cause is one") {
   using chaos::judge::Finding;
   const Service service(kSigners);

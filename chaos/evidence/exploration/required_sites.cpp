@@ -164,6 +164,15 @@ Sentences RequiredSites::not_observed() const {
         (lists(effects_.front()->senders, part.name) || lists(effects_.back()->senders, part.name)))
       out.push_back(part.name + " takes the irreversible step, and cannot be killed");
   }
+  for (const Point& point : points_) {
+    const Step& step = *point.step;
+    const auto is_left_out = [&step](const explore::ExploredPart& part) {
+      return !part.in_scope && lists(step.senders, part.name);
+    };
+    if (is_folded_ && (step.hand_over || step.irreversible) && !step.client &&
+        !can_be_hit(step.senders) && std::ranges::none_of(topology_.parts, is_left_out))
+      record::note_once(out, "the sender of " + step.point + " cannot be killed");
+  }
   for (const explore::ExploredTap& tap : topology_.taps) {
     const auto passes_it = [&](const Point& point) { return point.step->via == tap.name; };
     if (std::ranges::none_of(points_, passes_it) && !has_rare_point(observation_, tap.name))
