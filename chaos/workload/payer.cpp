@@ -39,7 +39,6 @@ PaymentGenerator::PaymentGenerator(const experiment::WorkloadPlan& plan, std::ui
                                    std::vector<std::string> accounts)
     : plan_(plan), seed_(seed), accounts_(std::move(accounts)) {}
 
-// Nobody holds a key to these: the chain only has to show that they were paid, once.
 // A transaction has the script in place of the address. An amount is too short to be a mark.
 std::vector<std::string> PaymentGenerator::marks(const RecordFields& payload) const {
   std::vector<std::string> out{order_of({"", payload}).address};
@@ -48,6 +47,7 @@ std::vector<std::string> PaymentGenerator::marks(const RecordFields& payload) co
   return out;
 }
 
+// Nobody holds a key to these: the chain only has to show that they were paid, once.
 std::string PaymentGenerator::fresh_address(std::uint64_t number) const {
   const std::string text =
       "roulette/address/" + std::to_string(seed_) + "/" + std::to_string(number);

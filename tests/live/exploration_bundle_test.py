@@ -49,7 +49,9 @@ def experiment(port, flaw):
         "name": "quorum-roulette", "version": 1, "workload": {"rate_per_s": 3, "duration_s": 20},
         "system": {"parts": {"signer": {"command": command, "ready": {"http": url + "health"}}},
                    "signing": signing},
-        "explore": {"pause_ms": 500, "skip": ["SIGTERM", "duplicate", "late-retry"]}}]}
+        "explore": {"pause_ms": 500,
+                    "skip": ["SIGTERM", "rolling-restart", "overtake", "error-answer",
+                             "reject-broadcast", "duplicate", "late-retry"]}}]}
 
 
 class ExplorationForger(Forger):

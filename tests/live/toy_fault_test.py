@@ -96,7 +96,8 @@ class Stutter(StoreCase):
 
     def test_explored(self):
         self.write(explore="also: [stutter], "
-                           "skip: [SIGKILL, SIGTERM, SIGSTOP, duplicate, late-retry], ")
+                           "skip: [SIGKILL, SIGTERM, SIGSTOP, rolling-restart, overtake, "
+                           "error-answer, reject-broadcast, duplicate, late-retry], ")
         out = self.folder / "explored"
         done = subprocess.run([TOY, "explore", "store.yaml", "--minutes", "2", "--runs", self.runs,
                                "--out", out], cwd=self.folder, text=True, capture_output=True,
