@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "chaos/experiment/part_plan.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/explore/checked_cells.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/network_cells.h"
