@@ -2,6 +2,7 @@
 // processes. Of an exploration: its grid and findings, then the story of the first finding.
 //
 // Judges nothing: the verdict is the checkers', the story stands in the records (run_timeline.h).
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <iostream>
@@ -38,6 +39,14 @@ const judge::Finding& finding_of_reason(const judge::Verdict& verdict, std::size
   return index < fail.size() ? fail[index] : verdict.findings.inconclusive.at(index - fail.size());
 }
 
+// A timeline knows what the records support, which may be no remedy at all.
+std::string remedy_of_reason(const judge::Verdict& verdict, std::size_t index) {
+  const judge::Finding& finding = finding_of_reason(verdict, index);
+  const auto story =
+      std::ranges::find(verdict.stories, finding.code, &judge::ViolationTimeline::rule);
+  return story == verdict.stories.end() ? judge::remedy_of(finding) : story->remedy;
+}
+
 void print_story(const std::vector<Moment>& story) {
   const std::int64_t began = story.front().t_us;
   for (std::size_t i = 0; i < story.size() && i < kMostLines; ++i) {
@@ -64,7 +73,7 @@ void print_text(const judge::Verdict& verdict, const std::string& run_dir,
     std::printf("Every required invariant was checked and holds.\n");
   for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
     std::printf("- %s\n", verdict.reasons[i].c_str());
-    if (const std::string advice = judge::remedy_of(finding_of_reason(verdict, i)); !advice.empty())
+    if (const std::string advice = remedy_of_reason(verdict, i); !advice.empty())
       std::printf("    %s\n", advice.c_str());
   }
   for (const std::string& id : judge::not_applicable(verdict))
@@ -101,7 +110,7 @@ json explanation_json(const judge::Verdict& verdict, const std::string& run_dir)
     const judge::Finding& finding = finding_of_reason(verdict, i);
     out["reasons"].push_back({{"text", verdict.reasons[i]},
                               {"code", finding.code},
-                              {"remedy", judge::remedy_of(finding)}});
+                              {"remedy", remedy_of_reason(verdict, i)}});
   }
   std::vector<Moment> records = evidence::programme::records_of(run_dir, verdict);
   if (records.empty()) records = evidence::programme::timeline_of(run_dir, verdict);
@@ -112,9 +121,11 @@ json explanation_json(const judge::Verdict& verdict, const std::string& run_dir)
   return out;
 }
 
-Result<int> explain_run(const std::string& run_dir, bool as_json) {
-  const Result<judge::Verdict> verdict = judge::judge_finished(run_dir);
+// An exploration has observed more than one run shows, and may have withdrawn its remedy.
+Result<int> explain_run(const std::string& run_dir, bool as_json, bool with_remedy = true) {
+  Result<judge::Verdict> verdict = judge::judge_finished(run_dir);
   if (!verdict) return verdict.error();
+  if (!with_remedy && !verdict->stories.empty()) verdict->stories.front().remedy.clear();
   if (as_json)
     std::cout << json_document(explanation_json(*verdict, run_dir)) << std::flush;
   else
@@ -130,7 +141,8 @@ Result<int> explain_exploration(const fs::path& folder, bool as_json) {
     std::cout << view::grid_text(*read, folder) << std::flush;
     if (read->findings.empty() || run_of(read->findings.front()).empty()) return kExitPass;
     std::cout << "\nThe run of finding 1:" << std::endl;
-    return explain_run((folder / run_of(read->findings.front())).string(), false);
+    const explore::ExplorationFinding& first = read->findings.front();
+    return explain_run((folder / run_of(first)).string(), false, !first.remedy.empty());
   }
   json out{{"verdict", judge::verdict_name(verdict_of(*read))},
            {"summary", summary_of(*read)},

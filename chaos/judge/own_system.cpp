@@ -94,7 +94,7 @@ void check_run(const RunRecords& records, const std::vector<std::string>& enviro
   note_spared_connections(records, out);
   note_own_cores(records, out);
   if (records.log().series_full)
-    out.state(Claim::waived("all-earlier-runs-compared", "--series", Finding("series-full")));
+    out.state(Claim::waived(kEarlierRunsClaim, "--series", Finding("series-full")));
   if (out.facts.schedule_hash.empty()) out.doubt(Topic::Ending, {"schedule-not-recorded"});
 }
 
@@ -154,6 +154,9 @@ void read_taps(const std::string& run_dir, RunRecords& records) {
     TapSeen seen{fields.at(), t_us, line.tap, line.method, line.fate, line.txid, line.answer};
     seen.transactions = scratch::stored(line.transactions);
     seen.transactions_omitted = line.transactions_omitted;
+    seen.failed = line.failed;
+    seen.access = line.access;
+    seen.operation_us = line.operation_us;
     if (std::ranges::count(records.experiment.system->taps, seen.tap.str(),
                            &experiment::TapPlan::name) == 0)
       return fields.fail("there is no tap '" + seen.tap.str() + "'");

@@ -23,6 +23,9 @@
 
 namespace roulette::chaos::judge {
 
+// Waived if the run's series has forgotten its oldest runs.
+inline constexpr char kEarlierRunsClaim[] = "all-earlier-runs-compared";
+
 // ---- own_system.cpp ----
 // The workload's checker, then those of the run itself, with the proofs of faults on parts.
 // `environment_keys`: those that the workload writes into environment.json.

@@ -19,6 +19,7 @@
 #include "chaos/judge/rules.h"
 #include "chaos/record/event_lines.h"
 #include "chaos/record/field_reader.h"
+#include "chaos/record/message_access.h"
 
 namespace roulette::chaos::judge {
 
@@ -57,6 +58,10 @@ struct TapSeen {  // a message that its parts sent each other
   scratch::Text sender = {};  // the part that sent the request; empty where that is not known
   scratch::Stored<scratch::Text> transactions = {};  // in hex: those that a request broadcasts
   bool transactions_omitted = false;                 // they were too large to be recorded
+  // For timelines only: see record::TapMessage.
+  bool failed = false;
+  record::Access access = record::Access::Unknown;
+  std::int64_t operation_us = 0;
 };
 
 // ---- state/parts.ndjson, likewise ----

@@ -17,12 +17,19 @@ struct TimelineStep {
   std::string record;                // "history.ndjson:12"
 };
 
+// A write that a remedy asks for. The run's records do not show every write to a local file.
+enum class MissingWrite : std::uint8_t { None, BeforeAcceptance, BeforeEffect };
+
 struct ViolationTimeline {
   std::string rule;     // "paid-twice": what is wrong
   std::string subject;  // the order's id, or the part that did not come back in time
   std::string title;    // "paid twice: 20000 sat asked, 40000 sat paid"
   std::vector<TimelineStep> steps;
-  std::string remedy;
+  std::string remedy;  // empty if none follows from the records
+  // How it came about, where the records show that: equal codes probably have one cause.
+  std::string mechanism = {};
+  std::string decisive_step = {};  // as a sentence; may be empty
+  MissingWrite missing_write = MissingWrite::None;
 };
 
 }  // namespace roulette::chaos::judge

@@ -9,4 +9,4 @@ chaos_module(answer_hold.cpp block_hold.cpp broadcast_log.cpp chain_fault_queue.
   judge/after_faults.cpp judge/coins.cpp judge/earlier_orders.cpp judge/payment_clock.cpp
   judge/payment_timelines.cpp judge/system_checkers.cpp judge/system_coverage.cpp
   judge/system_display.cpp judge/system_records.cpp judge/transaction_nonces.cpp
-  judge/who_was_paid.cpp judge/wording_system.cpp)
+  judge/payment_cause.cpp judge/who_was_paid.cpp judge/wording_system.cpp)

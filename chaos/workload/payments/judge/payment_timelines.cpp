@@ -11,6 +11,7 @@
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
 #include "chaos/workload/payments/chain_control.h"
+#include "chaos/workload/payments/judge/payment_cause.h"
 #include "chaos/workload/payments/judge/payment_files.h"
 #include "chaos/workload/payments/judge/system_records.h"
 
@@ -18,16 +19,6 @@ namespace roulette::chaos::workload::payments {
 namespace {
 
 constexpr std::size_t kMaxTimelines = 20;
-constexpr char kRemedyForChain[] =
-    " A transaction that is unconfirmed, or missing from your node, can still be mined. Keep "
-    "watching it and broadcast it again, or replace it with one that spends the same coins.";
-constexpr const char* kRaceRemedy =
-    "Claim the order's id in one atomic step before you pay, for example with an insert under a "
-    "unique constraint in a store that all replicas share. A lookup followed by a write lets "
-    "simultaneous requests through.";
-constexpr const char* kLateRetryRemedy =
-    "Keep each order's id for as long as a client may retry, in a durable store that all replicas "
-    "share, and look it up before you pay.";
 
 const char* title_of(Wrong rule) {
   constexpr std::array kNames{"paid more than once",
@@ -52,12 +43,6 @@ class TimelineBuilder {
                                  title_of(finding_.rule),
                                  {},
                                  judge::remedy_of(finding_.stated)};
-    if (finding_.rule == Wrong::PaidTwice) {
-      if (was_sent_by(fault::Repetition::AtOnce))
-        out.remedy = kRaceRemedy;
-      else if (was_sent_by(fault::Repetition::Later) && !is_near_other_fault())
-        out.remedy = kLateRetryRemedy;
-    }
     if (finding_.rule == Wrong::NotBackInTime) {
       out.subject = finding_.part;
       add_faults(finding_.part);
@@ -66,10 +51,10 @@ class TimelineBuilder {
                    std::to_string(finding_.paid_sat) + " sat paid";
       add_requests();
       add_messages();
+      add_cause(payment_cause(history_, finding_), out);
       add_faults("");
       add_state();
       if (finding_.rule == Wrong::Late) add_arrival();
-      if (was_hit_by_chain_fault()) out.remedy += kRemedyForChain;
     }
     steps_ = judge::readable_timeline(std::move(steps_));
     if (finding_.rule != Wrong::NotBackInTime) add_chain();
@@ -84,25 +69,18 @@ class TimelineBuilder {
     to_us_ = std::max(to_us_, t_us);
   }
 
-  [[nodiscard]] bool was_sent_by(fault::Repetition repetition) const {
-    return std::ranges::any_of(history_.faults, [&](const judge::FaultRecord& fault) {
-      const fault::ClientFault* kind = fault::client_fault(fault.signal);
-      return kind != nullptr && kind->repetition() == repetition &&
-             std::ranges::count(fault.seen.list(fault::kSeenKeys), finding_.order) > 0;
-    });
-  }
-
-  // Only the first order of a late retry is chosen for its age. The others are chosen because a
-  // fault may have damaged their records.
-  [[nodiscard]] bool is_near_other_fault() const {
-    return std::ranges::none_of(history_.faults, [&](const judge::FaultRecord& fault) {
-      const std::vector<std::string> keys = fault.seen.list(fault::kSeenKeys);
-      return !keys.empty() && keys.front() == finding_.order;
-    });
+  void add_cause(const PaymentCause& cause, judge::ViolationTimeline& out) {
+    out.remedy = cause.remedy;
+    out.mechanism = cause.mechanism;
+    out.missing_write = cause.missing_write;
+    met_ = cause.faults;
+    if (!cause.decisive) return;
+    steps_.push_back(*cause.decisive);
+    out.decisive_step = "at " + cause.decisive->who + ", " + cause.decisive->what;
   }
 
   void add_requests() {
-    const bool raced = was_sent_by(fault::Repetition::AtOnce);
+    const bool raced = was_sent_by(history_, fault::Repetition::AtOnce, finding_.order);
     bool asked = false;
     const PaymentPlan& plan = history_.plan().payment;
     for (const judge::RecordedOperation& op : history_.operations) {
@@ -154,18 +132,13 @@ class TimelineBuilder {
     return std::ranges::count(fault.seen.list(kSeenOrders), finding_.order) > 0;
   }
 
-  [[nodiscard]] bool was_hit_by_chain_fault() const {
-    return std::ranges::any_of(history_.faults, [this](const judge::FaultRecord& fault) {
-      return fault.victim == kChainVictim && names_order(fault);
-    });
-  }
-
-  // Of one part; or those while this payment was in flight, and those that name its order.
+  // Of one part; or those while this payment was in flight, and those that its order met.
   void add_faults(const std::string& part) {
     const std::int64_t from = from_us_.value_or(0), to = to_us_;
     for (const judge::FaultRecord& fault : history_.faults) {
       const bool meanwhile = fault.sent_us >= from && fault.sent_us <= to;
-      const bool relevant = part.empty() ? meanwhile || names_order(fault) : fault.victim == part;
+      const bool was_met = names_order(fault) || std::ranges::count(met_, fault.fault_id) > 0;
+      const bool relevant = part.empty() ? meanwhile || was_met : fault.victim == part;
       if (!fault.fired || !relevant) continue;
       judge::add_fault_steps(fault, history_.where(fault.at), steps_);
     }
@@ -217,6 +190,7 @@ class TimelineBuilder {
   const Payments& payments_;
   const PaymentFinding& finding_;
   std::vector<judge::TimelineStep> steps_;
+  std::vector<std::uint64_t> met_;  // see PaymentCause::faults
   std::optional<std::int64_t> from_us_;
   std::int64_t to_us_ = 0;
 };
