@@ -15,6 +15,10 @@
 
 namespace roulette::chaos::judge {
 
+// The argument of a doubt about something that had already taken too long when the run ended. A
+// stop of the run is then not its cause.
+inline constexpr char kOverdueArgument[] = "overdue";
+
 struct RecordRef {
   std::string file;        // relative to the run folder
   std::uint32_t line = 0;  // 0: the file as a whole

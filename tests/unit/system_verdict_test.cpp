@@ -152,6 +152,57 @@ TEST_CASE("a promise counts from its first yes, however often it is repeated") {
   CHECK(judged.findings[0].rule == chaos::workload::payments::Wrong::Lost);
 }
 
+TEST_CASE("an order is overdue once the time between all faults exceeds its deadline") {
+  namespace payments = chaos::workload::payments;
+  const payments::Order paid{"a", test::test_address(1), 10'000},
+      unpaid{"b", test::test_address(2), 10'000};
+  test::TestChain chain;
+  chain.mine({chain.pay({paid})});
+  const auto is_overdue = [&](std::int64_t requested_s, bool in_mempool) {
+    constexpr auto kYes = payments::AttemptOutcome::Accepted;
+    payments::Payments run;
+    run.orders = {paid, unpaid};
+    run.attempts = {{"a", kYes, 1, 2},
+                    {"b", kYes, seconds(requested_s).us, seconds(requested_s).us}};
+    run.chain = chain.chain();
+    for (std::int64_t at_s = 3; at_s < 20; at_s += 4) {
+      chaos::judge::Absence& absence = run.absences.emplace_back();
+      absence.gone_us = seconds(at_s).us;
+      absence.back_us = seconds(at_s + 1).us;
+    }
+    run.end_us = seconds(21).us;
+    if (in_mempool) run.node.emplace().arrivals = {{"a", {1, 3}}, {"b", {1, seconds(2).us}}};
+    const auto judged =
+        judge_payments(run, {.paid_within_us = seconds(5).us, .wait_for_open_us = seconds(120).us});
+    REQUIRE(judged.doubts.at(0).code == "unpaid-before-deadline");
+    return judged.doubts[0].arguments.contains(chaos::judge::kOverdueArgument);
+  };
+  CHECK(is_overdue(1, false));
+  CHECK_FALSE(is_overdue(17, false));
+  CHECK_FALSE(is_overdue(1, true));
+}
+
+TEST_CASE("the remedy for a second payment follows from the records, or there is none") {
+  const SystemRun run(SystemRun::Service::Careless);
+  const auto timeline = [&run] { return run.judged().stories.at(0); };
+  CHECK(timeline().mechanism == "forgot-broadcast");
+  CHECK(timeline().missing_write == chaos::judge::MissingWrite::BeforeEffect);
+  SECTION("the node reported an error for the order before the second transaction") {
+    run.edit("state/taps.ndjson", {{"txid", run.txids[2]}},
+             {{"t_us", 9'000'000},
+              {"method", "gettransaction"},
+              {"failed", true},
+              {"operation_us", 7'010'000}});
+    CHECK(timeline().mechanism == "node-error");
+    CHECK(timeline().missing_write == chaos::judge::MissingWrite::None);
+    CHECK(timeline().decisive_step.find("gettransaction") != std::string::npos);
+  }
+  SECTION("the service had received the first transaction's id") {
+    run.edit("state/taps.ndjson", {{"fate", "held"}}, {{"fate", "passed"}});
+    CHECK(timeline().remedy.empty());
+  }
+}
+
 TEST_CASE("the story of a payment that was made twice has every step, its record and a remedy") {
   const SystemRun run(SystemRun::Service::Careless);
   const chaos::judge::Verdict verdict = run.judged();

@@ -129,6 +129,15 @@ std::int64_t PaymentClock::counted_us(const judge::Interval& time) const {
                   payments_.deadlines.held_us(time));
 }
 
+std::int64_t PaymentClock::fault_free_us(const judge::Interval& time) const {
+  std::int64_t out = 0;
+  for (const judge::Interval& stretch : judge::ending_from(fault_free_, time.from)) {
+    if (stretch.from >= time.to) break;
+    out += std::min(stretch.to, time.to) - std::max(stretch.from, time.from);
+  }
+  return out;
+}
+
 std::int64_t PaymentClock::deadline_us(judge::Interval time, std::int64_t allowed_us) const {
   const std::int64_t start_us = time.from;
   while (time.from < time.to) {

@@ -43,6 +43,8 @@ class PaymentClock {
 
   // That time without the run's own holds.
   [[nodiscard]] std::int64_t counted_us(const judge::Interval& time) const;
+  // That time without the faults in it. It does not start anew after one.
+  [[nodiscard]] std::int64_t fault_free_us(const judge::Interval& time) const;
   // When so much of that time was counted. Its end, if it is too short.
   [[nodiscard]] std::int64_t deadline_us(judge::Interval time, std::int64_t allowed_us) const;
 

@@ -80,6 +80,7 @@ Terms system_terms(const SystemHistory& history) {
   out.success_percent = plan.payment.success_percent;
   out.wallet = plan.payment.wallet.use();
   out.max_fee_sat = plan.payment.max_fee_sat;
+  out.wait_for_open_us = std::int64_t{plan.payment.wait_for_open_s} * 1'000'000;
   if (plan.payment.paid_within_s)
     out.paid_within_us = std::int64_t{*plan.payment.paid_within_s} * 1'000'000;
   return out;

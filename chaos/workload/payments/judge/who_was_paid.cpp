@@ -173,9 +173,11 @@ class Judge {
     for (const Order& order : payments_.orders) {
       const auto found = blocks.by_script.find(*bitcoin::script_from_address(order.address));
       const Word& word = words_[order.id];
+      const std::size_t doubts_before = out_.doubts.size();
       const OrderState state = found == blocks.by_script.end()
                                    ? weigh_unpaid(order, word)
                                    : weigh_paid(order, word, found->second);
+      mark_if_overdue(order, word, found != blocks.by_script.end(), doubts_before);
       out_.accounts.push_back({state, pending_time(order, word, state)});
     }
     doubt_overdue_orders();
@@ -187,10 +189,36 @@ class Judge {
       doubt("status-never-final", {{"count", out_.paid}});
     else if (terms_.rules > judge::kFirstRules && !open_.empty())
       doubt("orders-still-open", {{"count", open_.size()}, {"order", open_.front()}});
+    if (stayed_open_) {
+      for (Doubt& one : out_.doubts) {
+        if (one.code == "status-never-final" || one.code == "orders-still-open")
+          one.arguments[judge::kOverdueArgument] = std::int64_t{1};
+      }
+    }
     if (!payments_.faults.empty() && out_.paid_after_faults < terms_.paid_after_faults) {
       doubt("nothing-paid-after-fault",
             {{"count", out_.paid_after_faults}, {"wanted", terms_.paid_after_faults}});
     }
+  }
+
+  // The deadline starts anew after each fault, so in a sequence it may never pass. Here the time
+  // between all faults counts, unless the node has the payment and only a block is missing.
+  void mark_if_overdue(const Order& order, const Word& word, bool is_in_block,
+                       std::size_t its_doubts) {
+    if (!has_accounts() || !terms_.wait_for_open_us || !word.first_sent_us) return;
+    const auto taken = taken_back_us_.find(order.id);
+    const std::int64_t from_us =
+        std::max(*word.first_sent_us, taken == taken_back_us_.end() ? 0 : taken->second);
+    const std::int64_t allowed_us = terms_.paid_within_us.value_or(*terms_.wait_for_open_us);
+    if (word.last_status == PaymentStatus::Open && (is_in_block || word.only_refused()) &&
+        clock_.counted_us({from_us, word.status_us}) > allowed_us + *terms_.wait_for_open_us)
+      stayed_open_ = true;
+    const std::optional<Sighting> seen = sighting_of(order);
+    if (is_in_block || (seen && (taken == taken_back_us_.end() || seen->seen_us > from_us)) ||
+        clock_.fault_free_us({from_us, payments_.end_us}) <= allowed_us)
+      return;
+    for (std::size_t i = its_doubts; i < out_.doubts.size(); ++i)
+      out_.doubts[i].arguments[judge::kOverdueArgument] = std::int64_t{1};
   }
 
   void weigh_faults() {
@@ -416,6 +444,7 @@ class Judge {
   std::int64_t last_fault_us_ = -1, last_return_us_ = 0;
   std::vector<std::string> open_;  // by their status, though the chain or a refusal settles them
   bool status_speaks_ = false;     // of payments that were made
+  bool stayed_open_ = false;       // one of `open_`, for longer than a run waits
   Judgement out_;
 };
 

@@ -36,7 +36,8 @@ struct Terms {
   judge::RulesVersion rules = judge::kCurrentRules;
   std::optional<std::uint32_t> success_percent = {};  // of the orders outside faults, at least
   WalletUse wallet = WalletUse::Unnamed;
-  std::optional<std::int64_t> max_fee_sat = {};  // of one transaction
+  std::optional<std::int64_t> max_fee_sat = {};       // of one transaction
+  std::optional<std::int64_t> wait_for_open_us = {};  // for an order without a deadline
 };
 
 // One payment that we want. Its address is fresh, so whatever reaches it is for this order.
