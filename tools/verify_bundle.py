@@ -7844,7 +7844,7 @@ HARMLESS_DOUBTS = {
     "no-conflict-across-kill", "no-conflict-refused", "no-returned-member-needed",
     "nothing-fresh-reached-signer", "p99-unmeasured", "slow-while-observed",
     "standby-did-not-refuse", "success-unmeasured", "threshold-endpoint-unknown"}
-# A stop causes these even in a correct system.
+# A stop causes these even in a correct system, unless they were already overdue.
 UNFINISHED_DOUBTS = {
     "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",
     # Payments:
@@ -7862,13 +7862,17 @@ OPERATORS_STOPS = ("interrupted by a signal", "the plan has expired",
                    "the approved minutes of the exploration are used up")
 
 
+def is_unfinished(doubt: StatedFinding) -> bool:
+    return "overdue" not in doubt["arguments"] and (
+        doubt["code"] in UNFINISHED_DOUBTS or "after_stop" in doubt["arguments"])
+
+
 def first_lasting(doubts: Iterable[StatedFinding], stopped: bool) -> Optional[str]:
     for doubt in doubts:
         causes: List[StatedFinding] = doubt.get("causes", [])
         if doubt["code"] in SUMMARY_DOUBTS and causes:
             code = first_lasting(causes, stopped)
-        elif doubt["code"] in HARMLESS_DOUBTS or stopped and (
-                doubt["code"] in UNFINISHED_DOUBTS or "after_stop" in doubt["arguments"]):
+        elif doubt["code"] in HARMLESS_DOUBTS or stopped and is_unfinished(doubt):
             code = None
         else:
             code = doubt["code"]
@@ -7958,7 +7962,9 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
 FIRST_EXPLORATION_RULES, FIRST_EXPLORATION_VIEWS = 3, 4
 MOST_EXPLORATION_BYTES = 32 << 20
 BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
-FOLDED_VERSION = 3
+FOLDED_VERSION = MEASURED_VERSION = 3
+# The claims that a run can waive for a reason outside the explored file.
+REPEATED_WAIVERS = {"all-earlier-runs-compared", "starvation-ruled-out"}
 # The status of a cell as that of a test in the statement.
 CELL_RESULTS = {"held": "pass", "violated": "fail", "not-repeated": "fail",
                 "not-tried": "inconclusive", "not-reached": "inconclusive",
@@ -7987,6 +7993,7 @@ class ListedFinding(TypedDict):
     first_run: str
     repeated_run: str
     reproduction: str
+    also_runs: List[str]  # from version 3 on
 
 
 class Explored(TypedDict):
@@ -8000,9 +8007,10 @@ class Explored(TypedDict):
     cells: List[ListedCell]
     findings: List[ListedFinding]
     skipped: List[str]  # from version 3 on
-    untested: str  # likewise, as are the next two
+    untested: str  # likewise, as are the next three
     unapproved: List[str]
     spared_parts: List[str]
+    waivers: List[str]
     observation: Record
 
 
@@ -8070,6 +8078,7 @@ class Exploration:
     cells: Dict[str, ListedCell]
     explored: Optional[List[object]]
     allowed: Set[str]
+    waivers: Set[str]  # of the runs so far
     journals: Dict[int, str]  # their SHA-256, by the run's number
     logs: Dict[bytes, bytes]  # the longest bundled copy of each audit log, by its first entry
 
@@ -8083,7 +8092,7 @@ class Exploration:
         if stated["version"] > 3:
             raise LaterRules("its explore.json is of a later release: use that release's verifier")
         self.runs, self.explored, self.allowed = stated["runs"], None, set()
-        self.journals, self.logs = {}, {}
+        self.journals, self.logs, self.waivers = {}, {}, set()
         self.cells = by_name(stated["cells"], "id")
         self.by_folder = by_name([run for run in self.runs if run["folder"]], "folder")
         self.bundles = {"bundles/%05d.tar" % number: (number, run)
@@ -8110,17 +8119,30 @@ class Exploration:
             if result != "inconclusive":
                 self.require_run("cell " + name, self.cells[name]["run"], result)
         for finding in self.stated["findings"]:
-            for folder in [finding["first_run"], *filter(None, [finding["repeated_run"]])]:
+            for folder in [finding["first_run"], *filter(None, [finding["repeated_run"]]),
+                           *finding.get("also_runs", [])]:
                 self.require_run("the finding " + finding["code"], folder, "fail")
         if self.cells and not any(run["purpose"] == "observe" for _, run in self.bundles.values()):
             self.find("it has cells, but no observing run")
         needed = {results[name] for name, cell in self.cells.items()
                   if not is_excused(self.stated, cell)}
-        due = "pass" if needed == {"pass"} else "inconclusive"
+        due = "pass" if needed == {"pass"} and self.is_closed() else "inconclusive"
         if any(run["verdict"] == "fail" for run in self.runs):
             due = "fail"
         if self.stated["verdict"] != due:
             self.find("it says %s, but its runs and cells give %s" % (self.stated["verdict"], due))
+
+    def is_closed(self) -> bool:
+        """After its last cell, a run has restarted every part and has passed."""
+        return self.stated["version"] < MEASURED_VERSION or any(
+            (run["purpose"], run["verdict"]) == ("close", "pass") for run in self.runs[-1:])
+
+    def is_measured_pass(self) -> bool:
+        return self.stated["version"] >= MEASURED_VERSION and self.stated["verdict"] == "pass"
+
+    def check_waivers(self) -> None:
+        if self.is_measured_pass() and self.stated["waivers"] != sorted(self.waivers):
+            self.find("`waivers` are not those of its runs")
 
     def strength(self) -> str:
         """The kinds of its held cells, whose faults check_bundle() has seen proven."""
@@ -8130,7 +8152,8 @@ class Exploration:
         skipped, untested = self.stated.get("skipped"), self.stated.get("untested")
         waived = "".join("; %s: %s" % (what, ", ".join(names)) for what, names in (
             ("kinds of fault NOT APPROVED", self.stated.get("unapproved")),
-            ("parts NOT HIT", self.stated.get("spared_parts"))) if names)
+            ("parts NOT HIT", self.stated.get("spared_parts")),
+            ("WAIVED", self.stated.get("waivers"))) if names)
         return "faults: " + (", ".join(kinds) or "none") + (
             "; %d kinds of fault SKIPPED: %s" % (len(skipped), ", ".join(skipped)) if skipped
             else "") + waived + ("; " + untested if untested else "")
@@ -8155,6 +8178,7 @@ class Exploration:
             "that the cells are all that the observing run calls for",
             "that each recovery has its second faults, and that the version is the true one",
             "that each call which a fault provoked has its cells, and that pauses outlast leases",
+            "that the closing run restarts each part that keeps running, and is long enough",
             "that the unapproved kinds and the spared parts are the true ones",
             "that the skipped kinds are those of experiment.yaml, and what it calls untested",
             "that each cell's id, point, fault and target are those of its faults",
@@ -8185,6 +8209,8 @@ class Exploration:
             report.find("%s and %s: %s" % (EXPLORATION, name, what))
         number = self.bundles[name][0]
         self.check_doubts(number, cast(Verdict, verdict), archive.json("journal.json"), inner)
+        self.waivers |= REPEATED_WAIVERS & {
+            claim["id"] for claim in cast(Verdict, verdict).get("claims", [])}
         self.journals[number] = archive.sha256("journal.json")
         if AUDIT in archive.files:
             log = archive.read(AUDIT)
@@ -8253,6 +8279,11 @@ class Exploration:
             elif not inner.proven_rules.issuperset(own):
                 yield "cell %s is listed as held, but the run does not prove each of its faults" \
                     % name
+        if self.is_measured_pass() and number == len(self.runs):
+            if not inner.proven_rules.issuperset(range(len(rules))):
+                yield "the closing run does not prove each of its faults"
+            for name in (name for name, cell in self.cells.items() if cell["run"] == run["folder"]):
+                yield "the closing run is the one that tried the cell " + name
         shown = {(one.get("invariant", ""), one["code"]) for one in verdict["findings"]
                  if one["kind"] == "violation"}
         for finding in self.stated["findings"]:
@@ -8277,6 +8308,7 @@ def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
         for name in exploration.bundles:
             if name in archive.files:
                 exploration.check_bundle(name, signer, governance, min_rules)
+        exploration.check_waivers()
         if governance and not exploration.allowed:
             report.find("no run shows that the exploration was under governance")
         report.allowed = "; ".join(sorted(exploration.allowed)) or "no run has records"

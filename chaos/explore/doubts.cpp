@@ -16,7 +16,8 @@ constexpr std::string_view kHarmlessDoubts[] = {
     "no-fault-injected",      "no-fault-tested", "point-never-occurred", "point-too-rare",
     "required-not-exercised", "sender-unknown",  "missed-while-stalled"};
 
-// A stop causes these even in a correct system: something had no time to happen.
+// A stop causes these even in a correct system: something had no time to happen. That does not
+// excuse what was already overdue.
 constexpr std::string_view kUnfinishedDoubts[] = {"cell-not-separated", "nothing-checked",
                                                   "part-not-back", "return-not-shown"};
 
@@ -29,6 +30,7 @@ bool is_summary(const WorkloadCells& workload, const judge::Finding& doubt) {
 }
 
 bool is_unfinished(const WorkloadCells& workload, const judge::Finding& doubt) {
+  if (doubt.arguments.contains(judge::kOverdueArgument)) return false;
   return std::ranges::count(kUnfinishedDoubts, doubt.code) > 0 ||
          lists(workload.unfinished_doubts, doubt.code) || doubt.arguments.contains("after_stop");
 }

@@ -5,10 +5,12 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <tuple>
 
 #include "chaos/base/files/record_file.h"
 #include "chaos/explore/doubts.h"
 #include "chaos/judge/wording.h"
+#include "chaos/record/history_lines.h"
 #include "chaos/record/system_files.h"
 #include "common/json/json.h"
 
@@ -18,6 +20,7 @@ namespace {
 constexpr std::int64_t kNever = INT64_MAX / 2;
 constexpr std::int64_t kCloseUs = 300'000;  // an operation goes on for a moment after its effect
 constexpr std::int64_t kRelatedUs = 1'500'000;
+constexpr std::size_t kSuspectsByProof = 2;
 
 // The judge has read the same file, so a line that is not a record is already among its reasons.
 Status each_record(const std::string& path,
@@ -46,6 +49,8 @@ struct Window {
   std::set<std::uint64_t> fault_ids;
   // The texts in its proofs. Those of the workload's faults name what they acted on.
   std::set<std::string> named;
+  std::set<std::int64_t> held_since_us;  // of the messages that were held for its faults
+  std::set<std::string> held;            // the harmed operations that those belong to
 };
 
 void collect_texts(const json& value, std::set<std::string>& out) {
@@ -68,6 +73,8 @@ void take_fault(const json& line, CellOutcome& cell, Window& window) {
     window.from_us = std::min(window.from_us, sent_us);
     window.to_us = std::max(window.to_us, time_in(line, "ready_us").value_or(sent_us));
     collect_texts(line.value("proof", json()), window.named);
+    if (const auto since_us = time_in(line.value("hit", json()), "reached_us"))
+      window.held_since_us.insert(*since_us);
     cell.victim_names.push_back(line.value("victim", ""));
   } else {
     injection =
@@ -81,10 +88,64 @@ void take_fault(const json& line, CellOutcome& cell, Window& window) {
   cell.reason = injection == InjectionStatus::Proven ? "" : line.value("why_not", "");
 }
 
+// Gives each moment of a sequence to one use. Faults may overlap, and then the first has it.
+class TimeAccount {
+ public:
+  explicit TimeAccount(TimeSpent& spent) : spent_(spent) {}
+
+  // In the order of the run's faults.
+  void take(const json& line, CellOutcome& cell) {
+    const std::optional<std::int64_t> due_us = time_in(line, "due_us");
+    if (!due_us) return;
+    if (last_ == nullptr) now_us_ = *due_us;
+    if (last_ != &cell) begin_cell(*due_us, cell);
+    was_injected_ = line.value("fired", false);
+    if (!was_injected_) return;
+    spend(spent_.points_s, time_in(line.value("proof", json()), "sent_us"));
+    const std::optional<std::int64_t> restarted_us = time_in(line, "restarted_us");
+    spend(spent_.faults_s, restarted_us);
+    spend(restarted_us ? spent_.restarts_s : spent_.faults_s, time_in(line, "ready_us"));
+    passed_us_ = time_in(line, "passed_us");
+  }
+
+  // `end_us`: of the client's history.
+  void finish(std::int64_t end_us) {
+    if (last_ == nullptr) return;
+    spent_.longest_stall_s = std::max(spent_.longest_stall_s, spend(spent_.stalls_s, passed_us_));
+    spend(spent_.watch_s, end_us);
+  }
+
+ private:
+  double spend(double& use_s, std::optional<std::int64_t> until_us) {
+    if (!until_us || *until_us <= now_us_) return 0;
+    const double time_s = static_cast<double>(*until_us - now_us_) / 1e6;
+    now_us_ = *until_us;
+    use_s += time_s;
+    return time_s;
+  }
+
+  // The time after a fault that was not injected went into waiting for its point.
+  void begin_cell(std::int64_t due_us, CellOutcome& cell) {
+    if (!was_injected_) spend(spent_.points_s, due_us);
+    const double stalled_s = spend(spent_.stalls_s, std::min(due_us, passed_us_.value_or(due_us)));
+    const double waited_s = spend(spent_.between_s, due_us);
+    spent_.longest_stall_s = std::max(spent_.longest_stall_s, stalled_s + waited_s);
+    if (last_ != nullptr) last_->waited_ms = static_cast<std::uint32_t>(1000 * waited_s);
+    last_ = &cell;
+  }
+
+  TimeSpent& spent_;
+  CellOutcome* last_ = nullptr;
+  std::int64_t now_us_ = 0;
+  std::optional<std::int64_t> passed_us_;
+  bool was_injected_ = false;
+};
+
 // When the operation of a finding was at work: from its first request until it took effect, and
 // when it was last requested or carried out.
 struct Activity {
   std::int64_t from_us = kNever, to_us = kNever, last_us = 0;
+  std::int64_t again_us = kNever;  // when it took effect once more
 };
 
 // A finding, or the first of its causes, that says which fault or operation it is about.
@@ -103,25 +164,27 @@ const judge::Finding* located(const WorkloadCells& workload, const judge::Findin
 class Blame {
  public:
   Blame(const WorkloadCells& workload, std::string run_dir, RunOutcome& out,
-        const std::vector<Window>& windows)
+        std::vector<Window>& windows)
       : workload_(workload), run_dir_(std::move(run_dir)), out_(out), windows_(windows) {}
 
   Status weigh(const std::vector<judge::Finding>& findings) {
     for (const judge::Finding& reason : findings) {
       if (const judge::Finding* finding = located(workload_, reason)) locate(*finding);
     }
+    if (Status read = read_history(); !read) return read;
+    if (Status read = read_messages(); !read) return read;
     suspect_by_proof();
-    if (Status read = read_times(); !read) return read;
     std::vector<Activity> all;
     for (const auto& [key, activity] : activities_) {
-      if (activity.from_us != kNever) all.push_back(activity);
+      if (activity.from_us == kNever) continue;
+      all.push_back(activity);
+      out_.harm_without_fault = out_.harm_without_fault || !is_hit(key, activity);
     }
     std::ranges::sort(all, {}, &Activity::from_us);
-    for (const Activity& activity : all)
-      out_.harm_without_fault = out_.harm_without_fault || !is_hit(activity);
     if (!all.empty()) suspect_near(all.front());
     // A system that stops working ends the sequence, so the last fault is the default.
     for (std::size_t i = windows_.size(); i > 0; --i) suspect(i - 1);
+    out_.held_its_message = !out_.suspects.empty() && !windows_[out_.suspects.front()].held.empty();
     return {};
   }
 
@@ -152,18 +215,32 @@ class Blame {
       lines_.insert(at->second.line);
   }
 
-  // The cell that acted on the most operations that went wrong; of equal ones, the last.
+  [[nodiscard]] bool names(const Window& window, const std::string& operation) const {
+    return window.named.contains(operation) || std::ranges::any_of(effects_, [&](const auto& one) {
+             return window.named.contains(one.first) && lists(one.second, operation);
+           });
+  }
+
+  // First the cell that acted on the most operations that went wrong: it held their own message, or
+  // its proof names them. To name one counts for more only if the harm came just then, and for
+  // nothing if it had come before. Of equal cells, the last.
   void suspect_by_proof() {
-    std::size_t most = 0;
-    std::size_t cell = 0;
+    std::vector<std::tuple<std::size_t, bool, bool, std::size_t>> ranks;
     for (std::size_t i = 0; i < windows_.size(); ++i) {
-      const auto is_named = [&](const auto& one) { return windows_[i].named.contains(one.first); };
-      const auto count = static_cast<std::size_t>(std::ranges::count_if(activities_, is_named) +
-                                                  std::ranges::count_if(effects_, is_named));
-      if (count >= most) cell = i;
-      most = std::max(most, count);
+      const Window& window = windows_[i];
+      std::size_t named = 0;
+      bool saw_harm = false;
+      for (const auto& [operation, activity] : activities_) {
+        if (activity.again_us < window.from_us || !names(window, operation)) continue;
+        ++named;
+        saw_harm = saw_harm || activity.again_us <= window.to_us + kRelatedUs;
+      }
+      if (named > 0 || !window.held.empty())
+        ranks.emplace_back(std::max(named, window.held.size()), saw_harm, !window.held.empty(), i);
     }
-    if (most > 0) suspect(cell);
+    std::ranges::sort(ranks, std::ranges::greater{});
+    ranks.resize(std::min(ranks.size(), kSuspectsByProof));
+    for (const auto& rank : ranks) suspect(std::get<3>(rank));
   }
 
   void suspect_slowest_return(const std::string& part) {
@@ -176,24 +253,52 @@ class Blame {
     if (slowest) suspect(*slowest);
   }
 
-  Status read_times() {
-    Status read = each_record(run_dir_ + "/history.ndjson", [this](const json& record, auto line) {
+  Status read_history() {
+    std::map<std::int64_t, std::string> requested;  // the key of each request
+    return each_record(run_dir_ + "/history.ndjson", [&](const json& record, auto line) {
       const std::int64_t at_us = time_in(record, "t_us").value_or(0);
-      if (lines_.contains(line))
-        activities_["line " + std::to_string(line)] = {at_us, at_us, at_us};
+      const std::optional<std::int64_t> request = time_in(record, "op");
+      if (request && record.contains("key")) requested[*request] = record.value("key", "");
+      if (lines_.contains(line)) {
+        const std::string name = "line " + std::to_string(line);
+        activities_[name] = {at_us, at_us, at_us};
+        lines_of_[request ? requested[*request] : record.value("key", "")] = name;
+      }
+      if (record.value("type", "") == record::KeyLine::kType)
+        keys_[at_us] = record.value("key", "");
       const auto found = activities_.find(record.value("key", ""));
       const std::string intent = record.value("intent", "");
       if (found == activities_.end() || intent == "poll" || intent == "resolve") return;
       found->second.from_us = std::min(found->second.from_us, at_us);
       found->second.last_us = std::max(found->second.last_us, at_us);
     });
-    if (!read) return read;
-    return each_record(run_dir_ + "/" + record::kTapsRecord.path, [this](const json& record, auto) {
-      const auto first_seen = effects_.extract(record.value(workload_.effect_argument, ""));
-      if (!first_seen) return;
-      const std::int64_t at_us = time_in(record, "t_us").value_or(0);
-      for (const std::string& operation : first_seen.mapped()) {
+  }
+
+  // The harmed operations that a message belongs to: by its effect, or as its tap followed it.
+  [[nodiscard]] std::vector<std::string> operations_of(const json& message) const {
+    const auto effect = effects_.find(message.value(workload_.effect_argument, ""));
+    if (effect != effects_.end()) return effect->second;
+    auto key = keys_.upper_bound(time_in(message, "operation_us").value_or(-1));
+    if (key == keys_.begin()) return {};
+    const std::string& name = (--key)->second;
+    if (lines_of_.contains(name)) return {lines_of_.at(name)};
+    if (activities_.contains(name)) return {name};
+    return {};
+  }
+
+  Status read_messages() {
+    std::set<std::string> seen;  // effects
+    return each_record(run_dir_ + "/" + record::kTapsRecord.path, [&](const json& message, auto) {
+      const std::int64_t at_us = time_in(message, "t_us").value_or(0);
+      const std::string effect = message.value(workload_.effect_argument, "");
+      const bool is_new_effect = effects_.contains(effect) && seen.insert(effect).second;
+      for (const std::string& operation : operations_of(message)) {
+        for (Window& window : windows_) {
+          if (window.held_since_us.contains(at_us)) window.held.insert(operation);
+        }
+        if (!is_new_effect) continue;
         Activity& activity = activities_[operation];
+        if (activity.to_us != kNever) activity.again_us = std::min(activity.again_us, at_us);
         activity.to_us = std::min(activity.to_us, at_us);
         activity.last_us = std::max(activity.last_us, at_us);
       }
@@ -208,9 +313,10 @@ class Blame {
     return kCloseUs + std::max<std::int64_t>(0, activity.from_us - window.to_us);
   }
 
-  [[nodiscard]] bool is_hit(const Activity& activity) const {
-    return std::ranges::any_of(
-        windows_, [&](const Window& window) { return distance(window, activity) <= kCloseUs; });
+  [[nodiscard]] bool is_hit(const std::string& operation, const Activity& activity) const {
+    return std::ranges::any_of(windows_, [&](const Window& window) {
+      return window.held.contains(operation) || distance(window, activity) <= kCloseUs;
+    });
   }
 
   // The harm is done either to an operation in progress, or later to an old one: by a retry, by a
@@ -233,10 +339,12 @@ class Blame {
   const WorkloadCells& workload_;
   std::string run_dir_;
   RunOutcome& out_;
-  const std::vector<Window>& windows_;
+  std::vector<Window>& windows_;
   std::map<std::string, Activity> activities_;               // by operation
   std::map<std::string, std::vector<std::string>> effects_;  // the operations of each
-  std::set<std::uint32_t> lines_;                            // of history.ndjson
+  std::map<std::int64_t, std::string> keys_;     // of all operations, by when they were made
+  std::map<std::string, std::string> lines_of_;  // by key: its activity, if that is a line
+  std::set<std::uint32_t> lines_;                // of history.ndjson
 };
 
 void summarise(const WorkloadCells& workload, const judge::Verdict& verdict, RunOutcome& out) {
@@ -261,6 +369,31 @@ void summarise(const WorkloadCells& workload, const judge::Verdict& verdict, Run
   // A timeline knows which fault the operation met.
   const bool has_timeline = !verdict.stories.empty() && verdict.stories.front().rule == first.code;
   out.finding.remedy = has_timeline ? verdict.stories.front().remedy : judge::remedy_of(first);
+  if (!has_timeline) return;
+  out.finding.mechanism = verdict.stories.front().mechanism;
+  out.finding.decisive_step = verdict.stories.front().decisive_step;
+  out.missing_write = verdict.stories.front().missing_write;
+}
+
+bool is_stored_write(const Step& step) {
+  return !step.incidental &&
+         (is_sync(step) || (is_message(step) && !step.client && changes_state(step.access)));
+}
+
+// Before the effect, only a write after the last call that prepares it can have what it sends.
+bool was_observed(const Observation& observation, judge::MissingWrite write) {
+  const std::vector<Step>& steps = observation.steps;
+  const auto effect = std::ranges::find(steps, true, &Step::irreversible);
+  bool out = false;
+  for (auto step = steps.begin(); step != effect; ++step) {
+    const bool prepares = effect != steps.end() && is_message(*step) && step->via == effect->via;
+    if (write == judge::MissingWrite::BeforeAcceptance)
+      out = out || (!prepares && is_stored_write(*step) && step->at_ms <= observation.accepted_ms);
+    else if (!step->incidental)
+      out = !prepares && (out || is_stored_write(*step));
+  }
+  return out || (write == judge::MissingWrite::BeforeEffect && effect != steps.end() &&
+                 effect->follows_write);
 }
 
 }  // namespace
@@ -277,16 +410,31 @@ Result<RunOutcome> read_outcome(const WorkloadCells& workload, const std::string
     owners.resize(owners.size() + cells[i]->rules.size(), i);
   }
   std::vector<Window> windows(cells.size());
+  TimeAccount account(out.spent);
   Status read = each_record(run_dir + "/faults.ndjson", [&](const json& line, std::uint32_t) {
     const std::size_t rule = line.value("rule", owners.size());
-    if (rule < owners.size()) take_fault(line, out.cells[owners[rule]], windows[owners[rule]]);
+    if (rule >= owners.size()) return;
+    take_fault(line, out.cells[owners[rule]], windows[owners[rule]]);
+    account.take(line, out.cells[owners[rule]]);
   });
+  std::int64_t end_us = 0;
+  if (read)
+    read = each_record(run_dir + "/history.ndjson", [&end_us](const json& line, std::uint32_t) {
+      end_us = std::max(end_us, time_in(line, "t_us").value_or(0));
+    });
+  account.finish(end_us);
   const judge::Reasons& reasons = verdict.findings;
   if (read && verdict.verdict != judge::VerdictKind::Pass)
     read = Blame(workload, run_dir, out, windows)
                .weigh(reasons.fail.empty() ? reasons.inconclusive : reasons.fail);
   if (!read) return read.error();
   return out;
+}
+
+void check_remedy(const Observation& observation, RunOutcome& outcome) {
+  if (outcome.missing_write != judge::MissingWrite::None &&
+      was_observed(observation, outcome.missing_write))
+    outcome.finding.remedy.clear();
 }
 
 }  // namespace roulette::chaos::explore

@@ -24,6 +24,7 @@ struct CellOutcome {
   std::uint32_t rule = 0;
   std::uint64_t fault_id = 0;
   double took_ms = 0;
+  std::uint32_t waited_ms = 0;  // see Cell
 };
 
 struct RunOutcome {
@@ -35,9 +36,12 @@ struct RunOutcome {
   std::vector<CellOutcome> cells;             // in the run's order
   std::vector<std::size_t> suspects;          // positions in `cells`, the likeliest first
   bool harm_without_fault = false;  // an operation went wrong that no fault was injected into
+  bool held_its_message = false;    // the first suspect held a message of a harmed operation
   bool has_lasting_doubt = false;   // about the system, such as a stall (doubts.h)
   bool stopped_by_rule = false;     // for what the system did, not by an operator
   std::uint32_t held_ms = 0;        // see WorkloadHold
+  TimeSpent spent;
+  judge::MissingWrite missing_write = judge::MissingWrite::None;  // that the remedy asks for
 };
 
 // `cells` are those of the run, in its order. Does not set `folder`.
@@ -45,5 +49,8 @@ struct RunOutcome {
                                               const std::string& run_dir,
                                               const judge::Verdict& verdict,
                                               const std::vector<const Cell*>& cells);
+
+// Removes a remedy that tells the service to make a write that it was observed to make.
+void check_remedy(const Observation& observation, RunOutcome& outcome);
 
 }  // namespace roulette::chaos::explore

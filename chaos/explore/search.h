@@ -9,8 +9,9 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
+#include <span>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "chaos/explore/outcome.h"
@@ -20,46 +21,64 @@ namespace roulette::chaos::explore {
 
 class Search {
  public:
-  Search(Exploration& exploration, WorkloadCells workload)
-      : exploration_(exploration), workload_(std::move(workload)) {}
+  // `lasting`: see lasting_parts().
+  Search(Exploration& exploration, WorkloadCells workload, std::vector<std::string> lasting = {});
 
   void add(const CellPlan& plan);
-  // Nothing when no cell is left. `load_s`: about how long the cells may take; there is always one.
-  [[nodiscard]] std::optional<Trial> next(double load_s) const;
-  // The run has been appended to Exploration::runs.
+  // `load_s`: about how long the cells may take; there is always one. `in_flight`: trials that have
+  // not been recorded yet. It shares no open cell with them, and only one repeats a finding.
+  // Nothing when no run is left, or none before one of those has been recorded.
+  [[nodiscard]] std::optional<Trial> next(double load_s,
+                                          std::span<const Trial> in_flight = {}) const;
+  // The run is in Exploration::runs, with its verdict.
   void record(const Trial& trial, const RunOutcome& outcome);
-  // In place of record(), for a run without a verdict. One that may have injected a fault rules out
-  // a pass. Any other stays listed only if the audit log has it, which then accounts for it.
-  void record_error(bool began_load, bool logged);
-  // In place of record(): the run did not fail, but tested another build than the earlier ones.
-  void record_other_build(const std::string& why);
+  // In place of record(), if the last run has no verdict. One that may have injected a fault rules
+  // out a pass. Any other stays listed only if the audit log has it, which then accounts for it.
+  void record_error(const Trial& trial, bool began_load, bool logged);
+  // In place of record(): the last run tested another build, or its records cannot be read.
+  void record_unusable(const std::string& why);
   // Before a later call: a run that the last one left unfinished rules out a pass.
   void account_for_errors();
   // Takes up the newest finding again, if its repetition never began. `first`: that run's outcome.
   void resume(const Trial& trial, const RunOutcome& first);
 
-  // Whether a finding is being repeated or shrunk.
-  [[nodiscard]] bool investigates() const { return !candidates_.empty(); }
+  // Whether a finding is being repeated or shrunk, or its rate is being measured.
+  [[nodiscard]] bool investigates() const { return !investigations_.empty(); }
 
  private:
-  [[nodiscard]] bool is_hold(const Cell& cell) const;
+  struct Investigation {
+    std::string first_run;                 // of its finding
+    std::deque<CellList> candidates = {};  // to try next; without any, the rate is measured
+    std::vector<CellList> tried = {};
+    CellList suspects = {};  // the cells that are marked for it
+  };
+
   void rule_out_pass(std::size_t run, const std::string& why);
-  [[nodiscard]] CellList batch(double load_s) const;
   void take_pass(const Trial& trial, const RunOutcome& outcome);
   void take_doubt(const Trial& trial, const RunOutcome& outcome);
-  void take_failure(const Trial& trial, const RunOutcome& outcome);
-  void take_repetition(const Trial& trial, const RunOutcome& outcome);
-  void suspect(const Trial& trial, const RunOutcome& outcome);
-  void shrink(const CellList& failing, const RunOutcome& outcome);
-  [[nodiscard]] std::optional<std::size_t> hold_of_at_least(std::uint32_t for_ms);
   void decide(std::size_t cell, record::CellStatus status, const std::string& reason,
               const RunOutcome& outcome, const CellOutcome& seen);
 
+  // ---- search_findings.cpp
+  [[nodiscard]] bool is_hold(const Cell& cell) const;
+  [[nodiscard]] ExplorationFinding& finding_of(const Investigation& investigation) const;
+  [[nodiscard]] bool lacks_rate(const ExplorationFinding& finding) const;
+  [[nodiscard]] Trial next_repetition() const;
+  void take_failure(const Trial& trial, const RunOutcome& outcome);
+  [[nodiscard]] Investigation suspect(const Trial& trial, const RunOutcome& outcome);
+  [[nodiscard]] bool join_known_cause(const Investigation& investigation);
+  [[nodiscard]] std::optional<std::size_t> hold_of_at_least(std::uint32_t for_ms);
+  void drop_unused_hold();
+  void take_repetition(const Trial& trial, const RunOutcome& outcome);
+  void take_smaller_cause(const Trial& trial, const RunOutcome& outcome);
+  [[nodiscard]] std::deque<CellList> smaller_causes(const CellList& failing,
+                                                    const RunOutcome& outcome) const;
+
   Exploration& exploration_;
   WorkloadCells workload_;
-  std::deque<CellList> candidates_;    // to try next for the newest finding
-  std::vector<CellList> tried_;        // for it so far
-  CellList suspects_;                  // the cells that are marked for it
+  std::vector<std::string> lasting_;
+  std::deque<Investigation> investigations_;  // the first is in progress
+  std::set<std::size_t> set_back_;     // cells that were in a run which failed or had no verdict
   std::size_t most_cells_ = SIZE_MAX;  // of one run; lowered while runs are inconclusive
 };
 

@@ -181,6 +181,19 @@ class Explorations(unittest.TestCase):
         forger.files["bundles/00002.tar"] = b""
         self.refused(forger.signed("pass"), "bundles/00002.tar")
 
+    def test_a_pass_without_its_closing_run(self):
+        forger = self.forger("correct")
+        del forger.files["bundles/%05d.tar" % len(forger.stated["runs"])]
+        self.assertEqual(forger.stated["runs"].pop()["purpose"], "close")
+        self.refused(forger.signed("pass"), "inconclusive")
+        forger.stated["runs"][-1]["purpose"] = "close"
+        self.refused(forger.signed("pass"), "the closing run is the one that tried the cell")
+
+    def test_a_waiver_that_no_run_has(self):
+        forger = self.forger("correct")
+        forger.stated["waivers"] = ["all-earlier-runs-compared"]
+        self.refused(forger.signed("pass"), "`waivers` are not those of its runs")
+
     def test_a_dropped_cell(self):
         forger = self.forger("unreached")
         forger.drop_cell(NEVER)
@@ -197,8 +210,11 @@ class Explorations(unittest.TestCase):
         self.refused(forger.signed("pass"), "made for another explored file or version")
         forger = self.forger("correct")
         forger.stated["version"] = 1
-        for key in ("skipped", "untested", "unapproved", "spared_parts"):
+        for key in ("skipped", "untested", "unapproved", "spared_parts", "waivers", "left_s"):
             del forger.stated[key]
+        for entries, key in (("runs", "spent"), ("cells", "waited_ms")):
+            for entry in forger.stated[entries]:
+                del entry[key]
         self.refused(forger.signed("pass"), "made for another explored file or version")
 
     def test_a_changed_status(self):
@@ -215,6 +231,7 @@ class Explorations(unittest.TestCase):
         forger.stated["findings"][0]["code"] = "signing-outage"
         self.refused(forger.signed("fail"), "does not show the finding signing-outage")
         forger.stated["findings"] = []
+        forger.stated["runs"][-1]["purpose"] = "close"
         for run in forger.stated["runs"]:
             run["verdict"] = "pass"
             for name in run["cells"]:

@@ -46,6 +46,8 @@ class Explored(unittest.TestCase):
         self.assertTrue(finding["repeated_run"], done.stderr)
         self.assertEqual([(cell["fault"], cell["victims"]) for cell in explored["cells"]
                           if cell["id"] in finding["cells"]], [("SIGKILL", ["payout"])])
+        tried = [run["cells"] for run in explored["runs"]]
+        self.assertGreaterEqual(tried.count(finding["cells"]), 3)
         again = self.roulette("run", f"out/{finding['reproduction']}", "--json")
         self.assertEqual(again.returncode, 1, again.stderr)
         self.assertIn("paid-twice", [one["code"] for one in json.loads(again.stdout)["findings"]])
@@ -55,6 +57,7 @@ class Explored(unittest.TestCase):
         self.assertEqual((done.returncode, explored["verdict"]), (0, "pass"), done.stderr)
         self.assertEqual({cell["status"] for cell in explored["cells"]}, {"held"})
         self.assertIn("node-rpc.send.answer.before", [cell["point"] for cell in explored["cells"]])
+        self.assertEqual(explored["runs"][-1]["purpose"], "close")
         self.assertIn("connection-reset", [cell["fault"] for cell in explored["cells"]])
 
 

@@ -169,14 +169,17 @@ struct Planned {
     state.observation = service.seen;
     state.runs.push_back({"runs/1", Purpose::Cells, {}, "pass", "", 0, 0});
     add(service.plan());
+    state.runs.push_back({"runs/closing", Purpose::Close, {}, "pass", "", 0, 0});
   }
   void add(const CellPlan& plan) {
     Search(state, service.workload).add(plan);
+    RunEntry& run =
+        state.runs.back().purpose == Purpose::Close ? state.runs.front() : state.runs.back();
     for (Cell& cell : state.cells) {
       if (!is_open(cell)) continue;
       cell.result.status = chaos::record::CellStatus::Exercised;
-      cell.result.run_folder = state.runs.back().folder;
-      state.runs.back().cells.push_back(cell.result.id);
+      cell.result.run_folder = run.folder;
+      run.cells.push_back(cell.result.id);
     }
   }
   [[nodiscard]] Exploration without(const std::string& id) const {
@@ -541,9 +544,14 @@ TEST_CASE("a provoked call that one cell missed is tried after another fault, wh
     }
   };
   decide_new_cells(chaos::record::CellStatus::Unreachable);
-  CHECK(verdict_of(planned.state) == chaos::judge::VerdictKind::Inconclusive);
+  const auto verdict_once_closed = [&planned] {
+    Exploration closed = planned.state;
+    closed.runs.push_back({"runs/3", Purpose::Close, {}, "pass", "", 0, 0});
+    return verdict_of(closed);
+  };
+  CHECK(verdict_once_closed() == chaos::judge::VerdictKind::Inconclusive);
   decide_new_cells(chaos::record::CellStatus::Exercised);
-  CHECK(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
+  CHECK(verdict_once_closed() == chaos::judge::VerdictKind::Pass);
 }
 
 TEST_CASE("a provoked call that a kill alone missed is tried after the kill's second fault too") {
@@ -1139,6 +1147,14 @@ TEST_CASE("to remove the cell that stands for a lasting doubt gives no pass") {
     verdict.rules = chaos::judge::kNonceRules;  // as it was stored
     CHECK(planned.claims(planned.state).check_doubts(1, verdict).empty());
   }
+  SECTION("the operator's stop does not excuse an order that was overdue by then") {
+    std::vector<chaos::judge::Finding>& doubts = verdict.findings.inconclusive;
+    doubts.push_back({"interrupted", {{"why", "any words"}, {"by", "signal"}}});
+    doubts.push_back({"unpaid-before-deadline", {{"order", "a"}}});
+    CHECK(planned.claims(planned.state).check_doubts(1, verdict).empty());
+    doubts.back().arguments[chaos::judge::kOverdueArgument] = std::int64_t{1};
+    CHECK(planned.claims(planned.state).check_doubts(1, verdict).size() == 1);
+  }
   SECTION("a doubt counts although only its claim has it") {
     verdict.findings.inconclusive.pop_back();
     verdict.claims = {chaos::judge::Claim::open("records-complete", {"record-of-no-process"})};
@@ -1153,6 +1169,36 @@ TEST_CASE("to remove the cell that stands for a lasting doubt gives no pass") {
     CHECK(claims.check_doubts(1, verdict).empty());
     CHECK(claims.caveats().against_pass.empty() == by_operator);
   }
+}
+
+TEST_CASE("verify requires a closing run that restarts each part which keeps running") {
+  std::string file = kPayouts;
+  const std::string started = "{command: [payout-api]}";
+  file.replace(file.find(started), started.size(), "{pid_file: a, executable: b}");
+  Planned planned{Service(file.c_str())};
+  RunEntry& closing = planned.state.runs.back();
+  CHECK(planned.claims(planned.state).check_closing(closing, {}, 60).size() == 1);
+  closing.cells = {"(any time)/SIGTERM/api"};
+  CHECK(planned.claims(planned.state).check_closing(closing, {0}, 60) == kNoSentences);
+  CHECK(planned.claims(planned.state).check_closing(closing, {}, 60).size() == 1);
+  planned.state.cells.front().result.run_folder = closing.folder;
+  CHECK(planned.claims(planned.state).check_closing(closing, {0}, 60).size() == 1);
+}
+
+TEST_CASE("verify requires a closing run without faults to outlast the service's polls") {
+  Planned planned{Service()};
+  planned.state.observation.longest_gap_ms = 30'000;
+  const RunEntry& closing = planned.state.runs.back();
+  CHECK(planned.claims(planned.state).check_closing(closing, {}, 60) == kNoSentences);
+  CHECK(planned.claims(planned.state).check_closing(closing, {}, 59).size() == 1);
+}
+
+TEST_CASE("verify refuses a pass with other waivers than those of its runs") {
+  Planned planned{Service()};
+  planned.state.untested = planned.service.workload.untested;
+  CHECK(planned.claims(planned.state).check_untested() == kNoSentences);
+  planned.state.waivers = {"starvation-ruled-out"};
+  CHECK(planned.claims(planned.state).check_untested().size() == 1);
 }
 
 TEST_CASE("a change to a program that is found on the PATH is noticed") {

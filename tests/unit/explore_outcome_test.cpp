@@ -78,6 +78,7 @@ struct TwoCells {
     RunOutcome out;
     entry.folder = out.folder = "runs/" + std::to_string(state.runs.size());
     entry.verdict = verdict ? chaos::judge::verdict_name(*verdict) : "error";
+    entry.purpose = trial.purpose;
     out.verdict = verdict;
     for (const std::size_t cell : trial.cells) {
       entry.cells.push_back(state.cells[cell].result.id);
@@ -163,6 +164,70 @@ TEST_CASE("the first suspect is the cell whose fault, part or order a finding na
   CHECK(first_suspect(late) == 3);  // it never returned
 }
 
+TEST_CASE("the first suspect is the fault that held the order's own message, not the nearest") {
+  std::vector<json> faults{kill_by(0), kill_by(1), kill_by(2)};
+  faults[1]["hit"] = {{"reached_us", 19'900'000}};
+  faults[2]["proof"]["keys"] = json::array({"a"});
+  RecordedRun run(faults);
+  run.write("history.ndjson", {{{"type", "key"}, {"key", "a"}, {"t_us", 9'900'000}},
+                               {{"type", "key"}, {"key", "b"}, {"t_us", 19'000'000}}});
+  run.verdict.findings.inconclusive = {chaos::judge::Finding("never-answered", {{"order", "a"}})};
+  const auto outcome_if_held = [&run](int operation_us) {
+    run.write("state/taps.ndjson",
+              std::vector<json>(1, {{"t_us", 19'900'000}, {"operation_us", operation_us}}));
+    return run.outcome(3).value();
+  };
+  const RunOutcome own = outcome_if_held(9'900'050);
+  CHECK(own.suspects == std::vector<std::size_t>{1, 2, 0});
+  CHECK(own.held_its_message);
+  const RunOutcome other = outcome_if_held(19'000'050);
+  CHECK(other.suspects == std::vector<std::size_t>{2, 0, 1});
+  CHECK_FALSE(other.held_its_message);
+}
+
+TEST_CASE("each second of a sequence is counted for what the run waited for") {
+  std::vector<json> faults{kill_by(0, "api", 2), kill_by(1, "api", 2)};
+  faults[0].update(
+      {{"due_us", 7'000'000}, {"restarted_us", 10'500'000}, {"passed_us", 13'000'000}});
+  faults[1].update({{"due_us", 19'000'000}, {"passed_us", 23'000'000}});
+  const RecordedRun run(faults);
+  run.write("history.ndjson", std::vector<json>(1, {{"type", "end"}, {"t_us", 33'000'000}}));
+  const RunOutcome outcome = run.outcome(2).value();
+  CHECK(outcome.spent.points_s == Approx(3 + 1));
+  CHECK(outcome.spent.faults_s == Approx(0.5 + 2));
+  CHECK(outcome.spent.restarts_s == Approx(1.5));
+  CHECK(outcome.spent.stalls_s == Approx(1 + 1));
+  CHECK(outcome.spent.between_s == Approx(6));
+  CHECK(outcome.spent.watch_s == Approx(10));
+  CHECK(outcome.spent.longest_stall_s == Approx(7));
+  CHECK(outcome.cells[0].waited_ms == 6000);
+}
+
+TEST_CASE("a service that was seen to write before its irreversible step is not told to") {
+  const auto remedy_after = [](const std::vector<std::string>& points, bool unsynced = false) {
+    Observation seen;
+    for (const std::string& point : points) {
+      Step& step = seen.steps.emplace_back();
+      step.point = point;
+      step.via = point.substr(0, point.find('.'));
+      step.kind = step.via == "api" ? StepKind::BeforeCall : StepKind::Request;
+    }
+    seen.steps.back().irreversible = true;
+    seen.steps.back().follows_write = unsynced;
+    RunOutcome outcome;
+    outcome.finding.remedy = "Store it first.";
+    outcome.missing_write = chaos::judge::MissingWrite::BeforeEffect;
+    check_remedy(seen, outcome);
+    return outcome.finding.remedy;
+  };
+  const std::string sync = "api.fsync.before", sign = "node.sign.request.before",
+                    pay = "node.pay.request.before";
+  CHECK(remedy_after({sign, sync, pay}).empty());
+  CHECK(remedy_after({sign, "db.commit.request.before", pay}).empty());
+  CHECK(remedy_after({sign, pay}, true).empty());
+  CHECK_FALSE(remedy_after({sync, sign, pay}).empty());
+}
+
 TEST_CASE("a question about an order during a fault does not mean that the fault hit the order") {
   for (const std::string intent : {"retry", "poll", "resolve"}) {
     CAPTURE(intent);
@@ -177,6 +242,7 @@ TEST_CASE("a question about an order during a fault does not mean that the fault
 TEST_CASE("an exploration passes only if the run that held each cell passed") {
   TwoCells cells;
   cells.run(VerdictKind::Pass, kBothProven);
+  cells.run(VerdictKind::Pass, kBothProven);  // the closing run
   CHECK(verdict_of(cells.state) == VerdictKind::Pass);
   for (const char* verdict : {"inconclusive", "error"}) {
     cells.state.runs[0].verdict = verdict;
@@ -205,6 +271,7 @@ TEST_CASE("an unproven cell explains an inconclusive run, and is tried again alo
   CHECK(verdict_of(cells.state) == VerdictKind::Inconclusive);
   cells.run(VerdictKind::Pass, kBothProven);
   CHECK(cells.trial.cells == CellList{1});
+  cells.run(VerdictKind::Pass, kBothProven);  // the closing run
   CHECK(verdict_of(cells.state) == VerdictKind::Pass);
 }
 

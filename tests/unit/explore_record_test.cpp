@@ -32,12 +32,12 @@ void add_held_cell(Exploration& to, const std::string& point, const std::string&
   cell.result.fault = fault;
   cell.result.victims = target;
   cell.result.status = CellStatus::Exercised;
-  cell.result.run_folder = to.runs.back().folder;
+  cell.result.run_folder = to.runs.at(1).folder;
   roulette::chaos::explore::CellRule& rule = cell.rules.emplace_back();
   rule.kind = fault;
   if (point != "(chain)") rule.trigger = roulette::chaos::explore::CellTrigger{point};
   cell.sentence = fault + " at " + point;
-  to.runs.back().cells.push_back(cell.result.id);
+  to.runs.at(1).cells.push_back(cell.result.id);
 }
 
 Exploration all_cells_held() {
@@ -48,6 +48,7 @@ Exploration all_cells_held() {
   out.rows = {"db.COMMIT.before", "node.send.answer.before", "(chain)"};
   out.runs.push_back({"runs/a", Purpose::Observe, {}, "pass", "fine", 1, 5});
   out.runs.push_back({"runs/b", Purpose::Cells, {}, "pass", "fine", 6, 70.5});
+  out.runs.push_back({"runs/last", Purpose::Close, {}, "pass", "fine", 77, 0});
   add_held_cell(out, "node.send.answer.before", "SIGKILL", "sender");
   add_held_cell(out, "node.send.answer.before", "lose", "");
   add_held_cell(out, "db.COMMIT.before", "SIGKILL", "db");
@@ -58,6 +59,7 @@ Exploration all_cells_held() {
 Exploration with_a_finding() {
   Exploration out = all_cells_held();
   const std::string id = out.cells[0].result.id;
+  out.runs.pop_back();
   out.runs.push_back({"runs/c", Purpose::Cells, {id}, "fail", "A payment was made twice", 80, 9});
   out.runs.push_back({"runs/d", Purpose::Repeat, {id}, "fail", "A payment was made twice", 90, 9});
   out.cells[0].result.status = CellStatus::Failed;
@@ -96,6 +98,9 @@ TEST_CASE("an exploration passes, and its JUnit is green, only if a passed run h
       {VerdictKind::Inconclusive, [](Exploration& e) { e.runs[1].verdict = "inconclusive"; }},
       {VerdictKind::Inconclusive, [](Exploration& e) { e.runs[1].cells.pop_back(); }},
       {VerdictKind::Inconclusive, [](Exploration& e) { e.cells[1].result.run_folder = "runs/a"; }},
+      {VerdictKind::Inconclusive, [](Exploration& e) { e.runs.pop_back(); }},
+      {VerdictKind::Inconclusive, [](Exploration& e) { e.runs[2].verdict = "inconclusive"; }},
+      {VerdictKind::Inconclusive, [](Exploration& e) { std::swap(e.runs[1], e.runs[2]); }},
       {VerdictKind::Fail, set_status(CellStatus::Suspected)},
       {VerdictKind::Fail, set_status(CellStatus::Failed)},
       {VerdictKind::Fail, [](Exploration& e) { e.runs[0].verdict = "fail"; }},
@@ -114,6 +119,8 @@ TEST_CASE("explore.json is read back as it was written") {
   written.seed = ~std::uint64_t{0};
   written.cells[2].changes_disk = true;
   written.cells[2].attempts = 2;
+  written.runs[1].spent.stalls_s = 1.5;
+  written.findings[0].also_runs = {"runs/c"};
   written.observation.steps.emplace_back().point = "db.COMMIT.before";
   const std::string text = exploration_json(written);
   const auto read = roulette::chaos::explore::parse_exploration(text, "explore.json");
@@ -125,6 +132,8 @@ TEST_CASE("explore.json is read back as it was written") {
   CHECK(read->cells[0].result.status == CellStatus::Failed);
   CHECK(read->cells[2].changes_disk);
   CHECK(read->cells[2].attempts == 2);
+  CHECK(read->runs[1].spent.stalls_s == 1.5);
+  CHECK(read->findings[0].also_runs == written.findings[0].also_runs);
   CHECK(read->runs[3].purpose == Purpose::Repeat);
 }
 
@@ -159,6 +168,7 @@ TEST_CASE("a damaged explore.json is refused with the place of the damage") {
            {"/runs/0/verdict", "Fail", "runs[0].verdict must be one of"},
            {"/runs/1/cells/0", "none", "runs[1].cells[0] is not the id of a cell"},
            {"/findings/0/reproduction", "a; b", "reproduction must be a relative path"},
+           {"/findings/0/also_runs", json::array({"runs/z"}), "also_runs is not the folder"},
            {"/observation/steps", 5, "observation cannot be read"}}) {
     json damaged = intact;
     damaged[json::json_pointer(damage.pointer)] = damage.value;
@@ -190,7 +200,7 @@ Not covered:
 
 Finding 1: no-duplicate-payment, after 42 s
   A payment was made twice. (again in ffffffffffff...:0)
-  Caused by this cell alone:
+  So far it has failed in 1 of 1 run of this cell alone:
   - SIGKILL at node.send.answer.before
   To fix it: Record it first.
   Reproduce: roulette run 'my runs/reproduce-1.yaml'
@@ -199,6 +209,50 @@ Finding 1: no-duplicate-payment, after 42 s
 4 runs in 1 min 16 s. Ended: every cell was tried.
 fail: Found 1 violation: 2 of 4 cells held, 1 violated, 1 not reached.
 )");
+}
+
+TEST_CASE("a finding is caused by its cell alone only if each of three runs has failed") {
+  Exploration exploration = with_a_finding();
+  const auto cause = [&exploration] { return cause_of(exploration, exploration.findings[0]); };
+  for (const char* folder : {"runs/e", "runs/f"}) {
+    exploration.runs.push_back(exploration.runs.back());
+    exploration.runs.back().folder = folder;
+  }
+  CHECK_THAT(cause(), Contains("Caused by") && Contains("3 of 3"));
+  exploration.runs[4].verdict = exploration.runs[5].verdict = "pass";
+  CHECK_THAT(cause(), !Contains("Caused by") && Contains("1 of 3"));
+  exploration.version = 2;
+  CHECK(cause() == "Caused by this cell alone:");
+}
+
+TEST_CASE("an exploration of an earlier version needs no closing run, and keeps its keys") {
+  Exploration older = all_cells_held();
+  older.version = 2;
+  older.runs.pop_back();
+  CHECK(verdict_of(older) == VerdictKind::Pass);
+  CHECK_THAT(exploration_json(older), !Contains("spent") && !Contains("waited_ms") &&
+                                          !Contains("left_s") && !Contains("waivers"));
+}
+
+TEST_CASE("the summary of an exploration repeats what a run waived outside its file") {
+  using roulette::chaos::judge::Claim;
+  Exploration exploration = all_cells_held();
+  roulette::chaos::judge::Verdict verdict;
+  for (const char* id : {"starvation-ruled-out", "fault-tested", "all-earlier-runs-compared"})
+    verdict.claims.push_back(Claim::waived(id, "a key", {"no-fault-tested"}));
+  roulette::chaos::explore::note_waivers(verdict, exploration.waivers);
+  CHECK_THAT(summary_of(exploration),
+             Catch::EndsWith(": all-earlier-runs-compared, starvation-ruled-out"));
+}
+
+TEST_CASE("the result lists what took the time, the longest first") {
+  Exploration exploration = all_cells_held();
+  CHECK(time_uses_of(exploration).empty());
+  exploration.runs[1].spent = {.points_s = 20, .between_s = 50};
+  const std::vector<std::string> uses = time_uses_of(exploration);
+  REQUIRE(uses.size() == 3);  // the last is the observing run
+  CHECK(uses[0].starts_with("50 s"));
+  CHECK(uses[1].starts_with("20 s"));
 }
 
 TEST_CASE("a square of an exploration shows its worst cell, and no cell is left out") {
@@ -227,7 +281,7 @@ TEST_CASE("an exploration's grid that is too wide for the terminal is drawn in p
 
 TEST_CASE("a failed run of an exploration is shown even if it has no finding") {
   Exploration exploration = all_cells_held();
-  exploration.runs.push_back({"runs/c", Purpose::Cells, {}, "fail", "A payment was lost", 80, 9});
+  exploration.runs.back() = {"runs/c", Purpose::Cells, {}, "fail", "A payment was lost", 80, 9};
   CHECK_THAT(roulette::chaos::view::grid_text(exploration, "out"),
              Contains("A run failed: A payment was lost."));
   CHECK_THAT(roulette::chaos::view::exploration_html(exploration),
@@ -242,7 +296,7 @@ TEST_CASE("text from a service stays text in every view of an exploration") {
   exploration.observation.steps.emplace_back().point = text;
   exploration.observation.background = exploration.observation.steps;
   roulette::chaos::explore::ExplorationFinding& finding = exploration.findings[0];
-  finding.invariant = finding.text = finding.remedy = text;
+  finding.invariant = finding.text = finding.remedy = finding.decisive_step = text;
   for (roulette::chaos::explore::Cell& cell : exploration.cells) {
     cell.result.point += text;
     cell.sentence = cell.result.fault = cell.result.reason = text;

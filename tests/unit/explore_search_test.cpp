@@ -4,6 +4,7 @@
 #include <fstream>
 #include <functional>
 #include <initializer_list>
+#include <map>
 #include <numeric>
 #include <set>
 #include <string>
@@ -17,6 +18,8 @@
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "chaos/explore/closing.h"
+#include "chaos/explore/run_costs.h"
 #include "chaos/explore/search.h"
 #include "chaos/explore/trial_file.h"
 #include "common/json/json.h"
@@ -90,7 +93,8 @@ Observation one_payment() {
 
 // `verdict` says what a run with these cells ends in. The suspects are deliberately in a bad order.
 struct MadeUpSystem {
-  explicit MadeUpSystem(const std::string& more = "") : explored(payout_file(more).value()) {
+  explicit MadeUpSystem(const std::string& more = "", const std::string& parts = kLocalParts)
+      : explored(payout_file(more, parts).value()) {
     state.id = "1";
     state.observation = one_payment();
     search.add(plan_cells(explored, chaos::experiment::explore_scope(explored).value(), workload,
@@ -139,7 +143,7 @@ struct MadeUpSystem {
   chaos::experiment::Experiment explored;
   WorkloadCells workload = workload_cells(explored);
   Exploration state;
-  Search search{state, workload};
+  Search search{state, workload, lasting_parts(explored)};
   Ids unreachable;
   std::function<VerdictKind(const Ids&)> verdict = [](const Ids&) { return VerdictKind::Pass; };
 };
@@ -454,7 +458,7 @@ TEST_CASE("runs that pass make up for an error only if it came before the load")
   MadeUpSystem system;
   system.state.runs.emplace_back().verdict = "error";
   system.state.ending = "a run ended with an error";
-  system.search.record_error(began_load, logged);
+  system.search.record_error({}, began_load, logged);
   CHECK(system.state.runs.empty() == (!began_load && !logged));
   system.search.account_for_errors();
   system.explore();
@@ -482,7 +486,7 @@ TEST_CASE("no pass follows a run that was killed, an unexplained error, or anoth
   }
   SECTION("another build") {
     run.verdict = "pass";
-    system.search.record_other_build("its image has changed");
+    system.search.record_unusable("its image has changed");
     check_no_pass_follows();
   }
 }
@@ -538,6 +542,165 @@ TEST_CASE("the first suspect of a double payment is the fault that hit its order
                                  .value();
   CHECK(outcome.suspects == std::vector<std::size_t>{1, 2, 0});
   CHECK_FALSE(outcome.harm_without_fault);
+}
+
+TEST_CASE("the first run has one disk cell, and many kinds of fault before the third of one") {
+  const MadeUpSystem system;
+  std::map<std::string, int> columns;
+  std::size_t disk_cells = 0;
+  const Trial trial = system.search.next(30).value();
+  for (const std::size_t i : trial.cells) {
+    const Cell& cell = system.state.cells[i];
+    ++columns[cell.result.fault + " " + cell.result.victims];
+    disk_cells += cell.changes_disk ? 1 : 0;
+  }
+  CHECK(disk_cells == 1);
+  CHECK(columns.size() >= 6);
+  CHECK(columns["SIGKILL sender"] <= 3);
+}
+
+TEST_CASE("trials that are in flight share no cell, and the closing run waits for them") {
+  MadeUpSystem system;
+  std::vector<Trial> in_flight;
+  std::set<std::size_t> cells;
+  while (const std::optional<Trial> trial = system.search.next(600, in_flight)) {
+    REQUIRE(trial->purpose == Purpose::Cells);
+    for (const std::size_t i : trial->cells) REQUIRE(cells.insert(i).second);
+    in_flight.push_back(*trial);
+  }
+  CHECK(cells.size() == system.state.cells.size());
+  for (const Trial& trial : in_flight) system.search.record(trial, system.run(trial));
+  CHECK(system.search.next(600).value().purpose == Purpose::Close);
+}
+
+TEST_CASE("runs grow while they pass, and estimates follow the measured times") {
+  MadeUpSystem system("    explore: {skip: [power-loss]}\n");
+  system.state.used_s = 300;
+  const auto costs = [&system] { return RunCosts(system.state, system.workload); };
+  const double first_s = costs().run_s(), planned_s = costs().left_s();
+  const Trial trial = system.search.next(10).value();
+  RunOutcome outcome = system.run(trial);
+  SECTION("a quick system") {
+    system.search.record(trial, outcome);
+    CHECK(costs().run_s() > first_s);
+    CHECK(costs().left_s() < planned_s);
+  }
+  SECTION("each cell stalls it for a minute") {
+    for (CellOutcome& cell : outcome.cells) cell.took_ms = 60'000;
+    system.search.record(trial, outcome);
+    CHECK(costs().left_s() > 3 * planned_s);
+    CHECK(costs().run_s() >= 4 * 45);
+  }
+}
+
+TEST_CASE("a fault waits for its point as long as a slow service needs, and then for a lease") {
+  MadeUpSystem system;
+  system.state.observation.operation_ms = 60'000;
+  const auto wait_ms = [&system] {
+    const auto file = trial_experiment(system.explored, system.state, {Purpose::Cells, {0}}, 600);
+    return file.value().sequence.value().wait_ms;
+  };
+  CHECK(wait_ms() == 124'000);
+  system.state.cells[0].attempts = 1;
+  system.state.runs.emplace_back().spent.longest_stall_s = 60;
+  CHECK(wait_ms() == 2 * 124'000 + 60'000);
+}
+
+TEST_CASE("the closing run restarts the parts that its start does not, and decides the pass") {
+  MadeUpSystem system("", R"(      parts:
+        api: {pid_file: a, executable: b}
+        store: {command: [db]}
+)");
+  const VerdictKind closing = GENERATE(VerdictKind::Pass, VerdictKind::Inconclusive);
+  system.verdict = [&](const Ids&) {
+    return system.state.runs.back().purpose == Purpose::Close ? closing : VerdictKind::Pass;
+  };
+  system.explore();
+  CHECK(system.state.runs.back().cells == std::vector<std::string>{"(any time)/SIGTERM/api"});
+  CHECK(system.with(CellStatus::Exercised).size() == system.state.cells.size());
+  CHECK(verdict_of(system.state) == closing);
+}
+
+TEST_CASE("damage that shows only after the closing restart is a finding") {
+  MadeUpSystem system;
+  system.verdict = [](const Ids& injected) {
+    return injected.empty() ? VerdictKind::Fail : VerdictKind::Pass;
+  };
+  system.explore();
+  CHECK(system.state.findings.size() == 1);
+  CHECK(verdict_of(system.state) == VerdictKind::Fail);
+}
+
+TEST_CASE("a finding is made by its first repetition, and has a rate after the third") {
+  const bool is_race = GENERATE(false, true);
+  MadeUpSystem system;
+  system.verdict = [&](const Ids&) {
+    return is_race && system.state.runs.size() > 2 ? VerdictKind::Pass : VerdictKind::Fail;
+  };
+  const Trial trial{Purpose::Cells, cells_named(system.state, {kLostCommit})};
+  system.search.record(trial, system.run(trial));
+  const Trial again = system.search.next(60).value();
+  system.search.record(again, system.run(again));
+  CHECK(system.state.findings.at(0).repeated_run == "runs/2");
+  CHECK(Search(system.state, system.workload).investigates());  // as in a later call
+  system.explore();
+  const RepetitionRate rate = rate_of(system.state, system.state.findings.at(0));
+  CHECK(rate.runs == 3);
+  CHECK(rate.failed == (is_race ? 1U : 3U));
+  CHECK(system.state.runs.size() == 4);
+}
+
+TEST_CASE("failures with one cause are one finding, and different cells go before their like") {
+  MadeUpSystem system;
+  const auto fail = [&system](const char* id, const char* code, const char* mechanism = "") {
+    Trial trial{Purpose::Cells, cells_named(system.state, {id})};
+    REQUIRE(trial.cells.size() == 1);
+    system.verdict = when_all({id}, VerdictKind::Fail);
+    for (bool goes_on = true; goes_on;) {
+      RunOutcome outcome = system.run(trial);
+      outcome.finding.code = code;
+      outcome.finding.mechanism = mechanism;
+      system.search.record(trial, outcome);
+      goes_on = system.search.investigates();
+      if (goes_on) trial = system.search.next(60).value();
+    }
+  };
+  constexpr char kOtherKill[] = "node.pay.request.before/SIGKILL/sender";
+  fail(kKill, "paid-twice", "forgot");
+  const std::size_t runs = system.state.runs.size();
+  const Trial next = system.search.next(10'000).value();
+  const auto has = [&](const char* id) {
+    return std::ranges::count(next.cells, cells_named(system.state, {id}).at(0)) > 0;
+  };
+  CHECK((has(kLostCommit) && has(kKillDatabase) && !has(kOtherKill)));
+  SECTION("the same fault and victim, or the same mechanism") {
+    fail(kOtherKill, "paid-twice");
+    fail(kLostCommit, "paid-twice", "forgot");
+    REQUIRE(system.state.findings.size() == 1);
+    CHECK(system.state.findings[0].also_cells == std::vector<std::string>{kOtherKill, kLostCommit});
+    CHECK(system.state.runs.size() == runs + 2);
+  }
+  SECTION("another code, or another fault") {
+    fail(kOtherKill, "lost");
+    fail(kLostCommit, "paid-twice");
+    CHECK(system.state.findings.size() == 3);
+  }
+  SECTION("a postponed cell stays open, and is tried in the end") {
+    CHECK(system.with(CellStatus::NotRun).contains(kOtherKill));
+    system.explore(true);
+    CHECK(system.with(CellStatus::Exercised).contains(kOtherKill));
+  }
+}
+
+TEST_CASE("after a run without a verdict other cells are tried, and can still be found to fail") {
+  MadeUpSystem system;
+  const Trial lost = system.search.next(10).value();
+  system.state.runs.emplace_back().verdict = "error";
+  system.search.record_error(lost, true, false);
+  CHECK(system.search.next(10).value().cells != lost.cells);
+  system.verdict = when_all({kKill}, VerdictKind::Fail);
+  system.explore();
+  CHECK(system.with(CellStatus::Failed) == Ids{kKill});
 }
 
 TEST_CASE("a document that is written as YAML is read back as the same tree") {

@@ -17,7 +17,7 @@ HARMLESS_DOUBTS = {
     "no-conflict-across-kill", "no-conflict-refused", "no-returned-member-needed",
     "nothing-fresh-reached-signer", "p99-unmeasured", "slow-while-observed",
     "standby-did-not-refuse", "success-unmeasured", "threshold-endpoint-unknown"}
-# A stop causes these even in a correct system.
+# A stop causes these even in a correct system, unless they were already overdue.
 UNFINISHED_DOUBTS = {
     "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",
     # Payments:
@@ -35,13 +35,17 @@ OPERATORS_STOPS = ("interrupted by a signal", "the plan has expired",
                    "the approved minutes of the exploration are used up")
 
 
+def is_unfinished(doubt: StatedFinding) -> bool:
+    return "overdue" not in doubt["arguments"] and (
+        doubt["code"] in UNFINISHED_DOUBTS or "after_stop" in doubt["arguments"])
+
+
 def first_lasting(doubts: Iterable[StatedFinding], stopped: bool) -> Optional[str]:
     for doubt in doubts:
         causes: List[StatedFinding] = doubt.get("causes", [])
         if doubt["code"] in SUMMARY_DOUBTS and causes:
             code = first_lasting(causes, stopped)
-        elif doubt["code"] in HARMLESS_DOUBTS or stopped and (
-                doubt["code"] in UNFINISHED_DOUBTS or "after_stop" in doubt["arguments"]):
+        elif doubt["code"] in HARMLESS_DOUBTS or stopped and is_unfinished(doubt):
             code = None
         else:
             code = doubt["code"]

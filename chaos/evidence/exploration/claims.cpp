@@ -2,12 +2,14 @@
 #include "chaos/evidence/exploration/claims.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <utility>
 
 #include "chaos/evidence/exploration/contents.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "chaos/explore/closing.h"
 #include "chaos/explore/doubts.h"
 #include "chaos/explore/observe/folding.h"
 #include "chaos/explore/record/cell_labels.h"
@@ -144,6 +146,8 @@ Sentences Claims::check_references() const {
     require_run("the finding " + finding.code, finding.first_run, "fail");
     if (!finding.repeated_run.empty())
       require_run("the finding " + finding.code, finding.repeated_run, "fail");
+    for (const std::string& run : finding.also_runs)
+      require_run("the finding " + finding.code, run, "fail");
   }
   if (!exploration_.cells.empty() && !observing_run(exploration_))
     out.emplace_back("it has cells, but no observing run");
@@ -246,9 +250,31 @@ Sentences Claims::check_recoveries() {
 // Only of a pass: in any other exploration, a cell that once held may have failed since.
 Sentences Claims::check_untested() const {
   if (exploration_.version < explore::kSkippedKindsVersion ||
-      verdict_of(exploration_) != judge::VerdictKind::Pass || exploration_.untested == untested_)
+      verdict_of(exploration_) != judge::VerdictKind::Pass)
     return {};
-  return {"`untested` is not what its runs leave out"};
+  Sentences out;
+  if (exploration_.untested != untested_)
+    out.emplace_back("`untested` is not what its runs leave out");
+  if (exploration_.waivers != waivers_) out.emplace_back("`waivers` are not those of its runs");
+  return out;
+}
+
+Sentences Claims::check_closing(const explore::RunEntry& entry,
+                                const std::set<std::uint64_t>& proven, std::uint32_t load_s) const {
+  const explore::CellList cells =
+      explore::closing_cells(workload_, exploration_, explore::lasting_parts(explored_));
+  Sentences out;
+  if (cells_named(exploration_, entry.cells) != cells)
+    out.emplace_back("the closing run does not have the restart of each part that keeps running");
+  else if (proven.size() != rules_of(exploration_, cells).size())
+    out.emplace_back("the closing run does not prove each of its faults");
+  if (cells.empty() && load_s < explore::least_closing_load_s(exploration_.observation))
+    out.emplace_back("the closing run is too short");
+  for (const Cell& cell : exploration_.cells) {
+    if (cell.result.run_folder == entry.folder)
+      out.push_back("the closing run is the one that tried the cell " + cell.result.id);
+  }
+  return out;
 }
 
 void Claims::check_held(const Cell& cell, const explore::RunEntry& entry, const Verification& run,
@@ -313,6 +339,11 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
     if (shown_by == entry.folder && !is_violation(finding, *run.verdict))
       out.push_back("the run does not show the finding " + finding.code);
   }
+  explore::note_waivers(*run.verdict, waivers_);
+  if (exploration_.version >= explore::kMeasuredVersion && index + 1 == exploration_.runs.size() &&
+      verdict_of(exploration_) == judge::VerdictKind::Pass)
+    std::ranges::move(check_closing(entry, run.proven_rules, experiment->workload.duration_s),
+                      std::back_inserter(out));
   for (std::string& what : check_lessons(entry, records)) out.push_back(std::move(what));
   if (!exploration_.cells.empty() && index == observing_run(exploration_)) {
     const auto seen =

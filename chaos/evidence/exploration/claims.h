@@ -7,8 +7,10 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -39,6 +41,11 @@ class Claims {
   // Part of check_run(): other runs cannot make up for a lasting doubt.
   [[nodiscard]] std::vector<std::string> check_doubts(std::size_t index,
                                                       const judge::Verdict& verdict);
+  // Part of check_run(), for the last run of a pass: it must restart every part, and hold no cell.
+  // `proven`: the indexes of its proven faults.
+  [[nodiscard]] std::vector<std::string> check_closing(const explore::RunEntry& entry,
+                                                       const std::set<std::uint64_t>& proven,
+                                                       std::uint32_t load_s) const;
   // Part of check_run(): what followed a held cell that needs second faults.
   void take_recovery(const explore::Cell& first, const std::vector<explore::Step>& recovery);
   // Part of check_run(): each call that a fault provoked, and each lease, must have its cells.
@@ -46,7 +53,7 @@ class Claims {
                                                        const std::filesystem::path& records);
   // After all runs: each recovery must have its second faults.
   [[nodiscard]] std::vector<std::string> check_recoveries();
-  // After all runs: a pass must say what they have left untested.
+  // After all runs: a pass must say what they have left untested, and what they waived.
   [[nodiscard]] std::vector<std::string> check_untested() const;
   // After all runs: a run without records could have failed, unless `logged` says otherwise.
   void weigh_errors(const std::vector<LoggedTrial>& logged);
@@ -70,6 +77,7 @@ class Claims {
   const RequiredCells required_{exploration_, explored_, scope_, workload_};
   std::map<std::string, std::vector<std::string>> lacking_after_;  // by cell; none is empty
   std::string untested_ = workload_.untested;                      // by the runs so far
+  std::vector<std::string> waivers_;                               // likewise
   Caveats caveats_;
 };
 

@@ -6,6 +6,8 @@
 #include <set>
 #include <utility>
 
+#include "chaos/judge/own_delays.h"
+#include "chaos/judge/own_system.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::explore {
@@ -26,6 +28,12 @@ bool is_excused(const Exploration& exploration, const Cell& cell) {
   return !has_point(seen.steps, provoked) && !has_point(seen.background, provoked);
 }
 
+bool is_closed(const Exploration& exploration) {
+  const std::vector<RunEntry>& runs = exploration.runs;
+  return exploration.version < kMeasuredVersion ||
+         (!runs.empty() && runs.back().purpose == Purpose::Close && runs.back().verdict == "pass");
+}
+
 }  // namespace
 
 bool end_alike(const Cell& one, const Cell& other) {
@@ -39,6 +47,7 @@ bool end_alike(const Cell& one, const Cell& other) {
 judge::VerdictKind verdict_of(const Exploration& exploration) {
   using record::CellStatus;
   bool failed = !exploration.findings.empty(), held = !exploration.cells.empty();
+  held = held && is_closed(exploration);
   std::set<std::pair<std::string, std::string>> passed;  // a run's folder, and one of its cells
   for (const RunEntry& run : exploration.runs) {
     failed = failed || run.verdict == "fail";
@@ -57,6 +66,27 @@ judge::VerdictKind verdict_of(const Exploration& exploration) {
   return held ? judge::VerdictKind::Pass : judge::VerdictKind::Inconclusive;
 }
 
+RepetitionRate rate_of(const Exploration& exploration, const ExplorationFinding& finding) {
+  RepetitionRate out;
+  const std::vector<RunEntry>& runs = exploration.runs;
+  for (auto run = std::ranges::find(runs, finding.first_run, &RunEntry::folder); run != runs.end();
+       ++run) {
+    // The run that repeated it may have had further cells, which it did not inject.
+    const bool has_its_cells = run->cells == finding.cells || run->folder == finding.repeated_run;
+    if (!is_repetition(run->purpose) || run->verdict == "error" || !has_its_cells) continue;
+    ++out.runs;
+    if (run->verdict == "fail") ++out.failed;
+  }
+  return out;
+}
+
+void note_waivers(const judge::Verdict& verdict, std::vector<std::string>& waivers) {
+  for (const char* id : {judge::kEarlierRunsClaim, judge::kStarvationClaim}) {
+    if (judge::find_claim(verdict.claims, id) != nullptr) record::note_once(waivers, id);
+  }
+  std::ranges::sort(waivers);
+}
+
 std::vector<record::CellResult> results_of(const Exploration& exploration) {
   std::vector<record::CellResult> out;
   for (const Cell& cell : exploration.cells) out.push_back(cell.result);
@@ -64,7 +94,7 @@ std::vector<record::CellResult> results_of(const Exploration& exploration) {
 }
 
 const char* purpose_name(Purpose purpose) {
-  constexpr std::array<const char*, 4> kNames{"observe", "cells", "repeat", "shrink"};
+  constexpr std::array<const char*, 5> kNames{"observe", "cells", "repeat", "shrink", "close"};
   return kNames.at(static_cast<std::size_t>(purpose));
 }
 

@@ -2,7 +2,8 @@
 //
 // Invariant: the verdict is `pass` only if there are cells, every one is held, and no run failed.
 // A cell is held only if a run that passed has proven each of its faults. One that did not reach a
-// call which only faults provoke is excused by a held cell that did, after another fault.
+// call which only faults provoke is excused by a held cell that did, after another fault. From
+// version 3 on, the last run must also be a closing run that passed (chaos/explore/closing.h).
 #pragma once
 
 #include <cstdint>
@@ -21,6 +22,9 @@ inline constexpr char kExplorationFile[] = "explore.json";
 inline constexpr std::uint64_t kExplorationVersion = 3;      // 1 had no network faults
 inline constexpr std::uint64_t kSkippedKindsVersion = 3;     // the first with `skipped`, `untested`
 inline constexpr std::uint64_t kAccountedErrorsVersion = 3;  // see Search::record_error()
+// The first with a closing run, measured times, and findings that are grouped and have a rate.
+inline constexpr std::uint64_t kMeasuredVersion = 3;
+inline constexpr std::uint32_t kRepetitions = 3;  // of a finding's cells, for its rate
 inline constexpr std::size_t kMostCells = 5000;
 inline constexpr std::size_t kMostRuns = 10000;
 inline constexpr std::size_t kMostExplorationBytes = std::size_t{32} << 20;
@@ -37,12 +41,17 @@ struct Cell {
   std::uint32_t rule = 0;     // the index of its first rule in that run
   std::string sentence;       // what it does, for people
   bool changes_disk = false;  // it must be the first cell of its run
-  std::uint32_t danger = 0;   // cells are tried in falling order of this
+  std::uint32_t danger = 0;   // see chaos/explore/cell_order.h
   std::uint32_t cost_ms = 0;  // an estimate
   std::uint32_t attempts = 0;
+  std::uint32_t waited_ms = 0;  // after `took_ms`, until the next cell could begin
 };
 
-enum class Purpose : std::uint8_t { Observe, Cells, Repeat, Shrink };
+enum class Purpose : std::uint8_t { Observe, Cells, Repeat, Shrink, Close };
+
+[[nodiscard]] inline bool is_repetition(Purpose purpose) {
+  return purpose == Purpose::Repeat || purpose == Purpose::Shrink;
+}
 
 using CellList = std::vector<std::size_t>;  // indices into Exploration::cells
 
@@ -50,6 +59,21 @@ using CellList = std::vector<std::size_t>;  // indices into Exploration::cells
 struct Trial {
   Purpose purpose = Purpose::Cells;
   CellList cells;
+};
+
+// What a run spent its time on. No second is counted twice, and the rest is its start and its end.
+struct TimeSpent {
+  double points_s = 0;         // from a fault's turn until its point was reached
+  double faults_s = 0;         // while a fault lasted, or its victim was kept down
+  double restarts_s = 0;       // from a victim's restart until it was ready
+  double stalls_s = 0;         // from the end of a fault until a new operation had succeeded
+  double between_s = 0;        // from then until the next cell's turn
+  double watch_s = 0;          // after the last cell
+  double longest_stall_s = 0;  // of one cell: its share of `stalls_s` and `between_s`
+
+  [[nodiscard]] double cells_s() const {
+    return points_s + faults_s + restarts_s + stalls_s + between_s;
+  }
 };
 
 struct RunEntry {
@@ -60,6 +84,7 @@ struct RunEntry {
   std::string summary;             // the verdict's, or the error
   std::int64_t started_s = 0;      // Unix time
   double took_s = 0;
+  TimeSpent spent = {};
 };
 
 struct ExplorationFinding {
@@ -70,6 +95,14 @@ struct ExplorationFinding {
   std::string repeated_run;        // that of `cells` alone; empty: it was not repeated
   std::string reproduction;        // an experiment file in the exploration's folder, if repeated
   double after_s = 0;              // the time that the exploration had used by then
+  std::string mechanism = {}, decisive_step = {};  // see judge::ViolationTimeline
+  // Later runs that seem to have failed for the same cause, and their suspects.
+  std::vector<std::string> also_runs = {}, also_cells = {};
+};
+
+// Of the runs that repeated exactly a finding's cells.
+struct RepetitionRate {
+  std::uint32_t failed = 0, runs = 0;
 };
 
 struct Exploration {
@@ -79,6 +112,7 @@ struct Exploration {
   std::string programs_sha256;    // of the parts' programs; it does not continue after a change
   std::uint64_t seed = 1;
   double used_s = 0;  // over all calls
+  double left_s = 0;  // an estimate for the open cells, revised after each run
   Observation observation;
   std::vector<std::string> rows;          // every `point` of a cell, in the order of the grid
   std::vector<std::string> not_planned;   // sentences: what has no cell, and why
@@ -86,6 +120,7 @@ struct Exploration {
   std::string untested;                   // see WorkloadCells::untested
   std::vector<std::string> unapproved;    // the kinds of fault that its approval does not name
   std::vector<std::string> spared_parts;  // that `explore.parts` does not list
+  std::vector<std::string> waivers;       // see note_waivers()
   std::vector<Cell> cells;
   std::vector<RunEntry> runs;  // every run, in order; the first has NUMBER 1
   std::vector<ExplorationFinding> findings;
@@ -98,6 +133,10 @@ struct Exploration {
 [[nodiscard]] bool end_alike(const Cell& one, const Cell& other);
 
 [[nodiscard]] judge::VerdictKind verdict_of(const Exploration& exploration);
+[[nodiscard]] RepetitionRate rate_of(const Exploration& exploration,
+                                     const ExplorationFinding& finding);
+// Adds the claims that a run waived for a reason outside the explored file. The list stays sorted.
+void note_waivers(const judge::Verdict& verdict, std::vector<std::string>& waivers);
 [[nodiscard]] std::vector<record::CellResult> results_of(const Exploration& exploration);
 [[nodiscard]] const char* purpose_name(Purpose purpose);
 // Of cells that the exploration has; others are left out.

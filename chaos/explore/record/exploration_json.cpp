@@ -121,7 +121,7 @@ CellRule rule_in(const json& from) {
 template <class T, class Plain>
 concept MaybeConst = std::is_same_v<std::remove_const_t<T>, Plain>;
 
-void members(MaybeConst<Cell> auto& cell, auto& member) {
+void members(MaybeConst<Cell> auto& cell, std::uint64_t version, auto& member) {
   member("id", cell.result.id);
   member("point", cell.result.point);
   member("fault", cell.result.fault);
@@ -139,9 +139,20 @@ void members(MaybeConst<Cell> auto& cell, auto& member) {
   member("danger", cell.danger);
   member("cost_ms", cell.cost_ms);
   member("attempts", cell.attempts);
+  if (version >= kMeasuredVersion) member("waited_ms", cell.waited_ms);
 }
 
-void members(MaybeConst<RunEntry> auto& run, auto& member) {
+void members(MaybeConst<TimeSpent> auto& spent, std::uint64_t /*version*/, auto& member) {
+  member("points_s", spent.points_s);
+  member("faults_s", spent.faults_s);
+  member("restarts_s", spent.restarts_s);
+  member("stalls_s", spent.stalls_s);
+  member("between_s", spent.between_s);
+  member("watch_s", spent.watch_s);
+  member("longest_stall_s", spent.longest_stall_s);
+}
+
+void members(MaybeConst<RunEntry> auto& run, std::uint64_t version, auto& member) {
   member("folder", run.folder);
   member("purpose", run.purpose);
   member("cells", run.cells);
@@ -149,9 +160,10 @@ void members(MaybeConst<RunEntry> auto& run, auto& member) {
   member("summary", run.summary);
   member("started_s", run.started_s);
   member("took_s", run.took_s);
+  if (version >= kMeasuredVersion) member("spent", run.spent);
 }
 
-void members(MaybeConst<ExplorationFinding> auto& finding, auto& member) {
+void members(MaybeConst<ExplorationFinding> auto& finding, std::uint64_t version, auto& member) {
   member("invariant", finding.invariant);
   member("code", finding.code);
   member("text", finding.text);
@@ -161,32 +173,40 @@ void members(MaybeConst<ExplorationFinding> auto& finding, auto& member) {
   member("repeated_run", finding.repeated_run);
   member("reproduction", finding.reproduction);
   member("after_s", finding.after_s);
+  if (version < kMeasuredVersion) return;
+  member("mechanism", finding.mechanism);
+  member("decisive_step", finding.decisive_step);
+  member("also_runs", finding.also_runs);
+  member("also_cells", finding.also_cells);
 }
 
-void members(MaybeConst<Exploration> auto& exploration, auto& member) {
+void members(MaybeConst<Exploration> auto& exploration, std::uint64_t version, auto& member) {
   member("id", exploration.id);
   member("title", exploration.title);
   member("experiment_sha256", exploration.experiment_sha256);
   member("programs_sha256", exploration.programs_sha256);
   member("seed", exploration.seed);
   member("used_s", exploration.used_s);
+  if (version >= kMeasuredVersion) member("left_s", exploration.left_s);
   member("ending", exploration.ending);
   member("findings", exploration.findings);
   member("runs", exploration.runs);
   member("rows", exploration.rows);
   member("cells", exploration.cells);
   member("not_planned", exploration.not_planned);
-  if (exploration.version >= kSkippedKindsVersion) member("skipped", exploration.skipped);
-  if (exploration.version >= kSkippedKindsVersion) member("untested", exploration.untested);
-  if (exploration.version >= kFoldedVersion) member("unapproved", exploration.unapproved);
-  if (exploration.version >= kFoldedVersion) member("spared_parts", exploration.spared_parts);
+  if (version >= kSkippedKindsVersion) member("skipped", exploration.skipped);
+  if (version >= kSkippedKindsVersion) member("untested", exploration.untested);
+  if (version >= kFoldedVersion) member("unapproved", exploration.unapproved);
+  if (version >= kFoldedVersion) member("spared_parts", exploration.spared_parts);
+  if (version >= kMeasuredVersion) member("waivers", exploration.waivers);
   member("observation", exploration.observation);
 }
 
 // The stored names of an enumeration, in the order of its values.
 std::vector<std::string> stored_names(Purpose /*tag*/) {
   return {purpose_name(Purpose::Observe), purpose_name(Purpose::Cells),
-          purpose_name(Purpose::Repeat), purpose_name(Purpose::Shrink)};
+          purpose_name(Purpose::Repeat), purpose_name(Purpose::Shrink),
+          purpose_name(Purpose::Close)};
 }
 
 std::vector<std::string> stored_names(record::CellStatus /*tag*/) {
@@ -201,7 +221,7 @@ std::vector<std::string> stored_names(record::CellStatus /*tag*/) {
 // ---- writing ----
 
 template <class T>
-ordered_json stored(const T& value) {
+ordered_json stored(const T& value, std::uint64_t version) {
   using Json = ordered_json;
   if constexpr (std::is_enum_v<T>) {
     return stored_names(value).at(static_cast<std::size_t>(value));
@@ -213,12 +233,12 @@ ordered_json stored(const T& value) {
     return Json::parse(json_line(observation_json(value)));
   } else if constexpr (requires { value.size(); }) {
     Json out = Json::array();
-    for (const auto& item : value) out.push_back(stored(item));
+    for (const auto& item : value) out.push_back(stored(item, version));
     return out;
   } else {
     Json out = Json::object();
-    const auto member = [&](const char* key, const auto& one) { out[key] = stored(one); };
-    members(value, member);
+    const auto member = [&](const char* key, const auto& one) { out[key] = stored(one, version); };
+    members(value, version, member);
     return out;
   }
 }
@@ -253,26 +273,26 @@ void load_number(const json& from, const std::string& where, T& value) {
 }
 
 template <class T>
-void load(const json& from, const std::string& where, T& value);
+void load(const json& from, const std::string& where, std::uint64_t version, T& value);
 
 template <class T>
-void load_object(const json& from, const std::string& where, T& value) {
+void load_object(const json& from, const std::string& where, std::uint64_t version, T& value) {
   require(from.is_object(), where, "must be an object");
   const std::string prefix = where.empty() ? "" : where + ".";
   std::set<std::string> known;
   const auto member = [&](const char* key, auto& one) {
     require(from.contains(key), prefix + key, "is missing");
     known.insert(key);
-    load(from.at(key), prefix + key, one);
+    load(from.at(key), prefix + key, version, one);
   };
-  members(value, member);
+  members(value, version, member);
   for (auto it = from.begin(); it != from.end(); ++it)
     if (!known.contains(it.key()))
       throw Defect{prefix + quoted_line(it.key()), "is not a known key"};
 }
 
 template <class T>
-void load(const json& from, const std::string& where, T& value) {
+void load(const json& from, const std::string& where, std::uint64_t version, T& value) {
   if constexpr (std::is_enum_v<T>) {
     const std::vector<std::string> names = stored_names(value);
     const auto found = std::ranges::find(names, from.is_string() ? from.get<std::string>() : "");
@@ -296,9 +316,10 @@ void load(const json& from, const std::string& where, T& value) {
     require(from.is_array() && from.size() <= kMostListItems, where,
             "must be a list of at most " + counted(kMostListItems, "item"));
     value.resize(from.size());
-    for (std::size_t i = 0; i < from.size(); ++i) load(from[i], item_at(where, i), value[i]);
+    for (std::size_t i = 0; i < from.size(); ++i)
+      load(from[i], item_at(where, i), version, value[i]);
   } else {
-    load_object(from, where, value);
+    load_object(from, where, version, value);
   }
 }
 
@@ -357,6 +378,9 @@ void check_references(const Exploration& exploration) {
     check_cell_ids(finding.cells, ids, where + ".cells");
     check_run_named(finding.first_run, runs, where + ".first_run");
     check_run_named(finding.repeated_run, runs, where + ".repeated_run");
+    check_cell_ids(finding.also_cells, ids, where + ".also_cells");
+    for (const std::string& run : finding.also_runs)
+      check_run_named(run, runs, where + ".also_runs");
     check_path(finding.reproduction, where + ".reproduction");
   }
 }
@@ -375,7 +399,7 @@ Exploration load_exploration(const std::string& text) {
   for (const char* key : {"format", "version", "verdict"}) read.erase(key);
   Exploration out;
   out.version = version;
-  load(read, "", out);
+  load(read, "", version, out);
   for (Cell& cell : out.cells) cell.victim = stored_victim(cell);
   check_references(out);
   const std::string derived = judge::verdict_name(verdict_of(out));
@@ -395,7 +419,7 @@ std::string exploration_json(const Exploration& exploration) {
   ordered_json out{{"format", kExplorationFormat},
                    {"version", exploration.version},
                    {"verdict", judge::verdict_name(verdict_of(exploration))}};
-  out.update(stored(exploration));
+  out.update(stored(exploration, exploration.version));
   return json_document(out);
 }
 

@@ -46,6 +46,27 @@ std::string tally_of(const Exploration& exploration) {
          counted(cells.size(), "cell") + " held" + others;
 }
 
+std::string waiver_words(const Exploration& exploration) {
+  return exploration.waivers.empty() ? "" : "; WAIVED: " + joined(exploration.waivers, ", ");
+}
+
+bool lacks_only_closing_run(const Exploration& exploration) {
+  return !exploration.cells.empty() &&
+         count_cells(results_of(exploration), CellStatus::Exercised) == exploration.cells.size() &&
+         exploration.version >= kMeasuredVersion;
+}
+
+// "It failed in 2 of 3 runs of this cell alone..."
+std::string measured_cause(const ExplorationFinding& finding, const RepetitionRate& rate) {
+  const std::string cells = finding.cells.size() == 1 ? "this cell alone" : "these cells together";
+  const std::string share = std::to_string(rate.failed) + " of " + counted(rate.runs, "run");
+  if (rate.failed < rate.runs)
+    return "It failed in " + share + " of " + cells +
+           ", so it also depends on timing or on earlier runs:";
+  if (rate.runs < kRepetitions) return "So far it has failed in " + share + " of " + cells + ":";
+  return "Caused by " + cells + ", in " + share + ":";
+}
+
 }  // namespace
 
 const Square* GridRow::at(const std::string& column) const {
@@ -91,7 +112,9 @@ std::string summary_of(const Exploration& exploration) {
     return "No violation was found: " + tally + skipped_words(exploration.skipped) +
            untested_words(exploration);
   if (verdict == judge::VerdictKind::Inconclusive)
-    return "No violation was found, but the exploration is incomplete: " + tally;
+    return "No violation was found, but the exploration is incomplete: " + tally +
+           (lacks_only_closing_run(exploration) ? ", and no closing run has passed" : "") +
+           waiver_words(exploration);
   const std::vector<ExplorationFinding>& findings = exploration.findings;
   if (findings.empty()) return "A run failed, and its cause has not been isolated: " + tally;
   const auto once = std::ranges::count(findings, "", &ExplorationFinding::repeated_run);
@@ -110,14 +133,52 @@ std::string untested_words(const Exploration& exploration) {
     out += "; kinds of fault NOT APPROVED: " + joined(exploration.unapproved, ", ");
   if (!exploration.spared_parts.empty())
     out += "; parts NOT HIT: " + joined(exploration.spared_parts, ", ");
+  out += waiver_words(exploration);
   return exploration.untested.empty() ? out : out + "; " + exploration.untested;
 }
 
 std::string effort_of(const Exploration& exploration) {
   const std::string used =
       counted(exploration.runs.size(), "run") + " in " + duration_text(exploration.used_s);
-  if (exploration.ending.empty()) return used + " so far.";
-  return used + ". Ended: " + as_sentence(exploration.ending);
+  const std::string left = exploration.left_s < 1
+                               ? ""
+                               : " The rest takes about " + duration_text(exploration.left_s) + ".";
+  if (exploration.ending.empty()) return used + " so far." + left;
+  return used + ". Ended: " + as_sentence(exploration.ending) + left;
+}
+
+std::vector<std::string> time_uses_of(const Exploration& exploration) {
+  constexpr double kLeastShare = 0.03;
+  std::map<std::string, double> seconds;
+  bool is_measured = false;
+  for (const RunEntry& run : exploration.runs) {
+    const TimeSpent& spent = run.spent;
+    is_measured = is_measured || spent.cells_s() > 0;
+    if (run.purpose != Purpose::Cells) {
+      seconds[is_repetition(run.purpose) ? "repeating findings"
+                                         : "the observing and the closing run"] += run.took_s;
+      continue;
+    }
+    seconds["until a point was reached: the service's polls and batch timers"] += spent.points_s;
+    seconds["faults and downtimes: `explore.pause_ms`, and a quorum's `outage_ms`"] +=
+        spent.faults_s;
+    seconds["restarts: the start-up of the parts"] += spent.restarts_s;
+    seconds["until an operation succeeded again: leases, retry intervals and polls"] +=
+        spent.stalls_s;
+    seconds["between cells: leases of stalled operations, and the workload's hold"] +=
+        spent.between_s;
+    seconds["the watch at the end of each run: the workload's hold and deadline"] += spent.watch_s;
+    seconds["starting and stopping the system"] += run.took_s - spent.cells_s() - spent.watch_s;
+  }
+  if (!is_measured || exploration.version < kMeasuredVersion) return {};
+  std::vector<std::pair<std::string, double>> uses(seconds.begin(), seconds.end());
+  std::ranges::stable_sort(uses, {}, [](const auto& use) { return -use.second; });
+  std::vector<std::string> out;
+  for (const auto& [what, time_s] : uses) {
+    if (time_s >= std::max(1.0, kLeastShare * exploration.used_s))
+      out.push_back(duration_text(time_s) + ", " + what);
+  }
+  return out;
 }
 
 std::string as_sentence(const std::string& text) {
@@ -164,16 +225,30 @@ std::string explanation_of(const Exploration& exploration, const ExplorationFind
   // A summary may be the finding's own text, or quote it.
   const bool adds = run != exploration.runs.end() && !run->summary.empty() &&
                     run->summary.find(finding.text) == std::string::npos;
-  return with_short_hashes(adds ? as_sentence(run->summary) + " (" + finding.text + ")"
-                                : as_sentence(finding.text));
+  std::string out =
+      adds ? as_sentence(run->summary) + " (" + finding.text + ")" : as_sentence(finding.text);
+  if (!finding.decisive_step.empty())
+    out += " The decisive step: " + as_sentence(finding.decisive_step);
+  return with_short_hashes(out);
 }
 
-std::string cause_of(const ExplorationFinding& finding) {
+std::string cause_of(const Exploration& exploration, const ExplorationFinding& finding) {
+  const auto first = std::ranges::find(exploration.runs, finding.first_run, &RunEntry::folder);
+  if (finding.cells.empty() && first != exploration.runs.end() && first->purpose == Purpose::Close)
+    return "It showed after the closing restart, so an earlier cell may have left the damage.";
   if (finding.cells.empty()) return "It happened without any fault.";
   if (finding.repeated_run.empty())
     return "It was seen once, and has not been repeated. Suspected:";
+  if (exploration.version >= kMeasuredVersion)
+    return measured_cause(finding, rate_of(exploration, finding));
   return finding.cells.size() == 1 ? "Caused by this cell alone:"
                                    : "Caused by these cells together:";
+}
+
+std::string recurrence_of(const ExplorationFinding& finding) {
+  if (finding.also_runs.empty()) return "";
+  return "It also showed in " + counted(finding.also_runs.size(), "later run") +
+         ", probably for the same cause" + (finding.also_cells.empty() ? "." : ". Suspected:");
 }
 
 std::vector<std::string> sentences_of(const Exploration& exploration,
@@ -194,9 +269,12 @@ const std::string& run_of(const ExplorationFinding& finding) {
 std::vector<RunEntry> unexplained_failures(const Exploration& exploration) {
   std::vector<RunEntry> out;
   for (const RunEntry& run : exploration.runs) {
-    if (run.verdict != "fail" || run.purpose == Purpose::Repeat || run.purpose == Purpose::Shrink)
-      continue;
-    if (std::ranges::count(exploration.findings, run.folder, &ExplorationFinding::first_run) == 0)
+    const auto explains = [&run](const ExplorationFinding& finding) {
+      return finding.first_run == run.folder ||
+             std::ranges::count(finding.also_runs, run.folder) > 0;
+    };
+    if (run.verdict == "fail" && !is_repetition(run.purpose) &&
+        std::ranges::none_of(exploration.findings, explains))
       out.push_back(run);
   }
   return out;

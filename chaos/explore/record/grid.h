@@ -40,8 +40,10 @@ struct Grid {
 [[nodiscard]] std::string skipped_words(const std::vector<std::string>& kinds);
 // "; parts NOT HIT: db; threshold not tested", likewise.
 [[nodiscard]] std::string untested_words(const Exploration& exploration);
-// The runs and time that it took, and why it ended.
+// The runs and time that it took, why it ended, and the time that is left.
 [[nodiscard]] std::string effort_of(const Exploration& exploration);
+// What took most of the time, the longest first, each with the timers that decide it.
+[[nodiscard]] std::vector<std::string> time_uses_of(const Exploration& exploration);
 // With a period at its end.
 [[nodiscard]] std::string as_sentence(const std::string& text);
 // With hashes and addresses cut to their first characters. The records have them in full.
@@ -50,11 +52,14 @@ struct Grid {
 [[nodiscard]] const char* meaning_of(record::CellStatus status);
 // Its invariant, or its code where it has none.
 [[nodiscard]] const std::string& name_of(const ExplorationFinding& finding);
-// What happened: the summary of its run, then its text with hashes and addresses shortened.
+// What happened: the summary of its run, its text and its decisive step, with short hashes.
 [[nodiscard]] std::string explanation_of(const Exploration& exploration,
                                          const ExplorationFinding& finding);
-// How a finding relates to its cells: the sentence before the list of them.
-[[nodiscard]] std::string cause_of(const ExplorationFinding& finding);
+// How a finding relates to its cells, with its rate: the sentence before the list of them.
+[[nodiscard]] std::string cause_of(const Exploration& exploration,
+                                   const ExplorationFinding& finding);
+// The sentence before the list of `also_cells`; empty if no later run failed alike.
+[[nodiscard]] std::string recurrence_of(const ExplorationFinding& finding);
 // The sentence of each of these cells.
 [[nodiscard]] std::vector<std::string> sentences_of(const Exploration& exploration,
                                                     const std::vector<std::string>& ids);

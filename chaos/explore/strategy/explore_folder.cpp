@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "chaos/engine/strategy/strategy.h"
+#include "chaos/explore/closing.h"
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/exploration_id.h"
 #include "chaos/explore/search.h"
@@ -48,7 +49,7 @@ std::string why_not_continued(const Exploration& old, const Exploration& wanted,
   if (!old.findings.empty() && old.findings.back().cells.empty()) return "it fails without a fault";
   if (old.cells.empty()) return "it did not get as far as a plan";
   if (options.observe) return "--observe was given";
-  return std::ranges::any_of(old.cells, is_open) ? "" : "it is complete";
+  return std::ranges::any_of(old.cells, is_open) || needs_closing_run(old) ? "" : "it is complete";
 }
 
 // Folder names begin with the time.

@@ -2,16 +2,20 @@
 #include "chaos/explore/strategy/explore_strategy.h"
 
 #include <algorithm>
+#include <cmath>
 #include <ctime>
 #include <iostream>
 #include <utility>
 
+#include "chaos/base/text/duration_text.h"
 #include "chaos/base/text/shell_word.h"
 #include "chaos/engine/strategy/planned.h"
 #include "chaos/engine/strategy/strategy.h"
+#include "chaos/explore/closing.h"
 #include "chaos/explore/follow_ups.h"
 #include "chaos/explore/observe/diagram.h"
 #include "chaos/explore/programs.h"
+#include "chaos/explore/run_costs.h"
 #include "chaos/explore/search.h"
 #include "chaos/explore/strategy/explore_folder.h"
 #include "chaos/explore/strategy/observing_script.h"
@@ -27,13 +31,18 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The cells of one run. A longer run pays less often for its start and its watch window, but shows
-// later what only the judge can see.
-constexpr double kRunLoadS = 110;
-constexpr double kShortRunLoadS = 60;  // while disk faults wait, each of which needs a run
 // Costs are estimates, so a run gets more cells than should fit. Its `duration_s` ends it.
 constexpr double kSpareCells = 2;
-constexpr double kStartAndEndS = 8;
+constexpr double kAmpleApprovalS = 220;  // beyond a run's overhead
+// In a row. Before there is a plan, an error is rarely one that passes.
+constexpr int kMostErrors = 3, kMostErrorsBeforePlan = 2;
+
+// Null until one has a verdict.
+const RunEntry* first_judged_run(const Exploration& exploration) {
+  const auto run = std::ranges::find_if(exploration.runs,
+                                        [](const RunEntry& one) { return one.verdict != "error"; });
+  return run == exploration.runs.end() ? nullptr : &*run;
+}
 
 class ExploreStrategy final : public engine::Strategy {
  public:
@@ -53,17 +62,18 @@ class ExploreStrategy final : public engine::Strategy {
 
  private:
   [[nodiscard]] double spent_s() const { return runtime::monotonic_s() - began_s_; }
-  [[nodiscard]] double overhead_s() const;
-  [[nodiscard]] double run_load_s() const;
-  [[nodiscard]] double least_load_s(const Trial& trial) const;
-  [[nodiscard]] std::optional<Trial> choose(double left_s, bool may_exceed);
+  [[nodiscard]] double least_load_s(const RunCosts& costs, const Trial& trial) const;
+  [[nodiscard]] double load_s(const RunCosts& costs, const Trial& trial, double left_s) const;
+  [[nodiscard]] std::optional<Trial> choose(const RunCosts& costs, double left_s,
+                                            double approved_s);
   [[nodiscard]] std::string heading(const Trial& trial) const;
   [[nodiscard]] Result<RunOutcome> outcome_of(const std::string& run_dir,
                                               const judge::Verdict& verdict) const;
   [[nodiscard]] Status take(const engine::RunEnd& end);
+  void take_error(const engine::RunResult& run, const Error& error);
   [[nodiscard]] bool ends_with_other_build(const std::string& run_dir);
   [[nodiscard]] Status plan(const std::string& run_dir);
-  [[nodiscard]] Status write_reproduction();
+  [[nodiscard]] Status write_reproduction(const std::string& run);
   void print_next_steps() const;
 
   const ExploreOptions& options_;
@@ -72,12 +82,13 @@ class ExploreStrategy final : public engine::Strategy {
   const WorkloadCells workload_ = workload_cells(explored_);
   ExploreFolder folder_;
   Exploration& state_ = folder_.exploration;
-  Search search_{state_, workload_};
+  Search search_{state_, workload_, lasting_parts(explored_)};
   const double budget_s_ = options_.minutes.value_or(kDefaultExploreMinutes) * 60;
   const double began_s_ = runtime::monotonic_s();
   Trial trial_;  // in progress
   std::optional<ObservingScript> observer_;
-  bool tried_cells_ = false;  // in this call
+  bool has_tried_ = false;  // more than the observing run, in this call
+  int errors_in_a_row_ = 0;
   bool approval_used_up_ = false;
 };
 
@@ -96,35 +107,41 @@ Status ExploreStrategy::resume() {
   return {};
 }
 
-// What a run takes besides its cells.
-double ExploreStrategy::overhead_s() const {
-  return kStartAndEndS + workload_.watch_s;
-}
-
-double ExploreStrategy::run_load_s() const {
-  const auto waits = [](const Cell& cell) { return cell.changes_disk && is_open(cell); };
-  return std::ranges::count_if(state_.cells, waits) > 1 ? kShortRunLoadS : kRunLoadS;
-}
-
-// A repetition needs all its cells. Other runs are worth their start with the first one.
-double ExploreStrategy::least_load_s(const Trial& trial) const {
+// A repetition and a closing run need all their cells. Others are worth their start with the first.
+double ExploreStrategy::least_load_s(const RunCosts& costs, const Trial& trial) const {
+  if (trial.cells.empty() && !state_.cells.empty())
+    return closing_load_s(workload_, state_.observation, state_.runs);
   double out = 0;
   for (const std::size_t i : trial.cells) {
-    out += state_.cells[i].cost_ms / 1000.0;
+    out += costs.cell_s(state_.cells[i]);
     if (trial.purpose == Purpose::Cells) break;
   }
   return out;
 }
 
-// Nothing, with the reason in `ending`. A call tries at least one cell, and repeats a finding once,
-// whatever its budget is, unless approved minutes are the limit.
-std::optional<Trial> ExploreStrategy::choose(double left_s, bool may_exceed) {
+// For how long cells may begin. One that has begun is completed.
+double ExploreStrategy::load_s(const RunCosts& costs, const Trial& trial, double left_s) const {
+  // A closing run that did not get to its last restart would be wasted.
+  if (trial.purpose == Purpose::Close) return HUGE_VAL;
+  double longest_s = 0;
+  for (const std::size_t i : trial.cells)
+    longest_s = std::max(longest_s, costs.cell_s(state_.cells[i]));
+  const double fits_s = std::min(left_s - costs.overhead_s() - longest_s,
+                                 trial.purpose == Purpose::Cells ? costs.run_s() : left_s);
+  return std::max(fits_s, std::max(longest_s, least_load_s(costs, trial)) + costs.lead_s());
+}
+
+// Nothing, with the reason in `ending`. A call tries at least one cell or the closing run, and
+// repeats a finding once, whatever its budget is, unless approved minutes are the limit.
+std::optional<Trial> ExploreStrategy::choose(const RunCosts& costs, double left_s,
+                                             double approved_s) {
   const auto end = [this](std::string why) {
     state_.ending = std::move(why);
     return std::nullopt;
   };
   if (!state_.ending.empty()) return std::nullopt;
-  if (state_.runs.empty() && left_s > 0) return Trial{Purpose::Observe, {}};
+  const bool has_observed = first_judged_run(state_) != nullptr;
+  if (!has_observed && left_s > 0) return Trial{Purpose::Observe, {}};
   const bool fails_without_faults =
       !state_.findings.empty() && state_.findings.back().cells.empty();
   if (!search_.investigates() &&
@@ -132,14 +149,16 @@ std::optional<Trial> ExploreStrategy::choose(double left_s, bool may_exceed) {
     return end("it stopped at a finding");
   if (options_.observe && !search_.investigates()) return end("--observe: no fault was injected");
   std::optional<Trial> trial =
-      search_.next(kSpareCells * std::min(run_load_s(), left_s - overhead_s()));
-  if (!trial && !state_.runs.empty()) return end("every cell was tried");
-  const bool is_due =
-      trial && (trial->purpose == Purpose::Cells
-                    ? !tried_cells_ && state_.runs.back().purpose != Purpose::Observe
-                    : finding_to_repeat(state_) != nullptr);
-  if (trial && ((may_exceed && is_due) || left_s >= overhead_s() + least_load_s(*trial)))
-    return trial;
+      search_.next(kSpareCells * std::min(costs.run_s(), left_s - costs.overhead_s()));
+  if (!trial && has_observed) return end("every cell was tried");
+  if (trial) {
+    const bool is_due = is_repetition(trial->purpose)
+                            ? finding_to_repeat(state_) != nullptr
+                            : !has_tried_ && state_.runs.back().purpose != Purpose::Observe;
+    const double least_s = least_load_s(costs, *trial);
+    const bool may_exceed = approved_s > costs.overhead_s() + std::max(kAmpleApprovalS, least_s);
+    if ((may_exceed && is_due) || left_s >= costs.overhead_s() + least_s) return trial;
+  }
   approval_used_up_ = left_s < budget_s_ - spent_s();
   return end(approval_used_up_ ? "the approved minutes are used up"
                                : formatted("the budget (--minutes %g) is used up", budget_s_ / 60));
@@ -148,13 +167,15 @@ std::optional<Trial> ExploreStrategy::choose(double left_s, bool may_exceed) {
 std::string ExploreStrategy::heading(const Trial& trial) const {
   const std::string run = "run " + std::to_string(state_.runs.size() + 1) + ": ";
   if (trial.purpose == Purpose::Observe) return run + "observing, without faults";
+  if (trial.purpose == Purpose::Close) return run + "closing: a restart of every part, and a wait";
   const std::string cells = trial.cells.size() == 1 ? state_.cells[trial.cells.front()].sentence
                                                     : counted(trial.cells.size(), "cell");
   if (trial.purpose == Purpose::Repeat) return run + "repeating the finding: " + cells;
   if (trial.purpose == Purpose::Shrink) return run + "trying the finding with less: " + cells;
   const auto open = static_cast<std::size_t>(std::ranges::count_if(state_.cells, is_open));
   return run + (trial.cells.size() == 1 ? "" : "up to ") + cells +
-         formatted(" (%zu of %zu left; %.1f of %g minutes used)", open, state_.cells.size(),
+         formatted(" (%zu of %zu left, about %s; %.1f of %g minutes used)", open,
+                   state_.cells.size(), duration_text(RunCosts(state_, workload_).left_s()).c_str(),
                    spent_s() / 60, budget_s_ / 60);
 }
 
@@ -166,19 +187,15 @@ Result<std::optional<engine::PlannedRun>> ExploreStrategy::next() {
   const bool governed = approved && approved->has_value();
   const double approved_s = governed ? **approved : kMostExploreMinutes * 60;
   const double left_s = std::min(budget_s_ - spent_s(), approved_s);
-  const std::optional<Trial> trial = choose(left_s, approved_s > overhead_s() + 2 * kRunLoadS);
+  const RunCosts costs(state_, workload_);
+  const std::optional<Trial> trial = choose(costs, left_s, approved_s);
   if (!trial) return std::optional<engine::PlannedRun>();
   trial_ = *trial;
-  double longest_s = 0;  // a cell that has begun is completed
-  for (const std::size_t i : trial_.cells)
-    longest_s = std::max(longest_s, state_.cells[i].cost_ms / 1000.0);
-  const double fits_s = std::min(left_s - overhead_s() - longest_s,
-                                 trial_.purpose == Purpose::Cells ? run_load_s() : left_s);
-  const double load_s = std::max(fits_s, std::max(longest_s, least_load_s(trial_)) + kStartAndEndS);
-  Result<experiment::Experiment> experiment =
-      trial_experiment(explored_, state_, trial_, std::min(load_s, approved_s));
+  Result<experiment::Experiment> experiment = trial_experiment(
+      explored_, state_, trial_, std::min(load_s(costs, trial_, left_s), approved_s));
   if (!experiment) return experiment.error();
-  engine::PlannedRun planned{std::move(experiment).value(), heading(trial_)};
+  // An error that may hide a failure has left a cell that prevents a pass.
+  engine::PlannedRun planned{std::move(experiment).value(), heading(trial_), errors_in_a_row_ > 0};
   if (trial_.purpose == Purpose::Observe)
     planned.script = &observer_.emplace(planned.experiment, workload_, options_);
   RunEntry& entry = state_.runs.emplace_back();
@@ -187,7 +204,7 @@ Result<std::optional<engine::PlannedRun>> ExploreStrategy::next() {
   entry.verdict = "error";
   entry.summary = "it has not finished";
   entry.started_s = std::time(nullptr);
-  tried_cells_ = tried_cells_ || !trial_.cells.empty();
+  has_tried_ = has_tried_ || trial_.purpose != Purpose::Observe;
   if (const Status saved = folder_.save(); !saved) return saved.error();
   return std::optional(std::move(planned));
 }
@@ -197,27 +214,45 @@ Result<RunOutcome> ExploreStrategy::outcome_of(const std::string& run_dir,
   std::vector<const Cell*> cells;
   for (const std::size_t i : trial_.cells) cells.push_back(&state_.cells[i]);
   Result<RunOutcome> outcome = read_outcome(workload_, run_dir, verdict, cells);
-  if (outcome) outcome->folder = "runs" / fs::path(run_dir).filename();
+  if (!outcome) return outcome;
+  outcome->folder = "runs" / fs::path(run_dir).filename();
+  check_remedy(state_.observation, *outcome);
   return outcome;
 }
 
 Status ExploreStrategy::record(const engine::RunResult& run) {
-  RunEntry& entry = state_.runs.back();
-  entry.took_s = run.took_s;
+  state_.runs.back().took_s = run.took_s;
   state_.used_s += run.took_s;
   const Status taken = run.end ? take(*run.end) : Status{};
-  if (!run.end) entry.summary = run.end.error().message;
-  if (!run.end || !taken)
-    state_.ending = "a run ended with an error: " + (taken ? entry.summary : taken.error().message);
-  if (!run.end) search_.record_error(run.began_load, run.logged);
+  if (run.end && taken)
+    errors_in_a_row_ = 0;
+  else
+    take_error(run, run.end ? taken.error() : run.end.error());
   if (run.stopped && state_.ending.empty()) state_.ending = "it was stopped";
+  if (state_.version >= kMeasuredVersion)
+    state_.left_s = std::round(RunCosts(state_, workload_).left_s());
   return targets::both(taken, folder_.save());
+}
+
+// It costs one run. An observing run that has begun cannot be made up for: it has no cell that
+// could stand for its unknown verdict.
+void ExploreStrategy::take_error(const engine::RunResult& run, const Error& error) {
+  const bool observes = trial_.purpose == Purpose::Observe;
+  const bool goes_on = ++errors_in_a_row_ < (observes ? kMostErrorsBeforePlan : kMostErrors) &&
+                       !run.stopped && error.kind != ErrorKind::Usage &&
+                       !(observes && run.began_load);
+  if (!goes_on && state_.ending.empty())
+    state_.ending = "a run ended with an error: " + error.message;
+  if (run.end) return search_.record_unusable("its result could not be used: " + error.message);
+  state_.runs.back().summary = error.message;
+  if (observes && goes_on && !run.logged) return state_.runs.pop_back();
+  search_.record_error(trial_, run.began_load, run.logged);
 }
 
 // Cells that held for one build say nothing about another, so the exploration ends for good.
 bool ExploreStrategy::ends_with_other_build(const std::string& run_dir) {
-  if (state_.runs.size() == 1) return false;
-  const Status same = check_same_programs(folder_.path / state_.runs.front().folder, run_dir);
+  if (trial_.purpose == Purpose::Observe) return false;
+  const Status same = check_same_programs(folder_.path / first_judged_run(state_)->folder, run_dir);
   if (same) return false;
   state_.programs_sha256.clear();
   state_.ending = same.error().message;
@@ -229,13 +264,15 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
   entry.folder = "runs" / fs::path(end.run_dir).filename();
   entry.verdict = judge::verdict_name(end.verdict.verdict);
   entry.summary = end.verdict.summary;
+  if (state_.version >= kMeasuredVersion) note_waivers(end.verdict, state_.waivers);
   Result<RunOutcome> outcome = outcome_of(end.run_dir, end.verdict);
   if (!outcome) return outcome.error();
+  entry.spent = outcome->spent;
   const bool passed = end.verdict.verdict == judge::VerdictKind::Pass;
   std::cerr << "run " << state_.runs.size() << " ends in " << entry.verdict << ": "
             << (passed ? entry.summary : outcome->summary) << std::endl;
   if (ends_with_other_build(end.run_dir) && end.verdict.verdict != judge::VerdictKind::Fail) {
-    search_.record_other_build(state_.ending);
+    search_.record_unusable(state_.ending);
     return {};
   }
   if (outcome->interrupted) state_.ending = "a run was stopped: " + outcome->summary;
@@ -245,10 +282,11 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
         cell.result.run_folder == outcome->folder)
       update_untested(workload_, cell, end.verdict, state_.untested);
   }
-  if (end.verdict.verdict == judge::VerdictKind::Fail) return write_reproduction();
+  if (end.verdict.verdict == judge::VerdictKind::Fail) return write_reproduction(entry.folder);
   if (trial_.purpose == Purpose::Observe)
     return outcome->interrupted ? Status{} : plan(end.run_dir);
-  search_.add(plan_after_run(explored_, scope_, workload_, state_, folder_.path, entry));
+  if (!trial_.cells.empty())
+    search_.add(plan_after_run(explored_, scope_, workload_, state_, folder_.path, entry));
   return {};
 }
 
@@ -265,23 +303,26 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
   state_.spared_parts = scope_.spared_parts;
   search_.add(plan_cells(explored_, scope_, workload_, state_.observation));
   state_.untested = workload_.untested;
-  double planned_s = 0;
-  for (const Cell& cell : state_.cells) planned_s += cell.cost_ms / 1000.0;
   std::cerr << "\n"
             << diagram_text(state_.observation) << "\n"
             << counted(state_.cells.size(), "cell")
             << formatted(" planned so far; they take roughly %.0f minutes\n",
-                         planned_s * (1 + overhead_s() / kRunLoadS) / 60 + 1);
+                         RunCosts(state_, workload_).left_s() / 60 + 1);
   return {};
 }
 
-Status ExploreStrategy::write_reproduction() {
-  ExplorationFinding& finding = state_.findings.back();
-  if (finding.repeated_run.empty()) return {};
-  const Result<std::string> text = reproduction_text(explored_, state_, finding);
+// At once, so that nobody has to wait for the runs that shrink it and measure its rate.
+Status ExploreStrategy::write_reproduction(const std::string& run) {
+  const auto finding = std::ranges::find(state_.findings, run, &ExplorationFinding::repeated_run);
+  if (finding == state_.findings.end()) return {};
+  const Result<std::string> text = reproduction_text(explored_, state_, *finding);
   if (!text) return text.error();
-  finding.reproduction = "reproduce-" + std::to_string(state_.findings.size()) + ".yaml";
-  return engine::write_files(folder_.path, {{finding.reproduction, *text}});
+  const std::string name = formatted("reproduce-%td.yaml", finding - state_.findings.begin() + 1);
+  if (Status written = engine::write_files(folder_.path, {{name, *text}}); !written) return written;
+  finding->reproduction = name;
+  std::cerr << "finding repeated; to reproduce it: " << shell_word(options_.program) << " run "
+            << shell_word(folder_.path / name) << std::endl;
+  return {};
 }
 
 void ExploreStrategy::print_next_steps() const {
@@ -289,11 +330,15 @@ void ExploreStrategy::print_next_steps() const {
   std::cerr << "\nreport:   " << (folder_.path / "report.html").string() << "\n"
             << "evidence: " << program << " bundle " << shell_word(folder_.path) << "\n";
   const auto open = static_cast<std::size_t>(std::ranges::count_if(state_.cells, is_open));
-  if (open == 0 && finding_to_repeat(state_) == nullptr) return;
+  if (open == 0 && finding_to_repeat(state_) == nullptr && !needs_closing_run(state_)) return;
   std::cerr << "next:     ";
   if (approval_used_up_) std::cerr << "have more minutes approved (`govern plan --explore`), then ";
   if (finding_to_repeat(state_) != nullptr) {
     std::cerr << "run the same command again to repeat the finding alone\n";
+    return;
+  }
+  if (open == 0) {
+    std::cerr << "run the same command again for the closing run\n";
     return;
   }
   const char* how = has_reproduction(state_) ? "with --keep-going" : "again";

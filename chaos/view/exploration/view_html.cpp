@@ -148,8 +148,11 @@ std::string findings_section(const explore::Exploration& exploration) {
       seen += "; repeated in " + run_link(exploration, finding.repeated_run);
     out += tag("p", seen + ".", styled("note")) +
            tag("p", prose(explore::explanation_of(exploration, finding))) +
-           tag("p", escaped(explore::cause_of(finding))) +
+           tag("p", escaped(explore::cause_of(exploration, finding))) +
            bullet_list(explore::sentences_of(exploration, finding.cells));
+    if (!finding.also_runs.empty())
+      out += tag("p", escaped(explore::recurrence_of(finding))) +
+             bullet_list(explore::sentences_of(exploration, finding.also_cells));
     if (!finding.remedy.empty())
       out += tag("p", "<b>To fix it:</b> " + prose(finding.remedy), styled("remedy"));
     out += command_block("To reproduce it", "roulette run ", finding.reproduction) +
@@ -312,6 +315,7 @@ std::string exploration_html(const explore::Exploration& exploration) {
       section("operation", "One operation", operation_section(exploration.observation)) +
       section("grid", "What was tried", grid_section(exploration, explore::grid_of(exploration))) +
       section("not-covered", "What was not covered", gaps_section(exploration)) +
+      section("time", "Where the time went", bullet_list(explore::time_uses_of(exploration))) +
       section("runs", "Runs", runs_section(exploration)) +
       section("cells", "Cells", cells_section(exploration));
   const std::string footer = tag(

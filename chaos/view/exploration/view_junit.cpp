@@ -43,8 +43,11 @@ CellResult verdict_case(const explore::Exploration& exploration) {
 CellResult finding_case(const explore::Exploration& exploration, std::size_t index) {
   const explore::ExplorationFinding& finding = exploration.findings[index];
   std::string message =
-      explore::explanation_of(exploration, finding) + " " + explore::cause_of(finding);
+      explore::explanation_of(exploration, finding) + " " + explore::cause_of(exploration, finding);
   for (const std::string& cell : explore::sentences_of(exploration, finding.cells))
+    message += " " + explore::as_sentence(cell);
+  if (!finding.also_runs.empty()) message += " " + explore::recurrence_of(finding);
+  for (const std::string& cell : explore::sentences_of(exploration, finding.also_cells))
     message += " " + explore::as_sentence(cell);
   if (!finding.remedy.empty()) message += " To fix it: " + explore::as_sentence(finding.remedy);
   if (!finding.reproduction.empty())

@@ -29,11 +29,8 @@ class TextPage {
   std::string text() && {
     if (!exploration_.cells.empty()) grid();
     open_cells();
-    if (const std::vector<std::string> gaps = explore::not_covered(exploration_); !gaps.empty()) {
-      out_ += "Not covered:\n";
-      for (const std::string& gap : gaps) paragraph("  - ", gap);
-      out_ += "\n";
-    }
+    titled_list("Not covered", explore::not_covered(exploration_));
+    titled_list("Where the time went", explore::time_uses_of(exploration_));
     for (std::size_t i = 0; i < exploration_.findings.size(); ++i) finding(i);
     for (const explore::RunEntry& run : explore::unexplained_failures(exploration_)) {
       paragraph("A run failed: ", explore::as_sentence(run.summary));
@@ -59,6 +56,13 @@ class TextPage {
 
   void paragraph(const std::string& first, const std::string& words) {
     fill(first, split_at(visible_line(words), ' '), " ");
+  }
+
+  void titled_list(const std::string& title, const std::vector<std::string>& lines) {
+    if (lines.empty()) return;
+    out_ += title + ":\n";
+    for (const std::string& line : lines) paragraph("  - ", line);
+    out_ += "\n";
   }
 
   void command(const std::string& words, const std::string& path) {
@@ -149,8 +153,10 @@ class TextPage {
     out_ += formatted("Finding %zu: ", index + 1) + visible_line(explore::name_of(found)) +
             ", after " + duration_text(found.after_s) + "\n";
     paragraph("  ", explore::explanation_of(exploration_, found));
-    paragraph("  ", explore::cause_of(found));
+    paragraph("  ", explore::cause_of(exploration_, found));
     bullets(explore::sentences_of(exploration_, found.cells));
+    if (!found.also_runs.empty()) paragraph("  ", explore::recurrence_of(found));
+    bullets(explore::sentences_of(exploration_, found.also_cells));
     if (!found.remedy.empty()) paragraph("  To fix it: ", found.remedy);
     command("Reproduce: roulette run ", found.reproduction);
     command("Timeline:  roulette explain ", explore::run_of(found));

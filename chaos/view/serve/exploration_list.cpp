@@ -72,7 +72,7 @@ Json findings_json(const Exploration& exploration, const fs::path& folder) {
         "roulette run " + shell_word((folder / finding.reproduction).string());
     out.push_back({{"name", name_of(finding)},
                    {"text", explanation_of(exploration, finding)},
-                   {"cause", cause_of(finding)},
+                   {"cause", cause_of(exploration, finding)},
                    {"faults", sentences_of(exploration, finding.cells)},
                    {"remedy", finding.remedy},
                    {"command", finding.reproduction.empty() ? Json() : Json(command)},

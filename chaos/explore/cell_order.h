@@ -1,0 +1,25 @@
+// Which open cells the next run gets, and in which order: the most danger per second first. Each
+// cell makes others with its fault and victim count for less, so the first minutes have many kinds.
+//
+// Invariant: a run has at most one disk cell, as its first. The same record gives the same order.
+#pragma once
+
+#include <cstddef>
+#include <set>
+
+#include "chaos/explore/workload_cells.h"
+
+namespace roulette::chaos::explore {
+
+struct BatchLimits {
+  double load_s = 0;  // about how long the cells may take; the first is taken in any case
+  std::size_t most_cells = 0;
+  std::set<std::size_t> busy = {};      // not to be taken
+  std::set<std::size_t> set_back = {};  // to be taken after the others
+};
+
+// Empty only if no cell is open that is not busy.
+[[nodiscard]] CellList next_batch(const WorkloadCells& workload, const Exploration& exploration,
+                                  const BatchLimits& limits);
+
+}  // namespace roulette::chaos::explore

@@ -1,0 +1,231 @@
+// The half of Search that repeats, shrinks and groups findings. See search.h.
+#include <algorithm>
+#include <utility>
+
+#include "chaos/explore/causes.h"
+#include "chaos/explore/kind_table.h"
+#include "chaos/explore/search.h"
+
+namespace roulette::chaos::explore {
+namespace {
+
+constexpr std::size_t kSingleSuspects = 3;
+constexpr std::size_t kMostRunsForFinding = 48;
+
+// At least its first fault: a run that sees a violation stops at once.
+bool is_injected(const CellOutcome& cell) {
+  return cell.injection == InjectionStatus::Proven || !cell.victim_names.empty();
+}
+
+// Whether `other` kills too, at the same point, and does more: to a disk, or with a second fault.
+bool is_plain_crash_for(const WorkloadCells& workload, const Cell& cell, const Cell& other) {
+  const bool does_more = other.changes_disk || other.rules.size() > 1;
+  return does_more && is_plain_crash(workload, cell) && cell.result.point == other.result.point &&
+         (cell.victim == other.victim || cell.victim.kind == TargetKind::Sender);
+}
+
+// The parts and their complements, as in Zeller's delta debugging: halves first, then single cells.
+std::deque<CellList> smaller_lists(const CellList& failing) {
+  std::deque<CellList> out;
+  for (std::size_t size = (failing.size() + 1) / 2; failing.size() > 1; size = (size + 1) / 2) {
+    for (std::size_t from = 0; from < failing.size(); from += size) {
+      CellList& rest = out.emplace_back();
+      for (std::size_t i = 0; i < failing.size(); ++i) {
+        if (i < from || i >= from + size) rest.push_back(failing[i]);
+      }
+    }
+    if (size == 1) break;
+  }
+  return out;
+}
+
+CellList injected_cells(const Trial& trial, const RunOutcome& outcome) {
+  CellList out;
+  for (std::size_t i = 0; i < trial.cells.size(); ++i) {
+    if (is_injected(outcome.cells.at(i))) out.push_back(trial.cells[i]);
+  }
+  return out;
+}
+
+// The likeliest cells, alone and as a pair. One that held the harmed operation's own message may
+// have lost a race, so it gets further chances between the others.
+std::deque<CellList> likely_lists(const Trial& trial, const std::vector<std::size_t>& ranked,
+                                  bool held_its_message) {
+  std::deque<CellList> out;
+  for (std::size_t rank = 0; rank < std::min(ranked.size(), kSingleSuspects); ++rank) {
+    if (rank == 2) {
+      const auto [first, second] = std::minmax(ranked[0], ranked[1]);
+      out.push_back({trial.cells[first], trial.cells[second]});
+    }
+    out.push_back({trial.cells[ranked[rank]]});
+    if (rank > 0 && held_its_message) out.push_back({trial.cells[ranked[0]]});
+  }
+  if (ranked.size() == 1 && held_its_message) out.push_back({trial.cells[ranked[0]]});
+  return out;
+}
+
+}  // namespace
+
+bool Search::is_hold(const Cell& cell) const {
+  return role_of(workload_, cell) == KindRole::Hold;
+}
+
+ExplorationFinding& Search::finding_of(const Investigation& investigation) const {
+  return *std::ranges::find(exploration_.findings, investigation.first_run,
+                            &ExplorationFinding::first_run);
+}
+
+bool Search::lacks_rate(const ExplorationFinding& finding) const {
+  return exploration_.version >= kMeasuredVersion && !finding.repeated_run.empty() &&
+         rate_of(exploration_, finding).runs < kRepetitions;
+}
+
+Trial Search::next_repetition() const {
+  const Investigation& current = investigations_.front();
+  const ExplorationFinding& finding = finding_of(current);
+  if (current.candidates.empty())
+    return {Purpose::Repeat, cells_named(exploration_, finding.cells)};
+  return {finding.repeated_run.empty() ? Purpose::Repeat : Purpose::Shrink,
+          current.candidates.front()};
+}
+
+void Search::take_failure(const Trial& trial, const RunOutcome& outcome) {
+  ExplorationFinding& finding = exploration_.findings.emplace_back(outcome.finding);
+  finding.first_run = outcome.folder;
+  finding.after_s = exploration_.used_s;
+  for (const std::size_t cell : injected_cells(trial, outcome)) set_back_.insert(cell);
+  Investigation& investigation = investigations_.emplace_back(suspect(trial, outcome));
+  if (join_known_cause(investigation)) {
+    investigations_.pop_back();
+    drop_unused_hold();
+  }
+}
+
+void Search::resume(const Trial& trial, const RunOutcome& first) {
+  investigations_.push_back(suspect(trial, first));
+}
+
+// For the newest finding. After the likeliest cells comes the hold alone, since the cells of a run
+// share one long hold; then all that were injected. A hold does not explain harm to an operation
+// that a fault has hit.
+Search::Investigation Search::suspect(const Trial& trial, const RunOutcome& outcome) {
+  std::vector<std::size_t> ranked = outcome.suspects;
+  if (!outcome.harm_without_fault && ranked.size() > 1)
+    std::erase_if(ranked,
+                  [&](std::size_t i) { return is_hold(exploration_.cells[trial.cells[i]]); });
+  ExplorationFinding& finding = exploration_.findings.back();
+  Investigation out{finding.first_run, likely_lists(trial, ranked, outcome.held_its_message)};
+  finding.cells.clear();
+  if (!ranked.empty()) {
+    const std::size_t cell = trial.cells[ranked.front()];
+    out.suspects = {cell};
+    finding.cells = {exploration_.cells[cell].result.id};
+    decide(cell, record::CellStatus::Suspected, outcome.finding.text, outcome,
+           outcome.cells[ranked.front()]);
+  }
+  const CellList injected = injected_cells(trial, outcome);
+  if (injected.size() > 1 && outcome.held_ms > 0 && outcome.harm_without_fault) {
+    if (const auto hold = hold_of_at_least(outcome.held_ms)) out.candidates.push_back({*hold});
+  }
+  out.candidates.push_back(injected);
+  return out;
+}
+
+// Removes its finding, if that only adds a run to an earlier one.
+bool Search::join_known_cause(const Investigation& investigation) {
+  std::vector<ExplorationFinding>& findings = exploration_.findings;
+  const ExplorationFinding& finding = finding_of(investigation);
+  const std::optional<std::size_t> index = known_cause_of(workload_, exploration_, finding);
+  if (!index) return false;
+  findings[*index].also_runs.push_back(finding.first_run);
+  for (const std::string& id : finding.cells) record::note_once(findings[*index].also_cells, id);
+  findings.erase(findings.begin() + (&finding - findings.data()));
+  return true;
+}
+
+// Adds the cell if the plan has only a shorter hold. Nothing if it has none at all.
+std::optional<std::size_t> Search::hold_of_at_least(std::uint32_t for_ms) {
+  std::vector<Cell>& cells = exploration_.cells;
+  const auto planned =
+      std::ranges::find_if(cells, [this](const Cell& cell) { return is_hold(cell); });
+  if (!workload_.hold || planned == cells.end()) return std::nullopt;
+  for_ms = std::min(for_ms, workload_.hold->most_ms);
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    if (is_hold(cells[i]) && cells[i].cost_ms >= for_ms) return i;
+  }
+  cells.push_back(longer_hold(*workload_.hold, *planned, for_ms));
+  return cells.size() - 1;
+}
+
+// The one that hold_of_at_least() has added, if no finding needed it.
+void Search::drop_unused_hold() {
+  std::vector<Cell>& cells = exploration_.cells;
+  if (investigates() || cells.empty() || cells.back().danger != 0 || !is_hold(cells.back())) return;
+  const auto had_it = [&](const RunEntry& run) { return lists(run.cells, cells.back().result.id); };
+  if (std::ranges::none_of(exploration_.runs, had_it)) cells.pop_back();
+}
+
+void Search::take_repetition(const Trial& trial, const RunOutcome& outcome) {
+  Investigation& current = investigations_.front();
+  const bool was_repeated = !finding_of(current).repeated_run.empty();
+  const bool only_measures = current.candidates.empty();
+  current.tried.push_back(trial.cells);
+  if (outcome.verdict == judge::VerdictKind::Pass) take_pass(trial, outcome);
+  if (!only_measures) current.candidates.pop_front();
+  if (!only_measures && outcome.verdict == judge::VerdictKind::Fail)
+    take_smaller_cause(trial, outcome);
+  const bool is_repeated = !finding_of(current).repeated_run.empty();
+  std::erase_if(current.candidates, [&](const CellList& one) {
+    return is_repeated && std::ranges::count(current.tried, one) > 0;
+  });
+  if (current.tried.size() >= kMostRunsForFinding) current.candidates.clear();
+  // The first suspect may have been another cell than the one that has now failed.
+  const bool has_joined = is_repeated && !was_repeated && join_known_cause(current);
+  if (!has_joined && (!current.candidates.empty() || lacks_rate(finding_of(current)))) return;
+  investigations_.pop_front();
+  drop_unused_hold();
+}
+
+// Earlier suspects have not been shown to do harm, and are tried again in their turn.
+void Search::take_smaller_cause(const Trial& trial, const RunOutcome& outcome) {
+  Investigation& current = investigations_.front();
+  for (const std::size_t cell : current.suspects)
+    decide(cell, record::CellStatus::NotRun, "", {}, {});
+  current.suspects = injected_cells(trial, outcome);
+  ExplorationFinding& finding = finding_of(current);
+  const ExplorationFinding before = std::exchange(finding, outcome.finding);
+  finding.first_run = before.first_run;
+  finding.repeated_run = outcome.folder;
+  finding.after_s = before.repeated_run.empty() ? exploration_.used_s : before.after_s;
+  finding.also_runs = before.also_runs;
+  finding.also_cells = before.also_cells;
+  for (std::size_t i = 0; i < trial.cells.size(); ++i) {
+    if (!is_injected(outcome.cells[i])) continue;
+    decide(trial.cells[i], record::CellStatus::Failed, finding.text, outcome, outcome.cells[i]);
+    finding.cells.push_back(exploration_.cells[trial.cells[i]].result.id);
+  }
+  current.candidates = smaller_causes(current.suspects, outcome);
+}
+
+// Without some of the cells; or with a weaker fault, or only the retry after it; or with the hold
+// alone, if the harm came to an operation that no fault had touched.
+std::deque<CellList> Search::smaller_causes(const CellList& failing,
+                                            const RunOutcome& outcome) const {
+  const std::vector<Cell>& cells = exploration_.cells;
+  if (failing.size() != 1) return smaller_lists(failing);
+  std::deque<CellList> out;
+  const Cell& cell = cells[failing.front()];
+  const bool retried =
+      cell.result.victim_names.size() > 1 && cell.result.victim_names.back() == experiment::kClient;
+  const bool hits_part = std::ranges::count(cell.rules, RuleForm::Signal, &CellRule::form) > 0;
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    const bool only_holds = is_hold(cells[i]) && cells[i].danger > 0;
+    const bool only_retries = retried && role_of(workload_, cells[i]) == KindRole::LateRetry;
+    if (is_open(cells[i]) && (is_plain_crash_for(workload_, cells[i], cell) || only_retries ||
+                              (only_holds && hits_part && outcome.harm_without_fault)))
+      out.push_back({i});
+  }
+  return out;
+}
+
+}  // namespace roulette::chaos::explore
