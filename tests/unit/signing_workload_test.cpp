@@ -503,10 +503,10 @@ TEST_CASE("a series learns how a standby answers only from a URL that has never 
   const auto totals_after = [&](const std::string& name, std::size_t leader, int other_status) {
     signing::SeriesMemory memory(setup.plan, setup.key, folder / name);
     REQUIRE(memory.open(folder / "series").ok());
-    memory.note_answer(leader, Answer{ReplyOutcome::Accepted, 200});
+    memory.note_answer(leader, Answer{ReplyOutcome::Accepted, 200, {}, {}, {}, {}});
     memory.note_answer(1 - leader, not_sent_error("it is still starting"));
     memory.note_load();
-    memory.note_answer(1 - leader, Answer{ReplyOutcome::Unknown, other_status});
+    memory.note_answer(1 - leader, Answer{ReplyOutcome::Unknown, other_status, {}, {}, {}, {}});
     memory.note_fault();
     memory.note_answer(1 - leader, not_sent_error("it was killed"));
     REQUIRE(memory.close(std::nullopt, [] {}).ok());
