@@ -25,7 +25,8 @@ constexpr Duration kArmedPause = seconds(1);
 // Between operations, during and after a fault. They grow, because a service may queue them.
 constexpr Duration kPauseAfterFault = seconds(1);
 constexpr Duration kLongestPause = seconds(8);
-constexpr Duration kRetryWatch = seconds(3);  // after the hold
+constexpr Duration kWatchPause = milliseconds(200);  // after the last cell
+constexpr Duration kRetryWatch = seconds(3);         // after the hold
 constexpr Duration kBeyondReturnLimit = seconds(5);
 
 std::string whole_seconds(Duration time) {
@@ -84,14 +85,13 @@ void FaultSequence::advance(Instant now) {
   if (step_ == Step::Recovery) await_recovery();
   if (step_ == Step::Success) await_success(outcomes);
   if (step_ == Step::Turn) await_turn(outcomes);
-  if (step_ == Step::Watch && (past_.empty() || !workload_.needs_more_load()))
-    enter(Step::Finished);
+  if (step_ == Step::Watch) watch(outcomes);
 }
 
 void FaultSequence::enter(Step step) {
   step_ = step;
   since_ = next_request_ = now_;
-  pause_ = step == Step::Injection ? kFirstPause : kPauseAfterFault;
+  pause_ = step == Step::Injection || step == Step::Watch ? kFirstPause : kPauseAfterFault;
   ready_.reset();
   backlog_ = 0;
   workload_.pause_load(step == Step::Turn || (step == Step::Injection && next_ == first_ + 1));
@@ -193,6 +193,14 @@ void FaultSequence::await_recovery() {
   over_ = injected ? now_ : due_;
   if (injected) remember_cell();
   enter(Step::Success);
+}
+
+// The workload counts operations, so the run adds its own whenever the file's load leaves the
+// system idle.
+void FaultSequence::watch(const workload::Outcomes& outcomes) {
+  if (past_.empty() || !workload_.needs_more_load()) return enter(Step::Finished);
+  if (outcomes.held || !is_idle(outcomes, since_)) busy_ = now_;
+  if (now_ - busy_ >= kIdleBeforeFault) send_when_due(kWatchPause);
 }
 
 void FaultSequence::stop(const std::string& why, bool is_problem) {

@@ -54,6 +54,7 @@ class FaultSequence {
   void await_turn(const workload::Outcomes& outcomes);
   void await_injection(const workload::Outcomes& outcomes);
   void await_recovery();
+  void watch(const workload::Outcomes& outcomes);
   void make_next_due();
   void remember_cell();
   void stop(const std::string& why, bool is_problem);

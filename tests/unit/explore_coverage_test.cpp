@@ -706,16 +706,11 @@ TEST_CASE("every plan has the cells that verify requires, with true labels") {
   CHECK(false_claims.empty());
 }
 
-TEST_CASE("the time of a payout run includes the load after its last hold") {
-  const auto watch_s = [](double rate_per_s) {
-    Service service;
-    service.file.workload.clients = 0;
-    service.file.workload.rate_per_s = rate_per_s;
-    return workload_cells(service.file).watch_s;
-  };
-  CHECK(watch_s(8) == Approx(10 + 10));  // the hold, and the watch after the recovery
-  CHECK(watch_s(0.5) == Approx(10 + 1 + 16));
-  CHECK(watch_s(0.1) == Approx(10 + 1 + 20));
+TEST_CASE("the time after the cells of a payout run does not depend on the file's load") {
+  Service service;
+  service.file.workload.clients = 0;
+  service.file.workload.rate_per_s = GENERATE(8.0, 0.1);
+  CHECK(workload_cells(service.file).watch_s == Approx(10 + 10));  // the hold, and the watch
 }
 
 TEST_CASE("verify notices the removal of any cell") {

@@ -188,12 +188,19 @@ TEST_CASE("sequence: the load goes on after the last cell for as long as the wor
   run.recover("payout");
   run.held = true;
   if (runs_out_of_time) run.wait(seconds(100));
+  run.seen.held = true;
   run.succeed();
   const std::size_t sent = run.sent.size();
   run.wait(seconds(5));
   CHECK_FALSE(run.sequence.finished());
   CHECK(run.admit());
+  run.seen.held = false;
+  run.open = 1;
+  run.wait(seconds(5));
   CHECK(run.sent.size() == sent);
+  run.open = 0;  // the file's load leaves the system idle
+  run.wait(milliseconds(900));
+  CHECK(run.sent.size() == sent + 5);
   CHECK(run.killed == Names{"payout"});
   run.watches = false;
   run.wait(milliseconds(20));

@@ -66,6 +66,39 @@ TEST_CASE("a run waits for an order that is in a block and still open, then a li
   }
 }
 
+TEST_CASE("after a sequence, the watch for late work runs while the last orders are sent") {
+  Waiting run;
+  run.plan.payment.status.emplace();
+  OpenOrders open = run.orders();
+  const auto close = [&](const std::string& order) {
+    run.in_block.insert(order);
+    CHECK(open.heard({order, PaymentStatus::Paid, 0}));
+  };
+  run.asked.push_back({"b", "", 1});
+  run.accepted = run.asked;
+  open.watch_first(1);
+  SECTION("from when the orders of the faults are closed") {
+    run.now = run.now + seconds(30);
+    close("a");
+    open.watch_first(1);
+    CHECK(run.wait(open, 6) == 6);
+    close("b");
+    CHECK(run.wait(open) == 4);
+  }
+  SECTION("not from when a later order is closed") {
+    close("b");
+    CHECK(run.wait(open, 6) == 6);
+    close("a");
+    CHECK(run.wait(open) == 10);
+  }
+  SECTION("a later order that outlasts it is watched too") {
+    close("a");
+    CHECK(run.wait(open, 15) == 15);
+    close("b");
+    CHECK(run.wait(open) == 10);
+  }
+}
+
 TEST_CASE("a run waits for an unpaid order that the service accepted or knows, and no other") {
   Waiting run;
   run.asked.push_back({"b", "", 1});

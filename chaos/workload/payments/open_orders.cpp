@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 #include <utility>
 
 namespace roulette::chaos::workload::payments {
@@ -105,14 +106,30 @@ std::vector<Order> OpenOrders::open_now() const {
   return out;
 }
 
+void OpenOrders::watch_first(std::size_t count) {
+  watched_ = count;
+  note_closing(open_now());
+}
+
+// `open` is in the order of View::asked. A later order that outlasts the watch gets one too.
+void OpenOrders::note_closing(const std::vector<Order>& open) {
+  if (!open.empty() && last_closed_ && running_since(*last_closed_) >= kLateWork)
+    watched_ = SIZE_MAX;
+  const std::vector<Order>& asked = view_.asked();
+  const auto watched = std::span(asked).first(std::min(watched_, asked.size()));
+  if (!open.empty() && std::ranges::find(watched, open.front().id, &Order::id) != watched.end())
+    last_closed_.reset();
+  else if (!last_closed_)
+    last_closed_ = view_.now();
+}
+
 OpenOrders::Look OpenOrders::look() {
   const Instant now = view_.now();
   if (!first_look_) first_look_ = now;
   Look out{open_now(), false, ""};
-  if (out.open.empty() && !none_open_) last_closed_ = now;
-  none_open_ = out.open.empty();
+  note_closing(out.open);
   if (last_recovery_ && running_since(*last_recovery_) < watch_after_recovery()) return out;
-  if (none_open_) {
+  if (out.open.empty()) {
     const bool watches = has_status_ && (watches_late_ || last_recovery_);
     out.over = !watches || running_since(last_closed_.value_or(now)) >= kLateWork;
     return out;

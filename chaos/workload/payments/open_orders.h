@@ -6,6 +6,7 @@
 // again. Time during which blocks are held counts towards no limit. It sends nothing itself.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -33,6 +34,9 @@ class OpenOrders {
   void recovered() { last_recovery_ = view_.now(); }
   // Without a fault, the run may then end as soon as no order is open.
   void skip_late_watch() { watches_late_ = false; }
+  // Again and again, while the load goes on after the last hold of a sequence. Only the first
+  // `count` orders can have met a fault, so the watch for late work begins when these are closed.
+  void watch_first(std::size_t count);
   // True when the answer differs from the last one for its order, and so should be recorded.
   [[nodiscard]] bool heard(const StatusAnswer& answer);
 
@@ -63,6 +67,7 @@ class OpenOrders {
  private:
   [[nodiscard]] Duration running_since(Instant since) const;
   [[nodiscard]] std::vector<Order> open_now() const;
+  void note_closing(const std::vector<Order>& open);
   [[nodiscard]] bool anything_paid();
   [[nodiscard]] Duration open_limit() const;
   [[nodiscard]] Duration payment_limit() const;
@@ -74,7 +79,8 @@ class OpenOrders {
   Duration wait_for_open_, block_interval_;
   std::map<std::string, PaymentStatus> reported_;
   std::optional<Instant> began_, first_accepted_, first_look_, last_recovery_, last_closed_;
-  bool paid_ = false, none_open_ = false, watches_late_ = true;
+  std::size_t watched_ = SIZE_MAX;  // of View::asked; `last_closed_` is about these
+  bool paid_ = false, watches_late_ = true;
 };
 
 }  // namespace roulette::chaos::workload::payments

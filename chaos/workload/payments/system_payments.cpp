@@ -42,6 +42,9 @@ constexpr Duration kAskAgain = seconds(1);             // about orders that are 
 constexpr Duration kLongestPause = milliseconds(250);  // the resolution of a measured outage
 constexpr Duration kSeenLimit = seconds(8);            // for the node to report what it holds
 constexpr Duration kTransactionLimit = milliseconds(1500);
+// After the last hold of a sequence: so many orders, or as many as are sent in this time.
+constexpr std::size_t kOrdersAfterSequence = 8;
+constexpr Duration kLoadAfterSequence = seconds(20);
 
 class SystemPayments final : public Workload, public targets::FaultObserver {
  public:
@@ -158,6 +161,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   runtime::Timer recent_{loop_, [this] { follow_recent_orders(); }};
   Instant next_question_, no_questions_until_;
   std::optional<Instant> calm_from_;  // after a sequence: later orders are outside faults and holds
+  std::size_t orders_until_calm_ = 0;  // those before the end of the last hold
   bool faults_allowed_ = false, asking_ = false, asked_all_ = false, recorded_ = false;
 };
 
@@ -268,8 +272,12 @@ bool SystemPayments::admit_extra() {
 
 // The cells share their holds, so every order until now had an excuse to be refused.
 bool SystemPayments::needs_more_load() {
-  if (!calm_from_ || hold_->active()) calm_from_ = loop_.now() + microseconds(kLeastGraceUs);
   const std::vector<Order>& asked = payer_->asked();
+  if (!calm_from_ || hold_->active()) {
+    calm_from_ = loop_.now() + microseconds(kLeastGraceUs);
+    orders_until_calm_ = asked.size();
+  }
+  orders_->watch_first(orders_until_calm_);
   const bool has_enough =
       asked.size() >= kOrdersAfterSequence &&
       payer_->first_requested(asked[asked.size() - kOrdersAfterSequence]) > *calm_from_;

@@ -5,7 +5,6 @@
 // file's chain may not be the one that the service uses.
 #pragma once
 
-#include <cstddef>
 #include <memory>
 #include <vector>
 
@@ -13,10 +12,6 @@
 #include "chaos/workload/workload.h"
 
 namespace roulette::chaos::workload::payments {
-
-// After the last hold of a sequence: so many orders, or as many as the load sends in this time.
-inline constexpr std::size_t kOrdersAfterSequence = 8;
-inline constexpr Duration kLoadAfterSequence = seconds(20);
 
 [[nodiscard]] Result<std::unique_ptr<Workload>> make_system_payments(
     const WorkloadContext& context);

@@ -11,30 +11,21 @@
 #include "chaos/workload/payments/chain_faults.h"
 #include "chaos/workload/payments/explore/broadcasts.h"
 #include "chaos/workload/payments/explore/payment_follower.h"
-#include "chaos/workload/payments/judge/after_faults.h"
 #include "chaos/workload/payments/judge/payment_files.h"
 #include "chaos/workload/payments/payment_plan.h"
-#include "chaos/workload/payments/system_payments.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
 
-constexpr double kLeastWatchS = 10, kUsualAnswerMs = 100;
+constexpr double kLeastWatchS = 10;
 constexpr std::uint32_t kLeastEvictionMs =
     1500;  // part of the format, so not the planner's constant
 
-// The last hold is followed by more load, and then by a watch of the orders that `status` has
-// closed. The watch after the last recovery runs meanwhile (open_orders.h).
-double time_after_cells_s(const PayoutPlan& plan, const experiment::WorkloadPlan& load) {
-  const double orders_per_s =
-      load.rate_per_s + load.clients * 1000.0 / (load.think_ms + kUsualAnswerMs);
-  const double most_load_s = static_cast<double>(kLoadAfterSequence.us) / 1e6;
-  const double load_s =
-      kLeastGraceUs / 1e6 + std::min(most_load_s, kOrdersAfterSequence / orders_per_s);
-  const double watch_s = std::max<double>(kLeastWatchS, plan.payment.paid_within_s.value_or(0));
+// The last hold is followed by the watches of open_orders.h. The last orders are sent meanwhile.
+double time_after_cells_s(const PayoutPlan& plan) {
   return plan.chain.hold_blocks_s +
-         std::max(watch_s, load_s + (plan.payment.status ? kLeastWatchS : 0));
+         std::max<double>(kLeastWatchS, plan.payment.paid_within_s.value_or(0));
 }
 
 // What the file waives in every run.
@@ -150,7 +141,7 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
   out.effect_words = "broadcast a payment or to make a signature";
   out.untested = unchecked_words(payout_plan(*system));
   out.declines_by_design = payout_plan(*system).payment.success_percent.value_or(100) < 100;
-  out.watch_s = time_after_cells_s(payout_plan(*system), explored.workload);
+  out.watch_s = time_after_cells_s(payout_plan(*system));
   out.unfinished_doubts = {"never-answered",
                            "no-order",
                            "nothing-accepted",
