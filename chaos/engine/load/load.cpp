@@ -163,12 +163,14 @@ struct Load::State {
     w.raced = true;
     w.own_connections = copies.own_connections;
     copies.sent(w.key);
+    const auto open = std::make_shared<std::size_t>(copies.count);  // `in_flight` has polls too
     for (std::size_t i = 0; i < copies.count; ++i) {
       const std::size_t endpoint = (w.number + i) % endpoints;
       w.attempts = 1;  // copies do not lengthen the pause before a retry
       submit(w, endpoint, i == 0 ? "new" : "duplicate", w.payload,
-             [this, &w, endpoint, done = copies.answered](const Result<workload::Answer>& answer) {
-               if (w.in_flight == 0) done();
+             [this, &w, endpoint, open,
+              done = copies.answered](const Result<workload::Answer>& answer) {
+               if (--*open == 0) done();
                w.endpoint = endpoint;
                on_create(w, answer);
              });
