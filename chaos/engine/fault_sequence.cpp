@@ -271,9 +271,10 @@ bool FaultSequence::cell_in_progress() {
     const Stage stage = faults_.stage(i);
     if (stage != Stage::Starting && stage != Stage::Injected) continue;
     any = true;
+    // A fault of the chain may have to wait for a payment, and for a block.
+    const Duration search = stage == Stage::Starting ? workload_.success_limit() : Duration{};
     const Duration limit =
-        planned_length(schedule_.instances[i]) + return_limit_ + kBeyondReturnLimit;
-    // A fault of the chain may have to wait for a block.
+        search + planned_length(schedule_.instances[i]) + return_limit_ + kBeyondReturnLimit;
     const Instant from = std::max(due_, faults_.last_injection());
     if ((stage == Stage::Starting ? waited_since(from) : now_ - from) >= limit)
       stop("fault " + std::to_string(i + 1) + " was not over after " + whole_seconds(limit), true);

@@ -122,6 +122,9 @@ class Workload {
   [[nodiscard]] virtual Duration success_limit() const { return answer_limit(); }
   // As admit(), for an operation that the sequence sends itself.
   [[nodiscard]] virtual bool admit_extra() { return true; }
+  // Whether the system has as much work as it can do in time. Neither admit() nor admit_extra()
+  // then says yes, and a fault that sends several operations sends no further one.
+  [[nodiscard]] virtual bool is_saturated() const { return false; }
   // After the last cell, again and again: whether the load has to go on, so that the judge can see
   // how often operations succeed after a recovery. It must say no after a bounded time.
   [[nodiscard]] virtual bool needs_more_load() { return false; }

@@ -396,6 +396,50 @@ TEST_CASE("sequence: an order succeeds by its payment, and 20 may be unconfirmed
   }
 }
 
+TEST_CASE("sequence: a service gets no more orders than it can pay in half of its deadline") {
+  using chaos::workload::payments::Order;
+  using chaos::workload::payments::OrderOutcomes;
+  std::vector<Order> orders;
+  std::vector<OrderOutcomes::State> states;
+  Instant now{};
+  const Experiment file = file_with({kKillDb});  // paid_within_s: 20
+  OrderOutcomes outcomes(chaos::workload::payments::payout_plan(*file.system),
+                         {[&] { return now; }, [&] { return std::cref(orders); },
+                          [&](const Order& order) { return states.at(std::stoul(order.id)); },
+                          [](Instant /*since*/) { return Duration{}; }});
+  const auto admitted_after = [&](int wait_s) {
+    now = now + seconds(wait_s);
+    int count = 0;
+    for (; outcomes.look().admits_fault && !outcomes.is_saturated(); ++count) {
+      orders.push_back({std::to_string(orders.size()), "", 1000});
+      states.push_back({now, true});
+    }
+    return count;
+  };
+  CHECK(admitted_after(0) == 2);
+  SECTION("one at a time, slowly") {
+    states[0].offered_sat = 1000;
+    CHECK(admitted_after(8) == 1);
+    CHECK(admitted_after(15) == 0);
+  }
+  SECTION("one at a time, quickly") {
+    states[0].offered_sat = 1000;
+    CHECK(admitted_after(2) == 4);
+  }
+  SECTION("all at once, on a slow timer") {
+    states[0].offered_sat = states[1].offered_sat = 1000;
+    CHECK(admitted_after(8) == 16);  // until the hold has no more room
+  }
+  SECTION("declined ones are no work") {
+    states[0].declined = true;
+    CHECK(admitted_after(0) == 1);
+  }
+  SECTION("lost ones do not block it for good") {
+    CHECK(admitted_after(9) == 0);
+    CHECK(admitted_after(1) == 1);
+  }
+}
+
 TEST_CASE("sequence: the judge wants a success after each cell, and allows for a second kill") {
   struct Records final : chaos::judge::RunRecords {
     chaos::judge::Events events;

@@ -64,7 +64,9 @@ void FaultyClient::advance(const std::shared_ptr<Race>& race) {
   if (load_.stopped() || (all_started && race->open == 0) ||
       run.now() - Instant{run.facts.sent_us} >= kLongestFault)
     return run.finish();
-  if (!all_started && (race->open == 0 || run.now() - race->last_start >= kLongestRound)) {
+  const bool has_room = race->started == 0 || !load_.saturated();
+  if (!all_started && has_room &&
+      (race->open == 0 || run.now() - race->last_start >= kLongestRound)) {
     race->last_start = run.now();
     ++race->open;
     const bool own_connections = ++race->started % 2 == 0;

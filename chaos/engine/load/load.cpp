@@ -551,6 +551,10 @@ bool Load::stopped() const {
   return state_->stopping();
 }
 
+bool Load::saturated() const {
+  return state_->workload.is_saturated();
+}
+
 void Load::poll(std::size_t number, std::size_t endpoint) {
   State& s = *state_;
   Tracked& w = s.operations.at(number);

@@ -109,6 +109,7 @@ class Load final : public workload::ExtraOperations {
 
   [[nodiscard]] std::size_t endpoints() const;
   [[nodiscard]] bool stopped() const;
+  [[nodiscard]] bool saturated() const;  // see Workload::is_saturated()
   [[nodiscard]] LoadCounts counts() const;
   // Errors / requests of the last second, for stop conditions.
   [[nodiscard]] double error_rate() const;

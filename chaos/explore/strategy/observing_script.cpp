@@ -23,8 +23,10 @@ constexpr std::size_t kEnoughOperations = 3;
 constexpr std::size_t kMostTries = 8;  // of one operation, if the service declines some by design
 constexpr Duration kEnoughTime =
     seconds(30);  // then kLeastOperations, or two for each URL, will do
-constexpr Duration kOperationLimit = seconds(120);
+// For an operation to be reported as complete, beyond the time that the file gives it to succeed.
+constexpr Duration kReportLimit = seconds(120);
 constexpr Duration kShortestIdle = seconds(2);
+constexpr Duration kLongestTimerWatch = seconds(75);  // shows a timer of a minute
 constexpr Duration kQuiet = milliseconds(300);
 constexpr Duration kQuietLimit = seconds(3);  // beyond the quiet time itself
 constexpr Duration kLook = milliseconds(5);
@@ -59,7 +61,7 @@ class Observer final : public ObservingRun {
       longest = std::max(longest, loop_.now() - from);
     }
     // A timer that made operations wait shows in a period that is longer than any of them.
-    idle(std::clamp(longest + Duration{longest.us / 4}, kShortestIdle, kLongestIdle));
+    idle(std::clamp(longest + Duration{longest.us / 4}, kShortestIdle, kLongestTimerWatch));
     return {};
   }
 
@@ -136,7 +138,7 @@ class Observer final : public ObservingRun {
       *state = answer ? answer->state : "";
     });
     static_cast<void>(
-        loop_.run_until([&] { return state->has_value() || run_.stopped(); }, kOperationLimit));
+        loop_.run_until([&] { return state->has_value() || run_.stopped(); }, limit_));
     pause(kAfterAnswer);
     recorder_.write_line(ObservedPeriod::kStatus, ObservedPeriod{from.us});
     return state->value_or("");
@@ -147,9 +149,8 @@ class Observer final : public ObservingRun {
     while (!done()) {
       if (run_.stopped()) return failure("was interrupted");
       if (const auto why = workload_.hopeless(false)) return Error{ErrorKind::Preflight, *why};
-      if (loop_.now() - from_ > kOperationLimit)
-        return failure(otherwise + " within " + std::to_string(kOperationLimit.us / 1'000'000) +
-                       " s");
+      if (loop_.now() - from_ > limit_)
+        return failure(otherwise + " within " + std::to_string(limit_.us / 1'000'000) + " s");
       if (follower_) follower_->look();
       static_cast<void>(loop_.run_until(run_.stopped, kLook));
     }
@@ -172,6 +173,7 @@ class Observer final : public ObservingRun {
   const std::size_t most_tries_;
   runtime::EventLoop& loop_ = run_.folder.loop();
   const std::size_t endpoints_ = workload_.client().endpoints().size();
+  const Duration limit_ = workload_.success_limit() + kReportLimit;  // of one operation
   std::unique_ptr<Follower> follower_;  // null: an operation ends with its response
   std::set<std::string> background_;    // keys of PointRecorder::last_seen()
   std::size_t followed_ = 0;

@@ -26,12 +26,14 @@ constexpr Duration kTimeToBroadcast = milliseconds(200);  // for the orders that
 }  // namespace
 
 ChainFaultQueue::ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain,
-                                 const PayoutPlan& plan, View view)
+                                 const PayoutPlan& plan, Duration least_search, View view)
     : loop_(loop),
       chain_(chain),
       view_(std::move(view)),
-      search_limit_(
-          std::clamp(seconds(plan.payment.paid_within_s.value_or(0)), kLeastSearch, kMostSearch)) {}
+      search_limit_(std::max(
+          least_search,
+          std::clamp(seconds(plan.payment.paid_within_s.value_or(0)), kLeastSearch, kMostSearch))) {
+}
 
 void ChainFaultQueue::inject(const ChainFault& fault, fault::Injection& run) {
   run.doubt("it was still waiting for a payment when the run ended");

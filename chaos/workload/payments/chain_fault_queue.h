@@ -26,7 +26,9 @@ class ChainFaultQueue final : public ChainControl {
     std::function<bool()> is_disturbed;  // by another fault
     std::function<void()> allow_order;   // one more, if blocks are held
   };
-  ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain, const PayoutPlan& plan, View view);
+  // `least_search`: how long a fault waits for a payment at least, if the load waits for it.
+  ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain, const PayoutPlan& plan,
+                  Duration least_search, View view);
 
   void inject(const ChainFault& fault, fault::Injection& run) override;
   // True for a moment before the node is changed. A wallet that builds a transaction on coins that

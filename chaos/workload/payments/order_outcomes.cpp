@@ -13,13 +13,17 @@ constexpr std::size_t kMostUnconfirmed = 20;
 constexpr std::size_t kOrdersOfOneCell = 3;
 constexpr Duration kBetweenFullLooks = milliseconds(250);
 constexpr std::size_t kBacklog = 4;
+constexpr std::int64_t kLeastCapacity = 2;  // a batch needs two orders
 constexpr Duration kLatePayment = seconds(2);
 constexpr Duration kBeyondDeadline = seconds(10);
 
 }  // namespace
 
 OrderOutcomes::OrderOutcomes(const PayoutPlan& plan, View view)
-    : view_(std::move(view)), has_status_(plan.payment.status.has_value()) {
+    : view_(std::move(view)),
+      has_status_(plan.payment.status.has_value()),
+      half_deadline_(milliseconds(500) *
+                     plan.payment.paid_within_s.value_or(plan.payment.wait_for_open_s)) {
   if (const auto& within_s = plan.payment.paid_within_s)
     lost_after_ = seconds(*within_s) + kBeyondDeadline;
 }
@@ -31,7 +35,7 @@ Outcomes OrderOutcomes::look() {
   const std::vector<Order>& orders = view_.asked();
   followed_.resize(orders.size());
   asked_ = orders.size();
-  unconfirmed_ = 0;
+  unconfirmed_ = unpaid_ = 0;
   Outcomes out;
   for (std::size_t i = 0; i < orders.size(); ++i) {
     Followed& followed = followed_[i];
@@ -47,6 +51,9 @@ Outcomes OrderOutcomes::look() {
     followed.owed_since = owed ? std::optional(followed.owed_since.value_or(now)) : std::nullopt;
     followed.settled = (state.in_block && !unreported) || (failed && !paid);
     if (paid) newest_success_ = std::max(newest_success_.value_or(Instant{}), state.requested);
+    if (paid && !std::exchange(followed.was_paid, true)) note_first_payment(state.requested);
+    if (!paid && !failed && !state.declined) ++unpaid_;
+    last_request_ = std::max(last_request_, state.requested);
     if (owed) out.unfinished.push_back(state.requested);
     if (unreported) out.unreported.push_back(state.requested);
     if (owed || (paid && !state.in_block)) ++unconfirmed_;
@@ -57,6 +64,13 @@ Outcomes OrderOutcomes::look() {
   out.admits_fault = unconfirmed_ + kOrdersOfOneCell <= kMostUnconfirmed;
   out.violation = violation_;
   return out;
+}
+
+// A service that pays several orders at once shows no time at all for the later ones.
+void OrderOutcomes::note_first_payment(Instant requested) {
+  const Instant now = view_.now();
+  const Duration took = now - std::max(requested, std::exchange(last_payment_, now));
+  quickest_ = std::min(quickest_.value_or(took), took);
 }
 
 void OrderOutcomes::check(const Order& order, const State& state, const Followed& followed) {
@@ -74,6 +88,14 @@ void OrderOutcomes::check(const Order& order, const State& state, const Followed
 
 bool OrderOutcomes::has_backlog() const {
   return owed_ + (view_.asked().size() - asked_) >= kBacklog;
+}
+
+bool OrderOutcomes::is_saturated() const {
+  const std::size_t unseen = view_.asked().size() - asked_;
+  const auto unpaid = static_cast<std::int64_t>(unpaid_ + unseen);
+  if (unpaid < kLeastCapacity || (quickest_ && *quickest_ * unpaid < half_deadline_)) return false;
+  const Duration silence = view_.now() - std::max(last_request_, last_payment_);
+  return unseen > 0 || silence < std::max(half_deadline_, quickest_.value_or(Duration{}) * 2);
 }
 
 bool OrderOutcomes::has_room() const {

@@ -24,6 +24,7 @@ class OrderOutcomes {
     bool accepted = false, in_block = false;
     std::optional<PaymentStatus> reported = {};  // the newest answer of `status`
     std::int64_t offered_sat = 0;                // in blocks and in the mempool
+    bool declined = false;                       // refused, or reported as failed
   };
   struct View {
     std::function<Instant()> now;
@@ -39,19 +40,28 @@ class OrderOutcomes {
   [[nodiscard]] bool has_room() const;
   // Likewise: whether the service is behind. A sequence would have to wait for all of its backlog.
   [[nodiscard]] bool has_backlog() const;
+  // Likewise: whether the unpaid orders would take the service half of its deadline, at the best
+  // speed that it has shown. It may always have two, and one more after each long silence, because
+  // an order can be lost.
+  [[nodiscard]] bool is_saturated() const;
 
  private:
   struct Followed {
     std::optional<Instant> owed_since;  // accepted and unpaid; again, if its payment disappears
     bool settled = false;               // only a full look asks about it again
+    bool was_paid = false;
   };
+  void note_first_payment(Instant requested);
   void check(const Order& order, const State& state, const Followed& followed);
 
   View view_;
   bool has_status_;
   std::optional<Duration> lost_after_;
+  Duration half_deadline_;
   std::vector<Followed> followed_;  // in the order of View::asked
-  std::size_t unconfirmed_ = 0, owed_ = 0, asked_ = 0;
+  std::size_t unconfirmed_ = 0, owed_ = 0, unpaid_ = 0, asked_ = 0;
+  std::optional<Duration> quickest_;  // for one payment, without its time in the queue
+  Instant last_request_{}, last_payment_{};
   std::optional<Instant> newest_success_;
   Instant next_full_look_{};
   Instant late_payment_{};  // the newest one that shows a backlog being worked off

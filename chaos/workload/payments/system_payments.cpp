@@ -88,6 +88,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   Outcomes outcomes() override;
   Duration success_limit() const override { return orders_->success_limit(); }
   bool admit_extra() override;
+  bool is_saturated() const override { return experiment_.sequence && outcomes_->is_saturated(); }
   bool needs_more_load() override;
   bool has_taken_effect(const std::string& key) const override {
     const auto order = std::ranges::find(payer_->asked(), key, &Order::id);
@@ -198,7 +199,7 @@ Status SystemPayments::start(const targets::Say& say) {
                                                   [this](bool on) { chain_->defer_blocks(on); }});
   }
   chain_faults_.emplace(
-      loop_, *chain_, plan_,
+      loop_, *chain_, plan_, experiment_.sequence ? success_limit() : Duration{},
       ChainFaultQueue::View{[this]() -> const std::vector<Order>& { return payer_->asked(); },
                             [this](Instant since) { return hold_->held_since(since); },
                             [this] { return system_.is_disturbed(); },
@@ -233,9 +234,9 @@ void SystemPayments::watch_orders() {
                               [this]() -> const std::vector<Order>& { return payer_->accepted(); },
                               [this](const Order& order) { return is_in_block(order); }});
   const auto state_of = [this](const Order& order) {
-    return OrderOutcomes::State{payer_->first_requested(order), payer_->is_accepted(order),
-                                is_in_block(order), orders_->reported(order),
-                                chain_->offered(order.address)};
+    return OrderOutcomes::State{
+        payer_->first_requested(order), payer_->is_accepted(order),     is_in_block(order),
+        orders_->reported(order),       chain_->offered(order.address), payer_->is_declined(order)};
   };
   const auto fault_free_since = [this](Instant since) {
     // Only a sequence asks about every open order, and so can tell a lost one from a failed one.
@@ -255,7 +256,7 @@ void SystemPayments::stop_mining() {
 
 // The orders that a hold has room for are left to a sequence.
 bool SystemPayments::admit() {
-  if (chain_faults_->pauses_orders()) return false;
+  if (chain_faults_->pauses_orders() || is_saturated()) return false;
   if (experiment_.sequence &&
       (hold_->active() || !outcomes_->has_room() || outcomes_->has_backlog()))
     return false;
@@ -264,7 +265,7 @@ bool SystemPayments::admit() {
 
 // A question about an older order could pass a point that is armed for this one.
 bool SystemPayments::admit_extra() {
-  if (chain_faults_->pauses_orders()) return false;
+  if (chain_faults_->pauses_orders() || is_saturated()) return false;
   if (!outcomes_->has_room() || (!hold_->active() && !hold_->admit_order())) return false;
   no_questions_until_ = loop_.now() + kOrderLook;
   return true;
