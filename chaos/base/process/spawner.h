@@ -74,7 +74,7 @@ struct Spawned {
 [[nodiscard]] Result<Spawned> spawn(const SpawnRequest& request);
 
 // A fork of this process, in a session of its own, that runs `work` and exits. `work` must be
-// async-signal-safe.
+// async-signal-safe, unless this process has one thread.
 [[nodiscard]] Result<pid_t> fork_apart(const std::function<void()>& work);
 
 // Replaces this process by the file argv[0]. Returns only if that failed.

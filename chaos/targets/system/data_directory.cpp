@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chaos/base/process/private_view.h"
 #include "chaos/base/process/proc_files.h"
 #include "chaos/base/process/program_answer.h"
 #include "common/runtime/environment.h"
@@ -102,7 +103,7 @@ bool is_mount_point(const fs::path& path) {
 }
 
 std::string content_defect(const fs::path& dir, const std::function<void()>& meanwhile) {
-  if (is_mount_point(dir)) return "it is a mount point";
+  if (is_mount_point(dir) && !is_view_folder(dir)) return "it is a mount point";
   std::uint64_t files = 0;
   std::error_code error;
   if (fs::exists(dir / ".git", error)) return "it is a Git repository";
