@@ -42,6 +42,7 @@ Result<RunEnd> Run::execute() {
     auto allowed = evidence::govern::GovernedRun::begin(*settings_.actor, e_, schedule_);
     if (!allowed) return allowed.error();
     governed_ = std::move(allowed).value();
+    if (settings_.approved_s) governed_->limit_budget(*settings_.approved_s);
   }
   Result<RunEnd> end = carry_out(*make);
   if (!governed_) return end;

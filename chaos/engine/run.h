@@ -61,7 +61,9 @@ struct RunSettings {
   std::uint32_t overtime_s = 0;
   FlagValues subject_flags;
   std::optional<evidence::govern::Actor> actor;  // nothing: no rules but the experiment's own
-  RunScript* script = nullptr;                   // null: the experiment's load and schedule
+  // Its share of an exploration's approved minutes, if other runs use them at the same time.
+  std::optional<std::uint32_t> approved_s;
+  RunScript* script = nullptr;  // null: the experiment's load and schedule
 };
 
 struct RunEnd {

@@ -2,8 +2,10 @@
 // verdict of a run reaches its cells.
 #include "chaos/engine/strategy/strategy.h"
 
+#include <algorithm>
 #include <iostream>
 #include <sstream>
+#include <utility>
 #include <vector>
 
 #include <catch2/catch.hpp>
@@ -71,7 +73,57 @@ struct FakeStrategy final : Strategy {
   std::ostringstream printed;
 };
 
+// Has room for two runs, of which the newer one ends first.
+struct TwoRuns final : Runner {
+  explicit TwoRuns(FakeStrategy& strategy) : series(strategy) {}
+
+  bool has_room() const override { return running.size() < 2; }
+  bool was_signalled() const override { return series.started == signal_after; }
+  void start(const PlannedRun& /*planned*/, const RunOptions& /*options*/) override {
+    running.push_back(series.results.at(series.started++));
+    most = std::max(most, running.size());
+    if (series.started == planning_fails_after) series.planning = broken().end.error();
+  }
+  std::optional<RunResult> wait() override {
+    if (has_room() && std::exchange(announced, series.started) != series.started)
+      return std::nullopt;
+    RunResult out = running.back();
+    running.pop_back();
+    return out;
+  }
+
+  FakeStrategy& series;
+  std::vector<RunResult> running;
+  std::size_t most = 0, announced = 0, signal_after = 99, planning_fails_after = 99;
+};
+
 }  // namespace
+
+TEST_CASE("a series with several runs at once records each that it started, however it ends") {
+  FakeStrategy series({passed(), passed(), passed(), passed()});
+  TwoRuns runner(series);
+  const auto runs_until = [&](int code) {
+    CHECK(run_series(series, {}, runner) == code);
+    CHECK(runner.most == 2);
+    CHECK(series.recorded == series.started);
+    return series.started;
+  };
+  SECTION("it is complete") {
+    CHECK(runs_until(kExitPass) == 4);
+  }
+  SECTION("one run is stopped") {
+    series.results.at(1).stopped = true;
+    CHECK(runs_until(kExitInconclusive) == 2);
+  }
+  SECTION("a signal comes between two runs") {
+    runner.signal_after = 2;
+    CHECK(runs_until(kExitInconclusive) == 2);
+  }
+  SECTION("the next run cannot be planned") {
+    runner.planning_fails_after = 2;
+    CHECK(runs_until(exit_code(ErrorKind::Io)) == 2);
+  }
+}
 
 TEST_CASE("a complete series has the result that its strategy concludes") {
   const int code = GENERATE(kExitPass, kExitFail, kExitInconclusive);

@@ -47,6 +47,7 @@ struct RunResult {
   double took_s = 0;
   bool logged = false;      // the audit log has it
   bool began_load = false;  // false: it has injected no fault
+  std::uint32_t copy = 0;   // of the system (copy_runner.h); 0: the original
 };
 // The verdict is written, not printed. `experiment.path` names the run folder. The seed and the
 // duration of `options` are not used.

@@ -2,6 +2,7 @@
 #include "chaos/engine/strategy/strategy.h"
 
 #include <iostream>
+#include <utility>
 #include <vector>
 
 #include "common/base/bytes.h"
@@ -12,38 +13,83 @@ namespace roulette::chaos::engine {
 
 namespace fs = std::filesystem;
 
-int run_series(
-    Strategy& strategy, const RunOptions& options,
-    const std::function<RunResult(const experiment::Experiment&, const RunOptions&)>& run) {
-  std::vector<Status> runs;  // a retry takes the place of the run that it replaces
-  bool stopped = false;
-  while (!stopped) {
-    const Result<std::optional<PlannedRun>> next = strategy.next();
-    if (!next) return report_error(next.error());
-    const std::optional<PlannedRun>& planned = *next;
-    if (!planned) break;
-    if (!planned->heading.empty()) std::cerr << "\n== " << planned->heading << std::endl;
-    RunOptions settings = options;
-    settings.script = planned->script;
-    const RunResult result = run(planned->experiment, settings);
-    if (!result.end) static_cast<void>(report_error(result.end.error()));
-    const Status recorded = strategy.record(result);
-    if (!recorded) static_cast<void>(report_error(recorded.error()));
-    if (planned->retry && !runs.empty()) runs.pop_back();
-    runs.push_back(result.end ? recorded : result.end.error());
-    stopped = result.stopped;
+namespace {
+
+using RunFunction = std::function<RunResult(const experiment::Experiment&, const RunOptions&)>;
+
+class OwnProcessRunner final : public Runner {
+ public:
+  explicit OwnProcessRunner(const RunFunction& run) : run_(run) {}
+  [[nodiscard]] bool has_room() const override { return !result_; }
+  void start(const PlannedRun& planned, const RunOptions& options) override {
+    result_ = run_(planned.experiment, options);
   }
+  std::optional<RunResult> wait() override { return std::exchange(result_, std::nullopt); }
+
+ private:
+  const RunFunction& run_;
+  std::optional<RunResult> result_;
+};
+
+struct SeriesProgress {
+  std::vector<Status> runs;  // a retry takes the place of the run that it replaces
+  std::size_t in_progress = 0;
+  Status planning;
+  bool stopped = false;
+};
+
+bool start_next_run(Strategy& strategy, RunOptions settings, Runner& runner,
+                    SeriesProgress& series) {
+  series.stopped = series.stopped || runner.was_signalled();
+  if (series.stopped || !series.planning || !runner.has_room()) return false;
+  const Result<std::optional<PlannedRun>> next = strategy.next();
+  if (!next) series.planning = next.error();
+  if (!next) return false;
+  const std::optional<PlannedRun>& planned = *next;
+  if (!planned) return false;
+  if (!planned->heading.empty()) std::cerr << "\n== " << planned->heading << std::endl;
+  if (planned->retry && !series.runs.empty()) series.runs.pop_back();
+  settings.script = planned->script;
+  settings.approved_s = planned->approved_s;
+  runner.start(*planned, settings);
+  ++series.in_progress;
+  return true;
+}
+
+void record_run(Strategy& strategy, const RunResult& result, SeriesProgress& series) {
+  --series.in_progress;
+  if (!result.end) static_cast<void>(report_error(result.end.error()));
+  const Status recorded = strategy.record(result);
+  if (!recorded) static_cast<void>(report_error(recorded.error()));
+  series.runs.push_back(result.end ? recorded : result.end.error());
+  series.stopped = series.stopped || result.stopped;
+}
+
+}  // namespace
+
+int run_series(Strategy& strategy, const RunOptions& options, Runner& runner) {
+  SeriesProgress series;
+  while (start_next_run(strategy, options, runner, series) || series.in_progress > 0) {
+    if (const std::optional<RunResult> result = runner.wait())
+      record_run(strategy, *result, series);
+  }
+  if (!series.planning) return report_error(series.planning.error());
   const Result<int> code = strategy.conclude();
   if (!code) return report_error(code.error());
   if (*code != kExitPass) return *code;
-  const char* incomplete = stopped        ? "the series was stopped before it finished"
-                           : runs.empty() ? "nothing was run"
-                                          : nullptr;
-  for (const Status& one : runs)
-    if (!one && !stopped) incomplete = "a run ended with an error, shown above";
+  const char* incomplete = series.stopped        ? "the series was stopped before it finished"
+                           : series.runs.empty() ? "nothing was run"
+                                                 : nullptr;
+  for (const Status& one : series.runs)
+    if (!one && !series.stopped) incomplete = "a run ended with an error, shown above";
   if (incomplete == nullptr) return kExitPass;
   std::cerr << "inconclusive: " << incomplete << std::endl;
   return kExitInconclusive;
+}
+
+int run_series(Strategy& strategy, const RunOptions& options, const RunFunction& run) {
+  OwnProcessRunner runner(run);
+  return run_series(strategy, options, runner);
 }
 
 Result<fs::path> make_series_folder(const std::string& runs_dir, const std::string& out_dir,

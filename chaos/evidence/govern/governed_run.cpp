@@ -77,6 +77,7 @@ Result<std::unique_ptr<GovernedRun>> GovernedRun::begin(const Actor& actor,
   std::unique_ptr<GovernedRun> run(new GovernedRun());
   run->actor_ = actor;
   run->entry_ = entry->entry.number;
+  run->began_ = entry->entry.at;
   run->description_ =
       "entry " + std::to_string(run->entry_) + " of " + (actor.folder / kLogFile).string();
   const std::uint64_t plan = entry->state.runs().at(run->entry_).plan;
@@ -91,6 +92,10 @@ Result<std::unique_ptr<GovernedRun>> GovernedRun::begin(const Actor& actor,
   run->description_ +=
       ", plan " + std::to_string(plan) + " approved by " + joined(used.approvers, ", ");
   return run;
+}
+
+void GovernedRun::limit_budget(std::uint32_t share_s) {
+  if (budget_ends_) budget_ends_ = std::min<std::int64_t>(*budget_ends_, began_ + share_s);
 }
 
 std::optional<record::Interruption> GovernedRun::must_stop(bool injecting) const {

@@ -30,6 +30,9 @@ class GovernedRun {
                                         const experiment::Experiment& experiment,
                                         const experiment::Schedule& schedule);
 
+  // Of an exploration's approved minutes, it may use only so many seconds.
+  void limit_budget(std::uint32_t share_s);
+
   // "entry 12 of gov/audit.ndjson, plan 9 approved by bob, carol".
   [[nodiscard]] const std::string& description() const { return description_; }
   // Why it stops now: the lever or, while it injects faults, the end of its plan's time window or
@@ -49,6 +52,7 @@ class GovernedRun {
   GovernedRun() = default;
   Actor actor_;
   std::uint64_t entry_ = 0;
+  std::int64_t began_ = 0;
   std::optional<std::int64_t> until_, budget_ends_;
   std::string description_;
 };
