@@ -20,8 +20,13 @@ using record::CellStatus;
 constexpr std::ptrdiff_t kMostProvokers = 3;  // that are tried for one call
 
 // The cell up to this rule. A probe cannot have a second fault, so the fault before it stands for
-// it.
+// it. Of a rolling restart, one stop is enough.
 Cell provoking_cell(Cell cell, std::size_t rule) {
+  if (is_rolling_restart(cell.rules)) {
+    cell.victim = cell.rules[rule].target;
+    cell.rules = CellRules{cell.rules[rule]};
+    return cell;
+  }
   while (rule > 0 && cell.rules[rule].form == RuleForm::Probe) --rule;
   cell.rules.resize(rule + 1);
   return cell;
@@ -109,8 +114,11 @@ class FollowUps {
     std::size_t index = 0;
     for (const std::size_t i : cells_named(exploration_, run.cells)) {
       const Cell& cell = exploration_.cells[i];
+      bool provokes = false;  // a call counts for its operation's first fault, and may need more
       for (std::size_t rule = 0; rule < cell.rules.size(); ++rule) {
-        if (provoked.rules.contains(index++)) out.push_back(provoking_cell(cell, rule));
+        provokes =
+            provoked.rules.contains(index++) || (provokes && cell.rules[rule].during_recovery);
+        if (provokes) out.push_back(provoking_cell(cell, rule));
       }
     }
     rank_provokers(out);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "chaos/experiment/part_plan.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/explore/checked_cells.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/network_cells.h"
@@ -248,6 +249,8 @@ class Planner {
       offer(Site::Receiver, *receiver);
     if (is_message(step) && !spared.loss)
       offer(is_answer ? Site::Answer : Site::Request, message_at(place));
+    if (step.kind == StepKind::Request && !place.background && !spared.change)
+      offer(Site::Change, message_at(place));
     if (sender && is_paused_at(place)) offer(Site::Wait, *sender);
     if (is_message(step) && (!is_answer || step.irreversible) && !place.background && !spared.delay)
       offer(Site::SlowCall, message_at(place));

@@ -169,14 +169,17 @@ struct Planned {
     state.observation = service.seen;
     state.runs.push_back({"runs/1", Purpose::Cells, {}, "pass", "", 0, 0});
     add(service.plan());
+    state.runs.push_back({"runs/closing", Purpose::Close, {}, "pass", "", 0, 0});
   }
   void add(const CellPlan& plan) {
     Search(state, service.workload).add(plan);
+    RunEntry& run =
+        state.runs.back().purpose == Purpose::Close ? state.runs.front() : state.runs.back();
     for (Cell& cell : state.cells) {
       if (!is_open(cell)) continue;
       cell.result.status = chaos::record::CellStatus::Exercised;
-      cell.result.run_folder = state.runs.back().folder;
-      state.runs.back().cells.push_back(cell.result.id);
+      cell.result.run_folder = run.folder;
+      run.cells.push_back(cell.result.id);
     }
   }
   [[nodiscard]] Exploration without(const std::string& id) const {
@@ -475,6 +478,29 @@ TEST_CASE("a fee bump that only a fault provokes gets cells after that fault, on
   CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
 }
 
+TEST_CASE("a provoked fee bump gets an error if the usual payment can get one") {
+  Service service;
+  service.seen.steps.at(4).errors = {"unavailable"};
+  Planned planned{service};
+  const FollowedRun run(planned, {kHoldCell});
+  run.call(104, "node", "bumpfee");
+  const std::string id = std::string(kHoldCell) + "+error-answer/node.bumpfee.request.before";
+  Search(planned.state, planned.service.workload).add(run.follow_ups());
+  CHECK(run.false_claims() == kNoSentences);
+  planned.state = planned.without(id);
+  CHECK(run.false_claims().size() == 1);
+}
+
+TEST_CASE("a call that a rolling restart provokes is tried after the stop that preceded it") {
+  Planned planned{Service(kSigners)};
+  const FollowedRun run(planned, {"node.pay.request.before/rolling-restart"});
+  run.call(101, "node", "reshare");
+  const Cell cell = cell_of(
+      run.follow_ups(), "node.pay.request.before/SIGTERM+lose/third/node.reshare.answer.before");
+  CHECK(cell.rules.size() == 2);
+  CHECK(label_defect(cell).empty());
+}
+
 TEST_CASE("a provoked write within a transaction is tried at its commit") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kHoldCell});
@@ -518,9 +544,32 @@ TEST_CASE("a provoked call that one cell missed is tried after another fault, wh
     }
   };
   decide_new_cells(chaos::record::CellStatus::Unreachable);
-  CHECK(verdict_of(planned.state) == chaos::judge::VerdictKind::Inconclusive);
+  const auto verdict_once_closed = [&planned] {
+    Exploration closed = planned.state;
+    closed.runs.push_back({"runs/3", Purpose::Close, {}, "pass", "", 0, 0});
+    return verdict_of(closed);
+  };
+  CHECK(verdict_once_closed() == chaos::judge::VerdictKind::Inconclusive);
   decide_new_cells(chaos::record::CellStatus::Exercised);
-  CHECK(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
+  CHECK(verdict_once_closed() == chaos::judge::VerdictKind::Pass);
+}
+
+TEST_CASE("a provoked call that a kill alone missed is tried after the kill's second fault too") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {"node.pay.answer.before/SIGKILL+confirm/sender"});
+  run.write("state/taps.ndjson", {{"record", "message"},
+                                  {"t_us", seconds(103).us},
+                                  {"tap", "node"},
+                                  {"method", "gettransaction"},
+                                  {"answer", true},
+                                  {"operation_us", seconds(99).us}});
+  for (const std::string faults : {"SIGKILL+lose", "SIGKILL+confirm+lose"}) {
+    const CellPlan plan = run.follow_ups();
+    REQUIRE(ids_in(plan) == Sentences{"node.pay.answer.before/" + faults +
+                                      "/sender/node.gettransaction.answer.before"});
+    Search(planned.state, planned.service.workload).add(plan);
+    planned.state.cells.back().result.status = chaos::record::CellStatus::Unreachable;
+  }
 }
 
 TEST_CASE("pauses outlast the time for which a kill stalled an order, or there is no pass") {
@@ -837,9 +886,9 @@ TEST_CASE("verify requires the second faults at each point of a recovery") {
 TEST_CASE("verify notices the removal of any cell of a plug-in's kind, at each site") {
   using enum Site;
   const Site site =
-      GENERATE(Sender, AfterEffect, Receiver, Request, Answer, Wait, SlowCall, Dependency, AnyTime,
-               Bystander, Sync, TimedSync, EarlyPromise, LastPromise, Data, Member, Workload,
-               Client, EffectAnswer, EffectRequest, Cut);
+      GENERATE(Sender, AfterEffect, Receiver, Request, Change, Answer, Wait, SlowCall, Dependency,
+               AnyTime, Bystander, Sync, TimedSync, EarlyPromise, LastPromise, Data, Member,
+               Workload, Client, EffectAnswer, EffectRequest, Cut);
   std::size_t removed = 0;
   for (const std::string& file : explored_files()) {
     CAPTURE(site, file);
@@ -1019,6 +1068,19 @@ TEST_CASE("to remove what the observation could not see gives no pass") {
         Sentences{"something that a pass needs is left out: no message passed the tap db"});
 }
 
+TEST_CASE("a hand-over whose sender is not a part prevents a pass") {
+  Service service;
+  Step& claim = service.seen.steps.at(3);
+  claim.senders.clear();
+  CHECK(verdict_of(Planned(service).state) == chaos::judge::VerdictKind::Pass);
+  claim.hand_over = true;
+  const Planned planned(service);
+  CHECK(verdict_of(planned.state) == chaos::judge::VerdictKind::Inconclusive);
+  CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
+  const Exploration doctored = planned.without("(missing)/a crash at a hand-over");
+  CHECK(planned.claims(doctored).check_cells().size() == 1);
+}
+
 TEST_CASE("a probe without evidence is a lasting doubt only if its cause is one") {
   using chaos::judge::Finding;
   const Service service(kSigners);
@@ -1080,6 +1142,14 @@ TEST_CASE("to remove the cell that stands for a lasting doubt gives no pass") {
     verdict.rules = chaos::judge::kNonceRules;  // as it was stored
     CHECK(planned.claims(planned.state).check_doubts(1, verdict).empty());
   }
+  SECTION("the operator's stop does not excuse an order that was overdue by then") {
+    std::vector<chaos::judge::Finding>& doubts = verdict.findings.inconclusive;
+    doubts.push_back({"interrupted", {{"why", "any words"}, {"by", "signal"}}});
+    doubts.push_back({"unpaid-before-deadline", {{"order", "a"}}});
+    CHECK(planned.claims(planned.state).check_doubts(1, verdict).empty());
+    doubts.back().arguments[chaos::judge::kOverdueArgument] = std::int64_t{1};
+    CHECK(planned.claims(planned.state).check_doubts(1, verdict).size() == 1);
+  }
   SECTION("a doubt counts although only its claim has it") {
     verdict.findings.inconclusive.pop_back();
     verdict.claims = {chaos::judge::Claim::open("records-complete", {"record-of-no-process"})};
@@ -1094,6 +1164,36 @@ TEST_CASE("to remove the cell that stands for a lasting doubt gives no pass") {
     CHECK(claims.check_doubts(1, verdict).empty());
     CHECK(claims.caveats().against_pass.empty() == by_operator);
   }
+}
+
+TEST_CASE("verify requires a closing run that restarts each part which keeps running") {
+  std::string file = kPayouts;
+  const std::string started = "{command: [payout-api]}";
+  file.replace(file.find(started), started.size(), "{pid_file: a, executable: b}");
+  Planned planned{Service(file.c_str())};
+  RunEntry& closing = planned.state.runs.back();
+  CHECK(planned.claims(planned.state).check_closing(closing, {}, 60).size() == 1);
+  closing.cells = {"(any time)/SIGTERM/api"};
+  CHECK(planned.claims(planned.state).check_closing(closing, {0}, 60) == kNoSentences);
+  CHECK(planned.claims(planned.state).check_closing(closing, {}, 60).size() == 1);
+  planned.state.cells.front().result.run_folder = closing.folder;
+  CHECK(planned.claims(planned.state).check_closing(closing, {0}, 60).size() == 1);
+}
+
+TEST_CASE("verify requires a closing run without faults to outlast the service's polls") {
+  Planned planned{Service()};
+  planned.state.observation.longest_gap_ms = 30'000;
+  const RunEntry& closing = planned.state.runs.back();
+  CHECK(planned.claims(planned.state).check_closing(closing, {}, 60) == kNoSentences);
+  CHECK(planned.claims(planned.state).check_closing(closing, {}, 59).size() == 1);
+}
+
+TEST_CASE("verify refuses a pass with other waivers than those of its runs") {
+  Planned planned{Service()};
+  planned.state.untested = planned.service.workload.untested;
+  CHECK(planned.claims(planned.state).check_untested() == kNoSentences);
+  planned.state.waivers = {"starvation-ruled-out"};
+  CHECK(planned.claims(planned.state).check_untested().size() == 1);
 }
 
 TEST_CASE("a change to a program that is found on the PATH is noticed") {
