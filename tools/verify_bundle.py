@@ -783,6 +783,20 @@ class TooLarge(Exception):
     """The bundle exceeds a limit, so it is not verified."""
 
 
+class Series:
+    """What the runs so far have done, on one copy of a system."""
+
+    def __init__(self) -> None:
+        self.orders = OrderBook()
+        self.first_signed: Table[object, Tuple[str, str]] = Table()  # the run, and the digest
+
+    def signed_again(self, name: str, inner: "Report") -> Iterator[str]:
+        for where, used, digest in inner.signed:
+            run, first = self.first_signed.setdefault(used, (name, digest))
+            if run != name and first != digest:
+                yield "%s: the earlier run %s had its nonce or its slot" % (where, run)
+
+
 class Report:
     def __init__(self, first: bool) -> None:
         self.first = first
@@ -811,10 +825,10 @@ class Report:
         self.segments: List[str] = []  # the lines to print for a canary's folder
         self.unverified: List[str] = []  # its bundles that could not be verified, and why
         self.payments: Optional[RunPayments] = None  # of a run on a payout service
-        self.earlier_orders: Optional[OrderBook] = None  # of the runs that it includes
         # Of a run on a signer: where, a nonce or a slot with its key, and the digest that had it.
         self.signed: Iterable[Tuple[str, object, str]] = ()
-        self.first_signed: Table[object, Tuple[str, str]] = Table()  # the run, and the digest
+        # Of the runs that it includes, by their copy of the system; 0 is the original.
+        self.series: Dict[int, Series] = collections.defaultdict(Series)
 
     def find(self, what: str) -> None:
         self.findings.append(what)
@@ -824,18 +838,13 @@ class Report:
     def count(self, what: str, more: int = 1) -> None:
         self.counts[what] = self.counts.get(what, 0) + more
 
-    def signed_again(self, name: str, inner: "Report") -> Iterator[str]:
-        for where, used, digest in inner.signed:
-            run, first = self.first_signed.setdefault(used, (name, digest))
-            if run != name and first != digest:
-                yield "%s: the earlier run %s had its nonce or its slot" % (where, run)
-
-    def contradicts_earlier_runs(self, name: str, inner: "Report", verdict: str) -> bool:
+    def contradicts_earlier_runs(self, name: str, inner: "Report", verdict: str,
+                                 copy: int = 0) -> bool:
         """Takes the runs of a series in their order. One that failed anyway is only remembered."""
-        found = list(self.signed_again(name, inner))
+        series = self.series[copy]
+        found = list(series.signed_again(name, inner))
         if inner.payments is not None:
-            self.earlier_orders = self.earlier_orders or OrderBook()
-            found += self.earlier_orders.take_run(name, inner.payments)
+            found += series.orders.take_run(name, inner.payments)
         if not found or verdict == "fail":
             return False
         self.violations += ["%s: %s" % (name, what) for what in found[:MOST_LISTED]]
@@ -7780,7 +7789,7 @@ def logged_trials(entries: List[Record], exploration_id: str) -> List[LoggedTria
     out = []
     for one in entries:
         tags = one["facts"].get("tags") if one["act"] == "ran" else None
-        if isinstance(tags, list) and len(tags) == 2 and tags[0] == "explore:" + exploration_id:
+        if isinstance(tags, list) and len(tags) >= 2 and tags[0] == "explore:" + exploration_id:
             ended, judged = (closing.get((act, one["number"]), {}) for act in ("ended", "judged"))
             out.append(LoggedTrial(one["number"], str(tags[1]), ended.get("folder", ""),
                                    judged.get("verdict", ""), judged.get("journal", "")))
@@ -7977,6 +7986,7 @@ class ListedRun(TypedDict):
     purpose: str
     verdict: str
     cells: List[str]
+    copy: int  # only if it ran on a copy of the system
 
 
 class ListedCell(TypedDict):
@@ -8056,6 +8066,16 @@ def has_true_id(stated: Explored) -> bool:
     return stated["id"] == random_half + hashlib.sha256(bound.encode()).hexdigest()[:ID_HALF_DIGITS]
 
 
+def copy_of(stated: Explored, run: ListedRun) -> int:
+    """0 for the original."""
+    if not any("copy" in one for one in (run, stated["runs"][0])):
+        return 0
+    if stated["version"] < MEASURED_VERSION or \
+            min(integer(one, "copy") for one in (run, stated["runs"][0])) < 1:
+        raise ValueError("a run has a 'copy' that it cannot have")
+    return run["copy"]
+
+
 def is_excused(stated: Explored, cell: ListedCell) -> bool:
     """It missed a call that only faults provoke, and a held cell has its last fault there."""
     def last_fault(one: ListedCell) -> List[object]:
@@ -8132,10 +8152,14 @@ class Exploration:
         if self.stated["verdict"] != due:
             self.find("it says %s, but its runs and cells give %s" % (self.stated["verdict"], due))
 
+    def last_runs(self) -> List[ListedRun]:
+        """One for each copy of the system."""
+        return list({copy_of(self.stated, run): run for run in self.runs}.values())
+
     def is_closed(self) -> bool:
-        """After its last cell, a run has restarted every part and has passed."""
-        return self.stated["version"] < MEASURED_VERSION or any(
-            (run["purpose"], run["verdict"]) == ("close", "pass") for run in self.runs[-1:])
+        """After the last cell of each copy, a run has restarted every part and has passed."""
+        return self.stated["version"] < MEASURED_VERSION or {("close", "pass")} == {
+            (run["purpose"], run["verdict"]) for run in self.last_runs()}
 
     def is_measured_pass(self) -> bool:
         return self.stated["version"] >= MEASURED_VERSION and self.stated["verdict"] == "pass"
@@ -8201,7 +8225,8 @@ class Exploration:
         # Without a finding, the bundle has a number of its views and a verdict.
         if (self.archive.views or 0) < cast(int, archive.views):
             report.find("%s: it claims views that are older than those of %s" % (MANIFEST, name))
-        if report.contradicts_earlier_runs(name, inner, cast(Verdict, verdict)["verdict"]):
+        copy = copy_of(self.stated, self.bundles[name][1])  # false_claims() finds a false one
+        if report.contradicts_earlier_runs(name, inner, cast(Verdict, verdict)["verdict"], copy):
             self.withhold_pass(name + " contradicts an earlier run")
         report.include(name, inner)
         self.allowed.add(inner.allowed)
@@ -8261,8 +8286,10 @@ class Exploration:
         if not inner.own_system or explored_part(file) != self.explored:
             yield "the run is not derived from the explored file"
         tags = ["explore:" + self.stated["id"], "explore-run:%d" % number]
+        if "copy" in run:
+            tags.append("explore-copy:%d" % run["copy"])
         if file.get("tags") != tags:
-            yield "the run does not have the tags %s and %s" % tuple(tags)
+            yield "the run does not have the tags " + " and ".join(tags)
         if verdict["verdict"] != run["verdict"]:
             yield "the run is listed as %s, but its records give %s" % (run["verdict"],
                                                                         verdict["verdict"])
@@ -8279,7 +8306,7 @@ class Exploration:
             elif not inner.proven_rules.issuperset(own):
                 yield "cell %s is listed as held, but the run does not prove each of its faults" \
                     % name
-        if self.is_measured_pass() and number == len(self.runs):
+        if self.is_measured_pass() and run in self.last_runs():
             if not inner.proven_rules.issuperset(range(len(rules))):
                 yield "the closing run does not prove each of its faults"
             for name in (name for name, cell in self.cells.items() if cell["run"] == run["folder"]):

@@ -1,5 +1,6 @@
 // `roulette explore`: finds the fault that makes a user's system fail, without being told where.
 #include "chaos/cli/command.h"
+#include "chaos/engine/strategy/copy_folders.h"
 #include "chaos/explore/strategy/explore_strategy.h"
 
 namespace roulette::chaos::cli {
@@ -25,6 +26,9 @@ const Registration kExploreCommand(Task::Run, "explore", [](Command& c) {
       .by_default("seed in the file");
   c.text("--var NAME=VALUE", o.variables, "Override a variable of the file's configuration")
       .one_value_each();
+  c.number("--copies N", o.copies, "Explore this many private copies of the system at once", 1,
+           engine::kMostSystemCopies)
+      .by_default("the system itself");
   c.toggle("--observe", o.observe, "Draw the sequence diagram and plan the cells; inject no fault");
   c.toggle("--keep-going", o.keep_going, "Continue after a finding");
   c.toggle("--fresh", o.fresh, "Start a new exploration, even if the last one is not complete");

@@ -97,6 +97,7 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
   if (auto defect = names_defect(object, "also", known)) return defect;
   out.skipped = skip;
   out.requested = also;
+  read_key(object, "copy", out.copied);
   for (const PartPlan& part : system.parts) {
     if (!out.hits(part.name)) out.spared_parts.push_back(part.name);
   }

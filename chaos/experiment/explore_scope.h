@@ -26,6 +26,7 @@ struct ExploreScope {
   std::vector<std::string> requested = {};       // kinds under `also`
   std::vector<std::string> unapproved = {};      // kinds that only the approval leaves out
   std::vector<std::string> spared_parts = {};    // that may not be hit
+  std::vector<std::string> copied = {};  // folders, of which each copy of the system has its own
 
   [[nodiscard]] bool hits(const std::string& part) const;
   [[nodiscard]] bool allows(const std::string& kind) const;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <optional>
 #include <tuple>
 
@@ -56,22 +57,27 @@ CellList closing_cells(const WorkloadCells& workload, const Exploration& explora
   return out;
 }
 
-bool needs_closing_run(const Exploration& exploration) {
+std::vector<std::optional<std::uint32_t>> unclosed_copies(const Exploration& exploration) {
   const auto is_held = [](const Cell& cell) {
     return cell.result.status == record::CellStatus::Exercised;
   };
   if (exploration.version < kMeasuredVersion || !exploration.findings.empty() ||
       std::ranges::any_of(exploration.cells, is_open) ||
       std::ranges::none_of(exploration.cells, is_held))
-    return false;
-  std::uint32_t attempts = 0;
-  for (auto run = exploration.runs.rbegin();
-       run != exploration.runs.rend() && run->purpose == Purpose::Close; ++run) {
-    if (run->verdict == "pass") return false;
-    if (run->verdict != "error") ++attempts;
+    return {};
+  std::map<std::optional<std::uint32_t>, std::uint32_t> attempts;  // since its last other run
+  for (const RunEntry& run : exploration.runs) {
+    std::uint32_t& made = attempts[run.copy];
+    if (run.purpose != Purpose::Close)
+      made = 0;
+    else if (run.verdict != "error")
+      made = run.verdict == "pass" ? kMostAttempts : made + 1;
   }
-  const auto is_gap = [](const Cell& cell) { return cell.rules.empty(); };
-  return attempts < (std::ranges::any_of(exploration.cells, is_gap) ? 1 : kMostAttempts);
+  std::vector<std::optional<std::uint32_t>> out;
+  for (const auto& [copy, made] : attempts) {
+    if (made < kMostAttempts) out.push_back(copy);
+  }
+  return out;
 }
 
 std::uint32_t least_closing_load_s(const Observation& observation) {

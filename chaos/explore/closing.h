@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -23,8 +24,13 @@ namespace roulette::chaos::explore {
 [[nodiscard]] CellList closing_cells(const WorkloadCells& workload, const Exploration& exploration,
                                      const std::vector<std::string>& lasting);
 
-// Whether every cell has had its turn, nothing was found, and a closing run is still to be tried.
-[[nodiscard]] bool needs_closing_run(const Exploration& exploration);
+// Once every cell has had its turn and nothing was found: the copies of the system on which a
+// closing run is still to be tried. Nothing stands for the original.
+[[nodiscard]] std::vector<std::optional<std::uint32_t>> unclosed_copies(
+    const Exploration& exploration);
+[[nodiscard]] inline bool needs_closing_run(const Exploration& exploration) {
+  return !unclosed_copies(exploration).empty();
+}
 
 // The load of a closing run without cells. `verify` requires the first; the second is no shorter.
 [[nodiscard]] std::uint32_t least_closing_load_s(const Observation& observation);

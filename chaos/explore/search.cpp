@@ -59,8 +59,13 @@ std::optional<Trial> Search::next(double load_s, std::span<const Trial> in_fligh
   for (const Trial& trial : in_flight) limits.busy.insert(trial.cells.begin(), trial.cells.end());
   if (CellList cells = next_batch(workload_, exploration_, limits); !cells.empty())
     return Trial{Purpose::Cells, std::move(cells)};
-  if (!in_flight.empty() || !needs_closing_run(exploration_)) return std::nullopt;
-  return Trial{Purpose::Close, closing_cells(workload_, exploration_, lasting_)};
+  const auto closes = [](const Trial& trial) { return trial.purpose == Purpose::Close; };
+  if (!std::ranges::all_of(in_flight, closes)) return std::nullopt;
+  for (const std::optional<std::uint32_t> copy : unclosed_copies(exploration_)) {
+    if (std::ranges::count(in_flight, copy, &Trial::copy) == 0)
+      return Trial{Purpose::Close, closing_cells(workload_, exploration_, lasting_), copy};
+  }
+  return std::nullopt;
 }
 
 void Search::decide(std::size_t cell, CellStatus status, const std::string& reason,
@@ -98,22 +103,24 @@ void Search::rule_out_pass(std::size_t run, const std::string& why) {
 // The trial's cells may be what the tool cannot cope with, so others get their turn first.
 void Search::record_error(const Trial& trial, bool began_load, bool logged) {
   if (began_load) {
-    rule_out_pass(exploration_.runs.size() - 1, kNoVerdictReason);
+    record_unusable(kNoVerdictReason, trial);
     set_back_.insert(trial.cells.begin(), trial.cells.end());
   } else if (!logged && !exploration_.cells.empty()) {
     exploration_.runs.pop_back();
   }
 }
 
-void Search::record_unusable(const std::string& why) {
-  rule_out_pass(exploration_.runs.size() - 1, why);
+void Search::record_unusable(const std::string& why, const Trial& trial) {
+  rule_out_pass(trial.run.value_or(exploration_.runs.size() - 1), why);
 }
 
-// A call that is killed leaves no `ending`. Older versions did not tell their errors apart.
+// A call that is killed leaves no `ending`, and no time for the runs of its copies. Older versions
+// did not tell their errors apart.
 void Search::account_for_errors() {
   const std::vector<RunEntry>& runs = exploration_.runs;
   for (std::size_t i = 0; i < runs.size(); ++i) {
-    const bool was_killed = i + 1 == runs.size() && exploration_.ending.empty();
+    const bool was_killed =
+        runs[i].copy ? runs[i].took_s == 0 : i + 1 == runs.size() && exploration_.ending.empty();
     if (runs[i].verdict == "error" &&
         (was_killed || exploration_.version < kAccountedErrorsVersion))
       rule_out_pass(i, kNoVerdictReason);

@@ -27,16 +27,18 @@ class Search {
   void add(const CellPlan& plan);
   // `load_s`: about how long the cells may take; there is always one. `in_flight`: trials that have
   // not been recorded yet. It shares no open cell with them, and only one repeats a finding.
-  // Nothing when no run is left, or none before one of those has been recorded.
+  // Only a closing run has its `copy`. Nothing when no run is left, or none before one of those has
+  // been recorded.
   [[nodiscard]] std::optional<Trial> next(double load_s,
                                           std::span<const Trial> in_flight = {}) const;
   // The run is in Exploration::runs, with its verdict.
   void record(const Trial& trial, const RunOutcome& outcome);
-  // In place of record(), if the last run has no verdict. One that may have injected a fault rules
-  // out a pass. Any other stays listed only if the audit log has it, which then accounts for it.
+  // In place of record(), if the run has no verdict. One that may have injected a fault rules
+  // out a pass. Any other stays listed only if the audit log has it, which then accounts for it;
+  // it is the last run, because none starts while another is starting.
   void record_error(const Trial& trial, bool began_load, bool logged);
-  // In place of record(): the last run tested another build, or its records cannot be read.
-  void record_unusable(const std::string& why);
+  // In place of record(): the run tested another build, or its records cannot be read.
+  void record_unusable(const std::string& why, const Trial& trial = {});
   // Before a later call: a run that the last one left unfinished rules out a pass.
   void account_for_errors();
   // Takes up the newest finding again, if its repetition never began. `first`: that run's outcome.

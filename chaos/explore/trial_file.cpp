@@ -99,7 +99,7 @@ Result<experiment::Experiment> trial_experiment(const experiment::Experiment& ex
   json& keys = *changes;
   keys["title"] = explored.title + " (exploration, run " + std::to_string(number) + ")";
   keys["description"] = description_of(trial);
-  keys["tags"] = record::exploration_tags(exploration.id, number);
+  keys["tags"] = record::exploration_tags(exploration.id, number, trial.copy);
   keys["seed"] = (exploration.seed + number) % kSeeds;
   if (trial.purpose == Purpose::Observe) {
     keys["observe"] = true;

@@ -54,6 +54,14 @@ def experiment(port, flaw):
                              "reject-broadcast", "duplicate", "late-retry"]}}]}
 
 
+def write_forgers_key(folder):
+    key = folder / "operator.pem"
+    key.write_text("-----BEGIN {0}-----\n{1}\n-----END {0}-----\n".format(
+        "PRIVATE KEY", base64.b64encode(PKCS8_START + FORGER_SEED).decode()))
+    key.chmod(0o600)
+    return key
+
+
 class ExplorationForger(Forger):
     def __init__(self, path):
         super().__init__(path)
@@ -125,10 +133,7 @@ class Explorations(unittest.TestCase):
     def setUpClass(cls):
         cls.folder, ports = fresh_runs("exploration-bundle"), free_ports(2)
         (cls.folder / "signer.py").write_text(SIGNER)
-        key = cls.folder / "operator.pem"
-        key.write_text("-----BEGIN {0}-----\n{1}\n-----END {0}-----\n".format(
-            "PRIVATE KEY", base64.b64encode(PKCS8_START + FORGER_SEED).decode()))
-        key.chmod(0o600)
+        write_forgers_key(cls.folder)
         with ThreadPoolExecutor(1) as pool:
             flawed = pool.submit(cls.explore, "flawed", ports[0], 1)
             cls.explore("correct", ports[1], 0)

@@ -1,6 +1,7 @@
 """The benchmark of known bugs: one bug and one twin are explored, and its command's rules are
 checked with a stand-in for `roulette` that reports a given exploration."""
 import json
+import re
 import subprocess
 import sys
 import unittest
@@ -30,7 +31,8 @@ class Explored(unittest.TestCase):
         (self.folder / "tests").symlink_to(ROOT / "tests")
         scope = {"parts": ["payout"], "skip": [kind for kind in KINDS if kind not in kinds]}
         text = (ROOT / "tests/known_bugs/wallet/experiment.yaml").read_text()
-        (self.folder / "e.yaml").write_text(f"{text}    explore: {json.dumps(scope)}\n")
+        (self.folder / "e.yaml").write_text(
+            re.sub(r"explore: .*", f"explore: {json.dumps(scope)}", text))
         values = dict(zip(["api_port", "node_port", "node_tap_port"], free_ports(3)), flaw=flaw,
                       timeout_s=60)  # on a busy machine, a message can be held for seconds
         done = self.roulette("explore", "e.yaml", "--out", "out", "--minutes", "15",

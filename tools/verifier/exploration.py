@@ -35,6 +35,7 @@ class ListedRun(TypedDict):
     purpose: str
     verdict: str
     cells: List[str]
+    copy: int  # only if it ran on a copy of the system
 
 
 class ListedCell(TypedDict):
@@ -114,6 +115,16 @@ def has_true_id(stated: Explored) -> bool:
     return stated["id"] == random_half + hashlib.sha256(bound.encode()).hexdigest()[:ID_HALF_DIGITS]
 
 
+def copy_of(stated: Explored, run: ListedRun) -> int:
+    """0 for the original."""
+    if not any("copy" in one for one in (run, stated["runs"][0])):
+        return 0
+    if stated["version"] < MEASURED_VERSION or \
+            min(integer(one, "copy") for one in (run, stated["runs"][0])) < 1:
+        raise ValueError("a run has a 'copy' that it cannot have")
+    return run["copy"]
+
+
 def is_excused(stated: Explored, cell: ListedCell) -> bool:
     """It missed a call that only faults provoke, and a held cell has its last fault there."""
     def last_fault(one: ListedCell) -> List[object]:
@@ -190,10 +201,14 @@ class Exploration:
         if self.stated["verdict"] != due:
             self.find("it says %s, but its runs and cells give %s" % (self.stated["verdict"], due))
 
+    def last_runs(self) -> List[ListedRun]:
+        """One for each copy of the system."""
+        return list({copy_of(self.stated, run): run for run in self.runs}.values())
+
     def is_closed(self) -> bool:
-        """After its last cell, a run has restarted every part and has passed."""
-        return self.stated["version"] < MEASURED_VERSION or any(
-            (run["purpose"], run["verdict"]) == ("close", "pass") for run in self.runs[-1:])
+        """After the last cell of each copy, a run has restarted every part and has passed."""
+        return self.stated["version"] < MEASURED_VERSION or {("close", "pass")} == {
+            (run["purpose"], run["verdict"]) for run in self.last_runs()}
 
     def is_measured_pass(self) -> bool:
         return self.stated["version"] >= MEASURED_VERSION and self.stated["verdict"] == "pass"
@@ -259,7 +274,8 @@ class Exploration:
         # Without a finding, the bundle has a number of its views and a verdict.
         if (self.archive.views or 0) < cast(int, archive.views):
             report.find("%s: it claims views that are older than those of %s" % (MANIFEST, name))
-        if report.contradicts_earlier_runs(name, inner, cast(Verdict, verdict)["verdict"]):
+        copy = copy_of(self.stated, self.bundles[name][1])  # false_claims() finds a false one
+        if report.contradicts_earlier_runs(name, inner, cast(Verdict, verdict)["verdict"], copy):
             self.withhold_pass(name + " contradicts an earlier run")
         report.include(name, inner)
         self.allowed.add(inner.allowed)
@@ -319,8 +335,10 @@ class Exploration:
         if not inner.own_system or explored_part(file) != self.explored:
             yield "the run is not derived from the explored file"
         tags = ["explore:" + self.stated["id"], "explore-run:%d" % number]
+        if "copy" in run:
+            tags.append("explore-copy:%d" % run["copy"])
         if file.get("tags") != tags:
-            yield "the run does not have the tags %s and %s" % tuple(tags)
+            yield "the run does not have the tags " + " and ".join(tags)
         if verdict["verdict"] != run["verdict"]:
             yield "the run is listed as %s, but its records give %s" % (run["verdict"],
                                                                         verdict["verdict"])
@@ -337,7 +355,7 @@ class Exploration:
             elif not inner.proven_rules.issuperset(own):
                 yield "cell %s is listed as held, but the run does not prove each of its faults" \
                     % name
-        if self.is_measured_pass() and number == len(self.runs):
+        if self.is_measured_pass() and run in self.last_runs():
             if not inner.proven_rules.issuperset(range(len(rules))):
                 yield "the closing run does not prove each of its faults"
             for name in (name for name, cell in self.cells.items() if cell["run"] == run["folder"]):

@@ -41,7 +41,7 @@ def logged_trials(entries: List[Record], exploration_id: str) -> List[LoggedTria
     out = []
     for one in entries:
         tags = one["facts"].get("tags") if one["act"] == "ran" else None
-        if isinstance(tags, list) and len(tags) == 2 and tags[0] == "explore:" + exploration_id:
+        if isinstance(tags, list) and len(tags) >= 2 and tags[0] == "explore:" + exploration_id:
             ended, judged = (closing.get((act, one["number"]), {}) for act in ("ended", "judged"))
             out.append(LoggedTrial(one["number"], str(tags[1]), ended.get("folder", ""),
                                    judged.get("verdict", ""), judged.get("journal", "")))

@@ -17,6 +17,20 @@ class TooLarge(Exception):
     """The bundle exceeds a limit, so it is not verified."""
 
 
+class Series:
+    """What the runs so far have done, on one copy of a system."""
+
+    def __init__(self) -> None:
+        self.orders = OrderBook()
+        self.first_signed: Table[object, Tuple[str, str]] = Table()  # the run, and the digest
+
+    def signed_again(self, name: str, inner: "Report") -> Iterator[str]:
+        for where, used, digest in inner.signed:
+            run, first = self.first_signed.setdefault(used, (name, digest))
+            if run != name and first != digest:
+                yield "%s: the earlier run %s had its nonce or its slot" % (where, run)
+
+
 class Report:
     def __init__(self, first: bool) -> None:
         self.first = first
@@ -45,10 +59,10 @@ class Report:
         self.segments: List[str] = []  # the lines to print for a canary's folder
         self.unverified: List[str] = []  # its bundles that could not be verified, and why
         self.payments: Optional[RunPayments] = None  # of a run on a payout service
-        self.earlier_orders: Optional[OrderBook] = None  # of the runs that it includes
         # Of a run on a signer: where, a nonce or a slot with its key, and the digest that had it.
         self.signed: Iterable[Tuple[str, object, str]] = ()
-        self.first_signed: Table[object, Tuple[str, str]] = Table()  # the run, and the digest
+        # Of the runs that it includes, by their copy of the system; 0 is the original.
+        self.series: Dict[int, Series] = collections.defaultdict(Series)
 
     def find(self, what: str) -> None:
         self.findings.append(what)
@@ -58,18 +72,13 @@ class Report:
     def count(self, what: str, more: int = 1) -> None:
         self.counts[what] = self.counts.get(what, 0) + more
 
-    def signed_again(self, name: str, inner: "Report") -> Iterator[str]:
-        for where, used, digest in inner.signed:
-            run, first = self.first_signed.setdefault(used, (name, digest))
-            if run != name and first != digest:
-                yield "%s: the earlier run %s had its nonce or its slot" % (where, run)
-
-    def contradicts_earlier_runs(self, name: str, inner: "Report", verdict: str) -> bool:
+    def contradicts_earlier_runs(self, name: str, inner: "Report", verdict: str,
+                                 copy: int = 0) -> bool:
         """Takes the runs of a series in their order. One that failed anyway is only remembered."""
-        found = list(self.signed_again(name, inner))
+        series = self.series[copy]
+        found = list(series.signed_again(name, inner))
         if inner.payments is not None:
-            self.earlier_orders = self.earlier_orders or OrderBook()
-            found += self.earlier_orders.take_run(name, inner.payments)
+            found += series.orders.take_run(name, inner.payments)
         if not found or verdict == "fail":
             return False
         self.violations += ["%s: %s" % (name, what) for what in found[:MOST_LISTED]]

@@ -193,7 +193,7 @@ Status mount_view(const PrivateView& view, const std::vector<std::string>& socke
     done = done ? folder.attach() : done;
     view_folders().insert(folder.target);
   }
-  if (done) done = mount_runtime_folder();
+  if (done && !temporary.empty()) done = mount_runtime_folder();
   // The working folder still lies below the new mounts.
   return done ? view_step(::chdir(working.c_str()) == 0, "entering the working folder") : done;
 }

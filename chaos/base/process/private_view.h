@@ -21,7 +21,7 @@ struct ViewFolder {
 };
 
 struct PrivateView {
-  // As /tmp, which must be one of them: what the target holds stays visible, and is read-only.
+  // None, or /tmp and its like: what the target holds stays visible, and is read-only.
   std::vector<ViewFolder> temporary = {};
   std::vector<ViewFolder> writable = {};  // a later one may lie in an earlier one
 };
@@ -31,7 +31,7 @@ struct PrivateView {
 
 // In a process with one thread. Its next child is the first process of a new PID namespace.
 [[nodiscard]] Status enter_namespaces();
-// In that child. `sockets` can then not be reached, and TMPDIR and XDG_RUNTIME_DIR are private.
+// In that child. `sockets` can then not be reached. With /tmp, XDG_RUNTIME_DIR is private too.
 [[nodiscard]] Status mount_view(const PrivateView& view, const std::vector<std::string>& sockets);
 
 // Whether it is a mount point only because this process has a view.

@@ -13,7 +13,7 @@
 
 namespace roulette::chaos::engine {
 
-inline constexpr std::uint32_t kMostCopies = 16;
+inline constexpr std::uint32_t kMostSystemCopies = 16;
 inline constexpr std::uint64_t kMostCopiedFiles = 200'000, kMostCopiedGiB = 4;  // for each copy
 
 // All paths are absolute, and have no symbolic link.

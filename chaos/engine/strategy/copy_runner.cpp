@@ -33,24 +33,6 @@ void handle_copies_signals(void (*handler)(int)) {
   for (const int number : {SIGINT, SIGTERM}) std::signal(number, handler);
 }
 
-Status check_namespaces(const PrivateView& view) {
-  const auto process = ContainedProcess::start(view, [](const Status& contained) {
-    ContainedProcess::report(contained ? "\n" : contained.error().message);
-  });
-  if (!process) return process.error();
-  while (!(*process)->has_ended()) {
-    ::poll(nullptr, 0, kCopyLookMs);
-    for (const std::string& line : (*process)->look()) std::cerr << line << "\n";
-  }
-  const std::string& why = (*process)->reports();
-  if (why == "\n") return {};
-  return Error{ErrorKind::Preflight,
-               "a copy of the system cannot have namespaces of its own here (" +
-                   (why.empty() ? "its process has died" : why) +
-                   "). It needs Linux 5.12, and either root with CAP_SYS_ADMIN or unprivileged "
-                   "user namespaces; or leave out --copies"};
-}
-
 void report_result(const RunResult& run) {
   json out{{"stopped", run.stopped}, {"logged", run.logged}, {"began_load", run.began_load}};
   if (run.end) {
@@ -87,11 +69,27 @@ RunResult reported_result(const std::string& reports) {
 
 }  // namespace
 
+Status check_namespaces() {
+  const auto process = ContainedProcess::start({}, [](const Status& contained) {
+    ContainedProcess::report(contained ? "\n" : contained.error().message);
+  });
+  if (!process) return process.error();
+  while (!(*process)->has_ended()) {
+    ::poll(nullptr, 0, kCopyLookMs);
+    for (const std::string& line : (*process)->look()) std::cerr << line << "\n";
+  }
+  const std::string& why = (*process)->reports();
+  if (why == "\n") return {};
+  return Error{ErrorKind::Preflight,
+               "a copy of the system cannot have namespaces of its own here (" +
+                   (why.empty() ? "its process has died" : why) +
+                   "). It needs Linux 5.12, and either root with CAP_SYS_ADMIN or unprivileged "
+                   "user namespaces; or leave out --copies"};
+}
+
 Result<std::unique_ptr<CopyRunner>> CopyRunner::open(const CopyPlan& plan) {
   Result<std::vector<SystemCopy>> copies = make_copies(plan);
   if (!copies) return copies.error();
-  if (const Status possible = check_namespaces(copies->front().view); !possible)
-    return possible.error();
   return std::unique_ptr<CopyRunner>(new CopyRunner(std::move(copies).value()));
 }
 

@@ -17,9 +17,11 @@
 
 namespace roulette::chaos::engine {
 
+// Preflight, with the remedy, if this machine does not allow what a copy needs.
+[[nodiscard]] Status check_namespaces();
+
 class CopyRunner final : public Runner {
  public:
-  // Preflight, with the remedy, if this machine does not allow the namespaces.
   [[nodiscard]] static Result<std::unique_ptr<CopyRunner>> open(const CopyPlan& plan);
   ~CopyRunner();
   CopyRunner(const CopyRunner&) = delete;

@@ -317,9 +317,9 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
   Sentences out = check_doubts(index, *run.verdict);
   if (!has_explored_load(explored_, file, entry.cells.empty()))
     out.emplace_back("the run has another `workload` than the explored file");
-  const Sentences tags = record::exploration_tags(exploration_.id, index + 1);
+  const Sentences tags = record::exploration_tags(exploration_.id, index + 1, entry.copy);
   if (experiment->tags != tags)
-    out.push_back("the run does not have the tags " + tags[0] + " and " + tags[1]);
+    out.push_back("the run does not have the tags " + joined(tags, " and "));
   if (const std::string verdict = judge::verdict_name(run.verdict->verdict);
       verdict != entry.verdict)
     out.push_back("the run is listed as " + entry.verdict + ", but its records give " + verdict);
@@ -340,7 +340,7 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
       out.push_back("the run does not show the finding " + finding.code);
   }
   explore::note_waivers(*run.verdict, waivers_);
-  if (exploration_.version >= explore::kMeasuredVersion && index + 1 == exploration_.runs.size() &&
+  if (exploration_.version >= explore::kMeasuredVersion && is_last_of_copy(exploration_, index) &&
       verdict_of(exploration_) == judge::VerdictKind::Pass)
     std::ranges::move(check_closing(entry, run.proven_rules, experiment->workload.duration_s),
                       std::back_inserter(out));

@@ -28,7 +28,7 @@ std::vector<LoggedTrial> logged_trials(const govern::Reading& log, const std::st
   std::vector<LoggedTrial> out;
   for (const auto& [entry, run] : log.state.runs()) {
     const json tags = log.entries.at(entry - 1).facts.value(govern::kTags, json());
-    if (!tags.is_array() || tags.size() != 2 || tags.at(0) != json(of_exploration) ||
+    if (!tags.is_array() || tags.size() < 2 || tags.at(0) != json(of_exploration) ||
         !tags.at(1).is_string())
       continue;
     out.push_back({entry,

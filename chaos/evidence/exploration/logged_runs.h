@@ -17,7 +17,7 @@ namespace roulette::chaos::evidence {
 
 struct LoggedTrial {
   std::uint64_t entry = 0;
-  std::vector<std::string> tags = {};
+  std::vector<std::string> tags = {};      // without its copy, which `journal` binds
   std::string folder = {};                 // its last name; empty if the run never ended
   std::string verdict = {}, journal = {};  // empty if it was not judged
 };

@@ -1,6 +1,7 @@
 // Checking the bundle of an exploration: see exploration_bundle.h.
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -185,7 +186,7 @@ class ExplorationVerifier {
     const auto run =
         verify_unpacked(records, of_run, [&](const UnpackedRecords& files, const Derived& derived) {
           if (on_run_) on_run_(files, derived);
-          compare_with_earlier_runs(name, derived, claims);
+          compare_with_earlier_runs(name, exploration.runs[index], derived, claims);
         });
     if (!run && run.error().kind == ErrorKind::Usage)
       out_.find(name + " is not the bundle of a run");
@@ -211,8 +212,11 @@ class ExplorationVerifier {
     return {};
   }
 
-  void compare_with_earlier_runs(const std::string& name, const Derived& derived, Claims& claims) {
-    const std::string violations = series_.take(name, derived);
+  // Copies began with the same orders, coins and nonces, so only the runs of one are compared.
+  // Claims::check_run() compares `entry.copy` with the run's own records.
+  void compare_with_earlier_runs(const std::string& name, const explore::RunEntry& entry,
+                                 const Derived& derived, Claims& claims) {
+    const std::string violations = series_[entry.copy].take(name, derived);
     if (violations.empty()) return;
     claims.withhold_pass(violations);
     result_.worse_today = judge::VerdictKind::Fail;
@@ -276,7 +280,7 @@ class ExplorationVerifier {
   std::set<std::string> runs_;                   // that are still to be checked
   std::map<std::size_t, std::string> journals_;  // their SHA-256, by the run's index
   std::map<std::string, std::string> logs_;      // the longest bundled copy, by fingerprint
-  SeriesComparison series_;
+  std::map<std::optional<std::uint32_t>, SeriesComparison> series_;  // by copy
   ExplorationVerification result_;
   Verification& out_ = result_.bundle;
 };

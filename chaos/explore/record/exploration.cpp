@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "chaos/judge/own_delays.h"
@@ -30,8 +31,12 @@ bool is_excused(const Exploration& exploration, const Cell& cell) {
 
 bool is_closed(const Exploration& exploration) {
   const std::vector<RunEntry>& runs = exploration.runs;
-  return exploration.version < kMeasuredVersion ||
-         (!runs.empty() && runs.back().purpose == Purpose::Close && runs.back().verdict == "pass");
+  if (exploration.version < kMeasuredVersion) return true;
+  for (std::size_t i = 0; i < runs.size(); ++i) {
+    const bool closes = runs[i].purpose == Purpose::Close && runs[i].verdict == "pass";
+    if (!closes && is_last_of_copy(exploration, i)) return false;
+  }
+  return !runs.empty();
 }
 
 }  // namespace
@@ -42,6 +47,11 @@ bool end_alike(const Cell& one, const Cell& other) {
   const CellRule& its = other.rules.back();
   return last.during_recovery && its.during_recovery && last.trigger && last.kind == its.kind &&
          last.trigger == its.trigger;
+}
+
+bool is_last_of_copy(const Exploration& exploration, std::size_t run) {
+  const auto later = std::span(exploration.runs).subspan(run + 1);
+  return std::ranges::find(later, exploration.runs[run].copy, &RunEntry::copy) == later.end();
 }
 
 judge::VerdictKind verdict_of(const Exploration& exploration) {

@@ -3,11 +3,13 @@
 // Invariant: the verdict is `pass` only if there are cells, every one is held, and no run failed.
 // A cell is held only if a run that passed has proven each of its faults. One that did not reach a
 // call which only faults provoke is excused by a held cell that did, after another fault. From
-// version 3 on, the last run must also be a closing run that passed (chaos/explore/closing.h).
+// version 3 on, the last run of each copy must also be a closing run that passed
+// (chaos/explore/closing.h).
 #pragma once
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -59,6 +61,8 @@ using CellList = std::vector<std::size_t>;  // indices into Exploration::cells
 struct Trial {
   Purpose purpose = Purpose::Cells;
   CellList cells;
+  std::optional<std::uint32_t> copy = {};  // see RunEntry
+  std::optional<std::size_t> run = {};     // its place in Exploration::runs; nothing: the last
 };
 
 // What a run spent its time on. No second is counted twice, and the rest is its start and its end.
@@ -85,6 +89,7 @@ struct RunEntry {
   std::int64_t started_s = 0;      // Unix time
   double took_s = 0;
   TimeSpent spent = {};
+  std::optional<std::uint32_t> copy = {};  // of the system; nothing: the original
 };
 
 struct ExplorationFinding {
@@ -132,6 +137,8 @@ struct Exploration {
 // Whether both end with the same second fault at the same pass.
 [[nodiscard]] bool end_alike(const Cell& one, const Cell& other);
 
+// Whether no later run was made on its copy of the system.
+[[nodiscard]] bool is_last_of_copy(const Exploration& exploration, std::size_t run);
 [[nodiscard]] judge::VerdictKind verdict_of(const Exploration& exploration);
 [[nodiscard]] RepetitionRate rate_of(const Exploration& exploration,
                                      const ExplorationFinding& finding);

@@ -121,6 +121,12 @@ CellRule rule_in(const json& from) {
 template <class T, class Plain>
 concept MaybeConst = std::is_same_v<std::remove_const_t<T>, Plain>;
 
+// A member that is left out if it has no value.
+template <class T>
+concept OptionalMember = requires(T member) {
+  member.has_value();
+};
+
 void members(MaybeConst<Cell> auto& cell, std::uint64_t version, auto& member) {
   member("id", cell.result.id);
   member("point", cell.result.point);
@@ -161,6 +167,7 @@ void members(MaybeConst<RunEntry> auto& run, std::uint64_t version, auto& member
   member("started_s", run.started_s);
   member("took_s", run.took_s);
   if (version >= kMeasuredVersion) member("spent", run.spent);
+  if (version >= kMeasuredVersion) member("copy", run.copy);
 }
 
 void members(MaybeConst<ExplorationFinding> auto& finding, std::uint64_t version, auto& member) {
@@ -237,7 +244,12 @@ ordered_json stored(const T& value, std::uint64_t version) {
     return out;
   } else {
     Json out = Json::object();
-    const auto member = [&](const char* key, const auto& one) { out[key] = stored(one, version); };
+    const auto member = [&](const char* key, const auto& one) {
+      if constexpr (!OptionalMember<decltype(one)>)
+        out[key] = stored(one, version);
+      else if (one)
+        out[key] = stored(*one, version);
+    };
     members(value, version, member);
     return out;
   }
@@ -281,9 +293,13 @@ void load_object(const json& from, const std::string& where, std::uint64_t versi
   const std::string prefix = where.empty() ? "" : where + ".";
   std::set<std::string> known;
   const auto member = [&](const char* key, auto& one) {
-    require(from.contains(key), prefix + key, "is missing");
     known.insert(key);
-    load(from.at(key), prefix + key, version, one);
+    if constexpr (OptionalMember<decltype(one)>) {
+      if (from.contains(key)) load(from.at(key), prefix + key, version, one.emplace());
+    } else {
+      require(from.contains(key), prefix + key, "is missing");
+      load(from.at(key), prefix + key, version, one);
+    }
   };
   members(value, version, member);
   for (auto it = from.begin(); it != from.end(); ++it)
@@ -358,6 +374,8 @@ NameSet check_runs(const std::vector<RunEntry>& runs, const NameSet& cells) {
     require(verdicts.contains(runs[i].verdict), where + ".verdict",
             "must be one of " + joined(verdicts, ", "));
     check_cell_ids(runs[i].cells, cells, where + ".cells");
+    require(runs[i].copy != 0U && runs[i].copy.has_value() == runs.front().copy.has_value(),
+            where + ".copy", "must be above 0, and be given for all runs or for none");
   }
   return folders;
 }

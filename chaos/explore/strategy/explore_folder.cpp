@@ -52,6 +52,16 @@ std::string why_not_continued(const Exploration& old, const Exploration& wanted,
   return std::ranges::any_of(old.cells, is_open) || needs_closing_run(old) ? "" : "it is complete";
 }
 
+// Every system that has had faults needs its later runs, which may show the damage.
+std::string why_other_copies(const Exploration& old, const fs::path& folder,
+                             const ExploreOptions& options) {
+  const std::uint32_t used = copies_used(old);
+  if (used == 0) return options.copies ? "it ran without --copies" : "";
+  if (options.copies.value_or(0) < used) return "it needs --copies " + std::to_string(used);
+  std::error_code error;
+  return fs::exists(folder / kCopiesFolder, error) ? "" : "the data of its copies was deleted";
+}
+
 // Folder names begin with the time.
 std::optional<fs::path> newest_of(const Exploration& wanted, const std::string& runs_dir) {
   std::vector<fs::path> folders;
@@ -97,6 +107,12 @@ const ExplorationFinding* finding_to_repeat(const Exploration& exploration) {
   return &newest;
 }
 
+std::uint32_t copies_used(const Exploration& exploration) {
+  std::uint32_t out = 0;
+  for (const RunEntry& run : exploration.runs) out = std::max(out, run.copy.value_or(0));
+  return out;
+}
+
 bool has_reproduction(const Exploration& exploration) {
   return std::ranges::any_of(exploration.findings,
                              [](const auto& finding) { return !finding.repeated_run.empty(); });
@@ -128,7 +144,8 @@ Result<ExploreFolder> open_explore_folder(const experiment::Experiment& explored
   if (!lock) return lock.error();
   Result<Exploration> old = read_exploration(*path);
   if (!old) return old.error();
-  const std::string why = why_not_continued(*old, wanted, options);
+  std::string why = why_not_continued(*old, wanted, options);
+  if (why.empty()) why = why_other_copies(*old, *path, options);
   if (why.empty()) {
     std::cerr << "continuing the exploration in " << path->string()
               << " (--fresh starts a new one)\n";

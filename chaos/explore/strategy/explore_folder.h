@@ -5,6 +5,7 @@
 // Nothing is overwritten or deleted to make room.
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 #include <string>
 
@@ -13,6 +14,8 @@
 #include "common/runtime/folder_lock.h"
 
 namespace roulette::chaos::explore {
+
+inline constexpr char kCopiesFolder[] = "copies";
 
 struct ExploreFolder {
   std::filesystem::path path;  // absolute
@@ -27,6 +30,8 @@ struct ExploreFolder {
 [[nodiscard]] Result<ExploreFolder> open_explore_folder(const experiment::Experiment& explored,
                                                         const ExploreOptions& options);
 
+// The highest number of a copy that has had a run; 0 if the runs were on the original.
+[[nodiscard]] std::uint32_t copies_used(const Exploration& exploration);
 [[nodiscard]] bool has_reproduction(const Exploration& exploration);
 // The newest finding, if no run has tried to repeat it yet. Null otherwise.
 [[nodiscard]] const ExplorationFinding* finding_to_repeat(const Exploration& exploration);

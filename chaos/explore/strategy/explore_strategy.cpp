@@ -5,10 +5,13 @@
 #include <cmath>
 #include <ctime>
 #include <iostream>
+#include <memory>
 #include <utility>
+#include <vector>
 
 #include "chaos/base/text/duration_text.h"
 #include "chaos/base/text/shell_word.h"
+#include "chaos/engine/strategy/copy_runner.h"
 #include "chaos/engine/strategy/planned.h"
 #include "chaos/engine/strategy/strategy.h"
 #include "chaos/explore/closing.h"
@@ -17,8 +20,10 @@
 #include "chaos/explore/programs.h"
 #include "chaos/explore/run_costs.h"
 #include "chaos/explore/search.h"
+#include "chaos/explore/strategy/explore_copies.h"
 #include "chaos/explore/strategy/explore_folder.h"
 #include "chaos/explore/strategy/observing_script.h"
+#include "chaos/explore/strategy/trials_in_flight.h"
 #include "chaos/explore/trial_file.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/view/exploration/views.h"
@@ -62,10 +67,13 @@ class ExploreStrategy final : public engine::Strategy {
 
  private:
   [[nodiscard]] double spent_s() const { return runtime::monotonic_s() - began_s_; }
+  [[nodiscard]] double time_left_s() const;
+  [[nodiscard]] RunEntry& entry_of_trial() { return state_.runs.at(trial_.run.value()); }
   [[nodiscard]] double least_load_s(const RunCosts& costs, const Trial& trial) const;
   [[nodiscard]] double load_s(const RunCosts& costs, const Trial& trial, double left_s) const;
   [[nodiscard]] std::optional<Trial> choose(const RunCosts& costs, double left_s,
                                             double approved_s);
+  void list_trial();
   [[nodiscard]] std::string heading(const Trial& trial) const;
   [[nodiscard]] Result<RunOutcome> outcome_of(const std::string& run_dir,
                                               const judge::Verdict& verdict) const;
@@ -85,7 +93,9 @@ class ExploreStrategy final : public engine::Strategy {
   Search search_{state_, workload_, lasting_parts(explored_)};
   const double budget_s_ = options_.minutes.value_or(kDefaultExploreMinutes) * 60;
   const double began_s_ = runtime::monotonic_s();
-  Trial trial_;  // in progress
+  double counted_s_ = 0;  // of spent_s(), in `used_s`
+  TrialsInFlight in_flight_{options_.copies};
+  Trial trial_;  // that is being planned or recorded
   std::optional<ObservingScript> observer_;
   bool has_tried_ = false;  // more than the observing run, in this call
   int errors_in_a_row_ = 0;
@@ -105,6 +115,12 @@ Status ExploreStrategy::resume() {
   if (!outcome) return outcome.error();
   search_.resume(trial_, *outcome);
   return {};
+}
+
+double ExploreStrategy::time_left_s() const {
+  const RunCosts costs(state_, workload_);
+  const double alone_s = costs.left_s();
+  return std::max(alone_s / options_.copies.value_or(1), std::min(alone_s, 2 * costs.overhead_s()));
 }
 
 // A repetition and a closing run need all their cells. Others are worth their start with the first.
@@ -131,16 +147,18 @@ double ExploreStrategy::load_s(const RunCosts& costs, const Trial& trial, double
   return std::max(fits_s, std::max(longest_s, least_load_s(costs, trial)) + costs.lead_s());
 }
 
-// Nothing, with the reason in `ending`. A call tries at least one cell or the closing run, and
-// repeats a finding once, whatever its budget is, unless approved minutes are the limit.
+// Nothing, with the reason in `ending` unless a run in progress may change it. A call tries at
+// least one cell or the closing run, and repeats a finding once, whatever its budget is, unless
+// approved minutes are the limit.
 std::optional<Trial> ExploreStrategy::choose(const RunCosts& costs, double left_s,
                                              double approved_s) {
   const auto end = [this](std::string why) {
-    state_.ending = std::move(why);
+    if (in_flight_.all().empty()) state_.ending = std::move(why);
     return std::nullopt;
   };
   if (!state_.ending.empty()) return std::nullopt;
   const bool has_observed = first_judged_run(state_) != nullptr;
+  if (!has_observed && !in_flight_.all().empty()) return std::nullopt;
   if (!has_observed && left_s > 0) return Trial{Purpose::Observe, {}};
   const bool fails_without_faults =
       !state_.findings.empty() && state_.findings.back().cells.empty();
@@ -149,7 +167,11 @@ std::optional<Trial> ExploreStrategy::choose(const RunCosts& costs, double left_
     return end("it stopped at a finding");
   if (options_.observe && !search_.investigates()) return end("--observe: no fault was injected");
   std::optional<Trial> trial =
-      search_.next(kSpareCells * std::min(costs.run_s(), left_s - costs.overhead_s()));
+      search_.next(std::min(kSpareCells * std::min(costs.run_s(), left_s - costs.overhead_s()),
+                            in_flight_.share_of_cells_s(state_, costs)),
+                   in_flight_.all());
+  if (trial && trial->purpose == Purpose::Cells && search_.investigates() && !options_.keep_going)
+    return std::nullopt;  // the call would have to wait for it
   if (!trial && has_observed) return end("every cell was tried");
   if (trial) {
     const bool is_due = is_repetition(trial->purpose)
@@ -165,7 +187,8 @@ std::optional<Trial> ExploreStrategy::choose(const RunCosts& costs, double left_
 }
 
 std::string ExploreStrategy::heading(const Trial& trial) const {
-  const std::string run = "run " + std::to_string(state_.runs.size() + 1) + ": ";
+  const std::string run = "run " + std::to_string(state_.runs.size() + 1) +
+                          (trial.copy ? ", on copy " + std::to_string(*trial.copy) : "") + ": ";
   if (trial.purpose == Purpose::Observe) return run + "observing, without faults";
   if (trial.purpose == Purpose::Close) return run + "closing: a restart of every part, and a wait";
   const std::string cells = trial.cells.size() == 1 ? state_.cells[trial.cells.front()].sentence
@@ -175,8 +198,8 @@ std::string ExploreStrategy::heading(const Trial& trial) const {
   const auto open = static_cast<std::size_t>(std::ranges::count_if(state_.cells, is_open));
   return run + (trial.cells.size() == 1 ? "" : "up to ") + cells +
          formatted(" (%zu of %zu left, about %s; %.1f of %g minutes used)", open,
-                   state_.cells.size(), duration_text(RunCosts(state_, workload_).left_s()).c_str(),
-                   spent_s() / 60, budget_s_ / 60);
+                   state_.cells.size(), duration_text(time_left_s()).c_str(), spent_s() / 60,
+                   budget_s_ / 60);
 }
 
 Result<std::optional<engine::PlannedRun>> ExploreStrategy::next() {
@@ -185,12 +208,15 @@ Result<std::optional<engine::PlannedRun>> ExploreStrategy::next() {
   if (!approved && state_.runs.empty()) return approved.error();
   if (!approved) state_.ending = approved.error().message;
   const bool governed = approved && approved->has_value();
-  const double approved_s = governed ? **approved : kMostExploreMinutes * 60;
+  const double approved_s =
+      governed ? std::max(0.0, **approved - in_flight_.reserved_s()) : kMostExploreMinutes * 60;
   const double left_s = std::min(budget_s_ - spent_s(), approved_s);
   const RunCosts costs(state_, workload_);
   const std::optional<Trial> trial = choose(costs, left_s, approved_s);
   if (!trial) return std::optional<engine::PlannedRun>();
   trial_ = *trial;
+  trial_.run = state_.runs.size();
+  if (!trial_.copy) trial_.copy = in_flight_.free_copy();
   Result<experiment::Experiment> experiment = trial_experiment(
       explored_, state_, trial_, std::min(load_s(costs, trial_, left_s), approved_s));
   if (!experiment) return experiment.error();
@@ -198,15 +224,24 @@ Result<std::optional<engine::PlannedRun>> ExploreStrategy::next() {
   engine::PlannedRun planned{std::move(experiment).value(), heading(trial_), errors_in_a_row_ > 0};
   if (trial_.purpose == Purpose::Observe)
     planned.script = &observer_.emplace(planned.experiment, workload_, options_);
+  list_trial();
+  if (const Status saved = folder_.save(); !saved) return saved.error();
+  const double duration_s = planned.experiment.workload.duration_s;
+  planned.copy = trial_.copy.value_or(0);
+  planned.approved_s = in_flight_.add(
+      trial_, {approved_s, duration_s, duration_s + costs.overhead_s() + kAmpleApprovalS});
+  return std::optional(std::move(planned));
+}
+
+void ExploreStrategy::list_trial() {
   RunEntry& entry = state_.runs.emplace_back();
   entry.purpose = trial_.purpose;
+  entry.copy = trial_.copy;
   for (const std::size_t i : trial_.cells) entry.cells.push_back(state_.cells[i].result.id);
   entry.verdict = "error";
   entry.summary = "it has not finished";
   entry.started_s = std::time(nullptr);
   has_tried_ = has_tried_ || trial_.purpose != Purpose::Observe;
-  if (const Status saved = folder_.save(); !saved) return saved.error();
-  return std::optional(std::move(planned));
 }
 
 Result<RunOutcome> ExploreStrategy::outcome_of(const std::string& run_dir,
@@ -221,16 +256,17 @@ Result<RunOutcome> ExploreStrategy::outcome_of(const std::string& run_dir,
 }
 
 Status ExploreStrategy::record(const engine::RunResult& run) {
-  state_.runs.back().took_s = run.took_s;
-  state_.used_s += run.took_s;
+  trial_ = in_flight_.remove(run.copy);
+  entry_of_trial().took_s = run.took_s;
+  const double before_s = std::exchange(counted_s_, spent_s());
+  state_.used_s += options_.copies ? counted_s_ - before_s : run.took_s;
   const Status taken = run.end ? take(*run.end) : Status{};
   if (run.end && taken)
     errors_in_a_row_ = 0;
   else
     take_error(run, run.end ? taken.error() : run.end.error());
   if (run.stopped && state_.ending.empty()) state_.ending = "it was stopped";
-  if (state_.version >= kMeasuredVersion)
-    state_.left_s = std::round(RunCosts(state_, workload_).left_s());
+  if (state_.version >= kMeasuredVersion) state_.left_s = std::round(time_left_s());
   return targets::both(taken, folder_.save());
 }
 
@@ -243,8 +279,9 @@ void ExploreStrategy::take_error(const engine::RunResult& run, const Error& erro
                        !(observes && run.began_load);
   if (!goes_on && state_.ending.empty())
     state_.ending = "a run ended with an error: " + error.message;
-  if (run.end) return search_.record_unusable("its result could not be used: " + error.message);
-  state_.runs.back().summary = error.message;
+  if (run.end)
+    return search_.record_unusable("its result could not be used: " + error.message, trial_);
+  entry_of_trial().summary = error.message;
   if (observes && goes_on && !run.logged) return state_.runs.pop_back();
   search_.record_error(trial_, run.began_load, run.logged);
 }
@@ -260,7 +297,7 @@ bool ExploreStrategy::ends_with_other_build(const std::string& run_dir) {
 }
 
 Status ExploreStrategy::take(const engine::RunEnd& end) {
-  RunEntry& entry = state_.runs.back();
+  RunEntry& entry = entry_of_trial();
   entry.folder = "runs" / fs::path(end.run_dir).filename();
   entry.verdict = judge::verdict_name(end.verdict.verdict);
   entry.summary = end.verdict.summary;
@@ -269,10 +306,10 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
   if (!outcome) return outcome.error();
   entry.spent = outcome->spent;
   const bool passed = end.verdict.verdict == judge::VerdictKind::Pass;
-  std::cerr << "run " << state_.runs.size() << " ends in " << entry.verdict << ": "
+  std::cerr << "run " << trial_.run.value() + 1 << " ends in " << entry.verdict << ": "
             << (passed ? entry.summary : outcome->summary) << std::endl;
   if (ends_with_other_build(end.run_dir) && end.verdict.verdict != judge::VerdictKind::Fail) {
-    search_.record_unusable(state_.ending);
+    search_.record_unusable(state_.ending, trial_);
     return {};
   }
   if (outcome->interrupted) state_.ending = "a run was stopped: " + outcome->summary;
@@ -307,7 +344,7 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
             << diagram_text(state_.observation) << "\n"
             << counted(state_.cells.size(), "cell")
             << formatted(" planned so far; they take roughly %.0f minutes\n",
-                         RunCosts(state_, workload_).left_s() / 60 + 1);
+                         time_left_s() / 60 + 1);
   return {};
 }
 
@@ -347,6 +384,7 @@ void ExploreStrategy::print_next_steps() const {
 }
 
 Result<int> ExploreStrategy::conclude() {
+  if (state_.ending.empty()) state_.ending = "it was stopped";  // between two runs
   if (const Status saved = folder_.save(); !saved) return saved.error();
   if (!options_.junit.empty()) {
     const std::string xml = view::exploration_junit(state_);
@@ -357,6 +395,7 @@ Result<int> ExploreStrategy::conclude() {
   std::ostream& screen = options_.json ? std::cerr : std::cout;
   screen << "\n" << view::grid_text(state_, folder_.path) << std::flush;
   print_next_steps();
+  leave_copies(options_, folder_);
   return judge::verdict_exit_code(verdict_of(state_));
 }
 
@@ -375,9 +414,17 @@ Result<int> explore_command(const ExploreOptions& options) {
     return Error{ErrorKind::Usage, "--junit: the folder of " + options.junit + " does not exist"};
   if (!explored->faults.empty())
     std::cerr << "note: the `faults` of the file are not used; `explore` plans its own\n";
+  Result<std::vector<fs::path>> written = std::vector<fs::path>();
+  if (options.copies) written = folders_to_copy(*explored, *scope);
+  if (!written) return written.error();
+  if (const Status possible = options.copies ? engine::check_namespaces() : Status{}; !possible)
+    return possible.error();
   engine::set_environment();
   Result<ExploreFolder> folder = open_explore_folder(*explored, options);
   if (!folder) return folder.error();
+  const Result<std::unique_ptr<engine::CopyRunner>> copies =
+      open_copies(*explored, options, *folder, std::move(written).value());
+  if (!copies) return copies.error();
   ExploreStrategy strategy(options, std::move(explored).value(), std::move(scope).value(),
                            std::move(folder).value());
   if (const Status resumed = strategy.resume(); !resumed) return resumed.error();
@@ -385,7 +432,8 @@ Result<int> explore_command(const ExploreOptions& options) {
   runs.runs_dir = strategy.runs_dir();
   runs.series_dir = fs::path(runs.runs_dir).replace_filename("series");
   runs.label = "explore";
-  return engine::run_series(strategy, runs);
+  return *copies ? engine::run_series(strategy, runs, **copies)
+                 : engine::run_series(strategy, runs);
 }
 
 }  // namespace roulette::chaos::explore

@@ -21,9 +21,10 @@ struct ExploreOptions : engine::RunOptions {
   std::string out_dir;  // empty: a folder under `runs_dir`
   std::string junit;    // a second place for junit.xml
   std::optional<double> minutes;
-  bool keep_going = false;  // after a finding
-  bool fresh = false;       // do not continue an earlier exploration
-  bool observe = false;     // stop after the plan
+  std::optional<std::uint32_t> copies;  // nothing: the runs use the system's own data
+  bool keep_going = false;              // after a finding
+  bool fresh = false;                   // do not continue an earlier exploration
+  bool observe = false;                 // stop after the plan
 };
 
 [[nodiscard]] Result<int> explore_command(const ExploreOptions& options);

@@ -1,0 +1,153 @@
+// See explore_copies.h.
+#include "chaos/explore/strategy/explore_copies.h"
+
+#include <algorithm>
+#include <iostream>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "chaos/evidence/govern/governed.h"
+#include "chaos/experiment/run_rules.h"
+#include "chaos/experiment/system_plan.h"
+#include "chaos/targets/system/data_directory.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::explore {
+namespace {
+
+namespace fs = std::filesystem;
+
+Error not_copied(const std::string& why) {
+  return {ErrorKind::Usage, "--copies: " + why};
+}
+
+bool lies_in(const fs::path& path, const fs::path& folder) {
+  return std::ranges::mismatch(folder, path).in1 == folder.end();
+}
+
+// An address that cannot be read yet is left to the run, which cannot reach another host either.
+bool is_foreign_address(const std::string& address) {
+  const std::optional<experiment::HostPort> place = experiment::split_address(address);
+  if (!place || experiment::same_address(address, "localhost:" + std::to_string(place->port)))
+    return false;
+  return !place->host.starts_with("127.") || !consists_of(place->host, "0123456789.");
+}
+
+// Each with what the file has it for.
+std::vector<std::pair<std::string, std::string>> addresses_of(const experiment::SystemPlan& system,
+                                                              const experiment::RunRules& rules) {
+  std::vector<std::pair<std::string, std::string>> out;
+  const auto add_url = [&out](const std::string& url, const std::string& use) {
+    out.emplace_back(experiment::address_of_url(url), use);
+  };
+  const auto add_step = [&](const experiment::RequestStep& step) {
+    if (!step.unix_socket.empty()) return;
+    for (const std::string& url : step.urls) add_url(url, "a request");
+  };
+  for (const experiment::PartPlan& part : system.parts) {
+    out.emplace_back(part.ready, "part " + part.name);
+    for (const std::string& url : {part.probe.url, part.version.probe.url})
+      add_url(url, "part " + part.name);
+  }
+  for (const experiment::TapPlan& tap : system.taps) out.emplace_back(tap.to, "tap " + tap.name);
+  const experiment::ClientPlan& client = system.workload->client_plan();
+  for (std::size_t i = 0; i < client.steps(); ++i) add_step(client.step(i));
+  if (client.status) add_step(client.status->request);
+  add_url(system.workload->witness_url(), "the node");
+  if (system.leader) add_url(system.leader->request.url, "`leader`");
+  for (const experiment::KpiRule& rule : rules.kpis) {
+    for (const std::string& url : {rule.prometheus, rule.http}) add_url(url, "a stop rule");
+  }
+  return out;
+}
+
+Status check_self_contained(const experiment::Experiment& explored) {
+  for (const experiment::PartPlan& part : explored.system->parts) {
+    if (part.is_remote() || !part.host.empty())
+      return not_copied("part " + part.name + " is not on this machine, so it cannot be copied");
+    if (!part.is_started_by_run())
+      return not_copied("the run does not start part " + part.name +
+                        ", so it cannot be copied: give it a `command`");
+  }
+  const Result<experiment::RunRules> rules = experiment::run_rules(explored);
+  if (!rules) return rules.error();
+  for (const auto& [address, use] : addresses_of(*explored.system, *rules)) {
+    if (is_foreign_address(address))
+      return not_copied(use + " has the address " + address +
+                        ", and a copy has only its own loopback network: use 127.0.0.1");
+  }
+  return {};
+}
+
+// In a set, a folder is followed by all that lie in it.
+std::vector<fs::path> outermost(const std::set<fs::path>& folders) {
+  std::vector<fs::path> out;
+  for (const fs::path& folder : folders) {
+    if (out.empty() || !lies_in(folder, out.back())) out.push_back(folder);
+  }
+  return out;
+}
+
+}  // namespace
+
+Result<std::vector<fs::path>> folders_to_copy(const experiment::Experiment& explored,
+                                              const experiment::ExploreScope& scope) {
+  if (const Status possible = check_self_contained(explored); !possible) return possible.error();
+  std::set<fs::path> folders;
+  std::error_code error;
+  for (const std::string& name : scope.copied) {
+    const fs::path folder = targets::resolved_path(name);
+    if (!folder.has_relative_path())
+      return not_copied("`explore.copy` cannot have the root folder");
+    if (!fs::is_directory(folder, error) && !fs::create_directories(folder, error))
+      return not_copied("'" + name + "' of `explore.copy` is not a folder, and cannot be made one");
+    folders.insert(folder);
+  }
+  for (const experiment::PartPlan& part : explored.system->parts) {
+    if (!part.data.dir.empty()) folders.insert(targets::resolved_path(part.data.dir));
+  }
+  std::vector<fs::path> out = outermost(folders);
+  for (const fs::path& folder : out) {
+    if (!fs::is_directory(folder, error))
+      return not_copied("the data directory " + folder.string() +
+                        " does not exist: list it, or a folder above it, under `explore.copy`");
+  }
+  return out;
+}
+
+Result<std::unique_ptr<engine::CopyRunner>> open_copies(const experiment::Experiment& explored,
+                                                        const ExploreOptions& options,
+                                                        const ExploreFolder& folder,
+                                                        std::vector<fs::path> written) {
+  if (!options.copies) return std::unique_ptr<engine::CopyRunner>();
+  const auto governed = evidence::govern::folder_to_obey(options.govern, &explored);
+  if (!governed) return governed.error();
+  const fs::path own = targets::resolved_path(folder.path);
+  engine::CopyPlan out{*options.copies,
+                       own / kCopiesFolder,
+                       std::move(written),
+                       {own},
+                       copies_used(folder.exploration)};
+  if (const std::optional<std::string>& name = *governed)
+    out.shared.push_back(targets::resolved_path(*name));
+  for (const fs::path& shared : out.shared) {
+    for (const fs::path& data : out.written) {
+      if (lies_in(data, shared))
+        return not_copied(data.string() + " cannot be copied, because all copies write to " +
+                          shared.string() + ": move one of them");
+    }
+  }
+  return engine::CopyRunner::open(out);
+}
+
+void leave_copies(const ExploreOptions& options, const ExploreFolder& folder) {
+  const fs::path home = folder.path / kCopiesFolder;
+  std::error_code error;
+  if (!options.keep && verdict_of(folder.exploration) == judge::VerdictKind::Pass)
+    fs::remove_all(home, error);
+  if (fs::exists(home, error))
+    std::cerr << "copies:   " << home.string() << " has their data; a later call needs it\n";
+}
+
+}  // namespace roulette::chaos::explore

@@ -1,0 +1,9 @@
+# Several copies of a system in one exploration.
+tool_test(NAME "two copies run at once on their own data, and end with a killed tool" TIMEOUT 100
+  COMMAND explore_copies_test.py Refusals Explorations.test_kill)
+tool_test(NAME "copies stop on Ctrl-C, continue to a pass, and are compared one by one" TIMEOUT 300
+  SLOW COMMAND explore_copies_test.py Explorations.test_interrupt_and_pass)
+tool_test(NAME "the emergency stop ends every copy, and the audit log has each" TIMEOUT 120
+  SLOW COMMAND explore_copies_test.py Explorations.test_lever)
+tool_test(NAME "explore passes a correct payout service on three copies" TIMEOUT 900
+  SLOW COMMAND explore_copies_test.py Explorations.test_twin)
