@@ -42,6 +42,9 @@ constexpr Duration kAskAgain = seconds(1);             // about orders that are 
 constexpr Duration kLongestPause = milliseconds(250);  // the resolution of a measured outage
 constexpr Duration kSeenLimit = seconds(8);            // for the node to report what it holds
 constexpr Duration kTransactionLimit = milliseconds(1500);
+// After the last hold of a sequence: so many orders, or as many as are sent in this time.
+constexpr std::size_t kOrdersAfterSequence = 8;
+constexpr Duration kLoadAfterSequence = seconds(20);
 
 class SystemPayments final : public Workload, public targets::FaultObserver {
  public:
@@ -85,6 +88,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   Outcomes outcomes() override;
   Duration success_limit() const override { return orders_->success_limit(); }
   bool admit_extra() override;
+  bool is_saturated() const override { return experiment_.sequence && outcomes_->is_saturated(); }
   bool needs_more_load() override;
   bool has_taken_effect(const std::string& key) const override {
     const auto order = std::ranges::find(payer_->asked(), key, &Order::id);
@@ -158,6 +162,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   runtime::Timer recent_{loop_, [this] { follow_recent_orders(); }};
   Instant next_question_, no_questions_until_;
   std::optional<Instant> calm_from_;  // after a sequence: later orders are outside faults and holds
+  std::size_t orders_until_calm_ = 0;  // those before the end of the last hold
   bool faults_allowed_ = false, asking_ = false, asked_all_ = false, recorded_ = false;
 };
 
@@ -194,7 +199,7 @@ Status SystemPayments::start(const targets::Say& say) {
                                                   [this](bool on) { chain_->defer_blocks(on); }});
   }
   chain_faults_.emplace(
-      loop_, *chain_, plan_,
+      loop_, *chain_, plan_, experiment_.sequence ? success_limit() : Duration{},
       ChainFaultQueue::View{[this]() -> const std::vector<Order>& { return payer_->asked(); },
                             [this](Instant since) { return hold_->held_since(since); },
                             [this] { return system_.is_disturbed(); },
@@ -229,9 +234,9 @@ void SystemPayments::watch_orders() {
                               [this]() -> const std::vector<Order>& { return payer_->accepted(); },
                               [this](const Order& order) { return is_in_block(order); }});
   const auto state_of = [this](const Order& order) {
-    return OrderOutcomes::State{payer_->first_requested(order), payer_->is_accepted(order),
-                                is_in_block(order), orders_->reported(order),
-                                chain_->offered(order.address)};
+    return OrderOutcomes::State{
+        payer_->first_requested(order), payer_->is_accepted(order),     is_in_block(order),
+        orders_->reported(order),       chain_->offered(order.address), payer_->is_declined(order)};
   };
   const auto fault_free_since = [this](Instant since) {
     // Only a sequence asks about every open order, and so can tell a lost one from a failed one.
@@ -251,7 +256,7 @@ void SystemPayments::stop_mining() {
 
 // The orders that a hold has room for are left to a sequence.
 bool SystemPayments::admit() {
-  if (chain_faults_->pauses_orders()) return false;
+  if (chain_faults_->pauses_orders() || is_saturated()) return false;
   if (experiment_.sequence &&
       (hold_->active() || !outcomes_->has_room() || outcomes_->has_backlog()))
     return false;
@@ -260,7 +265,7 @@ bool SystemPayments::admit() {
 
 // A question about an older order could pass a point that is armed for this one.
 bool SystemPayments::admit_extra() {
-  if (chain_faults_->pauses_orders()) return false;
+  if (chain_faults_->pauses_orders() || is_saturated()) return false;
   if (!outcomes_->has_room() || (!hold_->active() && !hold_->admit_order())) return false;
   no_questions_until_ = loop_.now() + kOrderLook;
   return true;
@@ -268,8 +273,12 @@ bool SystemPayments::admit_extra() {
 
 // The cells share their holds, so every order until now had an excuse to be refused.
 bool SystemPayments::needs_more_load() {
-  if (!calm_from_ || hold_->active()) calm_from_ = loop_.now() + microseconds(kLeastGraceUs);
   const std::vector<Order>& asked = payer_->asked();
+  if (!calm_from_ || hold_->active()) {
+    calm_from_ = loop_.now() + microseconds(kLeastGraceUs);
+    orders_until_calm_ = asked.size();
+  }
+  orders_->watch_first(orders_until_calm_);
   const bool has_enough =
       asked.size() >= kOrdersAfterSequence &&
       payer_->first_requested(asked[asked.size() - kOrdersAfterSequence]) > *calm_from_;
