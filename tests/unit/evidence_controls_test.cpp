@@ -53,7 +53,8 @@ TEST_CASE("a run that ignored the run queue is no evidence of the threshold") {
     return !statement.evidence.empty();
   };
   CHECK(shows("threshold"));
-  run.verdict.claims = {judge::Claim::waived(judge::kStarvationClaim, "", {"run-queue-ignored"})};
+  run.verdict.claims = {
+      judge::Claim::waived(judge::kStarvationClaim, "ROULETTE_OWN_CORES", {"run-queue-ignored"})};
   CHECK_FALSE(shows("threshold"));
   CHECK(shows("payments"));
 }

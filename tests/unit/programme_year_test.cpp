@@ -406,7 +406,7 @@ TEST_CASE("a retest closes a finding only if it is as hard as the run that faile
         {"threshold-enforced", InvariantStatus::Pass, 1, {}, ""});
     CHECK(state() == FindingState::Retested);
     year.autumn.verdict.claims = {
-        judge::Claim::waived("starvation-ruled-out", "", {"run-queue-ignored"})};
+        judge::Claim::waived("starvation-ruled-out", "ROULETTE_OWN_CORES", {"run-queue-ignored"})};
     CHECK(state() == FindingState::Overdue);
   }
   SECTION("the violated claim is waived") {
