@@ -76,8 +76,9 @@ ExplorationFinding& Search::finding_of(const Investigation& investigation) const
 }
 
 bool Search::lacks_rate(const ExplorationFinding& finding) const {
-  return exploration_.version >= kMeasuredVersion && !finding.repeated_run.empty() &&
-         rate_of(exploration_, finding).runs < kRepetitions;
+  if (exploration_.version < kMeasuredVersion || finding.repeated_run.empty()) return false;
+  const RepetitionRate rate = rate_of(exploration_, finding);
+  return rate.runs + rate.inconclusive < kRepetitions;
 }
 
 Trial Search::next_repetition() const {

@@ -221,6 +221,8 @@ TEST_CASE("a finding is caused by its cell alone only if each of three runs has 
   CHECK_THAT(cause(), Contains("Caused by") && Contains("3 of 3"));
   exploration.runs[4].verdict = exploration.runs[5].verdict = "pass";
   CHECK_THAT(cause(), !Contains("Caused by") && Contains("1 of 3"));
+  exploration.runs[4].verdict = exploration.runs[5].verdict = "inconclusive";
+  CHECK_THAT(cause(), !Contains("Caused by") && Contains("1 of 1"));
   exploration.version = 2;
   CHECK(cause() == "Caused by this cell alone:");
 }

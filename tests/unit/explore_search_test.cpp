@@ -650,6 +650,20 @@ TEST_CASE("a finding is made by its first repetition, and has a rate after the t
   CHECK(system.state.runs.size() == 4);
 }
 
+TEST_CASE("inconclusive repetitions do not lower a finding's rate, and do not go on for ever") {
+  MadeUpSystem system;
+  system.verdict = [&](const Ids&) {
+    return system.state.runs.size() > 2 ? VerdictKind::Inconclusive : VerdictKind::Fail;
+  };
+  const Trial trial{Purpose::Cells, cells_named(system.state, {kLostCommit})};
+  system.search.record(trial, system.run(trial));
+  system.explore();
+  const RepetitionRate rate = rate_of(system.state, system.state.findings.at(0));
+  CHECK(rate.runs == 1);
+  CHECK(rate.failed == 1);
+  CHECK(system.state.runs.size() == 4);
+}
+
 TEST_CASE("failures with one cause are one finding, and different cells go before their like") {
   MadeUpSystem system;
   const auto fail = [&system](const char* id, const char* code, const char* mechanism = "") {

@@ -103,6 +103,7 @@ struct ExplorationFinding {
 // Of the runs that repeated exactly a finding's cells.
 struct RepetitionRate {
   std::uint32_t failed = 0, runs = 0;
+  std::uint32_t inconclusive = 0;  // not among `runs`: they were stopped, or missed their point
 };
 
 struct Exploration {
