@@ -11,7 +11,7 @@ import sys
 import payment_client_test
 from known_bugs_test import KINDS
 from payment_client_test import COOKIE
-from run_tool import PATIENCE, ROOT, main, run_folder
+from run_tool import ONE_CELL, PATIENCE, ROOT, main, run_folder
 
 NAMED = {"wallet": {"name": "payouts"}, "max_fee_sat": 50_000}
 LOAD = {"clients": 2, "rate_per_s": 0, "duration_s": 16, "undisturbed_s": 3, "think_ms": 300}
@@ -167,8 +167,9 @@ class Runs(Service):
         self.serve("pays-earlier-runs")
         self.write(workload=LOAD, explore={
             "parts": ["payout"], "skip": [kind for kind in KINDS if kind != "SIGKILL"]})
-        done = self.tool("explore", "e.yaml", "--out", "out", "--minutes", 3)
-        self.assertEqual(done.returncode, 1, done.stderr)
+        for flags, code in ((["--observe"], 2), (ONE_CELL, 1)):
+            done = self.tool("explore", "e.yaml", "--out", "out", *flags)
+            self.assertEqual(done.returncode, code, done.stderr)
         explored = json.loads((self.folder / "out/explore.json").read_text())
         self.assertEqual({one["code"] for one in explored["findings"]}, {"earlier-order-paid"})
         self.assertTrue(self.logged("damage", self.flaw))

@@ -29,6 +29,8 @@ LAUNCHED = "ROULETTE_TEST_KEEPS" in os.environ  # by tests/harness/launch.py
 EXPERIMENT = ROOT / "tests/live/run_short.yaml"
 GONE_WITHIN_S = 10
 PATIENCE = 4  # times what an idle machine needs; a limit ends what hangs and measures nothing
+# The flags of a second call of `explore`: it tries one cell, and repeats a finding once.
+ONE_CELL = ("--minutes", "0.01")
 
 if LAUNCHED:
     command_log.start(TOOL, RUNS / "commands.ndjson")

@@ -9,7 +9,7 @@ import subprocess
 from unittest import mock
 
 import run_tool
-from run_tool import PATIENCE, reasons_of, records, report_in, run_folder, wait_for
+from run_tool import ONE_CELL, PATIENCE, reasons_of, records, report_in, run_folder, wait_for
 from serve_test import Server
 from toy_workload_test import TOY, StoreCase
 
@@ -99,15 +99,14 @@ class Stutter(StoreCase):
                            "skip: [SIGKILL, SIGTERM, SIGSTOP, rolling-restart, overtake, "
                            "error-answer, reject-broadcast, duplicate, late-retry], ")
         out = self.folder / "explored"
-        done = subprocess.run([TOY, "explore", "store.yaml", "--minutes", "2", "--runs", self.runs,
-                               "--out", out], cwd=self.folder, text=True, capture_output=True,
-                              stdin=subprocess.DEVNULL, timeout=180 * PATIENCE, check=False)
-        self.assertIn(done.returncode, (0, 2), done.stderr)  # 2: system calls cannot be observed
+        explore = (TOY, "explore", "store.yaml", "--runs", self.runs, "--out", out)
+        self.call(2, *explore, "--observe")
+        printed = self.call(2, *explore, *ONE_CELL)  # it leaves out the closing run
         cell, = [one for one in json.loads((out / "explore.json").read_text())["cells"]
                  if one["faults"]]
         self.assertEqual((cell["id"], cell["status"], cell["sentence"]),
                          ("(any time)/stutter/store", "held",
-                          "Repeatedly pause store (stutter for_ms=500 pauses=3)"), done.stderr)
+                          "Repeatedly pause store (stutter for_ms=500 pauses=3)"), printed)
         bundle = self.bundle(out)
         self.call(0, TOY, "verify", *bundle)
         self.check_refused_by_others(bundle)

@@ -13,7 +13,7 @@ from unittest import mock
 
 import run_tool
 from ports import free_ports
-from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, run_folder, wait_for
+from run_tool import ONE_CELL, PATIENCE, ROOT, TOOL, fresh_runs, run_folder, wait_for
 from serve_test import Server
 
 TOY = os.environ.get("ROULETTE_TOY", str(ROOT / "build/release/bin/roulette-toy"))
@@ -95,8 +95,11 @@ class Supervised(unittest.TestCase):
     def test_explore(self):
         self.supervise("buffers")
         out = self.folder / "explored"
-        self.call(1, TOY, "explore", "supervised.yaml", "--minutes", 2, "--runs", self.runs,
-                  "--out", out)
+        (self.folder / "supervised.yaml").write_text(
+            self.file.replace("[SIGSTOP]", "[SIGSTOP, SIGTERM, duplicate, late-retry]"))
+        explore = (TOY, "explore", "supervised.yaml", "--runs", self.runs, "--out", out)
+        self.call(2, *explore, "--observe")
+        self.call(1, *explore, *ONE_CELL)
         finding = json.loads((out / "explore.json").read_text())["findings"][0]
         self.assertEqual((finding["invariant"], finding["code"]), ("writes-kept", "write-lost"))
         self.verify(out)

@@ -12,7 +12,7 @@ from unittest import mock
 
 import run_tool
 from ports import free_ports
-from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, reasons_of, records, run_folder
+from run_tool import ONE_CELL, PATIENCE, ROOT, TOOL, fresh_runs, reasons_of, records, run_folder
 from serve_test import Server
 
 TOY = os.environ.get("ROULETTE_TOY", str(ROOT / "build/release/bin/roulette-toy"))
@@ -110,9 +110,16 @@ class Store(StoreCase):
 
     def test_explore(self):
         out = self.folder / "explored"
-        self.call(1, TOY, "explore", "store.yaml", "--var", "bug=buffers", "--minutes", 2,
-                  "--runs", self.runs, "--out", out)
-        finding = json.loads((out / "explore.json").read_text())["findings"][0]
+        (self.folder / "store.yaml").write_text(self.file.replace(
+            "explore: {", "explore: {skip: [SIGSTOP, SIGTERM, duplicate, late-retry], "))
+        explore = (TOY, "explore", "store.yaml", "--var", "bug=buffers", "--runs", self.runs,
+                   "--out", out)
+        self.call(2, *explore, "--observe")
+        self.call(1, *explore, *ONE_CELL)
+        explored = json.loads((out / "explore.json").read_text())
+        self.assertEqual([run["purpose"] for run in explored["runs"]],
+                         ["observe", "cells", "repeat"])
+        finding = explored["findings"][0]
         self.assertEqual((finding["invariant"], finding["code"]), ("writes-kept", "write-lost"))
         bundle = self.bundle(out)
         self.call(0, TOY, "verify", *bundle)

@@ -87,7 +87,7 @@ class ExploreStrategy final : public engine::Strategy {
   const double began_s_ = runtime::monotonic_s();
   Trial trial_;  // in progress
   std::optional<ObservingScript> observer_;
-  bool has_tried_ = false;  // more than the observing run, in this call
+  bool has_run_ = false;  // in this call
   int errors_in_a_row_ = 0;
   bool approval_used_up_ = false;
 };
@@ -131,8 +131,8 @@ double ExploreStrategy::load_s(const RunCosts& costs, const Trial& trial, double
   return std::max(fits_s, std::max(longest_s, least_load_s(costs, trial)) + costs.lead_s());
 }
 
-// Nothing, with the reason in `ending`. A call tries at least one cell or the closing run, and
-// repeats a finding once, whatever its budget is, unless approved minutes are the limit.
+// Nothing, with the reason in `ending`. A call makes at least one run, and repeats a finding once,
+// whatever its budget is, unless approved minutes are the limit.
 std::optional<Trial> ExploreStrategy::choose(const RunCosts& costs, double left_s,
                                              double approved_s) {
   const auto end = [this](std::string why) {
@@ -152,9 +152,8 @@ std::optional<Trial> ExploreStrategy::choose(const RunCosts& costs, double left_
       search_.next(kSpareCells * std::min(costs.run_s(), left_s - costs.overhead_s()));
   if (!trial && has_observed) return end("every cell was tried");
   if (trial) {
-    const bool is_due = is_repetition(trial->purpose)
-                            ? finding_to_repeat(state_) != nullptr
-                            : !has_tried_ && state_.runs.back().purpose != Purpose::Observe;
+    const bool is_due =
+        !has_run_ || (is_repetition(trial->purpose) && finding_to_repeat(state_) != nullptr);
     const double least_s = least_load_s(costs, *trial);
     const bool may_exceed = approved_s > costs.overhead_s() + std::max(kAmpleApprovalS, least_s);
     if ((may_exceed && is_due) || left_s >= costs.overhead_s() + least_s) return trial;
@@ -204,7 +203,7 @@ Result<std::optional<engine::PlannedRun>> ExploreStrategy::next() {
   entry.verdict = "error";
   entry.summary = "it has not finished";
   entry.started_s = std::time(nullptr);
-  has_tried_ = has_tried_ || trial_.purpose != Purpose::Observe;
+  has_run_ = true;
   if (const Status saved = folder_.save(); !saved) return saved.error();
   return std::optional(std::move(planned));
 }
