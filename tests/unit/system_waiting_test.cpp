@@ -74,9 +74,18 @@ TEST_CASE("after a sequence, the watch for late work runs while the last orders 
     run.in_block.insert(order);
     CHECK(open.heard({order, PaymentStatus::Paid, 0}));
   };
-  run.asked.push_back({"b", "", 1});
+  for (const char* order : {"first", "second", "b"}) run.asked.push_back({order, "", 1});
   run.accepted = run.asked;
+  close("first");
   open.watch_first(1);
+  SECTION("the first two orders after the faults get all of it") {
+    close("a");
+    close("b");
+    CHECK(run.wait(open, 9) == 9);
+    close("second");
+    CHECK(run.wait(open) == 10);
+  }
+  close("second");
   SECTION("from when the orders of the faults are closed") {
     run.now = run.now + seconds(30);
     close("a");

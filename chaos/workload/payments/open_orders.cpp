@@ -14,6 +14,8 @@ constexpr Duration kLateWork = seconds(10);
 constexpr Duration kLastBlocks = seconds(10);  // for what was paid at the last moment
 constexpr Duration kLeastPaymentWait = seconds(45);
 constexpr std::size_t kRecentOrders = 64;
+// A fault may leave damage, such as a second worker, that only new orders meet. A batch needs two.
+constexpr std::size_t kWatchedAfterFaults = 2;
 constexpr Duration kOnlyRejections = seconds(10);
 constexpr Duration kOnlyOutage = seconds(45);  // the service may be starting behind a proxy
 
@@ -107,7 +109,7 @@ std::vector<Order> OpenOrders::open_now() const {
 }
 
 void OpenOrders::watch_first(std::size_t count) {
-  watched_ = count;
+  watched_ = count + kWatchedAfterFaults;
   note_closing(open_now());
 }
 

@@ -35,7 +35,8 @@ class OpenOrders {
   // Without a fault, the run may then end as soon as no order is open.
   void skip_late_watch() { watches_late_ = false; }
   // Again and again, while the load goes on after the last hold of a sequence. Only the first
-  // `count` orders can have met a fault, so the watch for late work begins when these are closed.
+  // `count` orders can have met a fault. The watch for late work begins when these and the next two
+  // are closed.
   void watch_first(std::size_t count);
   // True when the answer differs from the last one for its order, and so should be recorded.
   [[nodiscard]] bool heard(const StatusAnswer& answer);
