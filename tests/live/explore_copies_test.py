@@ -133,6 +133,14 @@ class Explorations(Copied):
             {run["copy"] for run in self.stated()["runs"] if run["verdict"] == "error"}, {1, 2})
         self.assertIn("--copies 2", self.expect(64, *self.command(copies=1)))
 
+    def test_interrupt_at_start(self):
+        """A run is announced before its process handles signals."""
+        with Tool(self.folder, *self.command()) as tool:
+            wait_for(lambda: "run 2, on copy" in tool.errors(), 60, "the second run starts")
+            tool.process.send_signal(signal.SIGINT)
+            self.assertEqual(tool.wait(), 2, tool.errors())
+        self.expect(0, *self.command())
+
     def test_interrupt_and_pass(self):
         with Tool(self.folder, *self.command()) as tool:
             processes = self.await_two_runs(tool)

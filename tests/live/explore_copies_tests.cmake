@@ -3,6 +3,8 @@ tool_test(NAME "two copies run at once on their own data, and end with a killed 
   COMMAND explore_copies_test.py Refusals Explorations.test_kill)
 tool_test(NAME "copies stop on Ctrl-C, continue to a pass, and are compared one by one" TIMEOUT 300
   SLOW COMMAND explore_copies_test.py Explorations.test_interrupt_and_pass)
+tool_test(NAME "Ctrl-C at the start of a copy's run does not rule out a pass" TIMEOUT 300
+  SLOW COMMAND explore_copies_test.py Explorations.test_interrupt_at_start)
 tool_test(NAME "the emergency stop ends every copy, and the audit log has each" TIMEOUT 120
   SLOW COMMAND explore_copies_test.py Explorations.test_lever)
 tool_test(NAME "explore passes a correct payout service on three copies" TIMEOUT 900

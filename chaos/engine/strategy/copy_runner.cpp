@@ -1,5 +1,4 @@
-// See copy_runner.h. A run reports an empty line for each phase after its start, and then its
-// result as JSON.
+// See copy_runner.h. A run reports an empty line for each phase, and then its result as JSON.
 #include "chaos/engine/strategy/copy_runner.h"
 
 #include <algorithm>
@@ -31,6 +30,15 @@ void note_copies_signal(int /*number*/) {
 
 void handle_copies_signals(void (*handler)(int)) {
   for (const int number : {SIGINT, SIGTERM}) std::signal(number, handler);
+}
+
+// Before its first phase, SIGTERM would end it without a result, which rules out a pass for good.
+bool handles_signals(const ContainedProcess& run) {
+  return run.reports().starts_with('\n');
+}
+
+bool has_begun_load(const ContainedProcess& run) {
+  return run.reports().starts_with("\n\n");
 }
 
 void report_result(const RunResult& run) {
@@ -104,7 +112,7 @@ CopyRunner::~CopyRunner() {
 
 bool CopyRunner::has_room() const {
   return busy_.size() < copies_.size() && std::ranges::all_of(busy_, [](const Busy& one) {
-           return one.process && (*one.process)->reports().starts_with('\n');
+           return one.process && has_begun_load(**one.process);
          });
 }
 
@@ -117,8 +125,8 @@ void CopyRunner::start(const PlannedRun& planned, const RunOptions& options) {
   const SystemCopy& copy = copies_.at(planned.copy - 1);
   RunOptions own = options;
   own.series_dir = copy.series;
-  own.on_phase = [phases = 0](const std::string& /*phase*/, const targets::Victims&) mutable {
-    if (++phases > 1) ContainedProcess::report("\n");
+  own.on_phase = [](const std::string& /*phase*/, const targets::Victims&) {
+    ContainedProcess::report("\n");
   };
   auto process = ContainedProcess::start(copy.view, [&](const Status& contained) {
     report_result(contained ? run_once(planned.experiment, own) : RunResult{contained.error()});
@@ -135,7 +143,7 @@ std::optional<RunResult> CopyRunner::wait() {
     if (!had_room && has_room()) return std::nullopt;
     ::poll(nullptr, 0, kCopyLookMs);
     for (const Busy& one : busy_) {
-      if (was_signalled()) (*one.process)->terminate();
+      if (was_signalled() && handles_signals(**one.process)) (*one.process)->terminate();
       for (const std::string& line : (*one.process)->look())
         std::cerr << "copy " + std::to_string(one.copy) + ": " + line + "\n";
     }

@@ -1,9 +1,9 @@
 // Carries out several runs at once, each in a child process and on a copy of the system.
 //
-// Invariants: a run starts only when the one before it has begun its
-// load or ended, so no two systems start at once, and the audit log has every run in progress. Each
-// run obeys governance and the emergency stop by itself. SIGINT and SIGTERM stop all of them, and a
-// second signal ends them at once.
+// Invariants: a run starts only when the one before it has begun its load or ended, so no two
+// systems start at once, and the audit log has every run in progress. Each run obeys governance and
+// the emergency stop by itself. SIGINT and SIGTERM stop all of them, and a second signal ends them
+// at once.
 #pragma once
 
 #include <cstdint>
