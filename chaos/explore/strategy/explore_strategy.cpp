@@ -206,6 +206,8 @@ Result<std::optional<engine::PlannedRun>> ExploreStrategy::next() {
   const Result<std::optional<std::uint32_t>> approved =
       engine::approved_seconds(explored_, options_);
   if (!approved && state_.runs.empty()) return approved.error();
+  // The log counts runs in progress with their whole duration, and they may give minutes back.
+  if (!approved && !in_flight_.all().empty()) return std::optional<engine::PlannedRun>();
   if (!approved) state_.ending = approved.error().message;
   const bool governed = approved && approved->has_value();
   const double approved_s =
