@@ -99,6 +99,9 @@ class Refusals(Copied):
         self.expect(64, *self.command(copies=17))
         system["parts"]["signer"]["data"] = {"dir": str(self.folder / "absent")}
         self.assertIn(str(self.folder / "absent"), self.expect(64, *self.command()))
+        system["parts"]["signer"]["data"] = {"dir": str(self.folder / "data")}
+        with open(self.folder / "data/counter"):
+            self.assertIn("process %d " % os.getpid(), self.expect(64, *self.command()))
         system["parts"]["other"] = {"pid_file": str(self.folder / "other.pid")}
         self.assertIn("part other", self.expect(64, *self.command()))
         self.assertFalse(self.out.exists())

@@ -102,10 +102,20 @@ Result<std::vector<fs::path>> folders_to_copy(const experiment::Experiment& expl
       return not_copied("`explore.copy` cannot have the root folder");
     if (!fs::is_directory(folder, error) && !fs::create_directories(folder, error))
       return not_copied("'" + name + "' of `explore.copy` is not a folder, and cannot be made one");
+    // It may be no more than the working folder of a shell.
+    if (const std::string user = targets::other_user_of(folder); !user.empty())
+      std::cerr << "warning: the copies of " << folder.string() << " may be damaged: " << user
+                << "\n";
     folders.insert(folder);
   }
   for (const experiment::PartPlan& part : explored.system->parts) {
-    if (!part.data.dir.empty()) folders.insert(targets::resolved_path(part.data.dir));
+    if (part.data.dir.empty()) continue;
+    // A run cannot notice that: its ports are free, and it sees no process outside.
+    const fs::path folder = targets::resolved_path(part.data.dir);
+    if (const std::string user = targets::other_user_of(folder); !user.empty())
+      return not_copied("the data directory " + folder.string() + " cannot be copied while " +
+                        user + ": stop that process");
+    folders.insert(folder);
   }
   std::vector<fs::path> out = outermost(folders);
   for (const fs::path& folder : out) {

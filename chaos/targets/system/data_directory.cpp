@@ -145,15 +145,6 @@ bool is_own_fork(pid_t pid) {
          proc_link(proc_folder(pid) / "exe") == proc_link("/proc/self/exe");
 }
 
-std::string user_defect(const fs::path& dir) {
-  for (const pid_t pid : proc_pids()) {
-    const fs::path process = proc_folder(pid);
-    if (pid == getpid() || !uses(process, dir) || is_own_fork(pid) || !uses(process, dir)) continue;
-    return "process " + std::to_string(pid) + " (" + proc_link(process / "exe") + ") uses it";
-  }
-  return "";
-}
-
 std::string directory_defect(const experiment::SystemPlan& system, const experiment::PartPlan& part,
                              const std::string& run_dir, const std::function<void()>& meanwhile) {
   if (!part.data.disposable || !part.is_started_by_run()) return "it is not marked as disposable";
@@ -192,8 +183,17 @@ Status check_data_place(const experiment::SystemPlan& system, const experiment::
   return refusal(part, directory_defect(system, part, run_dir, meanwhile));
 }
 
+std::string other_user_of(const fs::path& dir) {
+  for (const pid_t pid : proc_pids()) {
+    const fs::path process = proc_folder(pid);
+    if (pid == getpid() || !uses(process, dir) || is_own_fork(pid) || !uses(process, dir)) continue;
+    return "process " + std::to_string(pid) + " (" + proc_link(process / "exe") + ") uses it";
+  }
+  return "";
+}
+
 Status check_data_unused(const experiment::PartPlan& part) {
-  return refusal(part, user_defect(resolved_path(part.data.dir)));
+  return refusal(part, other_user_of(resolved_path(part.data.dir)));
 }
 
 Status check_data_directory(const experiment::SystemPlan& system, const experiment::PartPlan& part,

@@ -28,6 +28,8 @@ inline constexpr std::uint64_t kMaxDataFiles = 50'000;  // folders and links cou
 [[nodiscard]] Status check_data_place(const experiment::SystemPlan& system,
                                       const experiment::PartPlan& part, const std::string& run_dir,
                                       const std::function<void()>& meanwhile);
+// "process 12 (/usr/bin/postgres) uses it", or empty. `dir`: a resolved path.
+[[nodiscard]] std::string other_user_of(const std::filesystem::path& dir);
 // That no other process uses it. Slow on a busy machine, so it may be called on any thread.
 [[nodiscard]] Status check_data_unused(const experiment::PartPlan& part);
 
