@@ -368,6 +368,9 @@ void ExploreStrategy::print_next_steps() const {
   const std::string program = shell_word(options_.program);
   std::cerr << "\nreport:   " << (folder_.path / "report.html").string() << "\n"
             << "evidence: " << program << " bundle " << shell_word(folder_.path) << "\n";
+  if (options_.copies && has_reproduction(state_))
+    std::cerr << "check:    a copy can write only the folders of `data.dir` and `explore.copy`; if "
+                 "the reproduction file passes, one may be missing there\n";
   const auto open = static_cast<std::size_t>(std::ranges::count_if(state_.cells, is_open));
   if (open == 0 && finding_to_repeat(state_) == nullptr && !needs_closing_run(state_)) return;
   std::cerr << "next:     ";
