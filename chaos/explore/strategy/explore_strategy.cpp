@@ -205,6 +205,8 @@ Result<std::optional<engine::PlannedRun>> ExploreStrategy::next() {
   const Result<std::optional<std::uint32_t>> approved =
       engine::approved_seconds(explored_, options_);
   if (!approved && state_.runs.empty()) return approved.error();
+  // The log counts runs in progress with their whole duration, and they may give minutes back.
+  if (!approved && !in_flight_.all().empty()) return std::optional<engine::PlannedRun>();
   if (!approved) state_.ending = approved.error().message;
   const bool governed = approved && approved->has_value();
   const double approved_s =
@@ -365,6 +367,9 @@ void ExploreStrategy::print_next_steps() const {
   const std::string program = shell_word(options_.program);
   std::cerr << "\nreport:   " << (folder_.path / "report.html").string() << "\n"
             << "evidence: " << program << " bundle " << shell_word(folder_.path) << "\n";
+  if (options_.copies && has_reproduction(state_))
+    std::cerr << "check:    a copy can write only the folders of `data.dir` and `explore.copy`; if "
+                 "the reproduction file passes, one may be missing there\n";
   const auto open = static_cast<std::size_t>(std::ranges::count_if(state_.cells, is_open));
   if (open == 0 && finding_to_repeat(state_) == nullptr && !needs_closing_run(state_)) return;
   std::cerr << "next:     ";
