@@ -1,7 +1,7 @@
 """The broken systems of the hunt, each with the fault that shows it. A flaw is one entry.
 
-Every entry of a bugs.json in tests/known_bugs is one, with its `self_check`. The others are in
-ACCOUNTS and SIGNERS. damage.py says what a subject must log.
+Every entry of a bugs.json in tests/known_bugs is one, with its `self_check`, unless that file has
+`"hunt": false`. The others are in ACCOUNTS and SIGNERS. damage.py says what a subject must log.
 """
 import json
 import pathlib
@@ -49,6 +49,8 @@ def known_bugs() -> Iterator[Flaw]:
     folders = sorted(path.parent for path in DESIGNS.glob("*/bugs.json"))
     for folder, file in zip(folders, read_yaml([one / "experiment.yaml" for one in folders])):
         listed = json.loads((folder / "bugs.json").read_text(encoding="utf-8"))
+        if not listed.get("hunt", True):
+            continue
         for bug in listed["bugs"]:
             yield Flaw(folder.name, bug["flaw"],
                        design_setup(file, listed, bug["flaw"], bug["self_check"]),
