@@ -158,7 +158,7 @@ class Explorations(Copied):
                          {1: "close", 2: "close"})
         self.expect(0, "bundle", self.out, "--key", write_forgers_key(self.folder))
         bundle = self.folder / "out.tar"
-        self.check_bundle(bundle, 0, "pass")
+        self.check_bundle(bundle, 0, "ONLY ON COPIES")
 
         forger = ExplorationForger(bundle)
         forger.stated["runs"][1]["copy"] = 2

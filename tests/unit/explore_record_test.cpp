@@ -247,6 +247,17 @@ TEST_CASE("the summary of an exploration repeats what a run waived outside its f
              Catch::EndsWith(": all-earlier-runs-compared, starvation-ruled-out"));
 }
 
+TEST_CASE("every summary of an exploration on copies names their limit") {
+  Exploration unclosed = all_cells_held(), unexplained = with_a_finding();
+  unclosed.runs.pop_back();
+  unexplained.findings.clear();
+  for (Exploration exploration : {all_cells_held(), unclosed, with_a_finding(), unexplained}) {
+    CHECK_THAT(summary_of(exploration), !Contains("ONLY ON COPIES"));
+    for (auto& run : exploration.runs) run.copy = 1;
+    CHECK_THAT(summary_of(exploration), Contains("ONLY ON COPIES"));
+  }
+}
+
 TEST_CASE("the result lists what took the time, the longest first") {
   Exploration exploration = all_cells_held();
   CHECK(time_uses_of(exploration).empty());

@@ -227,6 +227,8 @@ class Exploration:
             ("kinds of fault NOT APPROVED", self.stated.get("unapproved")),
             ("parts NOT HIT", self.stated.get("spared_parts")),
             ("WAIVED", self.stated.get("waivers"))) if names)
+        if any("copy" in run for run in self.runs):
+            waived += "; ONLY ON COPIES, where a write outside the copied folders fails unnoticed"
         return "faults: " + (", ".join(kinds) or "none") + (
             "; %d kinds of fault SKIPPED: %s" % (len(skipped), ", ".join(skipped)) if skipped
             else "") + waived + ("; " + untested if untested else "")

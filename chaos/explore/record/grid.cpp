@@ -50,6 +50,12 @@ std::string waiver_words(const Exploration& exploration) {
   return exploration.waivers.empty() ? "" : "; WAIVED: " + joined(exploration.waivers, ", ");
 }
 
+// A write that is refused there can hide a violation or cause one, and no record shows it.
+std::string copy_words(const Exploration& exploration) {
+  if (exploration.runs.empty() || !exploration.runs.front().copy) return "";
+  return "; ONLY ON COPIES, where a write outside the copied folders fails unnoticed";
+}
+
 bool lacks_only_closing_run(const Exploration& exploration) {
   return !exploration.cells.empty() &&
          count_cells(results_of(exploration), CellStatus::Exercised) == exploration.cells.size() &&
@@ -114,12 +120,14 @@ std::string summary_of(const Exploration& exploration) {
   if (verdict == judge::VerdictKind::Inconclusive)
     return "No violation was found, but the exploration is incomplete: " + tally +
            (lacks_only_closing_run(exploration) ? ", and no closing run has passed" : "") +
-           waiver_words(exploration);
+           waiver_words(exploration) + copy_words(exploration);
   const std::vector<ExplorationFinding>& findings = exploration.findings;
-  if (findings.empty()) return "A run failed, and its cause has not been isolated: " + tally;
+  if (findings.empty())
+    return "A run failed, and its cause has not been isolated: " + tally + copy_words(exploration);
   const auto once = std::ranges::count(findings, "", &ExplorationFinding::repeated_run);
   return "Found " + counted(findings.size(), "violation") +
-         (once == 0 ? "" : " (" + std::to_string(once) + " not repeated)") + ": " + tally;
+         (once == 0 ? "" : " (" + std::to_string(once) + " not repeated)") + ": " + tally +
+         copy_words(exploration);
 }
 
 std::string skipped_words(const std::vector<std::string>& kinds) {
@@ -133,7 +141,7 @@ std::string untested_words(const Exploration& exploration) {
     out += "; kinds of fault NOT APPROVED: " + joined(exploration.unapproved, ", ");
   if (!exploration.spared_parts.empty())
     out += "; parts NOT HIT: " + joined(exploration.spared_parts, ", ");
-  out += waiver_words(exploration);
+  out += waiver_words(exploration) + copy_words(exploration);
   return exploration.untested.empty() ? out : out + "; " + exploration.untested;
 }
 
