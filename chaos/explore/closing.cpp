@@ -12,11 +12,13 @@
 #include "chaos/explore/run_costs.h"
 #include "chaos/explore/search.h"
 #include "chaos/fault/fault_kind.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos::explore {
 namespace {
 
 constexpr std::uint32_t kLeastClosingS = 10, kPollsInClosing = 2;
+constexpr char kAllRestartedWaiver[] = "all-parts-restarted";
 
 bool only_restarts(const Cell& cell, const std::string& part) {
   if (cell.rules.empty() || cell.changes_disk || has_fault_in_recovery(cell.rules)) return false;
@@ -55,6 +57,21 @@ CellList closing_cells(const WorkloadCells& workload, const Exploration& explora
     if (mildest) out.push_back(*mildest);
   }
   return out;
+}
+
+std::optional<std::string> waive_missing_restarts(const Exploration& exploration,
+                                                  const std::vector<std::string>& lasting,
+                                                  std::vector<std::string>& waivers) {
+  std::vector<std::string> parts;
+  for (const std::string& part : lasting) {
+    const auto restarts_it = [&part](const Cell& cell) { return only_restarts(cell, part); };
+    if (std::ranges::none_of(exploration.cells, restarts_it)) parts.push_back(part);
+  }
+  if (parts.empty() || exploration.version < kMeasuredVersion) return std::nullopt;
+  record::note_once(waivers, kAllRestartedWaiver);
+  std::ranges::sort(waivers);
+  return "the closing restart of " + joined(parts, ", ") +
+         ": a run does not start them, and the scope allows no restart";
 }
 
 std::vector<std::optional<std::uint32_t>> unclosed_copies(const Exploration& exploration) {

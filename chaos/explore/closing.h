@@ -24,6 +24,12 @@ namespace roulette::chaos::explore {
 [[nodiscard]] CellList closing_cells(const WorkloadCells& workload, const Exploration& exploration,
                                      const std::vector<std::string>& lasting);
 
+// If one of those parts has no such cell: adds `all-parts-restarted` to `waivers`, which stays
+// sorted, and returns the sentence for `not_planned`.
+std::optional<std::string> waive_missing_restarts(const Exploration& exploration,
+                                                  const std::vector<std::string>& lasting,
+                                                  std::vector<std::string>& waivers);
+
 // Once every cell has had its turn and nothing was found: the copies of the system on which a
 // closing run is still to be tried. Nothing stands for the original.
 [[nodiscard]] std::vector<std::optional<std::uint32_t>> unclosed_copies(

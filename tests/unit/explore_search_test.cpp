@@ -621,6 +621,23 @@ TEST_CASE("the closing run restarts the parts that its start does not, and decid
   CHECK(verdict_of(system.state) == closing);
 }
 
+TEST_CASE("a part that the closing run cannot restart is named and waived") {
+  const auto [scope, is_waived] =
+      GENERATE(table<std::string, bool>({{"{parts: [store]}", true},
+                                         {"{skip: [SIGKILL, SIGTERM, rolling-restart]}", true},
+                                         {"{skip: [SIGTERM]}", false},
+                                         {"{parts: [api]}", false}}));
+  MadeUpSystem system("    explore: " + scope + "\n", R"(      parts:
+        api: {pid_file: a, executable: b}
+        store: {command: [db]}
+)");
+  const std::string sentence =
+      waive_missing_restarts(system.state, lasting_parts(system.explored), system.state.waivers)
+          .value_or("");
+  CHECK((sentence.find(" api") != std::string::npos) == is_waived);
+  CHECK(system.state.waivers == std::vector<std::string>(is_waived ? 1 : 0, "all-parts-restarted"));
+}
+
 TEST_CASE("damage that shows only after the closing restart is a finding") {
   MadeUpSystem system;
   system.verdict = [](const Ids& injected) {

@@ -255,7 +255,9 @@ Sentences Claims::check_untested() const {
   Sentences out;
   if (exploration_.untested != untested_)
     out.emplace_back("`untested` is not what its runs leave out");
-  if (exploration_.waivers != waivers_) out.emplace_back("`waivers` are not those of its runs");
+  Sentences waivers = waivers_;
+  explore::waive_missing_restarts(exploration_, explore::lasting_parts(explored_), waivers);
+  if (exploration_.waivers != waivers) out.emplace_back("`waivers` are not those of its runs");
   return out;
 }
 

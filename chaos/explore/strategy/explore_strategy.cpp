@@ -340,6 +340,9 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
   state_.unapproved = scope_.unapproved;
   state_.spared_parts = scope_.spared_parts;
   search_.add(plan_cells(explored_, scope_, workload_, state_.observation));
+  if (const auto sentence =
+          waive_missing_restarts(state_, lasting_parts(explored_), state_.waivers))
+    state_.not_planned.push_back(*sentence);
   state_.untested = workload_.untested;
   std::cerr << "\n"
             << diagram_text(state_.observation) << "\n"
