@@ -5,6 +5,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/fault/duplicate_pace.h"
+#include "chaos/fault/operation_control.h"
 #include "tests/unit/expected_finding.h"
 
 using namespace roulette;
@@ -59,6 +61,31 @@ TEST_CASE("a duplicate is proven by two overlapping copies that were answered du
   CHECK(unproven({first, accepted("duplicate", 5'151)}));
   CHECK(unproven({accepted("new", 4'100), accepted("duplicate", 4'110)}));
   CHECK(unproven({accepted("new", 5'100, "b"), accepted("duplicate", 5'110, "b")}));
+}
+
+TEST_CASE("a duplicate waits for its third operation, and is not proven without it") {
+  using chaos::fault::next_race_step;
+  using chaos::fault::RaceStep;
+  CHECK(next_race_step({0, 0, {}, {}, true}) == RaceStep::Start);
+  CHECK(next_race_step({2, 0, seconds(20), seconds(19), true}) == RaceStep::Wait);
+  CHECK(next_race_step({2, 0, seconds(20), seconds(19), false}) == RaceStep::Start);
+  CHECK(next_race_step({2, 0, seconds(40), seconds(39), true}) == RaceStep::EndTooEarly);
+  CHECK(next_race_step({3, 1, seconds(20), {}, true}) == RaceStep::Wait);
+  CHECK(next_race_step({3, 0, seconds(20), {}, true}) == RaceStep::End);
+  CHECK(next_race_step({6, 0, seconds(1), {}, false}) == RaceStep::End);
+  CHECK(next_race_step({6, 6, seconds(15), seconds(8), false}) == RaceStep::End);
+  // Only the third waits for the connections of slow answers.
+  CHECK(next_race_step({1, 1, seconds(1), seconds(1), false}) == RaceStep::Start);
+  CHECK(next_race_step({2, 2, seconds(2), seconds(1), false}) == RaceStep::Wait);
+  CHECK(next_race_step({2, 2, seconds(6), seconds(5), false}) == RaceStep::Start);
+
+  const chaos::fault::FaultKind& kind = *chaos::fault::find_fault("duplicate");
+  chaos::fault::FaultFacts facts;
+  facts.ready_us = 1;
+  facts.seen.lists[chaos::fault::kSeenKeys] = {"a", "b"};
+  CHECK_FALSE(kind.defect(facts, {}).has_value());  // as releases recorded it
+  facts.seen.texts[chaos::fault::kSeenEndedBy] = "backlog";
+  CHECK(std::string(kind.defect(facts, {}).value().code) == "copies-too-few");
 }
 
 TEST_CASE("a hold that was not overtaken is proven by an operation from its first half") {

@@ -167,6 +167,8 @@ class OwnSystem(Run):
                 not isinstance((proof.get("seen") or {}).get("container_id"), str):
             return "its container was not seen to end"
         elif fault["signal"] in CLIENT_FAULTS:
+            if "ended_by" in (proof.get("seen") or {}):
+                return "it ended before its third operation"
             if fault.get("ready_us") is None or not any(
                     self.shows_client_fault(fault, key)
                     for key in (proof.get("seen") or {}).get("keys") or []):

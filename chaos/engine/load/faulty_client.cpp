@@ -5,7 +5,9 @@
 #include <string>
 #include <utility>
 
+#include "chaos/fault/duplicate_pace.h"
 #include "chaos/fault/injection.h"
+#include "chaos/fault/operation_control.h"
 
 namespace roulette::chaos::engine {
 namespace {
@@ -14,11 +16,8 @@ constexpr Duration kCheckEvery = milliseconds(10);
 constexpr Duration kLongestFault = seconds(15);  // a run waits 60 s for the end of a fault
 constexpr const char* kLoadEnded = "the load ended before the fault could be injected";
 
-// Blocks are held meanwhile, and a wallet can chain only 25 unconfirmed payments.
-constexpr std::size_t kRacedOperations = 6;
 // Four, so that two endpoints, or a balancer's two replicas, each have a race of their own too.
 constexpr std::size_t kFewestCopies = 4, kMostCopies = 16;
-constexpr Duration kLongestRound = milliseconds(500);  // then the next operation does not wait
 
 // A crash may lose the record of what was accepted just before it, or of what it interrupted.
 constexpr std::size_t kKeptBeforeFault = 2, kKeptAfterFault = 2, kMostKept = 64;
@@ -60,13 +59,16 @@ void FaultyClient::duplicate(fault::Injection& run) {
 // reach different replicas behind a TCP balancer, and are separate also with HTTP/2.
 void FaultyClient::advance(const std::shared_ptr<Race>& race) {
   fault::Injection& run = race->run;
-  const bool all_started = race->started == kRacedOperations;
-  if (load_.stopped() || (all_started && race->open == 0) ||
-      run.now() - Instant{run.facts.sent_us} >= kLongestFault)
-    return run.finish();
-  const bool has_room = race->started == 0 || !load_.saturated();
-  if (!all_started && has_room &&
-      (race->open == 0 || run.now() - race->last_start >= kLongestRound)) {
+  if (load_.stopped()) return run.finish();
+  const fault::RaceStep step =
+      fault::next_race_step({race->started, race->open, run.now() - Instant{run.facts.sent_us},
+                             run.now() - race->last_start, load_.saturated()});
+  if (step == fault::RaceStep::EndTooEarly) {
+    run.facts.seen.texts[fault::kSeenEndedBy] = "backlog";
+    run.doubt("the service's backlog left no room for a third operation");
+  }
+  if (step == fault::RaceStep::End || step == fault::RaceStep::EndTooEarly) return run.finish();
+  if (step == fault::RaceStep::Start) {
     race->last_start = run.now();
     ++race->open;
     const bool own_connections = ++race->started % 2 == 0;

@@ -7,6 +7,7 @@
 #include "chaos/fault/client_control.h"
 #include "chaos/fault/kinds/built_in.h"
 #include "chaos/fault/kinds/registration.h"
+#include "chaos/fault/operation_control.h"
 
 namespace roulette::chaos::fault {
 namespace {
@@ -66,6 +67,7 @@ class RepeatedRequests final : public ClientFault {
 
   [[nodiscard]] std::optional<ProofDefect> defect(const FaultFacts& facts,
                                                   const ProofTerms& /*terms*/) const override {
+    if (facts.seen.texts.contains(kSeenEndedBy)) return ProofDefect{"copies-too-few"};
     if (facts.ready_us && !facts.seen.list(kSeenKeys).empty()) return std::nullopt;
     return ProofDefect{"client-sent-nothing"};
   }
@@ -90,6 +92,9 @@ constexpr judge::Wording kClientWording[] = {
     {"copies-not-answered",
      "the history has no two overlapping copies of a request that were both answered, and of "
      "which one was accepted"},
+    {"copies-too-few",
+     "the service's backlog left no room for a third operation, which is the first to race on "
+     "open connections"},
     {"late-retry-not-answered",
      "the history has no retry that was sent `for_ms` after its acceptance and answered by the "
      "service"}};
