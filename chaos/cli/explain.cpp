@@ -39,12 +39,8 @@ const judge::Finding& finding_of_reason(const judge::Verdict& verdict, std::size
   return index < fail.size() ? fail[index] : verdict.findings.inconclusive.at(index - fail.size());
 }
 
-// A timeline knows what the records support, which may be no remedy at all.
 std::string remedy_of_reason(const judge::Verdict& verdict, std::size_t index) {
-  const judge::Finding& finding = finding_of_reason(verdict, index);
-  const auto story =
-      std::ranges::find(verdict.stories, finding.code, &judge::ViolationTimeline::rule);
-  return story == verdict.stories.end() ? judge::remedy_of(finding) : story->remedy;
+  return evidence::programme::remedy_in(verdict, finding_of_reason(verdict, index));
 }
 
 void print_story(const std::vector<Moment>& story) {
@@ -125,7 +121,12 @@ json explanation_json(const judge::Verdict& verdict, const std::string& run_dir)
 Result<int> explain_run(const std::string& run_dir, bool as_json, bool with_remedy = true) {
   Result<judge::Verdict> verdict = judge::judge_finished(run_dir);
   if (!verdict) return verdict.error();
-  if (!with_remedy && !verdict->stories.empty()) verdict->stories.front().remedy.clear();
+  if (!with_remedy && !verdict->stories.empty()) {
+    const std::string withdrawn = verdict->stories.front().remedy;
+    for (judge::ViolationTimeline& timeline : verdict->stories) {
+      if (timeline.remedy == withdrawn) timeline.remedy.clear();
+    }
+  }
   if (as_json)
     std::cout << json_document(explanation_json(*verdict, run_dir)) << std::flush;
   else

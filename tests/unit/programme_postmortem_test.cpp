@@ -23,6 +23,21 @@ bool holds(const std::string& text, const std::string& words) {
 
 }  // namespace
 
+TEST_CASE("each order that was paid twice has the remedy of its own timeline, or none") {
+  judge::Verdict verdict;
+  std::vector<judge::Finding>& fail = verdict.findings.fail;
+  for (const char* order : {"a", "b", "c"})
+    fail.push_back(judge::Finding("paid-twice", {{"order", std::string(order)}}));
+  verdict.stories = {{"paid-twice", "a", "", {}, "for a"}, {"paid-twice", "b", "", {}, "for b"}};
+  CHECK(remedy_in(verdict, fail[0]) == "for a");
+  CHECK(remedy_in(verdict, fail[1]) == "for b");
+  CHECK(remedy_in(verdict, fail[2]).empty());
+  verdict.stories[0].subject = "another name of a";
+  CHECK(remedy_in(verdict, fail[0]) == "for a");
+  verdict.stories.clear();
+  CHECK_FALSE(remedy_in(verdict, fail[2]).empty());
+}
+
 TEST_CASE("a service that paid twice is told as a post-mortem and a runbook") {
   const SystemRun run(SystemRun::Service::Careless);
   const auto incident = read_incident(run.path());

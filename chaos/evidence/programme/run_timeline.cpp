@@ -8,6 +8,7 @@
 #include <functional>
 #include <set>
 
+#include "chaos/judge/wording.h"
 #include "chaos/record/event_lines.h"
 #include "chaos/record/history_lines.h"
 #include "chaos/record/run_files.h"
@@ -180,6 +181,24 @@ std::vector<Moment> records_of(const std::string& run_dir, const judge::Verdict&
 
 std::vector<Moment> timeline_of(const std::string& run_dir, const judge::Verdict& verdict) {
   return verdict.stories.empty() ? records_of(run_dir, verdict) : moments_of(verdict);
+}
+
+std::string remedy_in(const judge::Verdict& verdict, const judge::Finding& finding) {
+  const std::vector<judge::ViolationTimeline>& all = verdict.stories;
+  const auto first = std::ranges::find(all, finding.code, &judge::ViolationTimeline::rule);
+  if (first == all.end()) return judge::remedy_of(finding);
+  for (const judge::ViolationTimeline& timeline : all) {
+    const auto names_subject = [&](const auto& argument) {
+      return finding.text_argument(argument.first) == timeline.subject;
+    };
+    if (timeline.rule == finding.code && !timeline.subject.empty() &&
+        std::ranges::any_of(finding.arguments, names_subject))
+      return timeline.remedy;
+  }
+  // A finding need not name its timeline's subject, and only the first few have a timeline.
+  const std::vector<judge::Finding>& fail = verdict.findings.fail;
+  const auto first_found = std::ranges::find(fail, finding.code, &judge::Finding::code);
+  return first_found != fail.end() && *first_found == finding ? first->remedy : "";
 }
 
 }  // namespace roulette::chaos::evidence::programme

@@ -25,4 +25,7 @@ struct Moment {
 // The first of the verdict's own timelines, in plain words; without one, `records_of`.
 [[nodiscard]] std::vector<Moment> timeline_of(const std::string& run_dir,
                                               const judge::Verdict& verdict);
+// What the finding's own timeline supports, which may be no remedy at all.
+[[nodiscard]] std::string remedy_in(const judge::Verdict& verdict, const judge::Finding& finding);
+
 }  // namespace roulette::chaos::evidence::programme
