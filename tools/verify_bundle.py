@@ -7972,6 +7972,7 @@ def verify_run(archive: Archive, trusted: Optional[str], report: Report, governa
 # Verifies the bundle of an exploration, and each run in it.
 FIRST_EXPLORATION_RULES, FIRST_EXPLORATION_VIEWS = 3, 4
 MOST_EXPLORATION_BYTES = 32 << 20
+MOST_COPIES = 16
 BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
 FOLDED_VERSION = MEASURED_VERSION = 3
 # The claims that a run can waive for a reason outside the explored file.
@@ -8075,7 +8076,7 @@ def copy_of(stated: Explored, run: ListedRun) -> int:
     if not any("copy" in one for one in (run, stated["runs"][0])):
         return 0
     if stated["version"] < MEASURED_VERSION or \
-            min(integer(one, "copy") for one in (run, stated["runs"][0])) < 1:
+            not all(1 <= integer(one, "copy") <= MOST_COPIES for one in (run, stated["runs"][0])):
         raise ValueError("a run has a 'copy' that it cannot have")
     return run["copy"]
 
@@ -8117,6 +8118,8 @@ class Exploration:
             raise LaterRules("its explore.json is of a later release: use that release's verifier")
         self.runs, self.explored, self.allowed = stated["runs"], None, set()
         self.journals, self.logs, self.waivers = {}, {}, set()
+        for run in self.runs:  # also those without records
+            copy_of(stated, run)
         self.cells = by_name(stated["cells"], "id")
         self.by_folder = by_name([run for run in self.runs if run["folder"]], "folder")
         self.bundles = {"bundles/%05d.tar" % number: (number, run)

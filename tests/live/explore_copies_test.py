@@ -163,6 +163,10 @@ class Explorations(Copied):
         forger = ExplorationForger(bundle)
         forger.stated["runs"][1]["copy"] = 2
         self.check_forgery(forger, "explore-copy:2")
+        forger.stated["runs"][1]["copy"] = 17
+        (self.folder / "forged.tar").write_bytes(forger.signed("pass"))
+        self.assertIn("runs[1].copy", self.expect(1, "verify", self.folder / "forged.tar"))
+        self.assertIn("'copy'", verified(self.folder / "forged.tar")[1])
         forger = ExplorationForger(bundle)  # the other copy's closing run is the last one now
         forger.stated["runs"].pop()
         del forger.files["bundles/%05d.tar" % (len(forger.stated["runs"]) + 1)]

@@ -247,6 +247,15 @@ TEST_CASE("the summary of an exploration repeats what a run waived outside its f
              Catch::EndsWith(": all-earlier-runs-compared, starvation-ruled-out"));
 }
 
+TEST_CASE("a run's copy is one that --copies can make") {
+  Exploration exploration = all_cells_held();
+  for (const std::uint32_t copy : {0U, 1U, 16U, 17U}) {
+    for (auto& run : exploration.runs) run.copy = copy;
+    CHECK(parse_exploration(exploration_json(exploration), "explore.json").ok() ==
+          (copy == 1 || copy == 16));
+  }
+}
+
 TEST_CASE("every summary of an exploration on copies names their limit") {
   Exploration unclosed = all_cells_held(), unexplained = with_a_finding();
   unclosed.runs.pop_back();

@@ -19,6 +19,7 @@ from .statement import check_envelope, check_time_stamp
 
 FIRST_EXPLORATION_RULES, FIRST_EXPLORATION_VIEWS = 3, 4
 MOST_EXPLORATION_BYTES = 32 << 20
+MOST_COPIES = 16
 BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
 FOLDED_VERSION = MEASURED_VERSION = 3
 # The claims that a run can waive for a reason outside the explored file.
@@ -122,7 +123,7 @@ def copy_of(stated: Explored, run: ListedRun) -> int:
     if not any("copy" in one for one in (run, stated["runs"][0])):
         return 0
     if stated["version"] < MEASURED_VERSION or \
-            min(integer(one, "copy") for one in (run, stated["runs"][0])) < 1:
+            not all(1 <= integer(one, "copy") <= MOST_COPIES for one in (run, stated["runs"][0])):
         raise ValueError("a run has a 'copy' that it cannot have")
     return run["copy"]
 
@@ -164,6 +165,8 @@ class Exploration:
             raise LaterRules("its explore.json is of a later release: use that release's verifier")
         self.runs, self.explored, self.allowed = stated["runs"], None, set()
         self.journals, self.logs, self.waivers = {}, {}, set()
+        for run in self.runs:  # also those without records
+            copy_of(stated, run)
         self.cells = by_name(stated["cells"], "id")
         self.by_folder = by_name([run for run in self.runs if run["folder"]], "folder")
         self.bundles = {"bundles/%05d.tar" % number: (number, run)

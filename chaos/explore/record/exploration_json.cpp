@@ -22,6 +22,7 @@ namespace {
 constexpr char kExplorationFormat[] = "roulette-exploration";
 constexpr std::size_t kMostListItems = 20000;
 constexpr double kMostTime = 1e12;
+constexpr std::uint32_t kHighestCopy = 16;  // the limit of --copies
 
 // ---- rules ----
 
@@ -374,8 +375,11 @@ NameSet check_runs(const std::vector<RunEntry>& runs, const NameSet& cells) {
     require(verdicts.contains(runs[i].verdict), where + ".verdict",
             "must be one of " + joined(verdicts, ", "));
     check_cell_ids(runs[i].cells, cells, where + ".cells");
-    require(runs[i].copy != 0U && runs[i].copy.has_value() == runs.front().copy.has_value(),
-            where + ".copy", "must be above 0, and be given for all runs or for none");
+    const std::uint32_t copy = runs[i].copy.value_or(1);
+    require(copy >= 1 && copy <= kHighestCopy, where + ".copy",
+            "must be 1 to " + std::to_string(kHighestCopy));
+    require(runs[i].copy.has_value() == runs.front().copy.has_value(), where + ".copy",
+            "must be given for all runs or for none");
   }
   return folders;
 }
