@@ -90,9 +90,12 @@ std::vector<std::optional<std::uint32_t>> unclosed_copies(const Exploration& exp
     else if (run.verdict != "error")
       made = run.verdict == "pass" ? kMostAttempts : made + 1;
   }
+  // With a gap there is no pass, so the run can only find something.
+  const auto is_gap = [](const Cell& cell) { return cell.rules.empty(); };
+  const bool has_gap = std::ranges::any_of(exploration.cells, is_gap);
   std::vector<std::optional<std::uint32_t>> out;
   for (const auto& [copy, made] : attempts) {
-    if (made < kMostAttempts) out.push_back(copy);
+    if (made < (has_gap ? 1 : kMostAttempts)) out.push_back(copy);
   }
   return out;
 }

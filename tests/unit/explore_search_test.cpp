@@ -621,6 +621,18 @@ TEST_CASE("the closing run restarts the parts that its start does not, and decid
   CHECK(verdict_of(system.state) == closing);
 }
 
+TEST_CASE("the closing run is tried only once if a gap prevents a pass") {
+  const bool has_gap = GENERATE(false, true);
+  MadeUpSystem system;
+  if (has_gap) system.search.add({{gap_cell("a gap", "it cannot be tried")}, {}});
+  system.verdict = [](const Ids& injected) {
+    return injected.empty() ? VerdictKind::Inconclusive : VerdictKind::Pass;
+  };
+  system.explore();
+  const auto attempts = std::ranges::count(system.state.runs, Purpose::Close, &RunEntry::purpose);
+  CHECK(attempts == (has_gap ? 1 : 3));
+}
+
 TEST_CASE("a part that the closing run cannot restart is named and waived") {
   const auto [scope, is_waived] =
       GENERATE(table<std::string, bool>({{"{parts: [store]}", true},
