@@ -44,7 +44,7 @@ extensions:
 
 TEST_CASE("copies: a system is refused with the part or the address that cannot be copied") {
   const auto [node, api, named] = GENERATE(table<std::string, std::string, std::string>(
-      {{"127.0.0.1", "{pid_file: api.pid}", "part api"},
+      {{"127.0.0.1", "{pid_file: api.pid, executable: /bin/sh}", "part api"},
        {"192.0.2.1", "{command: [api]}", "192.0.2.1:1"},
        {"127.example", "{command: [api]}", "127.example:1"},
        {"127.0.0.2", "{command: [api], data: {dir: /absent/data}}", "/absent/data"}}));

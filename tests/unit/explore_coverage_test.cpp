@@ -504,11 +504,11 @@ TEST_CASE("a call that a rolling restart provokes is tried after the stop that p
 TEST_CASE("a provoked write within a transaction is tried at its commit") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kHoldCell});
-  run.call(103, "db", "update.fees", "uncommitted");
+  run.call(103, "db", "delete.fees", "uncommitted");
   run.call(104, "db", "commit", "commits");
   const Cell cell = cell_of(
       run.follow_ups(), std::string(kHoldCell) +
-                            "+SIGKILL/db.commit.answer.before after db.update.fees.answer.before");
+                            "+SIGKILL/db.commit.answer.before after db.delete.fees.answer.before");
   CHECK(cell.rules.back().during_recovery);
 }
 
@@ -818,8 +818,9 @@ TEST_CASE("verify notices a downtime, a probe or an eviction after a kill that w
   const bool signs = GENERATE(false, true);
   const Planned planned{Service(signs ? signers.c_str() : kPayouts)};
   const auto lacking = [&](const Exploration& of) {
-    return chaos::evidence::RequiredCells(of, planned.service.file, planned.scope,
-                                          planned.service.workload)
+    const auto scope =
+        chaos::experiment::scope_of_version(planned.scope, planned.service.file, of.version);
+    return chaos::evidence::RequiredCells(of, planned.service.file, scope, planned.service.workload)
         .lacking();
   };
   CHECK(lacking(planned.state) == kNoSentences);

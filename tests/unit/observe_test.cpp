@@ -418,6 +418,9 @@ TEST_CASE("a write to a file separates two crash states, although it is never sy
     run.add("call", {{"part", "api"},
                      {"call", "send"},
                      {"thread", 1},
+                     {"port", 5432},
+                     {"ports", {5432, 40000}},
+                     {"serves", false},
                      {"tapped", true},
                      {"follows_write", writes}});
     run.exchange("node", "listunspent");

@@ -85,7 +85,7 @@ TEST_CASE("after a sequence, the watch for late work runs while the last orders 
     close("second");
     CHECK(run.wait(open) == 10);
   }
-  close("second");
+  if (!run.in_block.contains("second")) close("second");
   SECTION("from when the orders of the faults are closed") {
     run.now = run.now + seconds(30);
     close("a");
