@@ -111,6 +111,7 @@ class TimeAccount {
   // `end_us`: of the client's history.
   void finish(std::int64_t end_us) {
     if (last_ == nullptr) return;
+    if (!was_injected_) spend(spent_.points_s, passed_us_);
     spent_.longest_stall_s = std::max(spent_.longest_stall_s, spend(spent_.stalls_s, passed_us_));
     spend(spent_.watch_s, end_us);
   }

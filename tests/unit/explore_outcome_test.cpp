@@ -203,6 +203,16 @@ TEST_CASE("each second of a sequence is counted for what the run waited for") {
   CHECK(outcome.cells[0].waited_ms == 6000);
 }
 
+TEST_CASE("the wait for a last fault that never came is not a stall") {
+  std::vector<json> faults{kill_by(0, "api", 2), kill_by(1, "api", 2)};
+  faults[0].update({{"due_us", 9'000'000}, {"passed_us", 80'000'000}});
+  faults[1].update({{"due_us", 10'000'000}, {"fired", false}, {"proven", false}});
+  const RecordedRun run(faults);
+  const RunOutcome outcome = run.outcome(2).value();
+  CHECK(outcome.spent.points_s == Approx(1 + 68));
+  CHECK(outcome.spent.longest_stall_s == 0);
+}
+
 TEST_CASE("a service that was seen to write before its irreversible step is not told to") {
   const auto remedy_after = [](const std::vector<std::string>& points, bool unsynced = false) {
     Observation seen;
