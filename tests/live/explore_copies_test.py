@@ -102,7 +102,8 @@ class Refusals(Copied):
         system["parts"]["signer"]["data"] = {"dir": str(self.folder / "data")}
         with open(self.folder / "data/counter"):
             self.assertIn("process %d " % os.getpid(), self.expect(64, *self.command()))
-        system["parts"]["other"] = {"pid_file": str(self.folder / "other.pid")}
+        system["parts"]["other"] = {"pid_file": str(self.folder / "other.pid"),
+                                    "executable": "/bin/sh"}
         self.assertIn("part other", self.expect(64, *self.command()))
         self.assertFalse(self.out.exists())
 
