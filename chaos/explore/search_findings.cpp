@@ -64,6 +64,14 @@ std::deque<CellList> likely_lists(const Trial& trial, const std::vector<std::siz
   return out;
 }
 
+// A failed run can leave damage that fails the next one, whatever its cells are. That violates no
+// invariant of the next run's own operations. A smaller cause must show the same violation.
+bool repeats(const ExplorationFinding& finding, const RunOutcome& outcome) {
+  return outcome.verdict == judge::VerdictKind::Fail &&
+         (outcome.finding.code == finding.code ||
+          (finding.repeated_run.empty() && !outcome.finding.invariant.empty()));
+}
+
 }  // namespace
 
 bool Search::is_hold(const Cell& cell) const {
@@ -173,8 +181,11 @@ void Search::take_repetition(const Trial& trial, const RunOutcome& outcome) {
   current.tried.push_back(trial.cells);
   if (outcome.verdict == judge::VerdictKind::Pass) take_pass(trial, outcome);
   if (!only_measures) current.candidates.pop_front();
-  if (!only_measures && outcome.verdict == judge::VerdictKind::Fail)
+  if (!only_measures && repeats(finding_of(current), outcome))
     take_smaller_cause(trial, outcome);
+  else if (!only_measures && !was_repeated && outcome.verdict == judge::VerdictKind::Fail &&
+           std::ranges::count(current.tried, trial.cells) == 1)
+    current.candidates.push_front(trial.cells);  // that damage may be over now
   const bool is_repeated = !finding_of(current).repeated_run.empty();
   std::erase_if(current.candidates, [&](const CellList& one) {
     return is_repeated && std::ranges::count(current.tried, one) > 0;

@@ -353,6 +353,27 @@ TEST_CASE("a finding is shrunk to the cells that cause it, even if others were s
   CHECK(file->system->parts.at(0).target.start_words.back() == "exec ${API}");
 }
 
+TEST_CASE("a run that fails for the damage of an earlier one does not take the blame") {
+  const Ids causes{kKill, "node.pay.request.before/lose"};
+  const std::size_t damaged = GENERATE(range(1, 12));
+  MadeUpSystem system;
+  system.verdict = when_all(causes, VerdictKind::Fail);
+  std::size_t repetitions = 0;
+  while (system.state.findings.empty() || system.search.investigates()) {
+    const Trial trial = system.search.next(60).value();
+    RunOutcome outcome = system.run(trial);
+    if (is_repetition(trial.purpose) && outcome.verdict == VerdictKind::Pass &&
+        ++repetitions == damaged) {
+      outcome.verdict = VerdictKind::Fail;
+      outcome.finding.code = "earlier-order-paid";
+      system.state.runs.back().verdict = "fail";
+    }
+    system.search.record(trial, outcome);
+  }
+  CHECK(system.state.findings.at(0).code == "paid-twice");
+  CHECK(system.with(CellStatus::Failed) == causes);
+}
+
 TEST_CASE("a finding that no single cell repeats is tried with a hold as long as that of its run") {
   MadeUpSystem system;
   const Trial trial = system.search.next(60).value();
