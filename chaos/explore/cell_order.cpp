@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "chaos/experiment/prng.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/explore/causes.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/run_costs.h"
@@ -45,6 +46,14 @@ void arrange(const WorkloadCells& workload, const std::vector<Cell>& cells, Cell
   }
 }
 
+// Cells are alike if they have the same fault and victim, at the same tap or at none.
+std::string likeness_of(const WorkloadCells& workload, const Cell& cell) {
+  std::string out = cell.result.fault + " " + victim_role(workload, cell.result.victims);
+  if (cell.rules.empty() || !cell.rules.front().trigger) return out;
+  const auto point = experiment::parse_tap_point(cell.rules.front().trigger->point);
+  return point ? out + " " + point->tap : out;
+}
+
 class CellQueue {
  public:
   // A run that fails holds none of its cells, so those that repeat a known cause wait until no
@@ -57,8 +66,7 @@ class CellQueue {
     for (std::size_t i = 0; i < exploration.cells.size(); ++i) {
       const Cell& cell = exploration.cells[i];
       const std::uint64_t tie = prng.next();
-      double& like_it =
-          taken_[cell.result.fault + " " + victim_role(workload, cell.result.victims)];
+      double& like_it = taken_[likeness_of(workload, cell)];
       if (!is_open(cell) || limits.busy.contains(i)) {
         ++like_it;
         continue;
@@ -101,12 +109,12 @@ class CellQueue {
     double* like_it = nullptr;  // in `taken_`
 
     [[nodiscard]] std::tuple<std::uint32_t, bool, double, std::uint64_t> rank() const {
-      const double halvings = std::log2((1 + *like_it) * (cost_s + kLeastSecondsOfCell));
+      const double halvings = std::log2(std::cbrt(1 + *like_it) * (cost_s + kLeastSecondsOfCell));
       return {cell->attempts, is_set_back, halvings - cell->danger / kHalvingDanger, tie};
     }
   };
 
-  std::map<std::string, double> taken_;  // how many cells of each fault and victim
+  std::map<std::string, double> taken_;  // how many cells of each likeness
   std::vector<Waiting> waiting_;
   CellList batch_;
   double cost_s_ = 0;

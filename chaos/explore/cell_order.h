@@ -1,5 +1,5 @@
 // Which open cells the next run gets, and in which order: the most danger per second first. Each
-// cell makes others with its fault and victim count for less, so the first minutes have many kinds.
+// cell makes those like it count for a little less, so the first minutes have many kinds.
 //
 // Invariant: a run has at most one disk cell, as its first. The same record gives the same order.
 #pragma once

@@ -580,6 +580,23 @@ TEST_CASE("the first run has one disk cell, and many kinds of fault before the t
   CHECK(columns["SIGKILL sender"] <= 3);
 }
 
+TEST_CASE("kills and lost messages at hand-overs come before slow faults that have no place") {
+  MadeUpSystem system;
+  for (Step& step : system.state.observation.steps) step.hand_over = true;
+  system.state.cells.clear();
+  system.search.add(plan_cells(system.explored,
+                               chaos::experiment::explore_scope(system.explored).value(),
+                               system.workload, system.state.observation));
+  const auto load_s_with = [&system](const std::string& id) {
+    const std::size_t cell = cells_named(system.state, {id}).at(0);
+    int load_s = 1;
+    while (std::ranges::count(system.search.next(load_s).value().cells, cell) == 0) ++load_s;
+    return load_s;
+  };
+  CHECK(load_s_with(kLostCommit) < load_s_with("(chain)/lag"));
+  CHECK(load_s_with("db.commit.answer.before #2/SIGKILL/sender") < load_s_with("(chain)/lag"));
+}
+
 TEST_CASE("trials that are in flight share no cell, and the closing run waits for them") {
   MadeUpSystem system;
   std::vector<Trial> in_flight;

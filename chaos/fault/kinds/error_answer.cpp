@@ -69,7 +69,9 @@ constexpr judge::Wording kErrorWording[] = {
 std::optional<explore::CellDraft> draft_if(bool wanted, const explore::Situation& at) {
   // The run's own client is not under test.
   if (!wanted || at.place.step->client || at.place.background) return std::nullopt;
-  return explore::CellDraft{{at.aim}, explore::quick_danger(at.place) - kAfterLoss};
+  constexpr std::uint32_t kLongAfterLoss = 35;  // a lost message there does most of its harm
+  const std::uint32_t less = at.place.is_effect ? kAfterLoss : kLongAfterLoss;
+  return explore::CellDraft{{at.aim}, explore::quick_danger(at.place) - less};
 }
 
 // The records of a provoked call do not say whether its tap can answer it. It can if it could

@@ -15,6 +15,7 @@ namespace {
 
 constexpr char kPause[] = "SIGSTOP";
 constexpr std::uint32_t kPauseNearEffect = 983;  // a lease ends just before the irreversible step
+constexpr std::uint32_t kStaleEffect = 20;       // more, if the victim still has to take that step
 constexpr std::uint32_t kNearWaits = 3;
 
 // Operations that have waited so long for the paused victim are its work. Those that complete
@@ -159,7 +160,8 @@ std::optional<explore::CellDraft> pause_cell(const explore::PlanContext& context
   std::uint32_t danger = explore::slow_danger(at.place);
   if (at.place.is_hand_over) danger = explore::kOnceEach;
   if (const auto waits = at.place.waits_to_effect; waits && *waits <= kNearWaits)
-    danger = kPauseNearEffect - 2 * *waits;
+    danger =
+        kPauseNearEffect - 2 * *waits + (*waits > 0 && !context.workload.quorum ? kStaleEffect : 0);
   if (at.site == explore::Site::AnyTime)
     danger = context.workload.quorum ? explore::kOnceEach : explore::kUnlikely;
   if (at.site == explore::Site::Role) danger = explore::kOnceEach;

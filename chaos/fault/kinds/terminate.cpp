@@ -56,10 +56,13 @@ constexpr judge::Wording kTerminateWording[] = {
 // Every deployment sends it. A handler that cancels its work does harm where a result is due.
 std::optional<explore::CellDraft> terminate_cell(const explore::PlanContext& /*context*/,
                                                  const explore::Situation& at) {
-  if (at.site != explore::Site::Sender) return explore::restart_cell(at, explore::kOnceEach);
+  constexpr std::uint32_t kAwayFromEffect = 40;  // a kill at the same place does most of its harm
+  if (at.site != explore::Site::Sender)
+    return explore::restart_cell(at, explore::kOnceEach - kAwayFromEffect);
   if (!at.place.is_effect && !(at.place.is_hand_over && is_wait(*at.place.step)))
     return std::nullopt;
-  return explore::restart_cell(at, explore::quick_danger(at.place) - 2);
+  return explore::restart_cell(
+      at, explore::quick_danger(at.place) - (at.place.is_effect ? 2 : kAwayFromEffect));
 }
 
 }  // namespace
