@@ -214,7 +214,7 @@ TEST_CASE("Redis fails a single command or a whole transaction, and keeps its re
   CHECK(redis.reply("+PONG\r\n").starts_with("-LOADING "));
 
   CHECK(redis.hold("exec", kRequest, "MULTI\r\nINCR k\r\nEXEC\r\n") == "abort");
-  CHECK(redis.reply("+O") == "");
+  CHECK(redis.reply("+O").empty());
   CHECK(redis.answer_with(kRequest, "abort") == "EXECABORT");
   CHECK(redis.at_server() == "MULTI\r\nINCR k\r\n*1\r\n$7\r\nDISCARD\r\n");
   CHECK(redis.reply("K\r\n+QUEUED\r\n+OK\r\n").starts_with("+OK\r\n+QUEUED\r\n-EXECABORT "));
