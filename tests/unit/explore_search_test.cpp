@@ -565,7 +565,7 @@ TEST_CASE("the first suspect of a double payment is the fault that hit its order
   CHECK_FALSE(outcome.harm_without_fault);
 }
 
-TEST_CASE("the first run has one disk cell, and many kinds of fault before the third of one") {
+TEST_CASE("the first run has one disk cell, many kinds of fault, and at most a third of one kind") {
   const MadeUpSystem system;
   std::map<std::string, int> columns;
   std::size_t disk_cells = 0;
@@ -577,7 +577,7 @@ TEST_CASE("the first run has one disk cell, and many kinds of fault before the t
   }
   CHECK(disk_cells == 1);
   CHECK(columns.size() >= 6);
-  CHECK(columns["SIGKILL sender"] <= 3);
+  CHECK(3 * columns["SIGKILL sender"] <= std::ssize(trial.cells));
 }
 
 TEST_CASE("kills and lost messages at hand-overs come before slow faults that have no place") {

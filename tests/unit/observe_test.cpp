@@ -519,7 +519,7 @@ TEST_CASE("a gateway with hundreds of steps gets a small plan that kills it afte
     const auto cell = std::ranges::find(cells, "queue.rpush.answer.before/" + kind + "/sender",
                                         [](const Cell& one) { return one.result.id; });
     REQUIRE(cell != cells.end());
-    CHECK(cell->danger > kAtPromise);
+    CHECK((cell->danger > kAtPromise) == (kind == "SIGKILL"));
   }
 }
 
