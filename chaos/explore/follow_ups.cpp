@@ -2,7 +2,9 @@
 #include "chaos/explore/follow_ups.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -17,7 +19,7 @@ namespace {
 
 using record::CellStatus;
 
-constexpr std::ptrdiff_t kMostProvokers = 3;  // that are tried for one call
+constexpr std::ptrdiff_t kMostProvokers = 4;  // that are tried for one call
 
 // The cell up to this rule. A probe cannot have a second fault, so the fault before it stands for
 // it. Of a rolling restart, one stop is enough.
@@ -40,13 +42,17 @@ std::ptrdiff_t faults_in_a_row(const Cell& cell) {
 }
 
 // The likeliest first. A call can fall into the time of a fault by chance, so the kind that it
-// followed most often is preferred.
-void rank_provokers(std::vector<Cell>& provokers) {
+// followed most often is preferred. Once a cell has missed it, it may be a timer's, such as the
+// renewal of a lock: then another kind is tried, and a long fault gives that timer its time.
+void rank_provokers(std::vector<Cell>& provokers, const std::set<std::string>& missed_kinds) {
   std::map<std::string, std::ptrdiff_t> votes;
   for (const Cell& cell : provokers) ++votes[kind_of(cell.rules)];
-  std::ranges::stable_sort(provokers, {}, [&votes](const Cell& cell) {
-    return std::tuple(cell.rules.front().form == RuleForm::Probe, cell.rules.size(),
-                      cell.changes_disk, -votes.at(kind_of(cell.rules)));
+  std::ranges::stable_sort(provokers, {}, [&](const Cell& cell) {
+    const CellRule& first = cell.rules.front();
+    const auto long_ms = missed_kinds.empty() ? 0 : static_cast<std::int64_t>(duration_ms(first));
+    return std::tuple(first.form == RuleForm::Probe, missed_kinds.contains(kind_of(first)),
+                      cell.rules.size(), cell.changes_disk, -long_ms,
+                      -votes.at(kind_of(cell.rules)));
   });
 }
 
@@ -96,15 +102,23 @@ class FollowUps {
       return cell.result.status == CellStatus::Unreachable && has_fault_in_recovery(cell.rules);
     };
     const bool reads_all = std::ranges::any_of(cells_named(exploration_, run.cells), has_missed);
+    std::vector<Step> steps;
+    std::map<std::pair<std::string, std::string>, std::vector<Cell>> provokers;  // of all runs
     for (const RunEntry& one : exploration_.runs) {
       const bool is_earlier = reads_all && one.verdict == "pass" && !one.cells.empty();
       if (one.folder != run.folder && !is_earlier) continue;
       const Result<RunLessons> lessons =
           read_lessons(explored_, workload_, exploration_, one, folder_ / one.folder);
       if (!lessons) return lessons.error();
-      for (const ProvokedStep& provoked : lessons->provoked) add_provoked(provoked, one);
+      for (const ProvokedStep& provoked : lessons->provoked) {
+        steps.push_back(provoked.step);
+        std::ranges::move(
+            provokers_of(provoked, one),
+            std::back_inserter(provokers[{provoked.step.point, provoked.step.after}]));
+      }
       add_longer_pauses(lessons->lease_ms);
     }
+    for (const Step& step : steps) add_provoked(step, provokers.at({step.point, step.after}));
     return {};
   }
 
@@ -121,7 +135,17 @@ class FollowUps {
         if (provokes) out.push_back(provoking_cell(cell, rule));
       }
     }
-    rank_provokers(out);
+    return out;
+  }
+
+  // The kinds of the first faults after which a cell waited for this call in vain.
+  [[nodiscard]] std::set<std::string> kinds_that_missed(const Step& step) const {
+    std::set<std::string> out;
+    for (const Cell& cell : exploration_.cells) {
+      if (cell.result.status == CellStatus::Unreachable && has_fault_in_recovery(cell.rules) &&
+          cell.rules.back().trigger == trigger_of(step))
+        out.insert(kind_of(cell.rules.front()));
+    }
     return out;
   }
 
@@ -141,17 +165,18 @@ class FollowUps {
     return count_planned(stands_for_it) == 0 && count_planned(is_alike) < kMostProvokers;
   }
 
-  void add_provoked(const ProvokedStep& provoked, const RunEntry& run) {
-    for (const Cell& first : provokers_of(provoked, run)) {
-      std::vector<Cell> cells = draft_provoked_faults(
-          explored_, scope_, workload_, exploration_.observation, first, provoked.step);
+  void add_provoked(const Step& step, std::vector<Cell> provokers) {
+    rank_provokers(provokers, kinds_that_missed(step));
+    for (const Cell& first : provokers) {
+      std::vector<Cell> cells = draft_provoked_faults(explored_, scope_, workload_,
+                                                      exploration_.observation, first, step);
       std::erase_if(cells, [this](const Cell& cell) { return !is_needed(cell); });
       if (cells.empty()) continue;
       if (faults_in_a_row(first) <= kMostProvokingFaults) return add_checked(std::move(cells));
       const auto is_alike = [&](const Cell& other) { return end_alike(cells.front(), other); };
       if (count_planned(is_alike) > 0) return;
-      return out_.cells.push_back(gap_cell(
-          provoked.step.point, "it was seen only after three faults in a row, as in the cell " +
+      return out_.cells.push_back(
+          gap_cell(step.point, "it was seen only after three faults in a row, as in the cell " +
                                    first.result.id + ". Test it with a `sequence` of your own"));
     }
   }

@@ -554,6 +554,24 @@ TEST_CASE("a provoked call that one cell missed is tried after another fault, wh
   CHECK(verdict_once_closed() == chaos::judge::VerdictKind::Pass);
 }
 
+TEST_CASE("a timer's call that a short fault missed is tried after a long fault of another kind") {
+  Planned planned{Service()};
+  const std::string first_loss = "db.claim.answer.before/lose";
+  const std::string pause = "db.claim.answer.before/SIGSTOP/sender";
+  const FollowedRun run(
+      planned, {first_loss, "node.pay.request.before/lose", "node.pay.answer.before/lose", pause});
+  for (const int at_s : {103, 203, 303, 403}) run.call(at_s, "db", "renew", "writes");
+  const CellPlan guessed = run.follow_ups();
+  REQUIRE_FALSE(guessed.cells.empty());
+  CHECK(guessed.cells.front().result.id.starts_with(first_loss + "+"));
+  Search(planned.state, planned.service.workload).add(guessed);
+  for (const std::size_t i : cells_named(planned.state, ids_in(guessed)))
+    planned.state.cells[i].result.status = chaos::record::CellStatus::Unreachable;
+  const CellPlan again = run.follow_ups();
+  REQUIRE(again.cells.size() == guessed.cells.size());
+  for (const Cell& cell : again.cells) CHECK(cell.rules.front().kind == "SIGSTOP");
+}
+
 TEST_CASE("a provoked call that a kill alone missed is tried after the kill's second fault too") {
   Planned planned{Service()};
   const FollowedRun run(planned, {"node.pay.answer.before/SIGKILL+confirm/sender"});
