@@ -57,6 +57,10 @@ std::optional<Trial> Search::next(double load_s, std::span<const Trial> in_fligh
     return next_repetition();
   BatchLimits limits{load_s, std::min(most_cells_, kMostCellsInRun), {}, set_back_};
   for (const Trial& trial : in_flight) limits.busy.insert(trial.cells.begin(), trial.cells.end());
+  for (const std::size_t cell : doubted_) {
+    if (is_open(exploration_.cells[cell]) && !limits.busy.contains(cell))
+      return Trial{Purpose::Cells, {cell}};
+  }
   if (CellList cells = next_batch(workload_, exploration_, limits); !cells.empty())
     return Trial{Purpose::Cells, std::move(cells)};
   const auto closes = [](const Trial& trial) { return trial.purpose == Purpose::Close; };
@@ -84,6 +88,7 @@ void Search::decide(std::size_t cell, CellStatus status, const std::string& reas
 
 void Search::record(const Trial& trial, const RunOutcome& outcome) {
   const bool failed = outcome.verdict == VerdictKind::Fail;
+  for (const std::size_t cell : trial.cells) doubted_.erase(cell);
   // Without a plan, the next call starts a new exploration.
   const bool leaves_doubt = outcome.stopped_by_rule || outcome.has_lasting_doubt;
   const bool has_plan = trial.purpose != Purpose::Observe || !outcome.interrupted;
@@ -105,6 +110,7 @@ void Search::record_error(const Trial& trial, bool began_load, bool logged) {
   if (began_load) {
     record_unusable(kNoVerdictReason, trial);
     set_back_.insert(trial.cells.begin(), trial.cells.end());
+    for (const std::size_t cell : trial.cells) doubted_.erase(cell);
   } else if (!logged && !exploration_.cells.empty()) {
     exploration_.runs.pop_back();
   }
@@ -162,6 +168,9 @@ void Search::take_doubt(const Trial& trial, const RunOutcome& outcome) {
     return one.injection != InjectionStatus::NotTried;
   });
   if (!any_tried && !trial.cells.empty()) set_aside(0, CellStatus::Unproven, "");
+  // No pass can follow such a doubt, so the best use of the time is to turn it into a finding.
+  if (outcome.has_lasting_doubt && trial.cells.size() > 1 && !outcome.suspects.empty())
+    doubted_.insert(trial.cells[outcome.suspects.front()]);
   if (explained || outcome.suspects.empty()) return;
   set_aside(outcome.suspects.front(), CellStatus::Unproven, "");
   if (trial.cells.size() > 1) most_cells_ = std::max<std::size_t>(2, trial.cells.size() / 2);

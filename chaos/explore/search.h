@@ -81,6 +81,7 @@ class Search {
   std::vector<std::string> lasting_;
   std::deque<Investigation> investigations_;  // the first is in progress
   std::set<std::size_t> set_back_;     // cells that were in a run which failed or had no verdict
+  std::set<std::size_t> doubted_;      // suspects of a lasting doubt that have not yet run alone
   std::size_t most_cells_ = SIZE_MAX;  // of one run; lowered while runs are inconclusive
 };
 

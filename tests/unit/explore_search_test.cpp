@@ -455,6 +455,23 @@ TEST_CASE("runs that pass do not make up for one that left an order unpaid") {
   CHECK(verdict_of(system.state) == VerdictKind::Inconclusive);
 }
 
+TEST_CASE("the suspect of a lasting doubt runs next, alone and once") {
+  const bool lasts = GENERATE(false, true);
+  MadeUpSystem system;
+  system.verdict = [](const Ids&) { return VerdictKind::Inconclusive; };
+  const auto run_next = [&] {
+    const Trial trial = system.search.next(60).value();
+    RunOutcome outcome = system.run(trial);
+    outcome.has_lasting_doubt = lasts;
+    system.search.record(trial, outcome);
+    return trial.cells;
+  };
+  const CellList first = run_next();
+  REQUIRE(first.size() > 1);
+  CHECK((run_next() == CellList{first.front()}) == lasts);
+  CHECK(run_next() != CellList{first.front()});
+}
+
 TEST_CASE("runs that pass make up for one that an operator stopped, unless it left a doubt") {
   for (const auto& [by_rule, doubted] : {std::pair{false, false}, {true, false}, {false, true}}) {
     MadeUpSystem system;
