@@ -1,12 +1,12 @@
 // An error answer: the tap itself answers the message that it holds, with an error that the server
 // can give there (chaos/tap/error_answers.h).
 #include <algorithm>
-#include <cerrno>
 #include <utility>
 
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/workload_kind.h"
 #include "chaos/fault/kinds/built_in.h"
+#include "chaos/fault/kinds/held_message.h"
 #include "chaos/fault/kinds/irreversible_steps.h"
 #include "chaos/fault/kinds/registration.h"
 #include "chaos/record/system_files.h"
@@ -21,9 +21,9 @@ constexpr char kErrorAnswer[] = "error-answer";
 constexpr char kRejectBroadcast[] = "reject-broadcast";
 constexpr std::uint32_t kAfterLoss = 2;  // in rank, behind the crash and the loss at the same step
 
-class ErrorFault final : public FaultKind {
+class ErrorFault final : public HeldMessageFault {
  public:
-  explicit ErrorFault(FaultTraits own) : FaultKind(std::move(own)) {
+  explicit ErrorFault(FaultTraits own) : HeldMessageFault(std::move(own)) {
     proof = "The tap recorded that it held the message, and with which error it answered.";
     in_timeline = "answers with an error";
     effect = FaultEffect::Message;
@@ -31,23 +31,6 @@ class ErrorFault final : public FaultKind {
     recoveries = {targets::RecoverHow::None};
     last_moment = "";
     tap_fate = record::TapMessage::kReplaced;
-  }
-
-  void inject(Injection& run) const override {
-    run.sent(0);
-    const Status answered = run.points.answer_with_error(run.victim, *run.hit);
-    if (answered) return;
-    run.failed(-EOPNOTSUPP);
-    run.doubt(answered.error().message);
-    run.points.release(run.victim, *run.hit);
-  }
-
-  // The tap reports what became of the message.
-  bool ended(Injection& run, const targets::End& end) const override {
-    run.record_end(end);
-    run.facts.ready_us = end.at.us;
-    run.over = true;
-    return true;
   }
 
   [[nodiscard]] std::optional<ProofDefect> defect(const FaultFacts& facts,
@@ -60,6 +43,11 @@ class ErrorFault final : public FaultKind {
     const auto error = facts.seen.texts.find(targets::kSeenError);
     return error == facts.seen.texts.end() ? in_timeline
                                            : "answers with the error " + error->second;
+  }
+
+ private:
+  [[nodiscard]] Status apply_to_message(Injection& run) const override {
+    return run.points.answer_with_error(run.victim, *run.hit);
   }
 };
 

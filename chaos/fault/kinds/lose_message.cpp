@@ -1,51 +1,40 @@
 // A lost message: the tap drops the request or answer that it holds, and its connection.
-#include <cerrno>
 #include <utility>
 
 #include "chaos/fault/kinds/built_in.h"
+#include "chaos/fault/kinds/held_message.h"
 #include "chaos/fault/kinds/registration.h"
 
 namespace roulette::chaos::fault {
 namespace {
 
 // Both sides share a column of the grid, where the row says which side it is.
-class LoseMessage final : public FaultKind {
+class LoseMessage final : public HeldMessageFault {
  public:
   LoseMessage(const std::string& side, const std::string& what)
-      : FaultKind({.name = "lose-" + side,
-                   .summary = what,
-                   .proof = "The tap recorded that it held the message, and that it dropped it.",
-                   .verb = "Drop a message at",
-                   .noun = "lost message",
-                   .in_timeline = "drops a message and closes the connection",
-                   .effect = FaultEffect::Message,
-                   .targets = {FaultTarget::Tap},
-                   .recoveries = {targets::RecoverHow::None},
-                   .last_moment = "",
-                   .message_side = side,
-                   .tap_fate = "lost",
-                   .cell_label = "lose"}) {}
-
-  void inject(Injection& run) const override {
-    run.sent(0);
-    const Status lost = run.points.lose(run.victim, *run.hit);
-    if (lost) return;
-    run.failed(-EOPNOTSUPP);
-    run.doubt(lost.error().message);
-    run.points.release(run.victim, *run.hit);
-  }
-
-  // The tap reports that the message is gone. Nothing was down, so nothing has to come back.
-  bool ended(Injection& run, const targets::End& end) const override {
-    run.record_end(end);
-    run.facts.ready_us = end.at.us;
-    run.over = true;
-    return true;
-  }
+      : HeldMessageFault(
+            {.name = "lose-" + side,
+             .summary = what,
+             .proof = "The tap recorded that it held the message, and that it dropped it.",
+             .verb = "Drop a message at",
+             .noun = "lost message",
+             .in_timeline = "drops a message and closes the connection",
+             .effect = FaultEffect::Message,
+             .targets = {FaultTarget::Tap},
+             .recoveries = {targets::RecoverHow::None},
+             .last_moment = "",
+             .message_side = side,
+             .tap_fate = "lost",
+             .cell_label = "lose"}) {}
 
   [[nodiscard]] std::optional<ProofDefect> defect(const FaultFacts& facts,
                                                   const ProofTerms& /*terms*/) const override {
     return not_gone(facts);
+  }
+
+ private:
+  [[nodiscard]] Status apply_to_message(Injection& run) const override {
+    return run.points.lose(run.victim, *run.hit);
   }
 };
 

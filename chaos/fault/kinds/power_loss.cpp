@@ -14,7 +14,7 @@ constexpr char kPowerLoss[] = "power-loss";
 // A part that syncs on a timer could otherwise do so between a write and the point.
 constexpr char kStallSyncsMs[] = "stall_syncs_ms";
 constexpr std::uint32_t kMostSyncStallMs = 5000;
-// A part that waits for its syncs stands still meanwhile, and must reach the point all the same.
+// The stall blocks a part that waits for its syncs, so it must be short enough to reach the point.
 constexpr std::uint32_t kMostExploredSyncStallMs = 2000;
 constexpr std::uint32_t kSyncStallMarginMs = 1000;  // beyond twice the usual time until the point
 constexpr std::uint32_t kSyncStallsInOutage = 8;

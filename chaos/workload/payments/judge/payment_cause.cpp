@@ -39,7 +39,7 @@ constexpr char kResumeRemedy[] =
     "The order was stored before the fault. After each start, continue every stored order that is "
     "not in a block yet.";
 
-// Whoever makes one of these calls about an order knows its transaction.
+// A service that makes one of these calls about an order knows its transaction.
 constexpr std::string_view kLookups[] = {"getmempoolentry", "getrawtransaction", "gettransaction",
                                          "gettxout"};
 constexpr std::int64_t kJustBeforeUs = 2'000'000;
