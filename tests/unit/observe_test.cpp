@@ -520,6 +520,7 @@ TEST_CASE("a gateway with hundreds of steps gets a small plan that kills it afte
                                         [](const Cell& one) { return one.result.id; });
     REQUIRE(cell != cells.end());
     CHECK((cell->danger > kAtPromise) == (kind == "SIGKILL"));
+    CHECK(cell->danger > kUnlikely);
   }
 }
 

@@ -183,6 +183,7 @@ class Signatures(Judged):
         self.assertNotIn("commitments-too-few", self.limits)
         run.ask(6000, digest=run.requests[0]["digest"])  # a retry, answered without them
         self.passes(run)
+        self.assertEqual(self.status["nonce-unique"], "not-exercised")
         run.requests[20]["answer"] = {"commitments": "02%064x" % 777}
         self.is_open(run, "commitments-too-few")
         run.signing["least_commitments"] = 1

@@ -256,6 +256,8 @@ class Exploration:
         report.unchecked += [
             "that the runs are of experiment.yaml (they are compared with each other)",
             "that the runs have the workload of experiment.yaml, and no floors of their own",
+            "that the observation is the observing run's, and so that a call which a cell missed "
+            "is one that only faults provoke",
             "that the cells are all that the observing run calls for",
             "that each recovery has its second faults, and that the version is the true one",
             "that each call which a fault provoked has its cells, and that pauses outlast leases",
