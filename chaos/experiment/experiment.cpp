@@ -11,7 +11,7 @@
 #include "chaos/experiment/schema.h"
 #include "chaos/experiment/subject_plan.h"
 #include "chaos/experiment/variables.h"
-#include "chaos/experiment/yaml_tree.h"
+#include "chaos/experiment/yaml_input.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/json/json.h"
 
@@ -26,15 +26,8 @@ struct Source {
   const std::string& name;
   const LineMap& lines;
 
-  // The line of the value at `pointer`, or of the nearest enclosing one that has a line.
-  [[nodiscard]] int line(std::string pointer) const {
-    while (true) {
-      const auto found = lines.find(pointer);
-      if (found != lines.end()) return found->second;
-      const auto slash = pointer.rfind('/');
-      if (slash == std::string::npos) return 1;
-      pointer.resize(slash);
-    }
+  [[nodiscard]] int line(const std::string& pointer) const {
+    return line_of_pointer(lines, pointer);
   }
   [[nodiscard]] Error error(const std::string& pointer, const std::string& what) const {
     return error_at(name, line(pointer), what);
@@ -168,11 +161,17 @@ Result<Experiment> parse_experiment(const std::string& written, const std::strin
                                     const Variables& variables) {
   const Result<std::string> filled = write_out_variables(written, name, variables);
   if (!filled) return filled.error();
-  const std::string& text = *filled;
-  json document;
-  const Result<LineMap> lines = parse_yaml(text, name, document);
+  YamlDocument read;
+  Result<LineMap> lines = parse_yaml(*filled, name, read.tree);
   if (!lines) return lines.error();
-  const Source source{name, *lines};
+  read.lines = std::move(lines).value();
+  return read_experiment(read, *filled, name);
+}
+
+Result<Experiment> read_experiment(const YamlDocument& read, const std::string& text,
+                                   const std::string& name) {
+  const json& document = read.tree;
+  const Source source{name, read.lines};
   if (const auto violation = check_experiment_schema(document)) {
     return source.error(violation->pointer, violation->what);
   }
@@ -188,6 +187,7 @@ Result<Experiment> parse_experiment(const std::string& written, const std::strin
   Experiment out;
   out.path = name;
   out.text = text;
+  out.lines = read.lines;
   out.title = document.at("title").get<std::string>();
   out.description = document.at("description").get<std::string>();
   read_key(document, "tags", out.tags);

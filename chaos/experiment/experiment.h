@@ -27,6 +27,7 @@ namespace roulette::chaos::experiment {
 
 struct SubjectPlan;
 struct SystemPlan;
+struct YamlDocument;
 
 struct WorkloadPlan {
   std::uint32_t clients = 8;  // closed loop: each sends, waits for the answer, thinks, sends
@@ -149,7 +150,9 @@ struct Experiment {
   std::vector<std::string> require;  // invariant ids; every one when the file has none
   Expectation expect = Expectation::Progress;
   std::string path;
-  std::string text;  // the file's bytes
+  std::string text;  // the file's bytes; of a short file (short_form.h), its long form
+  // Of the file that the user wrote, by JSON pointer into `text` (yaml_tree.h).
+  std::map<std::string, int> lines;
 };
 
 // How many victims of a group (victim.h) may be down at once; one, where the file says nothing.
@@ -162,5 +165,8 @@ using Variables = std::map<std::string, std::string>;
                                                  const Variables& variables = {});
 [[nodiscard]] Result<Experiment> parse_experiment(const std::string& text, const std::string& name,
                                                   const Variables& variables = {});
+// Of a document in the long form that has no variables left, and whose text is `text`.
+[[nodiscard]] Result<Experiment> read_experiment(const YamlDocument& read, const std::string& text,
+                                                 const std::string& name);
 
 }  // namespace roulette::chaos::experiment

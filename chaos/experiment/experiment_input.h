@@ -10,9 +10,14 @@
 
 namespace roulette::chaos::experiment {
 
-[[nodiscard]] Result<std::string> read_experiment_input(const std::string& path,
-                                                        const Variables& variables = {});
+// Of a document in the short form (short_form.h) whose variables are filled in.
+[[nodiscard]] Result<Experiment> parse_short_form(const YamlDocument& written,
+                                                  const std::string& name);
 
+// These two read both forms.
+[[nodiscard]] Result<Experiment> parse_experiment_input(const std::string& written,
+                                                        const std::string& name,
+                                                        const Variables& variables = {});
 [[nodiscard]] Result<Experiment> load_experiment_input(const std::string& path,
                                                        const Variables& variables = {});
 

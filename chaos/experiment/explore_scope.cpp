@@ -141,8 +141,8 @@ Result<ExploreScope> explore_scope(const Experiment& experiment) {
   const auto defect =
       read_scope(document.value(json::json_pointer(kExplore), json::object()), experiment, scope);
   if (!defect) return scope;
-  const auto line = lines->find(kExplore + defect->pointer);
-  return error_at(experiment.path, line == lines->end() ? 1 : line->second,
+  const auto line = experiment.lines.find(kExplore + defect->pointer);
+  return error_at(experiment.path, line == experiment.lines.end() ? 1 : line->second,
                   "explore" + defect->pointer + ": " + defect->what);
 }
 

@@ -16,12 +16,6 @@ using Found = std::optional<PlanDefect>;
 
 constexpr const char* kOurExtension = "/extensions/0";
 
-// Of the pointer, or of the nearest place above it that has a line.
-int line_at(const LineMap& lines, std::string pointer) {
-  while (!pointer.empty() && !lines.contains(pointer)) pointer.erase(pointer.rfind('/'));
-  return pointer.empty() ? 1 : lines.at(pointer);
-}
-
 // `object` has the request's `headers`, if there are any.
 Found stop_rule_sending_defect(const std::string& url, const json& object, const std::string& at) {
   RequestTemplate request = read_request(object);
@@ -103,7 +97,8 @@ Status check_requests(const Experiment& experiment) {
     defect = stop_rule_sending_defect(url, stop[i], "/stop/" + std::to_string(i));
   }
   if (!defect) return {};
-  return error_at(experiment.path, line_at(*lines, kOurExtension + defect->pointer), defect->what);
+  return error_at(experiment.path,
+                  line_of_pointer(experiment.lines, kOurExtension + defect->pointer), defect->what);
 }
 
 std::string secret_in_file(const Experiment& experiment) {
@@ -113,7 +108,8 @@ std::string secret_in_file(const Experiment& experiment) {
   if (!lines || !document.contains(extension)) return "";
   const Found found = secret_under("", document.at(extension), kOurExtension);
   if (!found) return "";
-  return "line " + std::to_string(line_at(*lines, found->pointer)) + ": " + found->what;
+  return "line " + std::to_string(line_of_pointer(experiment.lines, found->pointer)) + ": " +
+         found->what;
 }
 
 }  // namespace roulette::chaos::experiment

@@ -242,7 +242,11 @@ SchemaViolation in_plain_words(const std::string& pointer, const std::string& de
 }  // namespace
 
 std::optional<SchemaViolation> check_experiment_schema(const json& document) {
-  const json schema_document = subject_kind_of(document).schema();
+  return check_against_schema(subject_kind_of(document).schema(), document);
+}
+
+std::optional<SchemaViolation> check_against_schema(const json& schema_document,
+                                                    const json& document) {
   valijson::Schema schema;
   valijson::SchemaParser parser;
   parser.populateSchema(valijson::adapters::NlohmannJsonAdapter(library_value(schema_document)),

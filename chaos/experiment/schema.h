@@ -18,5 +18,7 @@ struct SchemaViolation {
 
 [[nodiscard]] std::optional<SchemaViolation> check_experiment_schema(
     const json& document);
+[[nodiscard]] std::optional<SchemaViolation> check_against_schema(const json& schema_document,
+                                                                  const json& document);
 
 }  // namespace roulette::chaos::experiment

@@ -5,7 +5,9 @@
 #include <optional>
 #include <set>
 
+#include "chaos/experiment/document_text.h"
 #include "chaos/experiment/experiment_input.h"
+#include "chaos/experiment/short_form.h"
 #include "chaos/experiment/yaml_input.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "common/base/strings.h"
@@ -232,23 +234,36 @@ Result<std::string> write_out_variables(const std::string& text, const std::stri
   return filled_text(text, name, variables, false);
 }
 
-Result<std::string> read_experiment_input(const std::string& path, const Variables& variables) {
-  Result<std::string> text = read_input_file(path);
-  if (text) text = filled_text(*text, path, variables, true);
-  if (!text) return text;
-  const Result<YamlDocument> document = parse_yaml_input(*text, path);
+Result<Experiment> parse_short_form(const YamlDocument& written, const std::string& name) {
+  for (const auto& [key, value] : written.tree.items()) {
+    if (key == "title" || key == "description" || key == "tags") continue;
+    const Status filled = refuse_unfilled(value, json::json_pointer() / key, written.lines, name);
+    if (!filled) return filled.error();
+  }
+  const Result<YamlDocument> expanded = long_form(written, name);
+  if (!expanded) return expanded.error();
+  return read_experiment(*expanded, yaml_document(expanded->tree), name);
+}
+
+Result<Experiment> parse_experiment_input(const std::string& written, const std::string& name,
+                                          const Variables& variables) {
+  const Result<std::string> text = filled_text(written, name, variables, true);
+  if (!text) return text.error();
+  const Result<YamlDocument> document = parse_yaml_input(*text, name);
   if (!document) return document.error();
-  if (!document->tree.contains("extensions")) return text;  // the schema reports it
-  const Status filled = refuse_unfilled(document->tree.at("extensions"),
-                                        json::json_pointer("/extensions"), document->lines, path);
-  if (!filled) return filled.error();
-  return text;
+  if (is_short_form(document->tree)) return parse_short_form(*document, name);
+  if (document->tree.contains("extensions")) {  // else the schema reports it
+    const Status filled = refuse_unfilled(document->tree.at("extensions"),
+                                          json::json_pointer("/extensions"), document->lines, name);
+    if (!filled) return filled.error();
+  }
+  return parse_experiment(*text, name);
 }
 
 Result<Experiment> load_experiment_input(const std::string& path, const Variables& variables) {
-  const Result<std::string> text = read_experiment_input(path, variables);
+  const Result<std::string> text = read_input_file(path);
   if (!text) return text.error();
-  return parse_experiment(*text, path);
+  return parse_experiment_input(*text, path, variables);
 }
 
 }  // namespace roulette::chaos::experiment

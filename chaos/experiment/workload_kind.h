@@ -25,6 +25,14 @@ namespace roulette::chaos::experiment {
 struct PartPlan;
 struct SystemWorkload;
 
+// The workload's defaults in a short file (short_form.h).
+struct ShortFormDefaults {
+  std::string_view load = "{}";  // JSON: `workload`, if the file has none
+  // Optional. Adds keys to a `system` that the schema of the short form has accepted.
+  void (*complete)(json& system) = nullptr;
+  std::vector<std::string> completed_keys = {};  // of `system`: it adds their required keys
+};
+
 struct WorkloadKind {
   // Nouns, to which messages add "a" or "s".
   std::string service;            // "payout service"
@@ -46,6 +54,8 @@ struct WorkloadKind {
   // A run's terms name its workload, so that a verifier without it can refuse the bundle. False
   // only for the workloads that every verifier knows, whose released records lack the name.
   bool named_in_terms = true;
+
+  ShortFormDefaults short_form = {};
 };
 
 // Parts that work as long as enough of them are up.

@@ -347,6 +347,16 @@ void refuse_open_quote(const std::string& text, const std::vector<YamlDocument>&
 
 }  // namespace
 
+int line_of_pointer(const LineMap& lines, std::string pointer) {
+  while (true) {
+    const auto found = lines.find(pointer);
+    if (found != lines.end()) return found->second;
+    const auto slash = pointer.rfind('/');
+    if (slash == std::string::npos) return 1;
+    pointer.resize(slash);
+  }
+}
+
 Error error_at(const std::string& name, int line, const std::string& what) {
   return Error{ErrorKind::Usage, name + ":" + std::to_string(line) + ": " + safe_message(what)};
 }

@@ -18,6 +18,9 @@ namespace roulette::chaos::experiment {
 // the value has one.
 using LineMap = std::map<std::string, int>;
 
+// The line of the value at `pointer`, or of the nearest enclosing one that has a line.
+[[nodiscard]] int line_of_pointer(const LineMap& lines, std::string pointer);
+
 // ErrorKind::Usage, "NAME:LINE: what": how everything that is wrong in a file is said.
 [[nodiscard]] Error error_at(const std::string& name, int line, const std::string& what);
 

@@ -8,6 +8,7 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/engine/workload_runner.h"
+#include "chaos/experiment/short_form.h"
 #include "chaos/experiment/workload_kind.h"
 #include "chaos/judge/run_judge.h"
 #include "common/json/json.h"
@@ -50,9 +51,9 @@ TEST_CASE("every built-in workload can be run and judged") {
 TEST_CASE("the published schema is what the built-in plug-ins compose") {
   const std::string path = ROULETTE_SOURCE_DIR "/docs/schemas/system.schema.json";
   if (std::getenv("ROULETTE_REWRITE_SCHEMA") != nullptr)
-    std::ofstream(path) << system_schema().dump(2) << "\n";
+    std::ofstream(path) << schema_of_both_forms().dump(2) << "\n";
   INFO("to rewrite it: ROULETTE_REWRITE_SCHEMA=1 build/release/tests/test_plan");
-  CHECK(json::diff(json::parse(std::ifstream(path)), system_schema()).dump() == "[]");
+  CHECK(json::diff(json::parse(std::ifstream(path)), schema_of_both_forms()).dump() == "[]");
 }
 
 }  // namespace roulette::chaos::experiment

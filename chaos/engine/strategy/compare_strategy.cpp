@@ -177,9 +177,9 @@ Result<ComparePlan> plan_systems(const CompareOptions& options) {
 
 Result<ComparePlan> plan_one_file(const CompareOptions& options) {
   const std::string& path = options.paths.front();
-  const Result<std::string> text = experiment::read_experiment_input(path);
-  if (!text) return text.error();
-  return plan_compare(*text, path, {options.schemes, options.seed, options.duration_s});
+  const Result<experiment::Experiment> file = experiment::load_experiment_input(path);
+  if (!file) return file.error();
+  return plan_compare(file->text, path, {options.schemes, options.seed, options.duration_s});
 }
 
 }  // namespace

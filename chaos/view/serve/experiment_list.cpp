@@ -2,7 +2,8 @@
 #include "chaos/view/serve/experiment_list.h"
 
 #include "chaos/experiment/desktop_files.h"
-#include "chaos/experiment/experiment.h"
+#include "chaos/experiment/experiment_input.h"
+#include "chaos/experiment/short_form.h"
 #include "chaos/view/serve/limits.h"
 #include "common/runtime/durable_file.h"
 
@@ -19,6 +20,13 @@ bool has_its_ending(const fs::path& path) {
   return ending == ".yaml" || ending == ".yml" || ending == ".json";
 }
 
+// Other YAML may lie beside the experiments.
+bool looks_like_experiment(const std::string& text) {
+  if (text.find("quorum-roulette") != std::string::npos) return true;
+  json document;
+  return experiment::parse_yaml(text, "", document) && experiment::is_short_form(document);
+}
+
 ExperimentFile read(const fs::path& path, bool shipped, fs::file_time_type changed) {
   ExperimentFile out{path, shipped, "", "", "", {}, 0, changed};
   const auto text = runtime::read_whole_file(path, kMaxExperimentBytes);
@@ -27,9 +35,8 @@ ExperimentFile read(const fs::path& path, bool shipped, fs::file_time_type chang
     return out;
   }
   const std::string words(text->begin(), text->end());
-  // Other YAML may lie beside them; an experiment says whose it is.
-  if (words.find("quorum-roulette") == std::string::npos) return out;
-  const auto plan = experiment::parse_experiment(words, path.filename().string());
+  if (!looks_like_experiment(words)) return out;
+  const auto plan = experiment::parse_experiment_input(words, path.filename().string());
   if (!plan) {
     out.defect = plan.error().message;
     out.title = path.filename().string();

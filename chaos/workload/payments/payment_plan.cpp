@@ -18,6 +18,9 @@ namespace {
 
 using Found = std::optional<PlanDefect>;
 
+constexpr std::string_view kShortPaymentLoad =
+    R"({"clients": 2, "rate_per_s": 0, "undisturbed_s": 5, "think_ms": 300})";
+
 ChainPlan read_chain_plan(const json& object) {
   ChainPlan out;
   experiment::read_key(object, "rpc", out.rpc);
@@ -95,7 +98,8 @@ experiment::WorkloadKind payment_kind() {
           .read = read_payout,
           .keys_defect = missing_chain_defect,
           .foreign_keys_defect = bitcoin_keys_defect,
-          .named_in_terms = false};
+          .named_in_terms = false,
+          .short_form = {.load = kShortPaymentLoad}};
 }
 
 WalletUse WalletPlan::use() const {

@@ -157,7 +157,8 @@ experiment::WorkloadKind signing_kind() {
           .member = "signer",
           .schema = embedded::kSigningSchema,
           .read = read_signing,
-          .named_in_terms = false};
+          .named_in_terms = false,
+          .short_form = {.load = R"({"rate_per_s": 10, "undisturbed_s": 2})"}};
 }
 
 bool SigningPlan::uses_slots() const {
