@@ -25,6 +25,8 @@ const Registration kCompareCommand(Task::Run, "compare", [](Command& c) {
   c.number("--seed N", o.seed, "Draw the schedule from this seed").by_default("seed in the file");
   c.number("--duration SECONDS", o.duration_s, "Run the load for this long")
       .by_default("duration_s in the file");
+  c.text("--var NAME=VALUE", o.variables, "Override a variable in each file that defines it")
+      .one_value_each();
   c.toggle("--dry-run", o.dry_run, "Print the variants and their schedules; start nothing");
   c.toggle("--json", o.json, "Print compare.json");
   c.toggle("--csv", o.csv, "Print compare.csv").excludes({"--json"});

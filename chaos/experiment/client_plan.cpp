@@ -29,6 +29,9 @@ void read_answer_rules(const json& object, const char* key, AnswerRule::List lis
     rule.status = status >= 100 && status <= 599 ? status.get<int>() : 0;
     if (entry.is_object()) {
       rule.body = read_tests(entry, "body");
+      for (const char* test : {kContainsTest, kTextTest}) {
+        if (entry.contains(test)) rule.body[test] = entry.at(test).dump();
+      }
       read_key(entry, "has", rule.has);
     }
     if (list == AnswerRule::List::Accepted) out.accepted.insert(rule.status);
@@ -65,6 +68,7 @@ RequestStep read_step(const json& object) {
   if (!out.until.empty() && !object.contains("method")) out.method = "GET";
   read_key(object, "every_ms", out.every_ms);
   read_key(object, "idempotent", out.idempotent);
+  read_key(object, "redirects", out.redirects);
   return out;
 }
 
@@ -96,18 +100,22 @@ RequestStep read_follower(const json& object, const RequestStep& first) {
   if (!object.contains("tls")) out.tls = first.tls;
   if (!object.contains("unix_socket")) out.unix_socket = first.unix_socket;
   if (!object.contains("http2")) out.http2 = first.http2;
+  if (!object.contains("redirects")) out.redirects = first.redirects;
   return out;
+}
+
+// With the first step's Idempotency-Key, a service would replay the first step's response.
+void drop_headers_of_operation(const OperationKind& operation, RequestStep& step) {
+  std::erase_if(step.headers, [&](const auto& header) {
+    return operation.placeholders.occur_in(header.second.value);
+  });
 }
 
 void read_steps(const json& request, ClientPlan& out) {
   out.request = read_step(request);
   for (const json& object : request.value("then", json::array())) {
     RequestStep& step = out.then.emplace_back(read_follower(object, out.request));
-    if (object.contains("headers")) continue;
-    // With the first step's Idempotency-Key, a service would replay the first step's response.
-    std::erase_if(step.headers, [&](const auto& header) {
-      return out.operation.placeholders.occur_in(header.second.value);
-    });
+    if (!object.contains("headers")) drop_headers_of_operation(out.operation, step);
   }
 }
 
@@ -123,7 +131,9 @@ void read_driver(const json& object, ClientPlan& out) {
 void read_status(const json& object, ClientPlan& out) {
   StatusTemplate& status = out.status.emplace();
   status.request = read_follower(object, out.request);
-  status.request.method = "GET";
+  status.request.method = object.value("method", object.contains("body") ? "POST" : "GET");
+  if (status.request.method != "GET" && !object.contains("headers"))
+    drop_headers_of_operation(out.operation, status.request);
   status.paid = read_tests(object, "paid");
   status.failed = read_tests(object, "failed");
 }

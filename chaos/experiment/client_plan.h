@@ -19,8 +19,12 @@
 
 namespace roulette::chaos::experiment {
 
-// JSON pointer -> the JSON text of the value there.
+// JSON pointer -> the JSON text of the value there. Two other keys test the response's whole text.
 using JsonTests = std::map<std::string, std::string>;
+inline constexpr char kContainsTest[] = "contains", kTextTest[] = "text";
+[[nodiscard]] inline bool tests_text(const JsonTests& tests) {
+  return tests.contains(kContainsTest) || tests.contains(kTextTest);
+}
 
 // What a workload asks for.
 struct OperationKind {
@@ -57,6 +61,7 @@ struct RequestStep : RequestTemplate {
   JsonTests until;                          // not empty: the step is polled until all hold
   std::uint32_t every_ms = 50;              // between two polls
   std::optional<bool> idempotent;           // as the file declares it
+  std::vector<std::string> redirects;       // the servers to which it may be redirected
   std::string url_defect;                   // of the keys `url` and `urls`
   [[nodiscard]] const std::string& url_at(std::size_t endpoint) const {
     return urls.at(endpoint % urls.size());
@@ -73,6 +78,7 @@ struct DriverPlan {
 struct StatusTemplate {
   RequestStep request;  // unused with a driver
   JsonTests paid, failed;
+  [[nodiscard]] bool reads_text() const { return tests_text(paid) || tests_text(failed); }
 };
 
 struct ClientPlan {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "chaos/experiment/experiment.h"
 
@@ -13,6 +14,11 @@ namespace roulette::chaos::experiment {
 // Of a document in the short form (short_form.h) whose variables are filled in.
 [[nodiscard]] Result<Experiment> parse_short_form(const YamlDocument& written,
                                                   const std::string& name);
+
+// For each file, those of `variables` that its `configuration` defines. One that no file defines
+// is an error.
+[[nodiscard]] Result<std::vector<Variables>> variables_by_file(
+    const std::vector<std::string>& paths, const Variables& variables);
 
 // These two read both forms.
 [[nodiscard]] Result<Experiment> parse_experiment_input(const std::string& written,

@@ -1,6 +1,7 @@
 // What can be wrong with a client plan: see client_plan.h.
 #include <algorithm>
 
+#include "chaos/base/request/web_address.h"
 #include "chaos/base/text/words.h"
 #include "chaos/experiment/client_plan.h"
 #include "common/json/json.h"
@@ -59,8 +60,12 @@ Found pointer_defect(const std::string& pointer, const std::string& at) {
 }
 
 Found tests_defect(const JsonTests& tests, const std::string& at) {
-  for (const auto& [pointer, value] : tests) {
-    if (Found defect = pointer_defect(pointer, at)) return defect;
+  for (const auto& [key, value] : tests) {
+    if (key != kContainsTest && key != kTextTest) {
+      if (Found defect = pointer_defect(key, at)) return defect;
+    } else if (!value.starts_with('"') || value == "\"\"") {
+      return PlanDefect{at, "`" + key + "` needs a text in quotes that is not empty"};
+    }
   }
   return std::nullopt;
 }
@@ -83,8 +88,21 @@ Found answer_rule_defect(const AnswerRule& rule, const std::vector<AnswerRule>& 
   return tests_defect(rule.body, at);
 }
 
+Found redirects_defect(const RequestStep& step, const std::string& at) {
+  if (!step.redirects.empty() && !step.unix_socket.empty())
+    return PlanDefect{at, "a request to a `unix_socket` cannot be redirected: remove `redirects`"};
+  for (const std::string& server : step.redirects) {
+    const Result<WebAddress> address = parse_web_address(server);
+    if (!address) return PlanDefect{at, address.error().message};
+    if (!address->rest.empty() && address->rest != "/")
+      return PlanDefect{at, "list servers without a path, such as https://b.test:8200"};
+  }
+  return std::nullopt;
+}
+
 Found urls_defect(const RequestStep& step, const std::string& at, const Placeholders& known) {
   if (!step.url_defect.empty()) return PlanDefect{at, step.url_defect};
+  if (Found defect = redirects_defect(step, at + "/redirects")) return defect;
   if (Found defect = each_url(step, at, known, request_defect)) return defect;
   for (const std::string& name : known.names) {
     const auto differs = [&](const std::string& url) {
@@ -130,17 +148,38 @@ Found step_defect(const ClientPlan& plan, std::size_t index, const std::string& 
   return tests_defect(step.until, at + "/until");
 }
 
+// It is sent many times, so it must not be able to cause the operation.
+Found status_post_defect(const ClientPlan& plan, const RequestStep& query, const std::string& at) {
+  if (query.method == "GET") {
+    if (query.body.empty()) return std::nullopt;
+    return PlanDefect{at + "/method", "a GET has no body: write `method: POST`"};
+  }
+  for (const std::string& name : plan.operation.placeholders.names) {
+    if (name != "id" && query.uses(name))
+      return PlanDefect{at, "with {" + name + "}, this POST could " + plan.operation.name +
+                                " again: name the order only by {id} or a value from `save`"};
+  }
+  for (const RequestStep& step : plan.then) {
+    if (step.until.empty() && step.method == query.method && step.url == query.url &&
+        step.body == query.body)
+      return PlanDefect{at, "this POST repeats a step of the request: it must only read"};
+  }
+  return std::nullopt;
+}
+
 Found status_defect(const ClientPlan& plan, const StatusTemplate& status, const std::string& at) {
   const Placeholders known = known_at(plan, plan.steps());
   if (Found defect = urls_defect(status.request, at, known)) return defect;
   const auto identifies = [&](const std::string& name) {
     if (plan.operation.placeholders.has("{" + name + "}"))
       return name == "id" && status.request.uses(name);
-    return has_placeholder(status.request.url, name);
+    return has_placeholder(status.request.url + status.request.body, name);
   };
+  if (Found defect = status_post_defect(plan, status.request, at)) return defect;
   if (std::ranges::none_of(known.names, identifies))
-    return PlanDefect{
-        at, "the URL does not identify the order: put {id} in it, or a value from `save`"};
+    return PlanDefect{at,
+                      "the URL does not identify the order: put {id} or a value from `save` in it, "
+                      "or in `body`"};
   if (status.paid == status.failed)
     return PlanDefect{at, "`paid` and `failed` are the same: give each its own values"};
   if (Found defect = tests_defect(status.paid, at + "/paid")) return defect;

@@ -234,6 +234,25 @@ Result<std::string> write_out_variables(const std::string& text, const std::stri
   return filled_text(text, name, variables, false);
 }
 
+Result<std::vector<Variables>> variables_by_file(const std::vector<std::string>& paths,
+                                                 const Variables& variables) {
+  std::vector<Variables> out(paths.size());
+  Variables undefined = variables;
+  for (std::size_t i = 0; i < paths.size() && !variables.empty(); ++i) {
+    const Result<std::string> text = read_input_file(paths[i]);
+    const Result<YamlDocument> file = text ? parse_yaml_input(*text, paths[i]) : text.error();
+    if (!file) return file.error();
+    for (const auto& [key, value] : variables) {
+      if (!file->lines.contains("/configuration/" + key)) continue;
+      out[i].emplace(key, value);
+      undefined.erase(key);
+    }
+  }
+  if (undefined.empty()) return out;
+  return Error{ErrorKind::Usage, "--var: no file has '" + undefined.begin()->first +
+                                     "' in its configuration"};
+}
+
 Result<Experiment> parse_short_form(const YamlDocument& written, const std::string& name) {
   for (const auto& [key, value] : written.tree.items()) {
     if (key == "title" || key == "description" || key == "tags") continue;

@@ -36,8 +36,9 @@ Answer payment_answer(int status, const std::string& txid) {
 }
 
 PaymentGenerator::PaymentGenerator(const experiment::WorkloadPlan& plan, std::uint64_t seed,
-                                   std::vector<std::string> accounts)
-    : plan_(plan), seed_(seed), accounts_(std::move(accounts)) {}
+                                   std::vector<std::string> accounts,
+                                   std::optional<bitcoin::ScriptType> address_type)
+    : plan_(plan), seed_(seed), accounts_(std::move(accounts)), address_type_(address_type) {}
 
 // A transaction has the script in place of the address. An amount is too short to be a mark.
 std::vector<std::string> PaymentGenerator::marks(const RecordFields& payload) const {
@@ -51,13 +52,15 @@ std::vector<std::string> PaymentGenerator::marks(const RecordFields& payload) co
 std::string PaymentGenerator::fresh_address(std::uint64_t number) const {
   const std::string text =
       "roulette/address/" + std::to_string(seed_) + "/" + std::to_string(number);
-  const Hash32 digest = crypto::sha256(as_bytes(text));
+  Hash32 digest = crypto::sha256(as_bytes(text));
+  while (address_type_ == bitcoin::ScriptType::P2tr && !crypto::is_xonly_point(digest))
+    digest = crypto::sha256(digest);
   Bytes script;
-  if (number % 3 == 0) {
+  if (address_type_ ? address_type_ == bitcoin::ScriptType::P2wpkh : number % 3 == 0) {
     ByteArray<20> half{};
     std::copy_n(digest.begin(), half.size(), half.begin());
     script = bitcoin::p2wpkh_script(half);
-  } else if (crypto::is_xonly_point(digest)) {
+  } else if (address_type_ != bitcoin::ScriptType::P2wsh && crypto::is_xonly_point(digest)) {
     script = bitcoin::p2tr_script(digest);
   } else {  // half of all digests: no key, and stricter wallets than a node refuse its address
     script = bitcoin::p2wsh_script(digest);

@@ -4,11 +4,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "chaos/experiment/experiment.h"
 #include "chaos/workload/workload.h"
+#include "common/bitcoin/script.h"
 
 namespace roulette::chaos::workload {
 
@@ -30,9 +32,11 @@ struct PayerOrder {
 
 class PaymentGenerator final : public Generator {
  public:
-  // `accounts`: whom payments can be charged to; at least one.
+  // `accounts`: whom payments can be charged to; at least one. `address_type`: P2wpkh, P2wsh or
+  // P2tr; without it, addresses are of all three.
   PaymentGenerator(const experiment::WorkloadPlan& plan, std::uint64_t seed,
-                   std::vector<std::string> accounts);
+                   std::vector<std::string> accounts,
+                   std::optional<bitcoin::ScriptType> address_type = std::nullopt);
   [[nodiscard]] RecordFields next(std::uint64_t number, experiment::Prng& prng) override;
   [[nodiscard]] RecordFields repeated(std::uint64_t number, const RecordFields& payload) override;
   [[nodiscard]] RecordFields conflicting(const RecordFields& payload) override;
@@ -45,6 +49,7 @@ class PaymentGenerator final : public Generator {
   experiment::WorkloadPlan plan_;
   std::uint64_t seed_;
   std::vector<std::string> accounts_;
+  std::optional<bitcoin::ScriptType> address_type_;
   std::uint64_t conflicts_ = 0;
 };
 

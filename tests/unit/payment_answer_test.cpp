@@ -5,10 +5,13 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/base/text/secret_text.h"
+#include "chaos/experiment/prng.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/workload/client/response_meaning.h"
+#include "chaos/workload/payer.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "common/base/utf8.h"
+#include "common/bitcoin/address.h"
 #include "common/json/json.h"
 
 using namespace roulette;
@@ -147,6 +150,47 @@ TEST_CASE("a service's own state is read by its JSON pointers, all of which must
   CHECK_FALSE(reported(200, R"({"error":"the database is down"})").has_value());
   CHECK_FALSE(reported(404, R"({"state":"failed"})").has_value());
   CHECK_FALSE(reported(200, "done").has_value());
+}
+
+TEST_CASE("a response is read by its text") {
+  using enum chaos::workload::ReplyOutcome;
+  const std::string rules = R"("accepted": [{"status": 200, "text": "OK"}],
+    "refused": [{"status": 200, "contains": "no funds"}])";
+  CHECK(outcome(rules, 200, " OK\r\n") == Accepted);
+  CHECK(outcome(rules, 200, "NOT OK") == Unknown);
+  CHECK(outcome(rules, 200, R"({"message": "sorry, no funds left"})") == Refused);
+}
+
+TEST_CASE("a state is read from a text, unless that fits both states") {
+  const chaos::experiment::SystemPlan system = plan_with(R"("status": {"url": "http://pay/{id}",
+    "paid": {"contains": "sent"}, "failed": {"contains": "failed"}})");
+  const auto reported = [&](const std::string& text) {
+    chaos::workload::Reply reply;
+    reply.outcome = chaos::workload::ReplyOutcome::Accepted;
+    reply.result = reply.text = text;
+    reply.is_json = false;
+    const PaymentPlan& plan = payout_plan(system).payment;
+    return read_status(plan.status.value_or(chaos::experiment::StatusTemplate{}), reply);
+  };
+  CHECK(reported("sent at noon") == PaymentStatus::Paid);
+  CHECK(reported("failed") == PaymentStatus::Failed);
+  CHECK(reported("queued") == PaymentStatus::Open);
+  CHECK_FALSE(reported("failed, not sent").has_value());
+}
+
+TEST_CASE("orders pay only to the type of address that the file names") {
+  for (const auto& [name, type] : {std::pair{"p2wpkh", bitcoin::ScriptType::P2wpkh},
+                                   std::pair{"p2wsh", bitcoin::ScriptType::P2wsh},
+                                   std::pair{"p2tr", bitcoin::ScriptType::P2tr}}) {
+    const auto system = plan_with(R"("address_type": ")" + std::string(name) + "\"");
+    chaos::workload::PaymentGenerator orders({}, 1, {"a"},
+                                             payout_plan(system).payment.address_type);
+    chaos::experiment::Prng prng(1);
+    for (std::uint64_t number = 0; number < 12; ++number) {
+      const std::string to = chaos::workload::order_of({"", orders.next(number, prng)}).address;
+      CHECK(bitcoin::classify(bitcoin::script_from_address(to).value()) == type);
+    }
+  }
 }
 
 TEST_CASE("the error text is the service's own message") {

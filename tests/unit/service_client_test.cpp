@@ -142,6 +142,61 @@ TEST_CASE("a retry continues at the step that got no answer, at any URL, and sta
   CHECK_THAT(caller.pay(), StartsWith("not sent: "));
 }
 
+TEST_CASE("a redirect is followed, with the credentials, only to a listed server") {
+  const ScriptedServer leader(responses({{200, "{}"}}));
+  int status = 307;
+  std::string listed = leader.url(), outcome = "unknown ";
+  SECTION("listed") {
+    outcome = "accepted ";
+  }
+  SECTION("another port is listed") {
+    listed = "http://127.0.0.1:1";
+  }
+  SECTION("the server may have acted on the POST") {
+    status = 303;
+  }
+  const std::string redirect = "HTTP/1.1 " + std::to_string(status) +
+                               " X\r\nLocation: " + leader.url() +
+                               "/there\r\nContent-Length: 0\r\n\r\n";
+  const ScriptedServer standby([&](std::size_t) { return ScriptedServer::Reply{redirect, true}; });
+  Caller caller(payment_with(R"("request": {"url": "SERVER/", "body": {"to": "{address}"},
+    "headers": {"X-Token": "sesame"}, "redirects": [")" +
+                                 listed + "\"]}",
+                             standby.url()));
+  CHECK_THAT(caller.pay(), StartsWith(outcome));
+  CHECK(leader.requests().size() == (outcome == "accepted " ? 1U : 0U));
+  for (const std::string& request : leader.requests())
+    CHECK_THAT(request, StartsWith("POST /there ") && Contains("X-Token: sesame"));
+}
+
+TEST_CASE("a request whose redirect leads nowhere has been sent") {
+  const std::string redirect = "HTTP/1.1 307 X\r\nLocation: /again\r\nContent-Length: 0\r\n\r\n";
+  const ScriptedServer server([&](std::size_t number) {
+    return number == 0 ? ScriptedServer::Reply{redirect, false} : ScriptedServer::Reply{"", true};
+  });
+  Caller caller(payment_with(R"("request": {"url": "SERVER/{address}", "redirects": ["SERVER"]})",
+                             server.url()));
+  CHECK_THAT(caller.pay(), StartsWith("after a redirect: "));
+  CHECK_FALSE(caller.client->may_retry("k"));
+}
+
+TEST_CASE("a status query by POST names the order, and cannot repeat it") {
+  const ScriptedServer server(responses({{200, "{}"}}));
+  const auto with_body = [&](const std::string& body) {
+    return payment_with(R"("request": {"url": "SERVER/{address}", "headers": {"Once": "{id}"}},
+      "status": {"url": "/state", "paid": {"/state": "done"}, "body": )" +
+                            body + "}",
+                        server.url());
+  };
+  Caller caller(with_body(R"({"order": "{id}"})"));
+  CHECK(caller.status() == "accepted ");
+  CHECK_THAT(server.requests().at(0), StartsWith("POST /state ") && !Contains("Once:"));
+  for (const char* body : {R"({"order": "{id}", "to": "{address}"})", R"({"all": true})"}) {
+    const auto defect = chaos::experiment::client_defect(with_body(body), "");
+    CHECK((defect ? defect->pointer : "") == "/status");
+  }
+}
+
 TEST_CASE("a step that the service could not recognise is sent once") {
   for (const char* step :
        {R"({"url": "/pay", "body": {"quote": "{job}"}})", R"({"url": "/{job}/pay/{amount_sat}"})",

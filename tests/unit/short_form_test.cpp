@@ -1,7 +1,9 @@
 // The short form of an experiment file, and its long form.
 #include "chaos/experiment/short_form.h"
 
+#include <fstream>
 #include <string>
+#include <vector>
 
 #include <catch2/catch.hpp>
 
@@ -12,6 +14,7 @@
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/schema.h"
 #include "chaos/experiment/system_plan.h"
+#include "tests/unit/runtime_fixture.h"
 
 namespace roulette::chaos::experiment {
 namespace {
@@ -110,6 +113,16 @@ TEST_CASE("a short file has variables") {
   const std::string text = kShortPayout + "configuration: {n: 1}\nseed: \"${n}\"";
   CHECK(input_of(text).seed == 1);
   CHECK(input_of(text, {{"n", "7"}}).seed == 7);
+}
+
+TEST_CASE("each of several files gets the variables that it defines") {
+  const runtime::test::TemporaryFolder folder;
+  const std::vector<std::string> paths{folder / "a.yaml", folder / "b.yaml"};
+  std::ofstream(paths[0]) << "configuration: {n: 1, m: 1}";
+  std::ofstream(paths[1]) << "configuration: {n: 1}";
+  const Variables given{{"m", "3"}, {"n", "2"}};
+  CHECK(variables_by_file(paths, given).value() == std::vector{given, Variables{{"n", "2"}}});
+  CHECK(variables_by_file(paths, {{"x", "1"}}).error().kind == ErrorKind::Usage);
 }
 
 TEST_CASE("the published schema accepts each form, and no mixture") {

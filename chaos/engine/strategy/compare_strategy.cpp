@@ -14,6 +14,7 @@
 #include "chaos/engine/strategy/strategy.h"
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/experiment/outline.h"
+#include "chaos/experiment/variables.h"
 #include "chaos/judge/record_reader.h"
 #include "common/base/bytes.h"
 #include "common/json/json.h"
@@ -161,23 +162,30 @@ void print_plan(const ComparePlan& plan) {
   }
 }
 
-Result<ComparePlan> plan_systems(const CompareOptions& options) {
+Result<ComparePlan> plan_systems(const CompareOptions& options,
+                                 const experiment::Variables& variables) {
   if (!options.schemes.empty())
     return Error{ErrorKind::Usage, "--schemes applies to one file of the built-in cluster: with "
                                    "several files, name only those that you want to compare"};
+  const auto defined = experiment::variables_by_file(options.paths, variables);
+  if (!defined) return defined.error();
   std::vector<experiment::Experiment> files;
   for (const std::string& path : options.paths) {
-    Result<experiment::Experiment> file =
-        experiment_of(path, files.empty() ? RunOptions(options) : RunOptions{});
+    RunOptions own = files.empty() ? RunOptions(options) : RunOptions{};
+    own.variables.clear();
+    for (const auto& [name, value] : defined->at(files.size()))
+      own.variables.push_back(name + "=" + value);
+    Result<experiment::Experiment> file = experiment_of(path, own);
     if (!file) return file.error();
     files.push_back(std::move(file).value());
   }
   return plan_system_compare(files);
 }
 
-Result<ComparePlan> plan_one_file(const CompareOptions& options) {
+Result<ComparePlan> plan_one_file(const CompareOptions& options,
+                                  const experiment::Variables& variables) {
   const std::string& path = options.paths.front();
-  const Result<experiment::Experiment> file = experiment::load_experiment_input(path);
+  const Result<experiment::Experiment> file = experiment::load_experiment_input(path, variables);
   if (!file) return file.error();
   return plan_compare(file->text, path, {options.schemes, options.seed, options.duration_s});
 }
@@ -186,7 +194,10 @@ Result<ComparePlan> plan_one_file(const CompareOptions& options) {
 
 Result<int> compare_command(const CompareOptions& options) {
   const bool systems = options.paths.size() > 1;
-  Result<ComparePlan> plan = systems ? plan_systems(options) : plan_one_file(options);
+  const Result<experiment::Variables> variables = experiment::parse_variables(options.variables);
+  if (!variables) return variables.error();
+  Result<ComparePlan> plan =
+      systems ? plan_systems(options, *variables) : plan_one_file(options, *variables);
   if (!plan) return plan.error();
   if (options.dry_run) {
     print_plan(*plan);

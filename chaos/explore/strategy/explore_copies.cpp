@@ -44,6 +44,7 @@ std::vector<std::pair<std::string, std::string>> addresses_of(const experiment::
   const auto add_step = [&](const experiment::RequestStep& step) {
     if (!step.unix_socket.empty()) return;
     for (const std::string& url : step.urls) add_url(url, "a request");
+    for (const std::string& url : step.redirects) add_url(url, "a redirect");
   };
   for (const experiment::PartPlan& part : system.parts) {
     out.emplace_back(part.ready, "part " + part.name);

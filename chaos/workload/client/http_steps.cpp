@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "chaos/base/http/filled_request.h"
+#include "chaos/base/http/redirects.h"
 #include "chaos/base/text/secret_text.h"
 #include "chaos/workload/client/limits.h"
 #include "chaos/workload/client/response_error.h"
@@ -218,17 +219,17 @@ void HttpSteps::send(Attempt& attempt) {
   if (attempt.poll) filled->request.timeout = attempt.deadline - loop_.now();
   // A request that cannot be repeated must not meet a connection that the server is closing.
   filled->request.own_connection = attempt.own_connection || !can_repeat_[attempt.step];
-  operations_.call(std::move(filled->request),
-                   [this, &attempt, sent = std::move(filled->secrets)](Result<HttpResponse> got) {
-                     Result<HttpResponse> response = with_valid_status(std::move(got));
-                     if (response || !CurlClient::not_sent(response.error())) {
-                       attempt.sent = true;
-                       if (attempt.progress != nullptr && attempt.progress->next == attempt.step)
-                         attempt.progress->sent = true;
-                     }
-                     response ? on_response(attempt, *response, sent)
-                              : on_error(attempt, response.error());
-                   });
+  call_with_redirects(
+      operations_, std::move(filled->request), plan_.step(attempt.step).redirects,
+      [this, &attempt, sent = std::move(filled->secrets)](Result<HttpResponse> got) {
+        Result<HttpResponse> response = with_valid_status(std::move(got));
+        if (response || !CurlClient::not_sent(response.error())) {
+          attempt.sent = true;
+          if (attempt.progress != nullptr && attempt.progress->next == attempt.step)
+            attempt.progress->sent = true;
+        }
+        response ? on_response(attempt, *response, sent) : on_error(attempt, response.error());
+      });
 }
 
 std::string HttpSteps::step_label(const Attempt& attempt) const {
@@ -246,7 +247,8 @@ void HttpSteps::on_response(Attempt& attempt, HttpResponse& response, const Secr
       response_meaning(plan_, attempt.step, response, body, attempt.poll.has_value());
   const experiment::JsonTests& until = plan_.step(attempt.step).until;
   std::string problem;
-  if (outcome == ReplyOutcome::Accepted && !until.empty() && !all_hold(until, body)) {
+  if (outcome == ReplyOutcome::Accepted && !until.empty() &&
+      !all_hold(until, body, response.body)) {
     if (poll_again(attempt)) return;
     outcome = ReplyOutcome::Unknown;
     problem = "`until` did not hold within timeout_ms: ";
@@ -325,8 +327,8 @@ void HttpSteps::ask_status(std::size_t endpoint, const ServiceCall& call, Replie
   }
   Result<FilledRequest> filled = render(request, values);
   if (!filled) return not_sent_.report(filled.error().message, std::move(done));
-  states_.call(std::move(filled->request), [this, values, sent = std::move(filled->secrets),
-                                            done = std::move(done)](Result<HttpResponse> got) {
+  auto read = [this, values, sent = std::move(filled->secrets),
+               done = std::move(done)](Result<HttpResponse> got) {
     Result<HttpResponse> response = with_valid_status(std::move(got));
     if (!response) return done(response.error());
     json body = parse_service_json(response->body);
@@ -334,9 +336,13 @@ void HttpSteps::ask_status(std::size_t endpoint, const ServiceCall& call, Replie
     const bool plain = success && !body.is_discarded() && !reports_error(body);
     std::string problem = plain ? "" : error_text(*response, secrets(sent, values));
     if (!success) problem += encoded_slashes_hint(plan_.status->request.url, values);
-    done(reply_of(*response, std::move(body),
-                  success ? ReplyOutcome::Accepted : ReplyOutcome::Unknown, problem));
-  });
+    std::string text = plan_.status->reads_text() ? response->body : "";
+    Reply reply = reply_of(*response, std::move(body),
+                           success ? ReplyOutcome::Accepted : ReplyOutcome::Unknown, problem);
+    reply.text = std::move(text);
+    done(reply);
+  };
+  call_with_redirects(states_, std::move(filled->request), request.redirects, std::move(read));
 }
 
 }  // namespace

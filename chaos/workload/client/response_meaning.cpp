@@ -70,8 +70,13 @@ bool has_member(const json& body, bool (*test)(const std::string&, const json&))
   });
 }
 
-bool matches(const experiment::AnswerRule& rule, const json& body) {
-  return (rule.body.empty() || all_hold(rule.body, body)) &&
+std::string_view without_white_space(std::string_view text) {
+  text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
+  return text.substr(0, text.find_last_not_of(" \t\r\n") + 1);
+}
+
+bool matches(const experiment::AnswerRule& rule, const json& body, std::string_view text) {
+  return (rule.body.empty() || all_hold(rule.body, body, text)) &&
          std::ranges::all_of(rule.has,
                              [&](const auto& pointer) { return is_present(body, pointer); });
 }
@@ -99,7 +104,7 @@ bool contradicts_status(const experiment::ClientPlan& plan, const RequestTemplat
            (response.body[begin] == '{' || is_one_of(response.body.substr(begin, 5), {"error"}));
   }
   // A failure that `status` recognises is recorded from there.
-  const bool known_failure = plan.status && all_hold(plan.status->failed, body);
+  const bool known_failure = plan.status && all_hold(plan.status->failed, body, response.body);
   return reports_error(body) || (!known_failure && has_member(body, is_failed_state));
 }
 
@@ -127,10 +132,14 @@ bool is_present(const json& body, const std::string& pointer) {
   return value != nullptr && !value->is_null();
 }
 
-bool all_hold(const experiment::JsonTests& tests, const json& body) {
-  return !tests.empty() && std::ranges::all_of(tests, [&](const auto& wanted) {
-    const json* const value = value_at(body, wanted.first);
-    return value != nullptr && *value == json::parse(wanted.second);
+bool all_hold(const experiment::JsonTests& tests, const json& body, std::string_view text) {
+  return !tests.empty() && std::ranges::all_of(tests, [&](const auto& test) {
+    const json wanted = json::parse(test.second);
+    if (test.first == experiment::kContainsTest)
+      return text.find(wanted.text()) != std::string_view::npos;
+    if (test.first == experiment::kTextTest) return without_white_space(text) == wanted.text();
+    const json* const value = value_at(body, test.first);
+    return value != nullptr && *value == wanted;
   });
 }
 
@@ -144,7 +153,7 @@ ReplyOutcome response_meaning(const experiment::ClientPlan& plan, std::size_t st
   const auto listed = [&](List list, bool tests_body) {
     return std::ranges::any_of(plan.answer_rules, [&](const experiment::AnswerRule& rule) {
       return rule.list == list && rule.tests_body() == tests_body &&
-             rule.status == response.status && matches(rule, body);
+             rule.status == response.status && matches(rule, body, response.body);
     });
   };
   const bool accepted = listed(List::Accepted, true), refused = listed(List::Refused, true);
@@ -160,7 +169,7 @@ ReplyOutcome response_meaning(const experiment::ClientPlan& plan, std::size_t st
   }
   const experiment::RequestStep& request = plan.step(step);
   const bool success = response.status / 100 == 2;
-  if (success && all_hold(request.until, body)) return ReplyOutcome::Accepted;
+  if (success && all_hold(request.until, body, response.body)) return ReplyOutcome::Accepted;
   const bool any_success =
       plan.accepted.empty() || step + 1 < plan.steps() || !request.until.empty();
   if (!listed(List::Accepted, false) && !(success && any_success)) return ReplyOutcome::Unknown;

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <string>
+#include <string_view>
 
 #include "chaos/experiment/client_plan.h"
 #include "chaos/workload/operation.h"
@@ -25,8 +26,9 @@ namespace roulette::chaos::workload {
 // Null where the body has nothing at this JSON pointer.
 [[nodiscard]] const json* value_at(const json& body, const std::string& pointer);
 [[nodiscard]] bool is_present(const json& body, const std::string& pointer);  // not null
-// False where there are no tests.
-[[nodiscard]] bool all_hold(const experiment::JsonTests& tests, const json& body);
+// False where there are no tests. `text`: the body as it arrived.
+[[nodiscard]] bool all_hold(const experiment::JsonTests& tests, const json& body,
+                            std::string_view text);
 // In one of the usual forms: {"error": "..."}, {"ok": false}, a JSON-RPC error.
 [[nodiscard]] bool reports_error(const json& body);
 

@@ -37,6 +37,8 @@ struct Reply {
   json result;
   bool is_json = true;
   std::string problem;  // the service's error text, unless accepted
+  std::string text =
+      {};  // the body as it arrived, if `status` tests that; as untrusted as `result`
 };
 
 class ServiceClient {

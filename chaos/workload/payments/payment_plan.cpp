@@ -177,6 +177,9 @@ PaymentPlan read_payment(const json& object) {
   experiment::read_key(object, "success_percent", out.success_percent);
   experiment::read_key(object, "max_fee_sat", out.max_fee_sat);
   if (object.contains("wallet")) out.wallet = read_wallet_plan(object.at("wallet"));
+  using enum bitcoin::ScriptType;
+  if (const std::string type = object.value("address_type", ""); !type.empty())
+    out.address_type = type == "p2wpkh" ? P2wpkh : type == "p2wsh" ? P2wsh : P2tr;
   return out;
 }
 

@@ -12,6 +12,7 @@
 
 #include "chaos/experiment/system_plan.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
+#include "common/bitcoin/script.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::workload::payments {
@@ -46,6 +47,7 @@ struct PaymentPlan : experiment::ClientPlan {
   std::optional<std::uint32_t> success_percent;
   std::optional<std::int64_t> max_fee_sat;
   WalletPlan wallet;
+  std::optional<bitcoin::ScriptType> address_type;
 };
 
 struct PayoutPlan final : experiment::SystemWorkload {

@@ -189,7 +189,8 @@ Status SystemPayments::start(const targets::Say& say) {
   payer_ = std::move(payer).value();
   if (series_) continue_series();
   generator_.emplace(experiment_.workload, seed_,
-                     std::vector<std::string>{record::kServiceEndpoint});
+                     std::vector<std::string>{record::kServiceEndpoint},
+                     plan_.payment.address_type);
   watch_orders();
   const auto until_fault = [this](const record::TapMessage& request) {
     return system_.answers_until_fault(request);
