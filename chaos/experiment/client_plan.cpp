@@ -124,6 +124,7 @@ void read_driver(const json& object, ClientPlan& out) {
   read_key(object, "command", driver.command);
   read_key(object, "timeout_ms", driver.timeout_ms);
   read_key(object, "idempotent", driver.idempotent);
+  read_key(object, "start_within_s", driver.start_within_s);
   if (object.value("status", false))
     out.status = StatusTemplate{{}, {{"/state", "\"paid\""}}, {{"/state", "\"failed\""}}};
 }

@@ -72,6 +72,7 @@ struct DriverPlan {
   std::vector<std::string> command;
   std::uint32_t timeout_ms = kDefaultRequestTimeoutMs;
   bool idempotent = false;  // it may be given the same operation again
+  std::uint32_t start_within_s = 30;
 };
 
 // How the state of an operation is requested and read.

@@ -26,21 +26,6 @@ std::string comparable_host(std::string_view written) {
   return local ? "127.0.0.1" : host;
 }
 
-ProbePlan read_probe(const json& object) {
-  ProbePlan out;
-  out.declared = true;
-  out.url = object.value("http", "");
-  const json status = object.value("status", json::array());
-  out.statuses = status.is_array() ? status.get<std::set<int>>() : std::set{status.get<int>()};
-  const json body = object.value("body", json::object());
-  for (const auto& [pointer, value] : body.items()) out.body[pointer] = value.dump();
-  out.contains = object.value("contains", "");
-  out.tls = read_tls(object);
-  out.command = object.value("command", out.command);
-  out.timeout_ms = object.value("timeout_ms", out.timeout_ms);
-  return out;
-}
-
 std::optional<PlanDefect> probe_pointer_defect(const std::string& pointer, const std::string& at) {
   try {
     static_cast<void>(json::json_pointer(pointer));
@@ -50,26 +35,6 @@ std::optional<PlanDefect> probe_pointer_defect(const std::string& pointer, const
                               "' is not a valid JSON pointer: write /status for the field 'status' "
                               "of the response"};
   }
-}
-
-// No text of the URL is repeated: it may hold a password.
-std::optional<PlanDefect> http_probe_defect(const ProbePlan& probe, const std::string& at) {
-  if (authority_of(probe.url).find('@') != std::string_view::npos)
-    return PlanDefect{at + "/http",
-                      "this file goes into bundles, so a URL may not hold credentials: use a "
-                      "`command` probe, such as [curl, -fsS, --netrc, URL]"};
-  if (!split_address(address_of_url(probe.url)) ||
-      probe.url.find_first_of(" \t\r\n{}") != std::string::npos)
-    return PlanDefect{at + "/http",
-                      "not a valid URL: write http://HOST:PORT/PATH or https://HOST:PORT/PATH, "
-                      "without spaces or placeholders"};
-  const bool has_tls = !(probe.tls.ca + probe.tls.cert + probe.tls.key).empty();
-  if (has_tls && !probe.url.starts_with("https://"))
-    return PlanDefect{at + "/tls", "`tls` needs an https:// URL"};
-  for (const auto& [pointer, value] : probe.body) {
-    if (auto defect = probe_pointer_defect(pointer, at + "/body")) return defect;
-  }
-  return std::nullopt;
 }
 
 std::optional<PlanDefect> ready_defect(const PartPlan& part, const std::string& at) {
@@ -215,6 +180,41 @@ bool same_address(std::string_view a, std::string_view b) {
          comparable_host(one->host) == comparable_host(other->host);
 }
 
+ProbePlan read_probe(const json& object) {
+  ProbePlan out;
+  out.declared = true;
+  out.url = object.value("http", "");
+  const json status = object.value("status", json::array());
+  out.statuses = status.is_array() ? status.get<std::set<int>>() : std::set{status.get<int>()};
+  const json body = object.value("body", json::object());
+  for (const auto& [pointer, value] : body.items()) out.body[pointer] = value.dump();
+  out.contains = object.value("contains", "");
+  out.tls = read_tls(object);
+  out.command = object.value("command", out.command);
+  out.timeout_ms = object.value("timeout_ms", out.timeout_ms);
+  return out;
+}
+
+// No text of the URL is repeated: it may hold a password.
+std::optional<PlanDefect> http_probe_defect(const ProbePlan& probe, const std::string& at) {
+  if (authority_of(probe.url).find('@') != std::string_view::npos)
+    return PlanDefect{at + "/http",
+                      "this file goes into bundles, so a URL may not hold credentials: use a "
+                      "`command` probe, such as [curl, -fsS, --netrc, URL]"};
+  if (!split_address(address_of_url(probe.url)) ||
+      probe.url.find_first_of(" \t\r\n{}") != std::string::npos)
+    return PlanDefect{at + "/http",
+                      "not a valid URL: write http://HOST:PORT/PATH or https://HOST:PORT/PATH, "
+                      "without spaces or placeholders"};
+  const bool has_tls = !(probe.tls.ca + probe.tls.cert + probe.tls.key).empty();
+  if (has_tls && !probe.url.starts_with("https://"))
+    return PlanDefect{at + "/tls", "`tls` needs an https:// URL"};
+  for (const auto& [pointer, value] : probe.body) {
+    if (auto defect = probe_pointer_defect(pointer, at + "/body")) return defect;
+  }
+  return std::nullopt;
+}
+
 PartPlan read_part(const std::string& name, const json& object, const PlacePlans& places) {
   PartPlan out;
   out.name = name;
@@ -224,6 +224,7 @@ PartPlan read_part(const std::string& name, const json& object, const PlacePlans
     if (place->place_part != nullptr) place->place_part(object, places, out);
   }
   out.disposable = object.value("disposable", false);
+  out.start = read_start_plan(object);
   if (const auto data = object.find("data"); data != object.end())
     out.data = {data->at("dir"), data->value("disposable", false)};
   if (const auto ready = object.find("ready"); ready != object.end()) {

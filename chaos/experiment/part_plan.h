@@ -15,6 +15,7 @@
 #include "chaos/base/request/tls_files.h"
 #include "chaos/base/text/plan_defect.h"
 #include "chaos/experiment/part_kind.h"
+#include "chaos/experiment/start_plan.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
@@ -75,6 +76,7 @@ struct PartPlan {
   std::string ready;  // "127.0.0.1:8080": `ready.tcp`, else the server of `ready.http`; or empty
   ProbePlan probe;
   VersionPlan version;
+  StartPlan start;
   std::optional<std::uint32_t> returns_within_ms;
   bool disposable = false;  // it may be killed although that removes its container or unit
   PartSignals signals;      // all, unless with_part_signals() has narrowed them
@@ -101,10 +103,13 @@ struct HostPort {
 // "localhost:80", "127.0.0.1:80" and "[::1]:80" are the same. Resolves no names.
 [[nodiscard]] bool same_address(std::string_view a, std::string_view b);
 
-// Of an object that the schema accepted.
+// Both of an object that the schema accepted.
+[[nodiscard]] ProbePlan read_probe(const json& object);
 [[nodiscard]] PartPlan read_part(const std::string& name, const json& object,
                                  const PlacePlans& places);
-// `at`: the part's JSON pointer.
+// `at`: the JSON pointer of the probe or the part.
+[[nodiscard]] std::optional<PlanDefect> http_probe_defect(const ProbePlan& probe,
+                                                          const std::string& at);
 [[nodiscard]] std::optional<PlanDefect> part_defect(const PartPlan& part, const std::string& at);
 
 // "signer-1.fsync.before", "signer-1.rename(*.json).after", "signer-1.send(7000).before": a system

@@ -24,8 +24,9 @@ Found stop_rule_sending_defect(const std::string& url, const json& object, const
 }
 
 Found system_sending_defect(const SystemPlan& plan) {
-  if (plan.leader && plan.leader->command.empty()) {
-    if (Found defect = sending_defect(plan.leader->request, "/system/leader")) return defect;
+  const LeaderPlan leader = plan.leader.value_or(LeaderPlan{});
+  for (const RequestTemplate& request : leader.requests) {
+    if (Found defect = sending_defect(request, "/system/leader")) return defect;
   }
   if (Found defect = plan.workload->requests_defect())
     return PlanDefect{"/system" + defect->pointer, defect->what};

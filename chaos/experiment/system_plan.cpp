@@ -19,22 +19,44 @@ LeaderPlan read_leader(const json& object) {
   read_key(object, "command", out.command);
   read_key(object, "field", out.field);
   read_key(object, "names", out.names);
-  if (object.contains("url")) out.request = read_request(object);
-  out.request.method = "GET";
+  for (const char* way : {"command", "url", "urls", "probes"}) out.ways += object.count(way);
+  std::vector<std::string> urls;
+  read_key(object, "urls", urls);
+  if (object.contains("url")) urls.push_back(object.at("url").text());
+  for (const std::string& url : urls) {
+    RequestTemplate& request = out.requests.emplace_back(read_request(object));
+    request.method = "GET";
+    request.url = url;
+  }
+  const json probes = object.value("probes", json::object());
+  for (const auto& [part, probe] : probes.items()) {
+    out.probes[part] = read_probe(probe);
+    out.names[part] = part;
+  }
+  // These would have no effect on probes.
+  for (const char* key : {"field", "names", "headers", "tls"})
+    out.ways += probes.empty() ? 0 : object.count(key);
   return out;
 }
 
 Found leader_defect(const LeaderPlan& leader, const std::vector<PartPlan>& parts) {
-  if (leader.command.empty() == leader.request.url.empty())
-    return PlanDefect{"/leader", "write exactly one of `url` and `command`"};
+  if (leader.ways != 1)
+    return PlanDefect{"/leader",
+                      "write exactly one of `url`, `urls` and `command`, or only `probes`"};
   if (!leader.field.empty() && !leader.field.starts_with('/'))
     return PlanDefect{"/leader/field", "write a JSON pointer, such as /leader"};
   for (const auto& [said, part] : leader.names) {
     if (std::ranges::count(parts, part, &PartPlan::name) == 0)
-      return PlanDefect{"/leader/names", "there is no part '" + part + "'"};
+      return PlanDefect{leader.probes.empty() ? "/leader/names" : "/leader/probes/" + part,
+                        "there is no part '" + part + "'"};
   }
-  if (!leader.command.empty()) return std::nullopt;
-  return request_defect(leader.request, "/leader");
+  for (const auto& [part, probe] : leader.probes) {
+    if (Found defect = http_probe_defect(probe, "/leader/probes/" + part)) return defect;
+  }
+  for (const RequestTemplate& request : leader.requests) {
+    if (Found defect = request_defect(request, "/leader")) return defect;
+  }
+  return std::nullopt;
 }
 
 PlacePlans read_places(const json& system) {
@@ -113,6 +135,7 @@ std::optional<PlanDefect> defect_of(const SystemPlan& plan) {
     names.insert(part.name);
     if (Found defect = part_defect(part, "/parts/" + part.name)) return defect;
   }
+  if (Found defect = start_defect(plan.parts)) return defect;
   for (const TapPlan& tap : plan.taps) {
     if (!names.insert(tap.name).second)
       return PlanDefect{"/taps/" + tap.name, "a part has this name, too"};

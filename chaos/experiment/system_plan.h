@@ -24,10 +24,12 @@
 
 namespace roulette::chaos::experiment {
 
-// `leader`: a program or a URL that says which part leads at the moment.
+// `leader`: a program, servers or probes that say which part leads at the moment.
 struct LeaderPlan {
   std::vector<std::string> command;
-  RequestTemplate request;
+  std::vector<RequestTemplate> requests;     // of `url` or `urls`
+  std::map<std::string, ProbePlan> probes;   // by part; `names` has each of these parts
+  std::size_t ways = 0;                      // the file has so many keys that exclude each other
   std::string field;                         // a JSON pointer; empty: the whole text
   std::map<std::string, std::string> names;  // what it says -> the part; empty: it says the part
 };

@@ -175,7 +175,7 @@ Found trigger_defect(const FaultRule& rule, const SystemPlan& system) {
                                       " reaches the container long after the message has passed: "
                                       "write `signal: SIGTERM` for a stop at a point, or `at_ms`"};
   if ((target.part == kLeader || target.part == kFollower) && !system.leader)
-    return PlanDefect{"/target", "say how the leader is found: add `leader` under `system`"};
+    return PlanDefect{"/target", "say how the leader is found: add `leader` beside `parts`"};
   if (target.part == kFollower && (trigger != nullptr || target.parts.size() < 2))
     return PlanDefect{"/target",
                       "`target: follower` needs `among` with at least two parts that can lead, and "

@@ -239,7 +239,11 @@ std::string programs_digest(const experiment::SystemPlan& system) {
   ProgramSearch search;
   for (const experiment::PartPlan& part : system.parts) {
     std::error_code error;
-    for (const CommandWords& words : {part.target.start_words, CommandWords{part.target.program}}) {
+    std::vector<CommandWords> commands{part.target.start_words, CommandWords{part.target.program}};
+    for (const auto* steps : {&part.start.before_start, &part.start.after_start}) {
+      for (const experiment::StartStep& step : *steps) commands.push_back(step.command);
+    }
+    for (const CommandWords& words : commands) {
       fs::path folder = fs::current_path(error);
       search.add_command(words, folder);
     }

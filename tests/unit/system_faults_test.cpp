@@ -14,6 +14,7 @@
 #include "chaos/workload/signing/probes.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
+#include "tests/unit/scripted_server.h"
 
 using namespace roulette;
 using namespace roulette::chaos::experiment;
@@ -153,6 +154,29 @@ TEST_CASE("a fault that cannot be carried out on a quorum is refused with its re
   }
   CHECK_THAT(parsed(group(2, 2, probe(kRejoinProbe))).error().message,
              Catch::Contains("remove this probe"));
+}
+
+TEST_CASE("of several servers or probes, those that name a leader must agree") {
+  using runtime::test::ScriptedServer;
+  const auto says = [](int status, const std::string& body) {
+    return
+        [=](std::size_t) { return ScriptedServer::Reply{ScriptedServer::response(status, body)}; };
+  };
+  const ScriptedServer m1(says(200, "m1")), m2(says(200, "m2")), standby(says(429, ""));
+  const auto leader = [](const json& keys) {
+    json file = group(3, 2, kill(R"("leader")"));
+    file["system"]["leader"] = keys;
+    const Result<std::string> found = chaos::targets::find_leader(*valid(file).system);
+    return found ? *found : "none";
+  };
+  const auto by_probes = [&](const ScriptedServer& first, const ScriptedServer& third) {
+    return leader({{"probes", {{"m1", {{"http", first.url()}}}, {"m3", {{"http", third.url()}}}}}});
+  };
+  CHECK(leader({{"urls", Names{standby.url(), m2.url()}}}) == "m2");
+  CHECK(leader({{"urls", Names{m1.url(), m2.url()}}}) == "none");
+  CHECK(by_probes(standby, m2) == "m3");
+  CHECK(by_probes(m1, m2) == "none");
+  CHECK(by_probes(standby, standby) == "none");
 }
 
 TEST_CASE("the leader is the part that the system names, and is never guessed") {

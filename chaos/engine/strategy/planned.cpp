@@ -17,6 +17,7 @@
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/sequence_text.h"
 #include "chaos/experiment/subject_plan.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
@@ -194,6 +195,10 @@ Result<std::string> checked_plan(const fs::path& folder, const json& plan) {
                    path.string() + " does not match the plan: its `" + key + "` differs"};
   }
   std::string out = "  Experiment file: " + path.string() + "\n";
+  if (experiment->system) {
+    for (const std::string& sentence : experiment::start_sentences(experiment->system->parts))
+      out += "  Start-up: " + sentence + "\n";
+  }
   if (kind == PlanKind::Exploration)
     return out + "  Each run keeps the file's parts, taps, requests and stop rules. Faults of " +
            "messages may occur at any of its taps.\n";

@@ -2,6 +2,7 @@
 chaos_module(call_watch.cpp data_copy.cpp data_directory.cpp destination.cpp leader.cpp
   left_parts.cpp off_loop.cpp part.cpp part_control.cpp part_disk.cpp part_software.cpp
   part_victims.cpp places.cpp point_recorder.cpp readiness.cpp sender.cpp software_record.cpp
+  start_steps.cpp
   system_check.cpp system_points.cpp system_subject.cpp tap_faults.cpp tap_outages.cpp
   tap_points.cpp beside/redirect.cpp beside/remote_sender.cpp beside/socket_owner.cpp
   beside/tap_group.cpp beside/tap_service.cpp network/delay_line.cpp network/echo_probe.cpp

@@ -1,9 +1,9 @@
 // Parts of a system under test: see part.h.
 #include "chaos/targets/system/part.h"
 
+#include <algorithm>
 #include <chrono>
 #include <future>
-#include <set>
 #include <utility>
 
 #include "chaos/base/process/program_answer.h"
@@ -28,8 +28,12 @@ bool restart_unobserved(Part& part) {
 }  // namespace
 
 Part::Part(runtime::EventLoop& loop, experiment::PartPlan plan,
-           std::unique_ptr<PartControl> control)
-    : loop_(loop), plan_(std::move(plan)), control_(std::move(control)), timer_(loop, [this] {
+           std::unique_ptr<PartControl> control, const std::string& log)
+    : loop_(loop),
+      plan_(std::move(plan)),
+      control_(std::move(control)),
+      steps_(log),
+      timer_(loop, [this] {
         const std::function<void()> look = look_;  // it may set another one
         look();
       }) {}
@@ -95,6 +99,12 @@ Status Part::check_start(bool may_execute) {
   if (const auto* checks = control_->as<Checkable>()) {
     if (const Status startable = checks->check_start(); !startable) return named(startable);
   }
+  for (const auto* steps : {&plan_.start.before_start, &plan_.start.after_start}) {
+    for (const experiment::StartStep& step : *steps) {
+      if (const auto found = find_program(step.command.front()); !found)
+        return named(found.error());
+    }
+  }
   checked_ = plan_.target.runs_probes;
   if (checked_) return {};
   const std::vector<std::string>& probe = plan_.probe.command;
@@ -130,7 +140,46 @@ Status Part::ensure_started() {
   return launch();
 }
 
+Status Part::advance_first_start() {
+  if (!std::exchange(prepares_, true)) steps_.begin(plan_.start.before_start);
+  if (!steps_.advance(loop_.now())) {
+    if (steps_.failure().empty()) return {};
+    return named(Error{ErrorKind::Preflight, steps_.failure()});
+  }
+  Status started = ensure_started();
+  first_start_ = loop_.now();
+  return started;
+}
+
+// An error: it will not, or not in time.
+Result<bool> Part::has_started(Duration limit) {
+  if (!first_start_) return false;
+  if (has_served_ && !belongs_to_run()) return true;
+  const Duration waited = loop_.now() - *first_start_;
+  if (plan_.start.within_s > 0) limit = seconds(plan_.start.within_s);
+  const Result<Incarnation> now = control_->find();
+  if (!now && has_exited() && !restart_unobserved(*this)) return now.error();
+  has_served_ = has_served_ || (now && is_ready(*now));
+  if (now && has_served_) return !belongs_to_run() || waited >= kStaysUp;
+  if (waited < limit) return false;
+  return Error{ErrorKind::Preflight, why_not_serving(now) + " (waited " +
+                                         std::to_string(limit.us / 1'000'000) +
+                                         " s; `start_within_s` sets that)"};
+}
+
+// A later fault may have removed what a step `creates`, and that must not be repaired.
+bool Part::has_had_steps(const Incarnation& now) {
+  if (plan_.start.after_start.empty()) return true;
+  if (std::exchange(stepped_, now.id) != now.id) {
+    std::vector<experiment::StartStep> steps = plan_.start.after_start;
+    if (has_served_) std::erase_if(steps, [](const auto& step) { return !step.creates.empty(); });
+    steps_.begin(steps);
+  }
+  return steps_.advance(loop_.now());
+}
+
 bool Part::is_ready(const Incarnation& now) {
+  if (!has_had_steps(now)) return false;
   return own_readiness(now) && (plan_.target.runs_probes || readiness_.passes(now.id, loop_.now()));
 }
 
@@ -142,6 +191,7 @@ bool Part::serves() {
 std::string Part::why_not_serving(const Result<Incarnation>& now) const {
   const auto* launcher = control_->as<Launchable>();
   const std::string report = launcher == nullptr ? "" : launcher->launch_report();
+  if (const std::string why = now ? steps_.why_not_done() : ""; !why.empty()) return why + report;
   if (const Status ready = now ? own_readiness(*now) : Status{}; !ready)
     return ready.error().message + report;
   return (now ? readiness_.failure() : now.error().message) + report;
@@ -170,6 +220,8 @@ Status Part::remove(PodRemoval how, const Done& gone) {
 Status Part::follow_death(const Result<Incarnation>& signalled, const Done& gone) {
   if (!signalled) return named(signalled.error());
   signalled_ = *signalled;
+  steps_.begin({});
+  stepped_.clear();
   returning_ = false;
   const Instant limit = loop_.now() + control_->death_limit();
   again({}, [this, limit, gone] { await_death(limit, gone); });
@@ -247,6 +299,7 @@ void Part::await_return(Instant limit, const Back& back) {
 
 Status Part::end(Duration limit) {
   timer_.cancel();
+  steps_.begin({});
   auto* stoppable = control_->as<Stoppable>();
   return stoppable == nullptr ? Status{} : stoppable->end(loop_, limit);
 }
@@ -256,26 +309,23 @@ Status start_all(runtime::EventLoop& loop, const std::vector<Part*>& parts, Dura
   for (Part* part : parts) {
     if (Status startable = part->check_start(true); !startable) return startable;
   }
-  for (Part* part : parts) {
-    if (Status started = part->ensure_started(); !started) return started;
-  }
-  const Instant began = loop.now();
-  std::set<const Part*> serving;
+  const auto may_start = [&parts](const Part& part) {
+    return std::ranges::all_of(parts, [&part](const Part* other) {
+      return other->has_served_ ||
+             std::ranges::count(part.plan_.start.after, other->plan_.name) == 0;
+    });
+  };
   for (bool settled = false; !settled;) {
     if (cancelled()) return Error{ErrorKind::Preflight, "interrupted"};
+    for (Part* part : parts) {
+      if (part->first_start_ || !may_start(*part)) continue;
+      if (Status advanced = part->advance_first_start(); !advanced) return advanced;
+    }
     settled = true;
     for (Part* part : parts) {
-      const bool started = part->belongs_to_run();
-      if (!started && serving.contains(part)) continue;
-      const Result<Incarnation> now = part->control_->find();
-      if (!now && part->has_exited() && !restart_unobserved(*part)) return part->named(now.error());
-      if (now && !serving.contains(part) && part->is_ready(*now)) serving.insert(part);
-      const bool serves = now && serving.contains(part);
-      if (!serves && loop.now() - began >= limit)
-        return part->named(Error{ErrorKind::Preflight, part->why_not_serving(now) + " (waited " +
-                                                           std::to_string(limit.us / 1'000'000) +
-                                                           " s)"});
-      settled = settled && serves && (!started || loop.now() - began >= kStaysUp);
+      const Result<bool> started = part->has_started(limit);
+      if (!started) return part->named(started.error());
+      settled = settled && *started;
     }
     if (!settled) static_cast<void>(loop.run_until(cancelled, kLookAtStart));
   }

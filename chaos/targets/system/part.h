@@ -2,16 +2,18 @@
 // until it serves again.
 //
 // Invariant: `gone` reports success only with the control's proof of the end, `back` only when
-// another incarnation runs and passes its readiness probes, if it has any.
+// another incarnation runs, has had its `after_start` steps, and passes its readiness probes.
 #pragma once
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "chaos/targets/system/capabilities.h"
 #include "chaos/targets/system/readiness.h"
+#include "chaos/targets/system/start_steps.h"
 
 namespace roulette::chaos::targets {
 
@@ -19,11 +21,13 @@ class Part {
  public:
   using Done = std::function<void(Status)>;
   using Back = std::function<void(Result<Incarnation>)>;
-  Part(runtime::EventLoop& loop, experiment::PartPlan plan, std::unique_ptr<PartControl> control);
-  // With the control that the plan names. `log` takes the output of what is started.
+  // `log` takes the output of what is started.
+  Part(runtime::EventLoop& loop, experiment::PartPlan plan, std::unique_ptr<PartControl> control,
+       const std::string& log = "/dev/null");
+  // With the control that the plan names.
   Part(runtime::EventLoop& loop, const experiment::PartPlan& plan, const std::string& log,
        Places* places = nullptr)
-      : Part(loop, plan, control_of({plan, log, places})) {}
+      : Part(loop, plan, control_of({plan, log, places}), log) {}
 
   [[nodiscard]] const experiment::PartPlan& plan() const { return plan_; }
   [[nodiscard]] bool belongs_to_run() const { return plan_.is_started_by_run(); }
@@ -76,6 +80,10 @@ class Part {
   [[nodiscard]] Status named(const Status& status) const;
   [[nodiscard]] Status check_place_is_free();
   [[nodiscard]] Status launch();
+  // Both for start_all(). The first is repeated until `first_start_` is set.
+  [[nodiscard]] Status advance_first_start();
+  [[nodiscard]] Result<bool> has_started(Duration limit);
+  [[nodiscard]] bool has_had_steps(const Incarnation& now);
   [[nodiscard]] Status own_readiness(const Incarnation& now) const;
   [[nodiscard]] bool is_ready(const Incarnation& now);
   [[nodiscard]] std::string why_not_serving(const Result<Incarnation>& now) const;
@@ -90,6 +98,11 @@ class Part {
   std::unique_ptr<PartControl> control_;
   Restartable* restart_ = control_->as<Restartable>();  // may be null
   Readiness readiness_{plan_};
+  StartSteps steps_;
+  std::string stepped_;  // the incarnation that they are for
+  std::optional<Instant> first_start_;
+  bool prepares_ = false;    // its `before_start` steps have begun
+  bool has_served_ = false;  // in start_all()
   std::function<void()> look_;
   runtime::Timer timer_;
   Incarnation signalled_;
@@ -97,8 +110,9 @@ class Part {
   bool returning_ = false;  // it is waited for, and was started where the run does that
 };
 
-// Checks all parts, starts those that belong to the run, and runs the loop until every part serves
-// and is safe to signal. Fails as soon as a started one exits. The caller ends what was started.
+// Checks all parts, starts those that belong to the run in the order of `after`, and runs the loop
+// until every part serves and is safe to signal. `limit`: for a part without `start_within_s`.
+// Fails as soon as a started one exits. The caller ends what was started.
 [[nodiscard]] Status start_all(runtime::EventLoop& loop, const std::vector<Part*>& parts,
                                Duration limit, const std::function<bool()>& cancelled);
 

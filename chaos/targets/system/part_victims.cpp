@@ -21,9 +21,10 @@ constexpr Duration kLastProbeLimit = seconds(5);    // for a part that is on its
 constexpr Duration kLastProbeInterval = milliseconds(100);
 
 Duration return_limit_of(const experiment::PartPlan& part) {
-  if (!part.returns_within_ms) return kReturnLimit;
-  return std::clamp(milliseconds(*part.returns_within_ms) + kBeyondObjective, kReturnLimit,
-                    kMaxReturnLimit);
+  const Duration least = std::max(kReturnLimit, seconds(part.start.within_s));
+  if (!part.returns_within_ms) return least;
+  return std::max(
+      least, std::min(milliseconds(*part.returns_within_ms) + kBeyondObjective, kMaxReturnLimit));
 }
 
 }  // namespace
@@ -403,7 +404,8 @@ void PartVictims::end_all() {
   for (const auto& [name, member] : members_) {
     if (member.left_down && (member.paused != 0 || !member.part.belongs_to_run())) restore(name);
   }
-  for (auto& [name, member] : members_) system_.check(member.part.end(kPartEndLimit));
+  for (const std::string& name : experiment::stopping_order(system_.plan.parts))
+    system_.check(members_.at(name).part.end(kPartEndLimit));
   if (auto records = std::exchange(system_.part_records, std::nullopt))
     system_.check(records->end(system_.loop.now().us));
 }

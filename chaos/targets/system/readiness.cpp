@@ -66,15 +66,6 @@ std::string mismatch_of(const experiment::ProbePlan& probe, const runtime::HttpR
   return "";
 }
 
-Status probe_http(const experiment::ProbePlan& probe) {
-  const Result<runtime::HttpResponse> response = fetch_probe(probe);
-  const std::string why = response ? mismatch_of(probe, *response) : response.error().message;
-  if (why.empty()) return {};
-  const std::string said = response ? quoted_output(response->body, 1, {}) : "";
-  return not_ready("GET " + quoted_command({probe.url}) + ": " + why +
-                   (said.empty() ? "" : " (" + said + ")"));
-}
-
 bool is_done(const std::future<Status>& probe) {
   return probe.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
 }
@@ -88,6 +79,15 @@ Result<runtime::HttpResponse> fetch_probe(const experiment::ProbePlan& probe) {
   request.timeout = milliseconds(probe.timeout_ms);
   request.max_response_bytes = kMaxProbeResponse;
   return curl_fetch(request);
+}
+
+Status probe_http(const experiment::ProbePlan& probe) {
+  const Result<runtime::HttpResponse> response = fetch_probe(probe);
+  const std::string why = response ? mismatch_of(probe, *response) : response.error().message;
+  if (why.empty()) return {};
+  const std::string said = response ? quoted_output(response->body, 1, {}) : "";
+  return not_ready("GET " + quoted_command({probe.url}) + ": " + why +
+                   (said.empty() ? "" : " (" + said + ")"));
 }
 
 Status probe_tcp(const std::string& address, Duration timeout) {

@@ -19,6 +19,8 @@ namespace roulette::chaos::targets {
 
 // The GET of an `http` probe. Blocks.
 [[nodiscard]] Result<runtime::HttpResponse> fetch_probe(const experiment::ProbePlan& probe);
+// The same, with the tests of its response.
+[[nodiscard]] Status probe_http(const experiment::ProbePlan& probe);
 // Tries each address of the host, IPv4 and IPv6. Blocks.
 [[nodiscard]] Status probe_tcp(const std::string& address, Duration timeout);
 // Every probe of the part, once; Preflight with the first that failed. Blocks.

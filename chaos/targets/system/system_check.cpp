@@ -40,7 +40,8 @@ Checked check_part(Places& places, const experiment::PartPlan& wanted) {
     if (const Status safe = part.check_signals(); !safe) return safe.error();
     found = *running;
     for (const std::string& warning : part.warnings()) found += "; warning: " + warning;
-    const bool probed_here = !wanted.target.runs_probes;
+    // It may be ready only after its steps.
+    const bool probed_here = !wanted.target.runs_probes && wanted.start.after_start.empty();
     if (const Status ready = probed_here ? probe_part(without_command_probe(wanted)) : Status{};
         !ready) {
       const Checked later = unless_started(plan, ready.error().with_context("not ready"));
@@ -99,6 +100,7 @@ Status check_system(const experiment::SystemPlan& plan, const std::vector<Worklo
   for (const experiment::PartPlan& part : plan.parts) {
     if (reached || !part.is_remote()) report("part " + part.name, check_part(places, part));
   }
+  for (const std::string& sentence : experiment::start_sentences(plan.parts)) say(sentence);
   for (const experiment::TapPlan& tap : plan.taps) report("tap " + tap.name, check_tap(plan, tap));
   if (plan.leader) report("leader", check_leader(plan));
   for (const WorkloadCheck& one : workload) report(one.name, one.check(loop, plan));

@@ -119,8 +119,8 @@ class DriverClient final : public ServiceClient {
 Status DriverClient::start(const std::string& log) {
   if (const Status started = process_.start(driver_.command, log); !started)
     return started.error().with_context("the driver cannot be started");
-  if (!loop_.run_until([this] { return ready_ || broken(); }, kDriverStartLimit)) {
-    fail("printed no greeting within " + std::to_string(kDriverStartLimit.us / 1'000'000) +
+  if (!loop_.run_until([this] { return ready_ || broken(); }, seconds(driver_.start_within_s))) {
+    fail("printed no greeting within " + std::to_string(driver_.start_within_s) +
          " s: it must print and flush the first line of docs/DRIVERS.md");
   }
   if (!broken()) return {};

@@ -175,8 +175,9 @@ Status SystemPayments::join_series(const std::string& folder) {
 }
 
 Status SystemPayments::start(const targets::Say& say) {
+  const Duration longest_start = seconds(experiment::longest_start_s(system_.plan().parts));
   Result<std::unique_ptr<RegtestChain>> chain =
-      RegtestChain::open(plan_.chain, targets::kSystemStartLimit);
+      RegtestChain::open(plan_.chain, std::max(targets::kSystemStartLimit, longest_start));
   if (!chain) return chain.error();
   chain_ = std::move(chain).value();
   say("chain: regtest at " + without_secrets(plan_.chain.rpc) + ", block " +

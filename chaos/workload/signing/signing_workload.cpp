@@ -57,7 +57,7 @@ void SigningWorkload::ask_for_earlier_slot(ExtraOperations& extra,
 Status SigningWorkload::first_operation(ExtraOperations& extra, const targets::Say& say,
                                         const std::function<bool()>& cancelled) {
   const std::size_t count = endpoints().size();
-  const Duration limit = std::max(kFirstSignatureLimit, answer_limit());
+  const Duration limit = std::max({kFirstSignatureLimit, answer_limit(), setup_.longest_start});
   ask_for_earlier_slot(extra, cancelled);
   const Result<Duration> took =
       FirstSignature{loop_, setup_.key, digests_, extra, count, limit}.obtain(cancelled);

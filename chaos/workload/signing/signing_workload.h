@@ -35,6 +35,7 @@ struct SigningWorkloadSetup {
   std::uint64_t seed = 0;
   bool in_sequence = false;  // outcomes() is needed
   std::string run_dir = {};
+  Duration longest_start = {};  // of a part, if the file sets one
 };
 
 class SigningWorkload : public Workload, private Client {

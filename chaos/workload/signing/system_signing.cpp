@@ -98,7 +98,8 @@ SigningWorkloadSetup setup_of(const WorkloadContext& context, signature::Verifyi
           experiment.workload.conflict_share,
           std::hash<std::string>()(run_id),
           experiment.sequence.has_value(),
-          context.run_dir};
+          context.run_dir,
+          seconds(experiment::longest_start_s(experiment.system->parts))};
 }
 
 }  // namespace

@@ -1,0 +1,88 @@
+// See start_steps.h.
+#include "chaos/targets/system/start_steps.h"
+
+#include <csignal>
+#include <filesystem>
+
+#include <sys/wait.h>
+
+#include "chaos/base/process/program_answer.h"
+#include "chaos/base/process/spawner.h"
+#include "chaos/base/text/quoted_output.h"
+
+namespace roulette::chaos::targets {
+namespace {
+
+constexpr Duration kStartStepPause = milliseconds(100);  // after a failed attempt
+
+bool is_created(const experiment::StartStep& step) {
+  std::error_code missing;
+  return !step.creates.empty() && std::filesystem::exists(step.creates, missing);
+}
+
+}  // namespace
+
+void StartSteps::begin(const std::vector<experiment::StartStep>& steps) {
+  kill_command();
+  left_.assign(steps.begin(), steps.end());
+  failure_.clear();
+  next_attempt_ = {};
+}
+
+bool StartSteps::advance(Instant now) {
+  if (pid_ >= 0) collect(now);
+  if (pid_ >= 0) return false;
+  // After a failure the path may exist although the step has not done its work.
+  while (!left_.empty() && failure_.empty() && is_created(left_.front())) left_.pop_front();
+  if (!left_.empty() && now >= next_attempt_) launch(now);
+  return left_.empty();
+}
+
+std::string StartSteps::why_not_done() const {
+  if (left_.empty() || !failure_.empty()) return failure_;
+  return "its step " + quoted_command(left_.front().command) + " has not ended";
+}
+
+void StartSteps::launch(Instant now) {
+  std::error_code no_log_yet;
+  log_from_ = std::filesystem::file_size(log_, no_log_yet);
+  if (no_log_yet) log_from_ = 0;
+  const Result<Spawned> child = spawn({.argv = left_.front().command,
+                                       .environment = own_environment(),
+                                       .output_path = log_,
+                                       .lookup = Lookup::Shell});
+  if (!child) return fail("could not be started: " + child.error().message, now);
+  pid_ = child->pid;
+  deadline_ = now + milliseconds(left_.front().timeout_ms);
+}
+
+void StartSteps::collect(Instant now) {
+  int status = 0;
+  if (::waitpid(pid_, &status, WNOHANG) != pid_) {
+    if (now < deadline_) return;
+    kill_command();
+    return fail("did not end within its timeout_ms", now);
+  }
+  pid_ = -1;
+  if (status != 0) return fail(exit_in_words(status), now);
+  left_.pop_front();
+  failure_.clear();
+}
+
+void StartSteps::fail(const std::string& why, Instant now) {
+  const std::vector<std::string>& command = left_.front().command;
+  const std::string said = quoted_log(log_, log_from_, command);
+  failure_ = "its step " + quoted_command(command) + " " + why +
+             (said.empty() ? "" : " and wrote: " + said);
+  next_attempt_ = now + kStartStepPause;
+}
+
+void StartSteps::kill_command() {
+  if (pid_ < 0) return;
+  ::kill(-pid_, SIGKILL);
+  // One that has become another user, as under sudo, takes no signal from us.
+  ::waitpid(pid_, nullptr, ::kill(pid_, SIGKILL) == 0 ? 0 : WNOHANG);
+  pid_ = -1;
+}
+
+}  // namespace roulette::chaos::targets
