@@ -25,6 +25,7 @@ RunAlarms::RunAlarms(const experiment::Experiment& experiment, RunFolder& folder
       timer_(folder.loop(), [this] { look(); }) {
   const std::filesystem::path run = folder.path();
   AlarmSource source = alarm_source(experiment, subject.victims());
+  if (!source.check) source.check = workload.history_check();
   std::vector files{run / "history.ndjson"};
   for (const std::filesystem::path& log : source.logs) files.push_back(run / log);
   if (source.check) records_.emplace(files, std::move(source.check));

@@ -44,9 +44,7 @@ Status dry_check_own_system(const experiment::Experiment& experiment, const Flag
 
 AlarmSource own_system_alarms(const experiment::Experiment& experiment,
                               const targets::Victims& /*victims*/) {
-  const WorkloadRunner& runner = runner_of(*experiment.system);
-  if (runner.history_check == nullptr) return {.violation_kind = runner.violation_alarm};
-  return {.check = runner.history_check(*experiment.system)};
+  return {.violation_kind = runner_of(*experiment.system).violation_alarm};
 }
 
 const SubjectRunner& subject_runner(const experiment::Experiment& experiment) {

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "chaos/record/line_check.h"
 #include "chaos/targets/system/system_check.h"
 #include "chaos/workload/workload.h"
 
@@ -24,9 +23,7 @@ struct WorkloadRunner {
   bool tries_first_operation = false;
 
   // ---- alarms (run_alarms.h) ----
-  // Makes the check of each line of the client's history.
-  record::LineCheck (*history_check)(const experiment::SystemPlan&) = nullptr;
-  // Without such a check, Outcomes::violation raises an alarm of this kind.
+  // Without a Workload::history_check(), Outcomes::violation raises an alarm of this kind.
   std::string violation_alarm = "violation";
 };
 

@@ -110,6 +110,12 @@ struct SystemWorkload {
   // ---- for records, explorations and comparisons ----
   // A JSON object with its own keys of terms_json().
   [[nodiscard]] virtual std::string own_terms(const SystemPlan& /*system*/) const { return "{}"; }
+  // For a plan with terms that are known only once the system runs: a copy that has those of a
+  // run's environment.json. Null for any other plan.
+  [[nodiscard]] virtual Result<std::shared_ptr<const SystemWorkload>> with_recorded_terms(
+      const json& /*terms*/) const {
+    return std::shared_ptr<const SystemWorkload>();
+  }
   [[nodiscard]] virtual ExploreTerms explore_terms(const Experiment& /*experiment*/) const {
     return {};
   }

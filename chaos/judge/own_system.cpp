@@ -111,6 +111,20 @@ std::vector<std::string> points_to_name(const std::map<std::string, std::uint64_
 
 }  // namespace
 
+Status take_recorded_terms(const std::string& run_dir, experiment::Experiment& experiment) {
+  if (!experiment.system) return {};
+  const std::string path = run_dir + "/environment.json";
+  const json recorded = read_document(path, "roulette-environment");
+  const auto workload = experiment.system->workload->with_recorded_terms(
+      recorded.contains("terms") ? recorded.at("terms") : json::object());
+  if (!workload) return workload.error().with_context(path);
+  if (*workload == nullptr) return {};
+  auto system = std::make_shared<experiment::SystemPlan>(*experiment.system);
+  system->workload = *workload;
+  experiment.system = std::move(system);
+  return {};
+}
+
 CheckerList own_system_list(const std::shared_ptr<RunRecords>& records, Checker workload,
                             const std::vector<std::string>& environment_keys) {
   CheckerList list;

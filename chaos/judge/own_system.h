@@ -98,4 +98,8 @@ struct ReportWords {
 void describe_lanes(const RunRecords& records, const std::string& success,
                     const std::vector<const ClientRequest*>& successes, Details& details);
 
+// Completes a stored experiment with what its run has read from the system, such as a test key.
+[[nodiscard]] Status take_recorded_terms(const std::string& run_dir,
+                                         experiment::Experiment& experiment);
+
 }  // namespace roulette::chaos::judge

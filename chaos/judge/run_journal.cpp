@@ -11,6 +11,7 @@
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/experiment/desktop_files.h"
 #include "chaos/judge/checker.h"
+#include "chaos/judge/own_system.h"
 #include "chaos/judge/stated_verdict.h"
 #include "common/base/base64.h"
 #include "common/base/bytes.h"
@@ -223,6 +224,7 @@ Result<JudgedRun> judge_folder_records(const std::string& run_dir, RulesVersion 
   if (!experiment) return Error{ErrorKind::Preflight, experiment.error().message};
   experiment->seed = journal->seed;
   experiment->workload.duration_s = journal->duration_s;
+  if (const Status taken = take_recorded_terms(run_dir, *experiment); !taken) return taken.error();
   const auto now = digests(run_dir, known);
   if (!now) return now.error();
   compare_records(journal->records, *now, journal->damage);

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "chaos/fault/workload_targets.h"
+#include "chaos/record/line_check.h"
 #include "chaos/targets/subject.h"
 #include "chaos/workload/operation.h"
 #include "common/base/time.h"
@@ -109,6 +110,9 @@ class Workload {
   [[nodiscard]] virtual std::optional<std::string> hopeless(bool /*rejecting*/) {
     return std::nullopt;
   }
+
+  // After start(): the check of each line of the client's history, for alarms. May be empty.
+  [[nodiscard]] virtual record::LineCheck history_check() const { return {}; }
 
   // ---- see fault::OperationControl. By default, no fault sees a takeover ----
   [[nodiscard]] virtual std::vector<std::string> waiting(Instant /*requested_by*/) const {

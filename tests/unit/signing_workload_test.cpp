@@ -107,6 +107,10 @@ struct Options {
   std::string run_dir = {};
 };
 
+chaos::signature::VerifyingKey valid_test_key() {
+  return chaos::signature::VerifyingKey::parse(chaos::signature::Scheme::Bip340, kTestKey).value();
+}
+
 signing::SigningWorkloadSetup setup_with(const Options& options) {
   signing::SigningPlan plan;
   plan.client.request.urls.assign(options.urls, "http://127.0.0.1/sign");
@@ -114,7 +118,7 @@ signing::SigningWorkloadSetup setup_with(const Options& options) {
   plan.objectives.outage_ms = options.outage_ms;
   plan.conflicting_slots = options.conflicting_slots;
   return {plan,
-          chaos::signature::VerifyingKey::parse(chaos::signature::Scheme::Bip340, kTestKey).value(),
+          valid_test_key(),
           "run",
           options.slots ? std::optional<std::int64_t>(1) : std::nullopt,
           /*conflict_share=*/0,
@@ -129,7 +133,7 @@ class SigningRun final : public signing::SigningWorkload {
       : SigningWorkload(loop, setup_with(options)), loop_(loop) {
     auto made = std::make_unique<Signer>(loop);
     service = made.get();
-    client_ = std::make_unique<signing::SignerClient>(std::move(made), setup().plan, setup().key);
+    client_ = std::make_unique<signing::SignerClient>(std::move(made), setup().plan, test_key());
     chaos::experiment::WorkloadPlan plan;
     plan.clients = options.clients;
     plan.rate_per_s = options.rate_per_s;
@@ -501,7 +505,7 @@ TEST_CASE("a series learns how a standby answers only from a URL that has never 
   const runtime::test::TemporaryFolder folder;
   const signing::SigningWorkloadSetup setup = setup_with({.urls = 2});
   const auto totals_after = [&](const std::string& name, std::size_t leader, int other_status) {
-    signing::SeriesMemory memory(setup.plan, setup.key, folder / name);
+    signing::SeriesMemory memory(setup.plan, valid_test_key(), folder / name);
     REQUIRE(memory.open(folder / "series").ok());
     memory.note_answer(leader, Answer{ReplyOutcome::Accepted, 200, {}, {}, {}, {}});
     memory.note_answer(1 - leader, not_sent_error("it is still starting"));

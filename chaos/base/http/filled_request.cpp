@@ -55,11 +55,6 @@ std::string json_escaped(std::string_view text) {
   return out;
 }
 
-std::string with_home(const std::string& path) {
-  const auto home = runtime::environment_folder("HOME");
-  return path.starts_with("~/") && home ? home->string() + path.substr(1) : path;
-}
-
 Error unreadable(const std::string& what) {
   return {ErrorKind::Preflight, what};
 }
@@ -254,6 +249,11 @@ Result<TlsFiles> readable_tls(const TlsFiles& written) {
 }
 
 }  // namespace
+
+std::string with_home(const std::string& path) {
+  const auto home = runtime::environment_folder("HOME");
+  return path.starts_with("~/") && home ? home->string() + path.substr(1) : path;
+}
 
 std::string percent_encoded(std::string_view text) {
   return percent_encoded_unless(text, is_unreserved);

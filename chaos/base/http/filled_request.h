@@ -29,6 +29,9 @@ struct FilledRequest {
 [[nodiscard]] Result<FilledRequest> render(const RequestTemplate& request,
                                            const RequestValues& values);
 
+// With the home folder in place of a leading "~".
+[[nodiscard]] std::string with_home(const std::string& path);
+
 // Everything but the unreserved characters of RFC 3986, 2.3.
 [[nodiscard]] std::string percent_encoded(std::string_view text);
 // Only what cannot stand in a request line: spaces, and what is not printable ASCII.

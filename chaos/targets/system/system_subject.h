@@ -7,6 +7,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "chaos/targets/subject.h"
 #include "chaos/targets/system/network/part_network.h"
@@ -45,6 +46,10 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   // ---- for the workload ----
   void observe(FaultObserver& observer) { system_.observer = &observer; }  // before start()
   [[nodiscard]] const experiment::SystemPlan& plan() const { return system_.plan; }
+  // Before environment_json(): the plan with the terms that it has read from the system.
+  void complete_terms(std::shared_ptr<const experiment::SystemWorkload> workload) {
+    system_.plan.workload = std::move(workload);
+  }
   void allow_faults();
   void renew_taps() { taps_.renew(); }
   // See TapPoints.

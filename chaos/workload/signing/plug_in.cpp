@@ -7,24 +7,15 @@
 #include "chaos/workload/signing/judge/signing_records.h"
 #include "chaos/workload/signing/probes.h"
 #include "chaos/workload/signing/signing_plan.h"
-#include "chaos/workload/signing/signing_watch.h"
 #include "chaos/workload/signing/system_signing.h"
 
 namespace roulette::chaos::workload::signing {
-namespace {
-
-record::LineCheck signing_history_check(const experiment::SystemPlan& system) {
-  return signing_check(test_key_of(signing_plan(system)).value());
-}
-
-}  // namespace
 
 void register_signing(experiment::Registry& registry) {
   registry.add(kSigningKey, signing_kind());
   registry.add(kSigningKey, judge::RunJudge{signing_checkers, signing_wording(), signing_series});
-  registry.add(kSigningKey, engine::WorkloadRunner{.make = make_system_signing,
-                                                   .tries_first_operation = true,
-                                                   .history_check = signing_history_check});
+  registry.add(kSigningKey,
+               engine::WorkloadRunner{.make = make_system_signing, .tries_first_operation = true});
   registry.add(kSigningKey, explore::WorkloadExplorer{signing_cells});
   registry.add(kThresholdProbe, threshold_probe_kind());
   registry.add(kRejoinProbe, rejoin_probe_kind());

@@ -113,6 +113,32 @@ json tap_members(const experiment::SystemPlan& plan) {
   return out;
 }
 
+KeySource read_key_source(const json& object) {
+  KeySource out{object.value("file", ""), read_request(object), object.value("field", ""),
+                object.value("worthless", false)};
+  out.request.method = "GET";
+  return out;
+}
+
+// A production signer would answer with its own key, which then protects nothing.
+std::optional<PlanDefect> key_source_defect(const KeySource& source,
+                                            const experiment::SystemPlan& system) {
+  const std::string at = "/signing/test_key";
+  if (source.file.empty() == source.request.url.empty())
+    return PlanDefect{at, "write the key itself, or exactly one of `file` and `url`"};
+  if (!is_json_pointer(source.field))
+    return PlanDefect{at + "/field", "write a JSON pointer such as /public_key"};
+  if (!source.file.empty()) return std::nullopt;
+  if (auto defect = request_defect(source.request, at)) return defect;
+  if (source.worthless ||
+      std::ranges::all_of(system.parts, &experiment::PartPlan::is_started_by_run))
+    return std::nullopt;
+  return PlanDefect{at,
+                    "the run does not start this signer, and a key from a URL cannot show that it "
+                    "is not in production: write the key itself, or add `worthless: true` to "
+                    "declare that any key at this URL guards nothing of value"};
+}
+
 NeededForm read_form(const json& object) {
   NeededForm out;
   experiment::read_key(object, "low_s", out.low_s);
@@ -126,7 +152,10 @@ std::shared_ptr<experiment::SystemWorkload> read_signing(const json& system) {
   const json& object = system.at(kSigningKey);
   SigningPlan out;
   experiment::read_key(object, "scheme", out.scheme);
-  experiment::read_key(object, "test_key", out.test_key);
+  if (object.value("test_key", json()).is_object())
+    out.key_source = read_key_source(object.at("test_key"));
+  else
+    experiment::read_key(object, "test_key", out.test_key);
   experiment::read_key(object, "protocol", out.protocol);
   experiment::read_key(object.at("quorum"), "parts", out.quorum.parts);
   experiment::read_key(object.at("quorum"), "threshold", out.quorum.threshold);
@@ -176,14 +205,19 @@ void SigningPlan::set_load_defaults(experiment::WorkloadPlan& load) const {
 }
 
 std::optional<PlanDefect> SigningPlan::plan_defect(const experiment::SystemPlan& system) const {
-  if (test_key.empty())
+  if (test_key.empty() && !key_source)
     return PlanDefect{"/signing",
                       "`test_key` is missing. A run requests signatures and kills signers, so it "
                       "must never reach a production key. Add `test_key: PUBLIC_KEY` to declare "
                       "that this key guards nothing of value"};
-  const Result<signature::VerifyingKey> parsed = test_key_of(*this);
-  if (!parsed) return PlanDefect{"/signing/test_key", parsed.error().message};
-  if (auto defect = form_defect(*this, parsed->scheme())) return defect;
+  if (key_source) {
+    if (auto defect = key_source_defect(*key_source, system)) return defect;
+  } else if (const Result<signature::VerifyingKey> parsed = test_key_of(*this); !parsed) {
+    return PlanDefect{"/signing/test_key", parsed.error().message};
+  }
+  const std::optional<signature::Scheme> named = signature::scheme_named(scheme);
+  if (!named) return PlanDefect{"/signing/scheme", "unknown signature scheme '" + scheme + "'"};
+  if (auto defect = form_defect(*this, *named)) return defect;
   if (auto defect = signing_request_defect(*this)) return defect;
   if (auto defect = first_slot_defect(system)) return defect;
   std::set<std::string> seen;
@@ -197,6 +231,21 @@ std::optional<PlanDefect> SigningPlan::plan_defect(const experiment::SystemPlan&
   if (quorum.threshold <= quorum.parts.size()) return std::nullopt;
   return PlanDefect{"/signing/quorum/threshold",
                     "the threshold is larger than the number of members under `parts`"};
+}
+
+std::optional<PlanDefect> SigningPlan::requests_defect() const {
+  if (auto defect = SystemWorkload::requests_defect()) return defect;
+  return key_source ? sending_defect(key_source->request, "/signing/test_key") : std::nullopt;
+}
+
+Result<std::shared_ptr<const experiment::SystemWorkload>> SigningPlan::with_recorded_terms(
+    const json& terms) const {
+  if (!key_source) return SystemWorkload::with_recorded_terms(terms);
+  const json::json_pointer place("/signing/test_key");
+  const auto out = std::make_shared<SigningPlan>(*this);
+  if (terms.contains(place) && terms.at(place).is_string()) out->test_key = terms.at(place).text();
+  if (test_key_of(*out)) return std::shared_ptr<const SystemWorkload>(out);
+  return Error{ErrorKind::Preflight, "it lacks the test key that the run has read"};
 }
 
 std::string SigningPlan::own_terms(const experiment::SystemPlan& system) const {

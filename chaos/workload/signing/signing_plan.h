@@ -1,11 +1,12 @@
 // `system.signing` of an experiment file: a signer that is asked for signatures, its key, its
 // members and its objectives.
 //
-// Invariant: a plan without a defect has a test key that is valid for its scheme, and a quorum
-// whose members are parts.
+// Invariant: a plan without a defect has a test key that is valid for its scheme, or its source,
+// and a quorum whose members are parts.
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -35,9 +36,18 @@ struct NeededForm {
   std::string recovery_id_at;               // a JSON pointer; empty: it is part of the signature
 };
 
+// `test_key` as a file or a URL (key_source.h).
+struct KeySource {
+  std::string file;
+  RequestTemplate request;
+  std::string field;       // a JSON pointer; empty: the whole text
+  bool worthless = false;  // the file declares that of any key at the URL
+};
+
 struct SigningPlan final : experiment::SystemWorkload {
   std::string scheme;    // "bip340", "ecdsa-secp256k1", "ecdsa-p256", "ed25519"
-  std::string test_key;  // the public key, as the file has it
+  std::string test_key;  // the public key, as the file has it, or in hex once it has been read
+  std::optional<KeySource> key_source;
   std::string protocol;  // "single", "threshold-ecdsa", "frost", "musig2"; empty: not stated
   QuorumPlan quorum;
   SigningObjectives objectives;
@@ -58,7 +68,10 @@ struct SigningPlan final : experiment::SystemWorkload {
   const QuorumPlan* quorum_plan() const override { return &quorum; }
   void set_load_defaults(experiment::WorkloadPlan& load) const override;
   std::optional<PlanDefect> plan_defect(const experiment::SystemPlan& system) const override;
+  std::optional<PlanDefect> requests_defect() const override;
   std::string own_terms(const experiment::SystemPlan& system) const override;
+  Result<std::shared_ptr<const SystemWorkload>> with_recorded_terms(
+      const json& terms) const override;
   experiment::ExploreTerms explore_terms(const experiment::Experiment& explored) const override;
   std::string scheme_name() const override { return scheme; }
 };
@@ -70,7 +83,7 @@ struct SigningPlan final : experiment::SystemWorkload {
 
 [[nodiscard]] experiment::WorkloadKind signing_kind();
 
-// Never an error for a plan without a defect.
+// Never an error for a plan without a defect, unless its key has yet to be read.
 [[nodiscard]] Result<signature::VerifyingKey> test_key_of(const SigningPlan& plan);
 // `signing` of terms_json(), as a JSON object.
 [[nodiscard]] std::string signing_terms_json(const SigningPlan& plan);

@@ -22,8 +22,13 @@ constexpr std::size_t kMostHeartbeatsInFlight = 128;
 SigningWorkload::SigningWorkload(runtime::EventLoop& loop, SigningWorkloadSetup setup)
     : loop_(loop), setup_(std::move(setup)), digests_(setup_.run_id, setup_.first_slot) {}
 
+const signature::VerifyingKey& SigningWorkload::test_key() const {
+  ROULETTE_ASSERT(setup_.key.has_value());
+  return *setup_.key;
+}
+
 Status SigningWorkload::join_series(const std::string& folder) {
-  Status opened = series_.emplace(setup_.plan, setup_.key, setup_.run_dir).open(folder);
+  Status opened = series_.emplace(setup_.plan, test_key(), setup_.run_dir).open(folder);
   digests_.skip_to_slot(series_->next_slot());
   return opened;
 }
@@ -60,7 +65,7 @@ Status SigningWorkload::first_operation(ExtraOperations& extra, const targets::S
   const Duration limit = std::max({kFirstSignatureLimit, answer_limit(), setup_.longest_start});
   ask_for_earlier_slot(extra, cancelled);
   const Result<Duration> took =
-      FirstSignature{loop_, setup_.key, digests_, extra, count, limit}.obtain(cancelled);
+      FirstSignature{loop_, test_key(), digests_, extra, count, limit}.obtain(cancelled);
   if (!took) return took.error();
   say(formatted("signing: the first signature verifies under the test key (%s, %.0f ms)",
                 setup_.plan.scheme.c_str(), static_cast<double>(took->us) / 1000));
@@ -161,7 +166,7 @@ void SigningWorkload::verify(const Hash32& digest, const Answer& answer) {
   signature::Signature found{};
   std::copy_n(bytes.begin(), std::min(bytes.size(), found.size()), found.begin());
   std::optional<Instant>& newest = outcomes_.newest_success;
-  if (setup_.key.verifies(digest, found))
+  if (test_key().verifies(digest, found))
     newest = std::max(newest.value_or(Instant{}), first.mapped());
   else if (extra_ != nullptr)
     outcomes_.violation = "the signer returned an invalid signature";

@@ -28,7 +28,7 @@ namespace roulette::chaos::workload::signing {
 
 struct SigningWorkloadSetup {
   SigningPlan plan;
-  signature::VerifyingKey key;
+  std::optional<signature::VerifyingKey> key;  // nothing until it has been read
   std::string run_id;
   std::optional<std::int64_t> first_slot;  // nothing: requests have no slot
   double conflict_share = 0;
@@ -63,6 +63,9 @@ class SigningWorkload : public Workload, private Client {
 
  protected:
   [[nodiscard]] const SigningWorkloadSetup& setup() const { return setup_; }
+  [[nodiscard]] const signature::VerifyingKey& test_key() const;
+  // If the setup has none: before join_series() and first_operation().
+  void set_test_key(signature::VerifyingKey key) { setup_.key = std::move(key); }
   // Exists once start() has succeeded.
   [[nodiscard]] virtual Client& signer() const = 0;
   // A part is down, or a fault holds a message.
@@ -98,7 +101,7 @@ class SigningWorkload : public Workload, private Client {
   void ask_each_endpoint();
 
   runtime::EventLoop& loop_;
-  const SigningWorkloadSetup setup_;
+  SigningWorkloadSetup setup_;
   Digests digests_;
   ExtraOperations* extra_ = nullptr;  // once the first signature has verified
   std::optional<SlotConflicts> conflicts_;

@@ -2,6 +2,7 @@
 #include "chaos/workload/signing/system_signing.h"
 
 #include <chrono>
+#include <future>
 #include <memory>
 #include <optional>
 #include <random>
@@ -10,11 +11,15 @@
 #include "chaos/record/record_writer.h"
 #include "chaos/targets/system/leader.h"
 #include "chaos/targets/system/system_subject.h"
+#include "chaos/workload/signing/key_source.h"
 #include "chaos/workload/signing/signer_client.h"
+#include "chaos/workload/signing/signing_watch.h"
 #include "chaos/workload/signing/signing_workload.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
+
+constexpr Duration kLookForKey = milliseconds(10);
 
 class SystemSigning final : public SigningWorkload, public targets::FaultObserver {
  public:
@@ -26,11 +31,16 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
         taps_(std::move(taps)) {}
 
   // ---- Workload
+  Status join_series(const std::string& folder) override {
+    series_folder_ = folder;
+    return setup().key ? SigningWorkload::join_series(folder) : Status{};
+  }
   // The client is made only now, because a part may write the secret that it needs.
-  Status start(const targets::Say& /*say*/) override {
+  Status start(const targets::Say& say) override {
+    if (Status read = setup().key ? Status{} : read_test_key(say); !read) return read;
     auto service = open_client(loop_, setup().plan.client, {setup().run_dir + kDriverLog});
     if (!service) return service.error();
-    signer_ = std::make_unique<SignerClient>(std::move(service).value(), setup().plan, setup().key);
+    signer_ = std::make_unique<SignerClient>(std::move(service).value(), setup().plan, test_key());
     return {};
   }
   // A group that has just signed has a leader, so a probe that finds none is wrong.
@@ -47,6 +57,7 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
     SigningWorkload::begin();
     system_.allow_faults();
   }
+  record::LineCheck history_check() const override { return signing_check(test_key()); }
   std::optional<std::string> hopeless(bool /*rejecting*/) override {
     return signer_->broken() ? std::optional(signer_->problem()) : std::nullopt;
   }
@@ -68,6 +79,18 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
   }
 
  private:
+  Status read_test_key(const targets::Say& say) {
+    // On a thread, because the loop renews the leases of the taps.
+    auto read = std::async(std::launch::async, with_key_read, setup().plan, series_folder_);
+    while (read.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
+      static_cast<void>(loop_.run_until([] { return false; }, kLookForKey));
+    const Result<SigningPlan> plan = read.get();
+    if (!plan) return plan.error();
+    say("signing: the test key is " + plan->test_key);
+    set_test_key(test_key_of(*plan).value());
+    system_.complete_terms(std::make_shared<SigningPlan>(*plan));
+    return series_folder_.empty() ? Status{} : SigningWorkload::join_series(series_folder_);
+  }
   workload::Client& signer() const override { return *signer_; }
   bool is_disturbed() const override { return system_.is_disturbed(); }
   targets::QuorumStatus quorum() const override { return system_.quorum_status(); }
@@ -76,11 +99,12 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
   targets::SystemSubject& system_;
   record::RecordWriter taps_;
   std::unique_ptr<SignerClient> signer_;
+  std::string series_folder_;
   bool exported_ = false;
 };
 
 // The signer remembers ids, digests and slots, so none of them depends on the experiment's seed.
-SigningWorkloadSetup setup_of(const WorkloadContext& context, signature::VerifyingKey key) {
+SigningWorkloadSetup setup_of(const WorkloadContext& context) {
   const experiment::Experiment& experiment = context.experiment;
   const SigningPlan& plan = signing_plan(*experiment.system);
   std::random_device random;
@@ -91,6 +115,8 @@ SigningWorkloadSetup setup_of(const WorkloadContext& context, signature::Verifyi
       std::chrono::system_clock::now().time_since_epoch());
   std::optional<std::int64_t> first_slot;
   if (plan.uses_slots()) first_slot = plan.first_slot.value_or(now.count());
+  std::optional<signature::VerifyingKey> key;
+  if (!plan.key_source) key = test_key_of(plan).value();
   return {plan,
           std::move(key),
           run_id,
@@ -105,13 +131,11 @@ SigningWorkloadSetup setup_of(const WorkloadContext& context, signature::Verifyi
 }  // namespace
 
 Result<std::unique_ptr<Workload>> make_system_signing(const WorkloadContext& context) {
-  Result<signature::VerifyingKey> key = test_key_of(signing_plan(*context.experiment.system));
-  if (!key) return key.error();
   record::RecordWriter taps;
   if (const Status made = taps.create(context.run_dir, record::kTapsRecord); !made)
     return Error{ErrorKind::Preflight, made.error().message};
-  auto workload = std::make_unique<SystemSigning>(
-      context.loop, context.system, setup_of(context, std::move(key).value()), std::move(taps));
+  auto workload = std::make_unique<SystemSigning>(context.loop, context.system, setup_of(context),
+                                                  std::move(taps));
   context.system.observe(*workload);
   return std::unique_ptr<Workload>(std::move(workload));
 }

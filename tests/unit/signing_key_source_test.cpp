@@ -1,0 +1,65 @@
+// A test key that is read from a file or a URL.
+#include "chaos/workload/signing/key_source.h"
+
+#include <fstream>
+
+#include <catch2/catch.hpp>
+
+#include "tests/unit/runtime_fixture.h"
+#include "tests/unit/scripted_server.h"
+
+namespace roulette::chaos::workload::signing {
+namespace {
+
+const std::string kSourcedKey = "79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798";
+const std::string kReplacedKey = "f9308a019258c31049344f85f89d5229b531c845836f99b08601f113bce036f9";
+
+experiment::SystemPlan signer_with_key(const json& source, const char* part = "command") {
+  json system = json::parse(R"({"signing": {"scheme": "bip340",
+    "quorum": {"parts": ["a"], "threshold": 1}, "request": {"url": "http://a/{digest_hex}"}}})");
+  system["parts"]["a"][part] = std::string(part) == "command" ? json::array({"a"}) : json("a");
+  system["signing"]["test_key"] = source;
+  return experiment::read_system(system);
+}
+
+}  // namespace
+
+TEST_CASE("a key from a URL is recorded in the terms, from which the judge takes it") {
+  using runtime::test::ScriptedServer;
+  const ScriptedServer server([](std::size_t) {
+    return ScriptedServer::Reply{ScriptedServer::response(200, R"({"k": ")" + kSourcedKey + "\"}")};
+  });
+  const experiment::SystemPlan written = signer_with_key({{"url", server.url()}, {"field", "/k"}});
+  REQUIRE_FALSE(experiment::defect_of(written).has_value());
+  experiment::SystemPlan ran = written, judged = written;
+  ran.workload = std::make_shared<SigningPlan>(with_key_read(signing_plan(written), "").value());
+  const json terms = json::parse(experiment::terms_json(ran));
+  CHECK(terms.at("signing").at("public_key").text() == kSourcedKey);
+  judged.workload = written.workload->with_recorded_terms(terms).value();
+  CHECK(experiment::terms_json(judged) == experiment::terms_json(ran));
+  CHECK_FALSE(written.workload->with_recorded_terms(json::object()).ok());
+}
+
+TEST_CASE("a series does not go on under another key") {
+  const runtime::test::TemporaryFolder folder;
+  const experiment::SystemPlan system = signer_with_key({{"file", (folder / "key").string()}});
+  const auto reads = [&](const std::string& key, const std::string& series) {
+    std::ofstream(folder / "key") << key << "\n";
+    return with_key_read(signing_plan(system), folder / series).ok();
+  };
+  CHECK_FALSE(reads("not a key", "one"));
+  CHECK(reads(kSourcedKey, "one"));
+  CHECK(reads(kSourcedKey, "one"));
+  CHECK_FALSE(reads(kReplacedKey, "one"));
+  CHECK(reads(kReplacedKey, "two"));
+}
+
+TEST_CASE("a signer that the run does not start gives its own key only if that is declared") {
+  json source{{"url", "http://a/key"}};
+  CHECK(experiment::defect_of(signer_with_key(source, "systemd")).value_or(PlanDefect{}).pointer ==
+        "/signing/test_key");
+  source["worthless"] = true;
+  CHECK_FALSE(experiment::defect_of(signer_with_key(source, "systemd")).has_value());
+}
+
+}  // namespace roulette::chaos::workload::signing
