@@ -1,7 +1,9 @@
 // See key_source.h.
 #include "chaos/workload/signing/key_source.h"
 
+#include <chrono>
 #include <filesystem>
+#include <thread>
 
 #include "chaos/base/http/filled_request.h"
 #include "chaos/workload/client/response_meaning.h"
@@ -12,6 +14,8 @@ namespace roulette::chaos::workload::signing {
 namespace {
 
 constexpr std::size_t kMostKeySourceBytes = std::size_t{1} << 20;
+constexpr std::chrono::seconds kKeyUrlLimit(30);
+constexpr std::chrono::milliseconds kKeyUrlPause(250);
 constexpr char kSeriesKeyFile[] = "test-key";
 
 Result<std::string> text_of_key_file(const std::filesystem::path& path) {
@@ -24,7 +28,13 @@ Result<std::string> text_at_key_url(const RequestTemplate& request) {
   Result<FilledRequest> filled = render(request, {});
   if (!filled) return filled.error();
   filled->request.max_response_bytes = kMostKeySourceBytes;
-  const Result<runtime::HttpResponse> response = curl_fetch(filled->request);
+  // Members that are ready may still be electing their leader.
+  const auto until = std::chrono::steady_clock::now() + kKeyUrlLimit;
+  Result<runtime::HttpResponse> response = curl_fetch(filled->request);
+  while ((!response || response->status >= 500) && std::chrono::steady_clock::now() < until) {
+    std::this_thread::sleep_for(kKeyUrlPause);
+    response = curl_fetch(filled->request);
+  }
   if (!response) return response.error();
   if (response->status / 100 == 2) return response->body;
   return Error{ErrorKind::Preflight, "its `url` returned HTTP " + std::to_string(response->status)};
@@ -35,7 +45,7 @@ Result<std::string> key_at_source(const KeySource& source) {
                                                  : text_of_key_file(with_home(source.file));
   if (!text || source.field.empty()) return text;
   const json body = parse_service_json(*text);
-  const json* value = value_at(body, source.field);
+  const json* value = workload::value_at(body, source.field);
   if (value == nullptr || value->is_null())
     return Error{ErrorKind::Preflight, "there is no JSON with a value at its `field`"};
   return value->is_string() ? value->text() : value->dump();

@@ -70,7 +70,7 @@ struct SigningPlan final : experiment::SystemWorkload {
   std::optional<PlanDefect> plan_defect(const experiment::SystemPlan& system) const override;
   std::optional<PlanDefect> requests_defect() const override;
   std::string own_terms(const experiment::SystemPlan& system) const override;
-  Result<std::shared_ptr<const SystemWorkload>> with_recorded_terms(
+  Result<std::shared_ptr<const experiment::SystemWorkload>> with_recorded_terms(
       const json& terms) const override;
   experiment::ExploreTerms explore_terms(const experiment::Experiment& explored) const override;
   std::string scheme_name() const override { return scheme; }
