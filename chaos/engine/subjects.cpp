@@ -8,6 +8,7 @@
 #include "chaos/engine/workload_runner.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/targets/system/connect_redirect.h"
 #include "chaos/targets/system/system_subject.h"
 #include "chaos/workload/client/service_client.h"
 
@@ -66,8 +67,10 @@ Result<workload::UnderTest> make_own_system(runtime::EventLoop& loop,
   std::error_code error;
   const std::string program = std::filesystem::read_symlink("/proc/self/exe", error).string();
   if (error) return Error{ErrorKind::Preflight, "/proc/self/exe: " + error.message()};
-  auto system = std::make_unique<targets::SystemSubject>(loop, with_part_signals(experiment),
-                                                         run_dir, program);
+  Result<experiment::SystemPlan> plan = targets::with_redirects(with_part_signals(experiment));
+  if (!plan) return plan.error();
+  auto system =
+      std::make_unique<targets::SystemSubject>(loop, std::move(plan).value(), run_dir, program);
   auto made = runner_of(*experiment.system).make({loop, *system, experiment, run_dir});
   if (!made) return made.error();
   return workload::UnderTest{std::move(system), std::move(made).value()};
@@ -80,10 +83,11 @@ Result<MakeUnderTest> find_subject(const experiment::Experiment& experiment,
 
 Status describe_subject(const experiment::Experiment& experiment, const targets::Say& say) {
   if (!experiment.system) return {};  // the run creates every process of the built-in one
-  const experiment::SystemPlan plan = experiment::with_part_signals(experiment);
-  std::vector<targets::WorkloadCheck> checks = runner_of(plan).checks;
-  if (checks.empty()) checks.push_back({plan.workload->key.c_str(), check_plan_client});
-  return targets::check_system(plan, checks, say);
+  const auto plan = targets::with_redirects(experiment::with_part_signals(experiment));
+  if (!plan) return plan.error();
+  std::vector<targets::WorkloadCheck> checks = runner_of(*plan).checks;
+  if (checks.empty()) checks.push_back({plan->workload->key.c_str(), check_plan_client});
+  return targets::check_system(*plan, checks, say);
 }
 
 const char* first_operation_of(const experiment::Experiment& experiment) {

@@ -98,6 +98,7 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
   out.skipped = skip;
   out.requested = also;
   read_key(object, "copy", out.copied);
+  out.copied.insert(out.copied.end(), terms.copied_folders.begin(), terms.copied_folders.end());
   for (const PartPlan& part : system.parts) {
     if (!out.hits(part.name)) out.spared_parts.push_back(part.name);
   }

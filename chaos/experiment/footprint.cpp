@@ -30,6 +30,7 @@ std::string basis_of(const Experiment& experiment) {
   json& extension = document.at("extensions").at(0);
   for (const char* key : {"explore", "seed", "workload", "faults", "sequence", "observe", "floor"})
     extension.erase(key);
+  extension.erase("clean_up");  // it only ends what the run has started
   drop_unexplored_keys(experiment, extension.at("system"));
   return to_hex(crypto::sha256(as_bytes(json_line(document))));
 }

@@ -14,7 +14,9 @@ Outline outline_of_system(const SystemPlan& plan) {
   out.steps = {"asked", "accepted"};
   for (const PartPlan& part : plan.parts) out.locations[part.name] = part.target.location;
   for (const TapPlan& tap : plan.taps) {
-    const std::string& from = tap.beside.empty() ? tap.listen : tap.beside;
+    const std::string from = tap.redirects        ? "the parts"
+                             : tap.beside.empty() ? tap.listen
+                                                  : tap.beside;
     out.locations[tap.name] = "messages from " + from + " to " + tap.to;
   }
   const SystemWorkload& workload = *plan.workload;

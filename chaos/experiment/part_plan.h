@@ -48,6 +48,12 @@ struct PartSignals {
   bool kill = true, term = true, pause = true;
 };
 
+// A part's connections to `to` go to this port instead, where a tap listens.
+struct Redirect {
+  std::string to;
+  std::uint16_t port = 0;
+};
+
 // What else the faults may do to a part.
 struct PartNeeds {
   bool power_loss = false, wipe = false, rollback = false;  // to its data directory
@@ -56,9 +62,12 @@ struct PartNeeds {
   bool eviction = false, deletion = false;  // of one of its pods
   bool network = false, node_loss = false;  // rules in its network namespace, or its node's
   bool taps = false;                        // beside it
+  std::vector<Redirect> redirects = {};     // set by the run
 
   [[nodiscard]] bool changes_data() const { return power_loss || wipe || rollback; }
-  [[nodiscard]] bool intercepts_calls() const { return power_loss || file_points || send_points; }
+  [[nodiscard]] bool intercepts_calls() const {
+    return power_loss || file_points || send_points || !redirects.empty();
+  }
 };
 
 // `data:` of a part: the only directory that a disk fault may change.
@@ -81,8 +90,10 @@ struct PartPlan {
   bool disposable = false;  // it may be killed although that removes its container or unit
   PartSignals signals;      // all, unless with_part_signals() has narrowed them
   DataPlan data;
-  PartNeeds needs;        // none, unless with_part_signals() has set them
-  bool in_agent = false;  // this process is the agent of its host
+  PartNeeds needs;            // none, unless with_part_signals() has set them
+  bool temporary = false;     // the run starts it, and it gets SIGTERM if the tool dies
+  bool is_tools_own = false;  // the workload has added it
+  bool in_agent = false;      // this process is the agent of its host
 
   [[nodiscard]] bool is_remote() const { return target.remote; }
   [[nodiscard]] bool is_started_by_run() const { return target.started_by_run; }

@@ -52,6 +52,7 @@ void add_short_form_defaults(json& document) {
   document.emplace("title", "The " + service + " under faults");
   document.emplace("description", "The faults make the " + service + " violate no invariant.");
   extension["workload"].emplace("duration_s", kShortFormDurationS);
+  extension.emplace("clean_up", true);
   // Above those of the long form: a run that has injected no fault does not pass.
   extension.emplace("floor", json{{"settled", kShortFormSettled}, {"kills", 1U}});
 }

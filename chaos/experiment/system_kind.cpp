@@ -52,6 +52,13 @@ void set_released_defaults(const json& blast_radius, Experiment& out) {
                  "limits-respected"};
 }
 
+// A part that others keep running may need its tap after the run.
+void make_temporary(SystemPlan& system) {
+  const bool starts_all = std::ranges::all_of(system.parts, &PartPlan::is_started_by_run);
+  for (PartPlan& part : system.parts) part.temporary = part.is_started_by_run();
+  for (TapPlan& tap : system.taps) tap.temporary = tap.temporary || starts_all;
+}
+
 void read_own_system(const json& extension, Experiment& out) {
   const auto system = std::make_shared<SystemPlan>(read_system(extension.at("system")));
   out.system = system;
@@ -62,6 +69,7 @@ void read_own_system(const json& extension, Experiment& out) {
   read_key(blast_radius, "pods", system->most_pods_down);
   set_released_defaults(blast_radius, out);
   read_key(extension, "observe", system->observed);
+  if (extension.value("clean_up", false)) make_temporary(*system);
   if (out.sequence) system->sequence = SequenceTerms{out.sequence->optional, {}};
   for (std::size_t i = 0; i < out.faults.size(); ++i) {
     const json& object = extension.at("faults").at(i);

@@ -106,6 +106,7 @@ SystemPlan read_system(const json& object) {
   out.sites = read_sites(object);
   if (object.contains("leader")) out.leader = read_leader(object.at("leader"));
   out.workload = read_workload_plan(object);
+  out.workload->add_own_parts(out);
   return out;
 }
 
@@ -141,6 +142,13 @@ std::optional<PlanDefect> defect_of(const SystemPlan& plan) {
       return PlanDefect{"/taps/" + tap.name, "a part has this name, too"};
     if (Found defect = tap_defect(tap)) return defect;
     if (Found defect = tap_place_defect(tap, plan.parts)) return defect;
+    const auto takes_same = [&tap](const TapPlan& other) {
+      return other.redirects && other.name < tap.name && same_address(other.to, tap.to) &&
+             (other.from.empty() || tap.from.empty() ||
+              std::ranges::find_first_of(other.from, tap.from) != other.from.end());
+    };
+    if (tap.redirects && std::ranges::any_of(plan.taps, takes_same))
+      return PlanDefect{"/taps/" + tap.name, "another tap already gets these connections"};
   }
   for (const auto& [key, place] : registry().all<PlaceKind>()) {
     if (Found defect = place->defect(plan)) return defect;

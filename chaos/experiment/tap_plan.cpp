@@ -57,6 +57,22 @@ std::string own_point_defect(const TapPlan& tap, const OwnPoint& point) {
   return name_defect(point.of);
 }
 
+std::optional<PlanDefect> redirect_defect(const TapPlan& tap, const std::vector<PartPlan>& parts) {
+  const std::string at = "/taps/" + tap.name;
+  for (const std::string& name : tap.from) {
+    const auto part = std::ranges::find(parts, name, &PartPlan::name);
+    if (part == parts.end() || !is_redirected(*part, tap))
+      return PlanDefect{at + "/from", "'" + name +
+                                          "' is not a part with a `command` on this machine, or it "
+                                          "is the server itself"};
+  }
+  if (std::ranges::any_of(parts, [&](const PartPlan& part) { return is_redirected(part, tap); }))
+    return std::nullopt;
+  return PlanDefect{at,
+                    "missing key 'listen': only a part with a `command` on this machine reaches a "
+                    "tap without a change of address"};
+}
+
 OwnPoint read_own_point(const std::string& name, const json& object) {
   OwnPoint out{name, object.value("of", "")};
   out.min_bytes = object.value("min_bytes", out.min_bytes);
@@ -70,6 +86,12 @@ OwnPoint read_own_point(const std::string& name, const json& object) {
 }
 
 }  // namespace
+
+bool is_redirected(const PartPlan& part, const TapPlan& tap) {
+  return tap.redirects && part.is_started_by_run() && !part.is_remote() && !part.is_tools_own &&
+         !same_address(part.ready, tap.to) &&
+         (tap.from.empty() || std::ranges::count(tap.from, part.name) > 0);
+}
 
 bool names_burst(std::string_view name) {
   return is_numbered(plain_spelling(name), "tcp");
@@ -91,6 +113,8 @@ std::optional<TapPoint> parse_tap_point(std::string_view text) {
 TapPlan read_tap(const std::string& name, const json& object) {
   TapPlan out{name, object.value("listen", ""), object.at("to")};
   out.beside = object.value("beside", "");
+  out.redirects = out.temporary = out.beside.empty() && out.listen.empty();
+  out.from = object.value("from", out.from);
   const json points = object.value("points", json::object());
   for (const auto& [own, tests] : points.items()) out.points.push_back(read_own_point(own, tests));
   return out;
@@ -110,7 +134,9 @@ std::optional<PlanDefect> tap_defect(const TapPlan& tap) {
 
 std::optional<PlanDefect> tap_place_defect(const TapPlan& tap, const std::vector<PartPlan>& parts) {
   const std::string at = "/taps/" + tap.name;
-  if (tap.beside.empty() && tap.listen.empty()) return PlanDefect{at, "missing key 'listen'"};
+  if (tap.redirects) return redirect_defect(tap, parts);
+  if (!tap.from.empty())
+    return PlanDefect{at + "/from", "only a tap without `listen` and `beside` has `from`"};
   const auto part = std::ranges::find(parts, tap.beside, &PartPlan::name);
   if (tap.beside.empty() || (part != parts.end() && part->is_remote())) return std::nullopt;
   return PlanDefect{at + "/beside", "name a part that has `host` or `pods`"};

@@ -30,7 +30,14 @@ struct TapPlan {
   // A part on another host or in pods: the tap runs there. Without `listen`, the part's connections
   // to `to` are redirected to it.
   std::string beside = {};
+  // With neither `listen` nor `beside`: see is_redirected(). The run chooses `listen`.
+  bool redirects = false;
+  std::vector<std::string> from = {};  // empty: every part
+  bool temporary = false;              // if the run starts it, it ends with the run or the tool
 };
+
+// Whether this part's connections to `to` are led through the tap, at their system calls.
+[[nodiscard]] bool is_redirected(const PartPlan& part, const TapPlan& tap);
 
 // "node-rpc.sendrawtransaction.answer.before": a message that passes a tap.
 struct TapPoint {

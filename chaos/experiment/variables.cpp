@@ -261,7 +261,13 @@ Result<Experiment> parse_short_form(const YamlDocument& written, const std::stri
   }
   const Result<YamlDocument> expanded = long_form(written, name);
   if (!expanded) return expanded.error();
-  return read_experiment(*expanded, yaml_document(expanded->tree), name);
+  const std::string text = yaml_document(expanded->tree);
+  // The run is judged from this text.
+  if (json stored; !parse_yaml(text, name, stored) || stored != expanded->tree)
+    return error_at(name, 1,
+                    "its long form cannot be stored: it is larger than 1 MiB, or a text has a "
+                    "control character");
+  return read_experiment(*expanded, text, name);
 }
 
 Result<Experiment> parse_experiment_input(const std::string& written, const std::string& name,

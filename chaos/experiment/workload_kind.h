@@ -74,6 +74,7 @@ struct ExploreTerms {
   // Objectives that many faults in a row would miss, as JSON pointers from `system`. The runs of an
   // exploration do not have them.
   std::vector<std::string> dropped_keys;
+  std::vector<std::string> copied_folders;  // besides those of `explore.copy`
 };
 
 // The workload's part of `system`. Each workload derives its own plan, and gets it back with
@@ -93,6 +94,8 @@ struct SystemWorkload {
   [[nodiscard]] virtual bool is_witness(const PartPlan& /*part*/) const { return false; }
   // The targets of faults that only this workload has, with their locations (outline.h).
   [[nodiscard]] virtual std::map<std::string, std::string> own_targets() const { return {}; }
+  // Adds the parts and taps of a witness that the run starts.
+  virtual void add_own_parts(SystemPlan& /*system*/) const {}
 
   // ---- defaults and checks ----
   // Before the file's `workload` is read.

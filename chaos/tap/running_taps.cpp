@@ -2,6 +2,7 @@
 #include "chaos/tap/running_taps.h"
 
 #include <cerrno>
+#include <csignal>
 #include <cstring>
 #include <filesystem>
 #include <utility>
@@ -99,14 +100,15 @@ std::vector<RunningTap> running_taps() {
 }
 
 Result<bool> ensure_tap(const std::string& program, const std::string& listen,
-                        const std::string& to, const std::string& log) {
+                        const std::string& to, const std::string& log, bool ends_with_us) {
   const Result<std::string> control = checked_control(listen, to);
   if (!control) return control.error();
   if (const Result<RunningTap> running = status_of(*control)) {
     if (const Status fits = check_running_tap(*running, to); !fits) return fits.error();
     return false;
   }
-  const Result<pid_t> pid = start_apart({program, "tap", "serve", listen, to}, log);
+  const Result<pid_t> pid = start_apart({program, "tap", "serve", listen, to}, log, Lineage::None,
+                                        ends_with_us ? SIGTERM : 0);
   if (!pid) return pid.error();
   for (int i = 0; i < kTries && ::waitpid(*pid, nullptr, WNOHANG) != *pid; ++i) {
     if (status_of(*control)) return true;

@@ -40,7 +40,8 @@ struct RunningTap {
 // The tap that listens there and leads on to `to`: as it stands (false), or started as a process of
 // `program`, whose words go to `log` (true). Refused where one stands there that leads elsewhere.
 [[nodiscard]] Result<bool> ensure_tap(const std::string& program, const std::string& listen,
-                                      const std::string& to, const std::string& log);
+                                      const std::string& to, const std::string& log,
+                                      bool ends_with_us);
 
 // What ensure_tap() would find, as a line for people, or why it would fail. Changes nothing.
 [[nodiscard]] Result<std::string> describe_tap(const std::string& listen, const std::string& to);

@@ -9,6 +9,12 @@ tool_test(NAME "addresses, probes, pid files and unit names of parts are read or
   TIMEOUT 90 COMMAND parts_test.py Input)
 tool_test(NAME "a dry run finds what would stop a run from starting, and executes nothing"
   TIMEOUT 90 COMMAND parts_test.py DryRun)
+tool_test(NAME "a short file gets its node and tap, which end with the tool" TIMEOUT 150
+  COMMAND short_file_test.py OwnNode.test_life_of_node)
+tool_test(NAME "a short file fails the careless service and passes the careful one" TIMEOUT 300
+  SLOW COMMAND short_file_test.py OwnNode.test_twins)
+tool_test(NAME "a short file has steps, a key from a file and a tap without an address" TIMEOUT 120
+  COMMAND short_file_test.py Signer)
 tool_test(NAME "the bitcoin-cli that setup fetches talks to the node of roulette node" TIMEOUT 90
   COMMAND parts_test.py Setup)
 tool_test(NAME "a service behind an open port is late by its HTTP probe" TIMEOUT 150

@@ -109,6 +109,46 @@ TEST_CASE("an error in a short file names the line that the user wrote") {
   CHECK(place_in(check_requests(unsendable).error()) == "f:7");
 }
 
+TEST_CASE("local commands without `chain.rpc` get a node behind a tap at its usual address") {
+  std::string text = kShortPayout;
+  text.erase(text.find("chain:"), text.find("payment:") - text.find("chain:"));
+  const Experiment brief = input_of(text);
+  const SystemPlan& system = *brief.system;
+  REQUIRE(system.parts.size() == 2);
+  REQUIRE(system.taps.size() == 1);
+  CHECK(system.workload->is_witness(system.parts[0]));
+  CHECK(system.parts[1].start.after == std::vector{system.parts[0].name});
+  CHECK(system.taps[0].listen == "127.0.0.1:18443");
+  CHECK(system.taps[0].to == system.parts[0].ready);
+  CHECK(explore_scope(brief).value().copied == std::vector<std::string>{"regtest-node"});
+  CHECK(terms_json(*parse_experiment(brief.text, "f").value().system) == terms_json(system));
+  CHECK(refused_place(text + "chain: {rpc: \"http://node.test:18443\", node: {}}") == "f:6");
+  CHECK(refused_place(text + "chain: {node: {user: u}}") == "f:6");
+  CHECK(refused_place(text + "taps: {node-rpc: {to: \"127.0.0.1:1\"}}") == "f:6");
+}
+
+TEST_CASE("a tap without `listen` needs a local command, and no tap outlasts only such parts") {
+  const std::string tap = "taps: {db: {to: \"127.0.0.1:5432\"}}";
+  const std::string listening = "taps: {db: {listen: \"127.0.0.1:5433\", to: \"127.0.0.1:5432\"}}";
+  const std::string command = "command: [payout]";
+  std::string unit = kShortPayout;
+  unit.replace(unit.find(command), command.size(), "systemd: payout");
+  CHECK(input_of(kShortPayout + tap).system->taps.at(0).redirects);
+  CHECK(refused_place(unit + tap) == "f:7");
+  CHECK(input_of(kShortPayout + listening).system->taps.at(0).temporary);
+  CHECK_FALSE(input_of(unit + listening).system->taps.at(0).temporary);
+}
+
+TEST_CASE("an approval of an exploration does not cover another start-up step") {
+  const auto basis_with = [](const std::string& keys) {
+    std::string text = kShortPayout;
+    return footprint_of(input_of(text.insert(text.find("command:"), keys))).at("basis").text();
+  };
+  CHECK(basis_with("after_start: [{command: [a]}], ") != basis_with(""));
+  CHECK(basis_with("after_start: [{command: [a]}], ") !=
+        basis_with("after_start: [{command: [b]}], "));
+}
+
 TEST_CASE("a short file has variables") {
   const std::string text = kShortPayout + "configuration: {n: 1}\nseed: \"${n}\"";
   CHECK(input_of(text).seed == 1);

@@ -75,23 +75,6 @@ Result<std::string> read_source(const HeaderValue& source) {
                                   : content.error().message);
 }
 
-Result<std::string> read_secret(const HeaderValue& source) {
-  Result<std::string> read = read_source(source);
-  if (!read) return read;
-  std::string text = std::move(read).value();
-  if (text.starts_with(kByteOrderMark)) text.erase(0, kByteOrderMark.size());
-  const bool cookie = source.from == HeaderValue::From::Cookie;
-  if (cookie) text = text.substr(0, text.find('\n'));
-  while (text.ends_with('\n') || text.ends_with('\r')) text.pop_back();
-  if (text.find('\0') != std::string::npos)
-    return unreadable(source.value + " is binary or UTF-16: save it as UTF-8 text");
-  if (cookie && text.find(':') == std::string::npos)
-    return unreadable(source.value + " does not begin with a line user:password");
-  if (text.empty() || std::ranges::any_of(text, [](unsigned char c) { return std::iscntrl(c); }))
-    return unreadable(source.value + " is empty or has more than one line");
-  return text;
-}
-
 // Fills the texts of one request. After an error it goes on with empty values.
 class Filler {
  public:
@@ -249,6 +232,23 @@ Result<TlsFiles> readable_tls(const TlsFiles& written) {
 }
 
 }  // namespace
+
+Result<std::string> read_secret(const HeaderValue& source) {
+  Result<std::string> read = read_source(source);
+  if (!read) return read;
+  std::string text = std::move(read).value();
+  if (text.starts_with(kByteOrderMark)) text.erase(0, kByteOrderMark.size());
+  const bool cookie = source.from == HeaderValue::From::Cookie;
+  if (cookie) text = text.substr(0, text.find('\n'));
+  while (text.ends_with('\n') || text.ends_with('\r')) text.pop_back();
+  if (text.find('\0') != std::string::npos)
+    return unreadable(source.value + " is binary or UTF-16: save it as UTF-8 text");
+  if (cookie && text.find(':') == std::string::npos)
+    return unreadable(source.value + " does not begin with a line user:password");
+  if (text.empty() || std::ranges::any_of(text, [](unsigned char c) { return std::iscntrl(c); }))
+    return unreadable(source.value + " is empty or has more than one line");
+  return text;
+}
 
 std::string with_home(const std::string& path) {
   const auto home = runtime::environment_folder("HOME");

@@ -29,6 +29,8 @@ struct FilledRequest {
 [[nodiscard]] Result<FilledRequest> render(const RequestTemplate& request,
                                            const RequestValues& values);
 
+// The one line of a variable or a file. No error quotes it.
+[[nodiscard]] Result<std::string> read_secret(const HeaderValue& source);
 // With the home folder in place of a leading "~".
 [[nodiscard]] std::string with_home(const std::string& path);
 

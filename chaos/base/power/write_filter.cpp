@@ -84,6 +84,8 @@ constexpr sock_filter kRenames[] = {
     WATCH(renameat2),
 };
 
+constexpr sock_filter kConnects[] = {WATCH(connect)};
+
 constexpr sock_filter kSends[] = {
     WATCH(sendto),
     WATCH(sendmmsg),
@@ -157,8 +159,8 @@ constexpr sock_filter kEnd[] = {
 
 int install_write_filter(WatchedCalls calls) {
   if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return -1;
-  static_assert(sizeof kStart + sizeof kWrites + sizeof kRenames + sizeof kSends +
-                    sizeof kTruncations + sizeof kMappings + sizeof kEnd <=
+  static_assert(sizeof kStart + sizeof kWrites + sizeof kRenames + sizeof kConnects +
+                    sizeof kSends + sizeof kTruncations + sizeof kMappings + sizeof kEnd <=
                 kMaxInstructions * sizeof(sock_filter));
   std::array<sock_filter, kMaxInstructions> instructions{};
   sock_filter* end = instructions.data();
@@ -168,6 +170,7 @@ int install_write_filter(WatchedCalls calls) {
   add(kStart);
   if (calls.writes) add(kWrites);
   if (calls.renames) add(kRenames);
+  if (calls.connects) add(kConnects);
   if (calls.sends) add(kSends);
   if (calls.truncations) add(kTruncations);
   if (calls.mappings) add(kMappings);

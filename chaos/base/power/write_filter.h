@@ -18,6 +18,7 @@ struct WatchedCalls {
   bool renames = false;
   bool sends = false;
   bool truncations = true;  // by a path: truncate(2), and opening with O_TRUNC
+  bool connects = false;
 };
 
 // In the child, between fork and exec: async-signal-safe. Returns the listener, which is closed on

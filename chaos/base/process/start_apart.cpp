@@ -42,14 +42,17 @@ Lineage new_lineage() {
   return Lineage{number};
 }
 
-Result<pid_t> start_apart(std::vector<std::string> words, const std::string& log, Lineage lineage) {
-  const Result<Spawned> child = start_watched(std::move(words), log, lineage, std::nullopt);
+Result<pid_t> start_apart(std::vector<std::string> words, const std::string& log, Lineage lineage,
+                          int death_signal) {
+  const Result<Spawned> child =
+      start_watched(std::move(words), log, lineage, std::nullopt, death_signal);
   if (!child) return child.error();
   return child->pid;
 }
 
 Result<Spawned> start_watched(std::vector<std::string> words, const std::string& log,
-                              Lineage lineage, const std::optional<power::WatchedCalls>& calls) {
+                              Lineage lineage, const std::optional<power::WatchedCalls>& calls,
+                              int death_signal) {
   const std::string name = quoted_command({words[0]});
   const runtime::Descriptor out(
       ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
@@ -58,6 +61,7 @@ Result<Spawned> start_watched(std::vector<std::string> words, const std::string&
   request.stdout_fd = request.stderr_fd = out.get();
   request.reads_our_stdin = false;
   request.isolation = Isolation::Session;
+  request.death_signal = death_signal;
   if (lineage != Lineage::None) request.file_locks_limit = static_cast<std::uint64_t>(lineage);
   request.watched = calls.has_value();
   request.watched_calls = calls.value_or(power::WatchedCalls{});

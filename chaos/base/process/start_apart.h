@@ -21,14 +21,16 @@ namespace roulette::chaos::inline base {
 enum class Lineage : std::uint64_t { None = 0 };
 [[nodiscard]] Lineage new_lineage();
 
-// `words[0]` is looked up on PATH. Preflight when it cannot be started.
+// `words[0]` is looked up on PATH. Preflight when it cannot be started. With a `death_signal`
+// (spawner.h), it does not outlive us.
 [[nodiscard]] Result<pid_t> start_apart(std::vector<std::string> words, const std::string& log,
-                                        Lineage lineage = Lineage::None);
+                                        Lineage lineage = Lineage::None, int death_signal = 0);
 
 // The same; with `calls`, these system calls of it are intercepted.
 [[nodiscard]] Result<Spawned> start_watched(std::vector<std::string> words, const std::string& log,
                                             Lineage lineage,
-                                            const std::optional<power::WatchedCalls>& calls);
+                                            const std::optional<power::WatchedCalls>& calls,
+                                            int death_signal);
 
 // The processes of a lineage whose parent is not of it: the program and what has detached from it.
 [[nodiscard]] std::vector<HeldProcess> roots_of(Lineage lineage);

@@ -15,7 +15,14 @@ namespace roulette::chaos::inline base::regtest {
 struct NodeOptions {
   std::string folder, bitcoind;
   std::uint16_t port = 18443;
+  std::string wallet = "payouts";
+  std::string cookie;                             // empty: in the folder
+  std::string user, password_env, password_file;  // credentials besides the cookie
 };
+
+// Of a folder that node_command() may have used.
+[[nodiscard]] bool is_funded(const std::string& folder);
+[[nodiscard]] bool has_wallet(const std::string& folder, const std::string& wallet);
 
 // Returns only if no node could be started.
 [[nodiscard]] Result<int> node_command(const NodeOptions& options);

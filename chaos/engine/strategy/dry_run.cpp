@@ -184,6 +184,7 @@ Status try_first_operation(const experiment::Experiment& experiment, const RunOp
   if (::mkdtemp(settings.runs_dir.data()) == nullptr)
     return Error{ErrorKind::Preflight, "cannot create " + settings.runs_dir + ": " +
                                            std::strerror(errno) + "; set TMPDIR to another folder"};
+  set_environment();
   LinePrinter printer;
   Status tried = Run(experiment, settings, printer).try_first_operation();
   std::error_code ignored;

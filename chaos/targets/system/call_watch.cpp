@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include "chaos/targets/system/data_directory.h"
@@ -77,7 +78,8 @@ power::WatchedCalls CallWatch::watched_calls() const {
           .mappings = needs_.power_loss,
           .renames = true,
           .sends = sends,
-          .truncations = needs_.power_loss};
+          .truncations = needs_.power_loss,
+          .connects = !needs_.redirects.empty()};
 }
 
 bool CallWatch::give_up(const std::string& why) {
@@ -89,7 +91,9 @@ bool CallWatch::give_up(const std::string& why) {
 Status CallWatch::check() const {
   if (!needs_.intercepts_calls()) return {};
   const bool has_points = needs_.file_points || needs_.send_points;
-  const std::string fault = has_points ? "a point at a system call" : "power-loss";
+  const std::string fault = has_points          ? "a point at a system call"
+                            : needs_.power_loss ? "power-loss"
+                                                : "a tap without `listen`";
   if (const std::string why = why_calls_are_hidden(watched_calls()); !why.empty())
     return Error{ErrorKind::Preflight,
                  fault + " needs to intercept system calls, which is not allowed here (" + why +
@@ -102,7 +106,7 @@ Status CallWatch::check() const {
 }
 
 Result<pid_t> CallWatch::start(std::vector<std::string> words, const std::string& log,
-                               Lineage lineage) {
+                               Lineage lineage, int death_signal) {
   forget_ended(0);
   if (!std::exchange(started_, true) && !needs_.intercepts_calls()) {
     if (const std::string why = why_calls_are_hidden(watched_calls()); !why.empty())
@@ -110,7 +114,7 @@ Result<pid_t> CallWatch::start(std::vector<std::string> words, const std::string
     else if (!power::can_hold_calls())
       why_unwatched_ = "holding them needs Linux 5.19 or later";
   }
-  if (!why_unwatched_.empty()) return start_apart(std::move(words), log, lineage);
+  if (!why_unwatched_.empty()) return start_apart(std::move(words), log, lineage, death_signal);
   if (needs_.power_loss && !power_) {
     allow_descriptors_for_data();
     power_ = std::make_unique<power::PowerWatch>(
@@ -120,12 +124,15 @@ Result<pid_t> CallWatch::start(std::vector<std::string> words, const std::string
                          .journaled = true,
                          .counts_folder = true});
   }
-  const Result<Spawned> child = start_watched(std::move(words), log, lineage, watched_calls());
+  const Result<Spawned> child =
+      start_watched(std::move(words), log, lineage, watched_calls(), death_signal);
   if (!child) return child.error();
   power::CallListener::Handler follow;
   if (power_) follow = [this](power::SystemCall& call) { return power_->answer(call); };
   auto listener = std::make_unique<power::CallListener>(child->listener,
                                                         [this, follow](power::SystemCall& call) {
+                                                          if (call.data().nr == SYS_connect)
+                                                            return redirect_.answer(call);
                                                           if (follow && needs_.file_points)
                                                             power_->expect(call);
                                                           return traps_.answer(call, follow);

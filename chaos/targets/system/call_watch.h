@@ -1,5 +1,6 @@
 // The intercepted system calls of one part that the run starts, over all its restarts: for power
-// loss (chaos/base/power/power_watch.h) and for kill points (chaos/base/power/call_traps.h).
+// loss (chaos/base/power/power_watch.h), for kill points (chaos/base/power/call_traps.h) and for
+// taps without an address (connect_redirect.h).
 //
 // Invariant: no call of the part waits for us once this object is gone or the tool has died. A
 // standby process then lets the calls through for as long as the part runs.
@@ -14,6 +15,7 @@
 #include "chaos/base/process/standby.h"
 #include "chaos/base/process/start_apart.h"
 #include "chaos/experiment/part_plan.h"
+#include "chaos/targets/system/connect_redirect.h"
 
 namespace roulette::chaos::targets {
 
@@ -28,7 +30,7 @@ class CallWatch {
   [[nodiscard]] Status check() const;
   // As start_apart().
   [[nodiscard]] Result<pid_t> start(std::vector<std::string> words, const std::string& log,
-                                    Lineage lineage);
+                                    Lineage lineage, int death_signal = 0);
   [[nodiscard]] power::CallTraps& traps() { return traps_; }
 
   // A part that is only observed runs without interception where that is not possible.
@@ -56,6 +58,7 @@ class CallWatch {
   std::string data_dir_, why_unwatched_;
   bool started_ = false;
   power::CallTraps traps_;
+  ConnectRedirect redirect_{needs_.redirects};
   std::unique_ptr<power::PowerWatch> power_;      // from the first start on
   std::vector<WatchedIncarnation> incarnations_;  // of which a process may still run
 };

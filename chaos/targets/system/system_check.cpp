@@ -49,13 +49,18 @@ Checked check_part(Places& places, const experiment::PartPlan& wanted) {
       found += "; " + *later;
     }
   } else {
-    found = "would be started: " + quoted_command({wanted.target.program});
+    found = "would be started: " + (wanted.is_tools_own ? wanted.target.location
+                                                        : quoted_command({wanted.target.program}));
   }
   return found + (runs_probe ? "; its readiness command was not executed" : "");
 }
 
 Checked check_tap(const experiment::SystemPlan& plan, const experiment::TapPlan& tap) {
   if (!tap.beside.empty()) return "would run beside " + tap.beside + " and lead to " + tap.to;
+  if (tap.redirects) {
+    const Checked usable = tap::describe_tap(tap.listen, tap.to);
+    return usable ? Checked("would get the parts' connections to " + tap.to) : usable;
+  }
   for (const experiment::TapPlan& other : plan.taps) {
     if (other.beside.empty() && other.name < tap.name && tap::same_place(other.listen, tap.listen))
       return Error{ErrorKind::Preflight, tap.listen + " is taken by the tap " + other.name};

@@ -104,17 +104,17 @@ Status TapPoints::start(const std::string& program, const Say& say) {
       continue;
     }
     if (Status started = start_tap(program, tap); !started) return started;
-    say("tap " + tap.name + ": " + tap.listen + " to " + tap.to +
-        (started_.contains(tap.listen) ? "" : ", already running"));
+    say("tap " + tap.name + ": " + (tap.redirects ? "on the parts' connections" : tap.listen) +
+        " to " + tap.to + (started_.contains(tap.listen) ? "" : ", already running"));
   }
   return start_guard(program);
 }
 
 Status TapPoints::start_tap(const std::string& program, const experiment::TapPlan& tap) {
   const Result<std::string> control = tap::tap_control(tap.listen);
-  const Result<bool> started =
-      !control ? control.error()
-               : tap::ensure_tap(program, tap.listen, tap.to, system_.log_of(tap.name));
+  const Result<bool> started = !control ? control.error()
+                                        : tap::ensure_tap(program, tap.listen, tap.to,
+                                                          system_.log_of(tap.name), tap.temporary);
   if (!started) return started.error().with_context("tap " + tap.name);
   if (*started) started_.insert(tap.listen);
   if (const Status able = system_.plan.cuts_taps ? tap::check_network_faults(*control) : Status{};
@@ -124,7 +124,8 @@ Status TapPoints::start_tap(const std::string& program, const experiment::TapPla
   if (!held) return held.error();
   taps_[tap.name] = std::move(held).value();
   taps_[tap.name]->define(tap.points);
-  if (guarding_.empty()) guarding_ = tap.name;
+  // One that ends with the tool could not resume a part afterwards.
+  if (guarding_.empty() && !tap.temporary) guarding_ = tap.name;
   return {};
 }
 
@@ -439,7 +440,7 @@ void TapPoints::end_leases() {
 void TapPoints::stop_own() {
   if (started_.erase(guard_) != 0) system_.check(tap::stop_tap(guard_));
   for (const experiment::TapPlan& tap : system_.plan.taps) {
-    if (tap.beside.empty() && is_started_by_run(system_.plan, tap.to) &&
+    if (tap.beside.empty() && (tap.temporary || is_started_by_run(system_.plan, tap.to)) &&
         started_.erase(tap.listen) != 0)
       system_.check(tap::stop_tap(tap.listen));
   }

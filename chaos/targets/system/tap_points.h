@@ -77,7 +77,7 @@ class TapPoints final : public Points, public Senders {
 
   void report_blind_spots(const Say& say) const;
   void end_leases();
-  // Stops the taps that this run started in front of parts that it started.
+  // Stops the taps that this run started in front of parts that it started, and temporary ones.
   void stop_own();
 
  private:

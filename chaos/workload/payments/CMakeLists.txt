@@ -2,7 +2,8 @@
 chaos_embed(kPaymentSchema schema.json)
 chaos_module(answer_hold.cpp block_hold.cpp broadcast_log.cpp chain_fault_queue.cpp chain_faults.cpp
   kept_chain.cpp late_payments.cpp node_controls.cpp node_facts.cpp node_fault.cpp node_rpc.cpp
-  open_orders.cpp order_outcomes.cpp payment_answer.cpp payment_plan.cpp plug_in.cpp recorder.cpp
+  open_orders.cpp order_outcomes.cpp own_node_checks.cpp own_node_plan.cpp
+  payment_answer.cpp payment_plan.cpp plug_in.cpp recorder.cpp
   regtest_chain.cpp series_coins.cpp series_nonces.cpp series_orders.cpp service_payer.cpp
   sightings.cpp system_payments.cpp wallet_addresses.cpp which_node.cpp
   explore/broadcasts.cpp explore/payment_cells.cpp explore/payment_follower.cpp

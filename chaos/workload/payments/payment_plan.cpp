@@ -66,15 +66,22 @@ Found wallet_defect(const WalletPlan& wallet) {
 std::shared_ptr<experiment::SystemWorkload> read_payout(const json& system) {
   auto out = std::make_shared<PayoutPlan>();
   out->chain = read_chain_plan(system.at("chain"));
+  if (system.at("chain").contains("node"))
+    out->chain.rpc = out->chain.node.emplace(read_own_node(system)).direct_rpc();
   out->payment = read_payment(system.at("payment"));
   out->payment.node_cookie = out->chain.cookie;
   return out;
 }
 
-Found missing_chain_defect(const json& extension) {
-  if (extension.at("system").contains("chain")) return std::nullopt;
-  return PlanDefect{"/system",
-                    "`chain` is missing: payments are judged from a regtest node's blocks"};
+Found chain_keys_defect(const json& extension) {
+  const json& system = extension.at("system");
+  if (!system.contains("chain"))
+    return PlanDefect{"/system",
+                      "`chain` is missing: payments are judged from a regtest node's blocks. Name "
+                      "yours with `rpc` and `cookie`, or add `node` to have the run start one"};
+  Found defect = system.at("chain").contains("node") ? own_node_defect(system) : Found{};
+  if (defect) defect->pointer.insert(0, "/system");
+  return defect;
 }
 
 Found bitcoin_keys_defect(const json& extension, const experiment::SystemWorkload& other) {
@@ -96,10 +103,12 @@ experiment::WorkloadKind payment_kind() {
           .operation = "payment",
           .schema = embedded::kPaymentSchema,
           .read = read_payout,
-          .keys_defect = missing_chain_defect,
+          .keys_defect = chain_keys_defect,
           .foreign_keys_defect = bitcoin_keys_defect,
           .named_in_terms = false,
-          .short_form = {.load = kShortPaymentLoad}};
+          .short_form = {.load = kShortPaymentLoad,
+                         .complete = complete_short_chain,
+                         .completed_keys = {"chain"}}};
 }
 
 WalletUse WalletPlan::use() const {
@@ -115,6 +124,10 @@ bool PayoutPlan::is_witness(const experiment::PartPlan& part) const {
 
 std::map<std::string, std::string> PayoutPlan::own_targets() const {
   return {{kChainVictim, "regtest node at " + without_secrets(chain.rpc)}};
+}
+
+void PayoutPlan::add_own_parts(experiment::SystemPlan& system) const {
+  if (chain.node) add_own_node(*chain.node, system);
 }
 
 Found PayoutPlan::plan_defect(const experiment::SystemPlan& /*system*/) const {
@@ -159,6 +172,7 @@ std::string PayoutPlan::own_terms(const experiment::SystemPlan& /*system*/) cons
 experiment::ExploreTerms PayoutPlan::explore_terms(const experiment::Experiment& explored) const {
   experiment::ExploreTerms out;
   out.kinds = chain_scope();
+  if (chain.node) out.copied_folders.push_back(chain.node->folder);
   // The manual asks for a hold that is longer than any lease, so it is the best guess.
   if (chain.hold_blocks_s > 0) out.pause_ms = chain.hold_blocks_s * 1000;
   out.max_amount_sat = static_cast<std::uint64_t>(explored.workload.max_amount_sat);

@@ -12,6 +12,7 @@
 
 #include "chaos/experiment/system_plan.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
+#include "chaos/workload/payments/own_node.h"
 #include "common/bitcoin/script.h"
 #include "common/json/json.h"
 
@@ -26,6 +27,7 @@ struct ChainPlan {
   std::uint32_t mine_every_ms = 500;
   std::uint32_t confirmations = 1;
   std::uint32_t hold_blocks_s = kDefaultHoldBlocksS;  // after recovery from a fault; 0: no holds
+  std::optional<OwnNodePlan> node = {};               // `rpc` is then its direct_rpc()
 };
 
 // At most one of `name`, `descriptors` and `shared` is set.
@@ -58,6 +60,7 @@ struct PayoutPlan final : experiment::SystemWorkload {
   std::string witness_url() const override { return chain.rpc; }
   bool is_witness(const experiment::PartPlan& part) const override;
   std::map<std::string, std::string> own_targets() const override;
+  void add_own_parts(experiment::SystemPlan& system) const override;
   std::optional<PlanDefect> plan_defect(const experiment::SystemPlan& system) const override;
   std::optional<PlanDefect> load_defect(const experiment::WorkloadPlan& load) const override;
   std::optional<PlanDefect> requests_defect() const override;

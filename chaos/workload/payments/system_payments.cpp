@@ -182,6 +182,8 @@ Status SystemPayments::start(const targets::Say& say) {
   chain_ = std::move(chain).value();
   say("chain: regtest at " + without_secrets(plan_.chain.rpc) + ", block " +
       std::to_string(chain_->start().height));
+  if (Status noted = plan_.chain.node ? note_chain_in_use(*plan_.chain.node) : Status{}; !noted)
+    return noted;
   if (Status valid = WalletAddresses(plan_).check_descriptors(); !valid) return valid;
   // Only now: a request may need the node's cookie, which it writes after it has opened its port.
   Result<std::unique_ptr<ServicePayer>> payer =
@@ -528,6 +530,10 @@ targets::Checked check_payment_setup(runtime::EventLoop& /*loop*/,
 
 targets::Checked check_chain(runtime::EventLoop& /*loop*/, const experiment::SystemPlan& system) {
   const PayoutPlan& plan = payout_plan(system);
+  if (const std::optional<OwnNodePlan>& node = plan.chain.node) {
+    if (const Status startable = check_own_node(*node); !startable) return startable.error();
+    return "the run would start a regtest node in " + node->folder + ", at " + node->rpc;
+  }
   if (targets::is_started_by_run(system, experiment::address_of_url(plan.chain.rpc)))
     return quoted_command({plan.chain.rpc}) + ", of a part that would be started";
   const auto chain = RegtestChain::open(plan.chain, {});
@@ -540,6 +546,9 @@ targets::Checked check_chain(runtime::EventLoop& /*loop*/, const experiment::Sys
 }  // namespace
 
 Result<std::unique_ptr<Workload>> make_system_payments(const WorkloadContext& context) {
+  if (const std::optional<OwnNodePlan>& node = payout_plan(*context.experiment.system).chain.node) {
+    if (const Status startable = check_own_node(*node); !startable) return startable.error();
+  }
   Result<std::unique_ptr<Recorder>> recorder = Recorder::create(context.run_dir);
   if (!recorder) return Error{ErrorKind::Preflight, recorder.error().message};
   auto payments = std::make_unique<SystemPayments>(context.loop, context.system, context.experiment,

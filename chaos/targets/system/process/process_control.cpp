@@ -168,8 +168,9 @@ Status ProcessControl::launch() {
   if (no_log_yet) log_from_ = 0;
   auto* intercepted = as<Interceptable>();
   CallWatch* watch = intercepted == nullptr ? nullptr : intercepted->call_watch();
-  const Result<pid_t> pid =
-      watch != nullptr ? watch->start(words_, log_, lineage_) : start_apart(words_, log_, lineage_);
+  const int death_signal = plan_.temporary ? SIGTERM : 0;
+  const Result<pid_t> pid = watch != nullptr ? watch->start(words_, log_, lineage_, death_signal)
+                                             : start_apart(words_, log_, lineage_, death_signal);
   if (!pid) return pid.error().with_context(plan_.name);
   children_.push_back(*pid);
   latest_ = *pid;
