@@ -235,7 +235,7 @@ class Begin(unittest.TestCase):
         self.assertIn("3 listening programs, 1 Bitcoin node, 1 container;", done.stdout)
         text = (folder / "mine.yaml").read_text()
         for said in ('rpc: "http://127.0.0.1:18443"', f'cookie: "{folder}/node/regtest/.cookie"',
-                     "        payout:\n          systemd: \"payout.service\"\n",
+                     "\n  payout:\n    systemd: \"payout.service\"\n",
                      'url: "http://127.0.0.1:8080/payouts"', "container payout-db",
                      "127.0.0.1:22  belong to other users", "#   payout.service\n"):
             self.assertIn(said, text)

@@ -9,7 +9,7 @@
 #include "chaos/base/text/terminal_text.h"
 #include "chaos/cli/import/foreign_cluster.h"
 #include "chaos/cli/import/foreign_plan.h"
-#include "chaos/experiment/experiment.h"
+#include "chaos/experiment/experiment_input.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::cli {
@@ -199,7 +199,8 @@ Result<SystemDraft> import_draft(const std::string& file, bool partly, const Imp
   if (std::ranges::none_of(kills, &ForeignKill::in_pods)) return draft;
   draft.cluster.context = cluster.context;
   // The rules for pods, such as which selectors are too broad, are those of any experiment.
-  if (const auto loaded = experiment::parse_experiment(system_file(draft), "the imported file");
+  if (const auto loaded =
+          experiment::parse_experiment_input(system_file(draft), "the imported file");
       !loaded)
     return loaded.error().with_context("nothing was written");
   return draft;
