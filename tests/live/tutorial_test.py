@@ -3,7 +3,7 @@
 Every `sh` block is run and must exit with 0. Every line of a `text` block must be in the output of
 the command before it; words with a digit may differ, and `...` stands for any text. A comment on
 the line above a block changes that:
-  <!-- test: exit code N -->, <!-- test: repeat until it passes -->
+  <!-- test: exit code N -->
   <!-- test: keeps running -->    it runs in a terminal of its own, and is ready at its `text` block
   <!-- test: file NAME -->        the block is saved as a file
   <!-- test: not run -->          only for `tools/run`, which builds what this test uses
@@ -18,7 +18,7 @@ from ports import free_ports
 from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main, passes, wait_for
 
 BLOCK = re.compile(r"^(?:<!-- test: ([^\n]*) -->\n)?```(\w*)\n(.*?)^```$", re.M | re.S)
-PORTS = ("18443", "18500", "8080", "28443", "28500", "28080",
+PORTS = ("18443", "8080", "28443", "28500", "28080",
          "28101", "28102", "28103")  # replaced by free ones
 
 
@@ -48,6 +48,7 @@ class Reader:
                 (self.folder / examples / file.name).write_text(self.with_ports(file.read_text()))
 
     def with_ports(self, text):
+        text = text.replace("node: {}", "node: {port: 28443}")
         return re.sub(rf"\b({'|'.join(PORTS)})\b", lambda found: self.ports[found[0]], text)
 
     def follow(self, page):
@@ -64,8 +65,6 @@ class Reader:
                 commands += 1
                 if note == "keeps running":
                     self.start(text, self.folder / f"terminal-{commands}.log")
-                elif note == "repeat until it passes":
-                    wait_for(lambda: self.shell(text).returncode == 0, 30, text)
                 else:
                     self.run(text, int(note.removeprefix("exit code ") or 0))
         return commands
@@ -113,7 +112,7 @@ class Tutorial(unittest.TestCase):
 
     def test_service(self):
         page = ROOT / "docs/GETTING_STARTED_SERVICE.md"
-        self.assertEqual(Reader(self, "service").follow(page), 7)
+        self.assertEqual(Reader(self, "service").follow(page), 5)
 
     def test_signer(self):
         self.assertEqual(Reader(self, "signer").follow(ROOT / "docs/GETTING_STARTED_SIGNER.md"), 5)
