@@ -98,6 +98,7 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
   out.skipped = skip;
   out.requested = also;
   read_key(object, "copy", out.copied);
+  out.copied.insert(out.copied.end(), terms.copied_folders.begin(), terms.copied_folders.end());
   for (const PartPlan& part : system.parts) {
     if (!out.hits(part.name)) out.spared_parts.push_back(part.name);
   }
@@ -141,8 +142,8 @@ Result<ExploreScope> explore_scope(const Experiment& experiment) {
   const auto defect =
       read_scope(document.value(json::json_pointer(kExplore), json::object()), experiment, scope);
   if (!defect) return scope;
-  const auto line = lines->find(kExplore + defect->pointer);
-  return error_at(experiment.path, line == lines->end() ? 1 : line->second,
+  const auto line = experiment.lines.find(kExplore + defect->pointer);
+  return error_at(experiment.path, line == experiment.lines.end() ? 1 : line->second,
                   "explore" + defect->pointer + ": " + defect->what);
 }
 

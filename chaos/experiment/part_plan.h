@@ -15,6 +15,7 @@
 #include "chaos/base/request/tls_files.h"
 #include "chaos/base/text/plan_defect.h"
 #include "chaos/experiment/part_kind.h"
+#include "chaos/experiment/start_plan.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::experiment {
@@ -47,6 +48,12 @@ struct PartSignals {
   bool kill = true, term = true, pause = true;
 };
 
+// A part's connections to `to` go to this port instead, where a tap listens.
+struct Redirect {
+  std::string to;
+  std::uint16_t port = 0;
+};
+
 // What else the faults may do to a part.
 struct PartNeeds {
   bool power_loss = false, wipe = false, rollback = false;  // to its data directory
@@ -55,9 +62,12 @@ struct PartNeeds {
   bool eviction = false, deletion = false;  // of one of its pods
   bool network = false, node_loss = false;  // rules in its network namespace, or its node's
   bool taps = false;                        // beside it
+  std::vector<Redirect> redirects = {};     // set by the run
 
   [[nodiscard]] bool changes_data() const { return power_loss || wipe || rollback; }
-  [[nodiscard]] bool intercepts_calls() const { return power_loss || file_points || send_points; }
+  [[nodiscard]] bool intercepts_calls() const {
+    return power_loss || file_points || send_points || !redirects.empty();
+  }
 };
 
 // `data:` of a part: the only directory that a disk fault may change.
@@ -75,12 +85,15 @@ struct PartPlan {
   std::string ready;  // "127.0.0.1:8080": `ready.tcp`, else the server of `ready.http`; or empty
   ProbePlan probe;
   VersionPlan version;
+  StartPlan start;
   std::optional<std::uint32_t> returns_within_ms;
   bool disposable = false;  // it may be killed although that removes its container or unit
   PartSignals signals;      // all, unless with_part_signals() has narrowed them
   DataPlan data;
-  PartNeeds needs;        // none, unless with_part_signals() has set them
-  bool in_agent = false;  // this process is the agent of its host
+  PartNeeds needs;            // none, unless with_part_signals() has set them
+  bool temporary = false;     // the run starts it, and it gets SIGTERM if the tool dies
+  bool is_tools_own = false;  // the workload has added it
+  bool in_agent = false;      // this process is the agent of its host
 
   [[nodiscard]] bool is_remote() const { return target.remote; }
   [[nodiscard]] bool is_started_by_run() const { return target.started_by_run; }
@@ -101,10 +114,13 @@ struct HostPort {
 // "localhost:80", "127.0.0.1:80" and "[::1]:80" are the same. Resolves no names.
 [[nodiscard]] bool same_address(std::string_view a, std::string_view b);
 
-// Of an object that the schema accepted.
+// Both of an object that the schema accepted.
+[[nodiscard]] ProbePlan read_probe(const json& object);
 [[nodiscard]] PartPlan read_part(const std::string& name, const json& object,
                                  const PlacePlans& places);
-// `at`: the part's JSON pointer.
+// `at`: the JSON pointer of the probe or the part.
+[[nodiscard]] std::optional<PlanDefect> http_probe_defect(const ProbePlan& probe,
+                                                          const std::string& at);
 [[nodiscard]] std::optional<PlanDefect> part_defect(const PartPlan& part, const std::string& at);
 
 // "signer-1.fsync.before", "signer-1.rename(*.json).after", "signer-1.send(7000).before": a system

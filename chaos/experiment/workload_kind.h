@@ -25,6 +25,14 @@ namespace roulette::chaos::experiment {
 struct PartPlan;
 struct SystemWorkload;
 
+// The workload's defaults in a short file (short_form.h).
+struct ShortFormDefaults {
+  std::string_view load = "{}";  // JSON: `workload`, if the file has none
+  // Optional. Adds keys to a `system` that the schema of the short form has accepted.
+  void (*complete)(json& system) = nullptr;
+  std::vector<std::string> completed_keys = {};  // of `system`: it adds their required keys
+};
+
 struct WorkloadKind {
   // Nouns, to which messages add "a" or "s".
   std::string service;            // "payout service"
@@ -46,6 +54,8 @@ struct WorkloadKind {
   // A run's terms name its workload, so that a verifier without it can refuse the bundle. False
   // only for the workloads that every verifier knows, whose released records lack the name.
   bool named_in_terms = true;
+
+  ShortFormDefaults short_form = {};
 };
 
 // Parts that work as long as enough of them are up.
@@ -64,6 +74,7 @@ struct ExploreTerms {
   // Objectives that many faults in a row would miss, as JSON pointers from `system`. The runs of an
   // exploration do not have them.
   std::vector<std::string> dropped_keys;
+  std::vector<std::string> copied_folders;  // besides those of `explore.copy`
 };
 
 // The workload's part of `system`. Each workload derives its own plan, and gets it back with
@@ -83,6 +94,8 @@ struct SystemWorkload {
   [[nodiscard]] virtual bool is_witness(const PartPlan& /*part*/) const { return false; }
   // The targets of faults that only this workload has, with their locations (outline.h).
   [[nodiscard]] virtual std::map<std::string, std::string> own_targets() const { return {}; }
+  // Adds the parts and taps of a witness that the run starts.
+  virtual void add_own_parts(SystemPlan& /*system*/) const {}
 
   // ---- defaults and checks ----
   // Before the file's `workload` is read.
@@ -100,6 +113,12 @@ struct SystemWorkload {
   // ---- for records, explorations and comparisons ----
   // A JSON object with its own keys of terms_json().
   [[nodiscard]] virtual std::string own_terms(const SystemPlan& /*system*/) const { return "{}"; }
+  // For a plan with terms that are known only once the system runs: a copy that has those of a
+  // run's environment.json. Null for any other plan.
+  [[nodiscard]] virtual Result<std::shared_ptr<const SystemWorkload>> with_recorded_terms(
+      const json& /*terms*/) const {
+    return std::shared_ptr<const SystemWorkload>();
+  }
   [[nodiscard]] virtual ExploreTerms explore_terms(const Experiment& /*experiment*/) const {
     return {};
   }

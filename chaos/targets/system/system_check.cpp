@@ -40,7 +40,8 @@ Checked check_part(Places& places, const experiment::PartPlan& wanted) {
     if (const Status safe = part.check_signals(); !safe) return safe.error();
     found = *running;
     for (const std::string& warning : part.warnings()) found += "; warning: " + warning;
-    const bool probed_here = !wanted.target.runs_probes;
+    // It may be ready only after its steps.
+    const bool probed_here = !wanted.target.runs_probes && wanted.start.after_start.empty();
     if (const Status ready = probed_here ? probe_part(without_command_probe(wanted)) : Status{};
         !ready) {
       const Checked later = unless_started(plan, ready.error().with_context("not ready"));
@@ -48,13 +49,18 @@ Checked check_part(Places& places, const experiment::PartPlan& wanted) {
       found += "; " + *later;
     }
   } else {
-    found = "would be started: " + quoted_command({wanted.target.program});
+    found = "would be started: " + (wanted.is_tools_own ? wanted.target.location
+                                                        : quoted_command({wanted.target.program}));
   }
   return found + (runs_probe ? "; its readiness command was not executed" : "");
 }
 
 Checked check_tap(const experiment::SystemPlan& plan, const experiment::TapPlan& tap) {
   if (!tap.beside.empty()) return "would run beside " + tap.beside + " and lead to " + tap.to;
+  if (tap.redirects) {
+    const Checked usable = tap::describe_tap(tap.listen, tap.to);
+    return usable ? Checked("would get the parts' connections to " + tap.to) : usable;
+  }
   for (const experiment::TapPlan& other : plan.taps) {
     if (other.beside.empty() && other.name < tap.name && tap::same_place(other.listen, tap.listen))
       return Error{ErrorKind::Preflight, tap.listen + " is taken by the tap " + other.name};
@@ -99,6 +105,7 @@ Status check_system(const experiment::SystemPlan& plan, const std::vector<Worklo
   for (const experiment::PartPlan& part : plan.parts) {
     if (reached || !part.is_remote()) report("part " + part.name, check_part(places, part));
   }
+  for (const std::string& sentence : experiment::start_sentences(plan.parts)) say(sentence);
   for (const experiment::TapPlan& tap : plan.taps) report("tap " + tap.name, check_tap(plan, tap));
   if (plan.leader) report("leader", check_leader(plan));
   for (const WorkloadCheck& one : workload) report(one.name, one.check(loop, plan));
