@@ -1,0 +1,82 @@
+// A stack describes itself: the file names a Compose file, a project or a namespace, and a plug-in
+// finds the parts, the node and the servers to which taps lead.
+//
+// A kind of stack is registered (registry.h) under the key of its PlaceKind. The description takes
+// place once for a command (chaos/engine/strategy/described_stack.h). Its result is an ordinary
+// experiment, which is what runs record and approvals bind. A file asks for a description if it has
+// no `parts`, or a part without a kind. It then gets `taps` too, unless it has that key.
+// Invariants: the user's keys replace those that were found. A description has no address, id or
+// secret that differs between two starts of one stack. It marks nothing as `disposable`.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/base/result.h"
+#include "common/json/json.h"
+
+namespace roulette::chaos::experiment {
+
+// A server of the stack, as a tap names it.
+struct StackServer {
+  std::string name;  // valid as a part's name: "db"
+  std::string to;    // "db:5432"
+};
+
+// Why a command uses the stack.
+enum class StackUse : std::uint8_t {
+  Check,     // a dry run or a plan: no operation is sent
+  Run,       // a stack that the tool makes is new
+  Continue,  // it may be one that keep() has left
+};
+
+// It is made without any effect, and lasts for the command. If it has started anything, its
+// destructor removes that.
+class Stack {
+ public:
+  virtual ~Stack() = default;
+
+  // Starts the stack or attaches to it, and blocks. Returns keys of `system`: `parts`, and `chain`
+  // if it has a node and `wants_chain`. `written` is the file's own `system`.
+  [[nodiscard]] virtual Result<json> describe(const json& written, bool wants_chain) = 0;
+  // After describe(): what a part reaches at this numeric address, "10.89.0.4:5432". Nothing for a
+  // server outside the stack.
+  [[nodiscard]] virtual std::optional<StackServer> server_at(const std::string& address) = 0;
+
+  // The rest is for a stack that the tool starts, and whose data therefore ends with it.
+  // Starts it. The text changes when its data or programs are replaced. Empty: others keep it.
+  [[nodiscard]] virtual Result<std::string> data_identity() { return std::string(); }
+  // The destructor leaves it, for StackUse::Continue.
+  virtual void keep() {}
+  // Starts copies until there are `count`, with this one as the first. Usage if they would share
+  // data.
+  [[nodiscard]] virtual Status make_copies(std::uint32_t /*count*/) {
+    return Error{ErrorKind::Usage, "the tool does not start this stack, so it cannot copy it"};
+  }
+  // In a fork of this process: its runs use this copy. The first has the number 1.
+  virtual void use_copy(std::uint32_t /*number*/) {}
+};
+
+// A stack that the tool has started and not removed.
+struct LeftStack {
+  std::string name;  // "Compose project roulette-shop-1a2b3c4d"
+  bool in_use = false;
+  std::function<Status()> remove = {};
+};
+
+struct StackKind {
+  // Of the key's value, as the schema accepted it. Null if that names only a place.
+  std::shared_ptr<Stack> (*make)(const json& value, StackUse use) = nullptr;
+  // Optional, for a file in the stack's own format. The text of the experiment that it holds, or
+  // nothing if it has another format.
+  Result<std::optional<std::string>> (*experiment_in)(const std::string& path,
+                                                      const std::string& text) = nullptr;
+  // Optional, for `roulette clean`.
+  std::vector<LeftStack> (*left)() = nullptr;
+};
+
+}  // namespace roulette::chaos::experiment
