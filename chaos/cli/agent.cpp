@@ -2,13 +2,15 @@
 #include "chaos/cli/command.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/targets/system/beside/tap_service.h"
+#include "chaos/targets/system/carry/inside.h"
 #include "chaos/targets/system/network/part_network.h"
 
 namespace roulette::chaos::cli {
 namespace {
 
 Result<int> agent_command() {
-  targets::agent::Services services{{"network", targets::network_service},
+  targets::agent::Services services{{targets::kCarryService, targets::carry_service},
+                                    {"network", targets::network_service},
                                     {"tap", targets::tap_service}};
   for (const auto& [name, kind] : experiment::registry().all<targets::agent::ServiceKind>())
     services.emplace(name, kind->make);

@@ -60,6 +60,7 @@ Result<double> ask_address(const experiment::KpiRule& kpi) {
   Result<FilledRequest> filled = render(request, {});
   if (!filled) return filled.error();
   filled->request.timeout = kAnswerLimit;
+  filled->request.is_direct = true;
   const auto response = curl_fetch(filled->request);
   if (!response) return response.error();
   const bool success = response->status / 100 == 2;

@@ -142,6 +142,7 @@ void Run::watch_rules() {
 }
 
 void Run::phase(const std::string& name, record::PhaseEvent event) {
+  event.stalls = subject_->take_stalls();
   event.holds = subject_->take_holds();
   for (record::OwnDelay& hold : workload_->take_holds()) event.holds.push_back(std::move(hold));
   event.series_full =

@@ -284,6 +284,7 @@ SystemPlan with_part_signals(const Experiment& experiment) {
     part.needs.observed = out.observed && part.is_started_by_run() && !part.is_remote() &&
                           !out.workload->is_witness(part);
     part.needs.taps = std::ranges::count(out.taps, part.name, &TapPlan::beside) > 0;
+    part.needs.resolves = std::ranges::count(out.via, part.name) > 0;
     part.needs.network =
         out.sites.longest_round_trip_ms() > 0 && !out.sites.site_of(part.name).empty();
     for (const FaultRule& rule : experiment.faults) {

@@ -55,6 +55,7 @@ struct PartNeeds {
   bool eviction = false, deletion = false;  // of one of its pods
   bool network = false, node_loss = false;  // rules in its network namespace, or its node's
   bool taps = false;                        // beside it
+  bool resolves = false;                    // the names of the run's requests: it is in `via`
 
   [[nodiscard]] bool changes_data() const { return power_loss || wipe || rollback; }
   [[nodiscard]] bool intercepts_calls() const { return power_loss || file_points || send_points; }

@@ -8,6 +8,7 @@
 #include "chaos/experiment/network_rules.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/experiment/registry.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos::experiment {
 namespace {
@@ -74,6 +75,26 @@ bool is_quorum_member(const SystemPlan& system, const std::string& part) {
   return quorum != nullptr && std::ranges::count(quorum->parts, part) > 0;
 }
 
+std::vector<std::string> called_hosts(const SystemPlan& plan) {
+  std::set<std::string> hosts;
+  const auto add = [&hosts](const std::string& address) {
+    if (const auto split = split_address(address)) hosts.insert(lower_case(split->host));
+  };
+  const auto add_step = [&add](const RequestStep& step) {
+    if (!step.unix_socket.empty()) return;
+    for (const std::string& url : step.urls) add(address_of_url(url));
+  };
+  const ClientPlan& client = plan.workload->client_plan();
+  for (std::size_t i = 0; i < client.steps(); ++i) add_step(client.step(i));
+  if (client.status) add_step(client.status->request);
+  add(address_of_url(plan.workload->witness_url()));
+  if (plan.leader) add(address_of_url(plan.leader->request.url));
+  for (const PartPlan& part : plan.parts) {
+    if (!part.target.runs_probes) add(part.ready);
+  }
+  return {hosts.begin(), hosts.end()};
+}
+
 SystemPlan read_system(const json& object) {
   SystemPlan out;
   out.places = read_places(object);
@@ -81,6 +102,7 @@ SystemPlan read_system(const json& object) {
     out.parts.push_back(read_part(name, part, out.places));
   const json taps = object.value("taps", json::object());
   for (const auto& [name, tap] : taps.items()) out.taps.push_back(read_tap(name, tap));
+  read_key(object, "via", out.via);
   out.sites = read_sites(object);
   if (object.contains("leader")) out.leader = read_leader(object.at("leader"));
   out.workload = read_workload_plan(object);
@@ -118,6 +140,13 @@ std::optional<PlanDefect> defect_of(const SystemPlan& plan) {
       return PlanDefect{"/taps/" + tap.name, "a part has this name, too"};
     if (Found defect = tap_defect(tap)) return defect;
     if (Found defect = tap_place_defect(tap, plan.parts)) return defect;
+  }
+  for (const std::string& name : plan.via) {
+    const auto part = std::ranges::find(plan.parts, name, &PartPlan::name);
+    if (part == plan.parts.end() || !part->target.own_network)
+      return PlanDefect{"/via", "'" + name +
+                                    "' is not a part with a network of its own: name a part that "
+                                    "runs in pods or containers"};
   }
   for (const auto& [key, place] : registry().all<PlaceKind>()) {
     if (Found defect = place->defect(plan)) return defect;

@@ -41,6 +41,7 @@ struct SequenceTerms {
 struct SystemPlan final : SubjectPlan {
   std::vector<PartPlan> parts;
   std::vector<TapPlan> taps;
+  std::vector<std::string> via;  // parts in which the names of the run's requests are resolved
   PlacePlans places;
   SitePlan sites;
   std::shared_ptr<const SystemWorkload> workload = std::make_shared<SystemWorkload>();
@@ -85,6 +86,10 @@ template <class Plan>
 // The part whose `ready` address this URL has, directly or through a tap. Null if there is none, or
 // if several parts share the address: it is a proxy's.
 [[nodiscard]] const PartPlan* part_at(const SystemPlan& plan, const std::string& url);
+
+// The hosts in the addresses of the workload, its witness, `leader` and the probes that the run
+// itself makes. Each comes once.
+[[nodiscard]] std::vector<std::string> called_hosts(const SystemPlan& plan);
 
 // Of an object that the schema and workload_keys_defect() accepted.
 [[nodiscard]] SystemPlan read_system(const json& object);

@@ -23,6 +23,8 @@ inline constexpr std::size_t kMaxOwnDelays = 1000;
 struct OwnDelay {
   // Of a stall: the run's event loop did not run, or the machine lacked this resource.
   static constexpr std::string_view kLoop = "loop", kCpu = "cpu", kMemory = "memory", kIo = "io";
+  // Of a stall too: the agent that carries the run's connections was late, or lost.
+  static constexpr std::string_view kAgent = "agent";
   // Of a hold: what the run kept back on purpose.
   static constexpr std::string_view kMessage = "message", kCall = "call", kBlocks = "blocks";
   std::string cause = {};

@@ -457,12 +457,19 @@ struct Tap::State final : TapGate {
     if (client) admit(std::move(client));
   }
 
+  [[nodiscard]] std::vector<SocketAddress> servers_for(int client) const {
+    if (!place.named_servers) return to;
+    if (!place.listen.empty()) return place.named_servers();
+    const std::optional<SocketAddress> chosen = original_address(client);
+    return chosen ? std::vector{*chosen} : std::vector<SocketAddress>{};
+  }
+
   void admit(Descriptor client) {
     faults.count_connection(fault::NetworkAction::Reset);
     if (faults.does(fault::NetworkAction::Reset)) return abort_connection(client.get());
     faults.count_connection(fault::NetworkAction::Partition);
     if (is_server_cut_off()) return cut_off.push_back(std::move(client));
-    Descriptor server = connect_first(to, place.mark);
+    Descriptor server = connect_first(servers_for(client.get()), place.mark);
     if (!server) return;
     send_at_once(client.get());
     send_at_once(server.get());
@@ -586,7 +593,8 @@ Status Tap::check(const std::string& listen, const std::string& to) {
 }
 
 Status Tap::check_beside(const std::string& listen, const std::string& to) {
-  if (const auto server = server_addresses(to); !server) return server.error();
+  if (const auto server = server_addresses(to); !server && !has_server_name(to))
+    return server.error();
   if (listen.empty()) return {};
   if (loopback_addresses(to)) return check(listen, to);
   const auto addresses = loopback_addresses(listen);
@@ -600,7 +608,9 @@ Result<std::unique_ptr<Tap>> Tap::open(const TapPlace& place) {
     return usable.error();
   auto state = std::make_unique<State>();
   state->place = place;
-  state->to = server_addresses(place.to).value();
+  ROULETTE_ASSERT(has_server_name(place.to) == static_cast<bool>(place.named_servers));
+  // A name may come to have addresses of both families.
+  state->to = server_addresses(place.named_servers ? "localhost:1" : place.to).value();
   auto listeners = listen_on_all(place.listen.empty() ? free_loopback_ports(state->to)
                                                       : loopback_addresses(place.listen).value());
   if (!listeners) return listeners.error();

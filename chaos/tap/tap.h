@@ -20,6 +20,8 @@
 
 namespace roulette::chaos::tap {
 
+struct SocketAddress;  // tap_address.h
+
 inline constexpr Duration kTapLease = seconds(2);
 inline constexpr std::size_t kMaxTapLinks = 4096;  // fewer if the limit of open files is low
 inline constexpr std::size_t kMaxTapMemory = 256 * 1024 * 1024;
@@ -40,10 +42,13 @@ struct TapPlace {
   std::string listen, to;                                  // "127.0.0.1:18500"
   std::string control;                                     // path of its socket, mode 0600
   std::function<void(const std::string&)> warn = nullptr;  // each limit, when it is first met
-  // Beside a remote part: `to` may be any IP address, and an empty `listen` means a free port.
+  // Beside a remote part: `to` may be any address or name, and an empty `listen` a free port.
   bool beside = false;
   std::uint32_t mark = 0;  // SO_MARK of its connections to the server
   Duration lease = kTapLease;
+  // Required if `to` has a name: its addresses now. A redirected client keeps the one that it
+  // chose.
+  std::function<std::vector<SocketAddress>()> named_servers = nullptr;
 };
 
 class Tap {

@@ -8,6 +8,7 @@
 
 #include "chaos/base/process/proc_files.h"
 #include "chaos/base/request/web_address.h"
+#include "chaos/base/text/words.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::tap {
@@ -123,9 +124,34 @@ Result<std::vector<SocketAddress>> server_addresses(std::string_view text) {
   if (::inet_pton(AF_INET6, host.c_str(), &six.sin6_addr) == 1 &&
       !IN6_IS_ADDR_UNSPECIFIED(&six.sin6_addr) && !IN6_IS_ADDR_V4MAPPED(&six.sin6_addr))
     return std::vector{stored(six)};
-  return Error{ErrorKind::Usage, "'" + std::string(text) +
-                                     "' is not the IP address of a server, and a tap resolves no "
-                                     "names: write the address, such as a Service's cluster IP"};
+  return Error{ErrorKind::Usage,
+               "'" + std::string(text) + "' is neither the IP address nor the name of a server"};
+}
+
+bool has_server_name(std::string_view text) {
+  const AddressParts parts(text);
+  return parts.port && !parts.bracketed && is_word_of(parts.host, ".-_") &&
+         !consists_of(parts.host, "0123456789.") && !loopback_addresses(text);
+}
+
+std::optional<SocketAddress> ip_address(const std::string& ip, std::uint16_t port) {
+  sockaddr_in four{AF_INET, htons(port), {}, {}};
+  sockaddr_in6 six{AF_INET6, htons(port), 0, {}, 0};
+  if (::inet_pton(AF_INET, ip.c_str(), &four.sin_addr) == 1) return stored(four);
+  if (::inet_pton(AF_INET6, ip.c_str(), &six.sin6_addr) == 1) return stored(six);
+  return std::nullopt;
+}
+
+std::optional<SocketAddress> original_address(int socket) {
+  constexpr int kOriginalDestination = 80;  // SO_ORIGINAL_DST and IP6T_SO_ORIGINAL_DST
+  for (const int level : {IPPROTO_IP, IPPROTO_IPV6}) {
+    SocketAddress out;
+    socklen_t size = sizeof out.storage;
+    if (::getsockopt(socket, level, kOriginalDestination, &out.storage, &size) == 0 &&
+        out.text() != local_address(socket))
+      return out;
+  }
+  return std::nullopt;
 }
 
 std::vector<SocketAddress> free_loopback_ports(const std::vector<SocketAddress>& like) {

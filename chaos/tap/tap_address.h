@@ -1,9 +1,11 @@
 // Where a tap listens and where it leads: 127.0.0.1:PORT, [::1]:PORT or localhost:PORT.
 //
-// Invariant: only server_addresses() returns an address beyond loopback. No name service is asked.
+// Invariant: only server_addresses(), ip_address() and original_address() return an address beyond
+// loopback. No name service is asked.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +37,12 @@ struct SocketAddress {
 [[nodiscard]] Result<std::vector<SocketAddress>> loopback_addresses(std::string_view text);
 // The same, or one IP address of another machine: the server of a tap beside a remote part.
 [[nodiscard]] Result<std::vector<SocketAddress>> server_addresses(std::string_view text);
+// Whether it is NAME:PORT with a name other than loopback's, which only an agent can resolve.
+[[nodiscard]] bool has_server_name(std::string_view text);
+// Nothing unless `ip` is an IP address, without brackets.
+[[nodiscard]] std::optional<SocketAddress> ip_address(const std::string& ip, std::uint16_t port);
+// Where the client of an accepted socket wanted to go. Nothing unless a rule has redirected it.
+[[nodiscard]] std::optional<SocketAddress> original_address(int socket);
 // Port 0 on loopback, in the family of each address.
 [[nodiscard]] std::vector<SocketAddress> free_loopback_ports(
     const std::vector<SocketAddress>& like);

@@ -80,6 +80,8 @@ class Subject {
 
   // The messages and calls that were held at points and released since the last call.
   [[nodiscard]] virtual std::vector<record::OwnDelay> take_holds() { return {}; }
+  // Likewise, the times at which the run's own way to the system was late or broken.
+  [[nodiscard]] virtual std::vector<record::OwnDelay> take_stalls() { return {}; }
   [[nodiscard]] virtual SubjectFacts facts() const { return {}; }
   [[nodiscard]] virtual std::string environment_json() const = 0;
   // Its own signature over the run's journal and verdict, where it has a key for that: the text of

@@ -17,6 +17,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "chaos/base/http/carried_route.h"
 #include "chaos/base/signature/certificates.h"
 #include "chaos/base/signature/containers.h"
 #include "common/base/freed_by.h"
@@ -189,6 +190,25 @@ bool needs_own_connection(const CurlRequest& request) {
           curl_version_info(CURLVERSION_NOW)->version_num < kReusesPlainHttp2);
 }
 
+std::optional<CarriedRoute> route_of(const CurlRequest& request) {
+  if (request.is_direct || !request.unix_socket.empty()) return std::nullopt;
+  return route_to_url(request.url);
+}
+
+void set_route(Options& options, const CarriedRoute& route) {
+  options.set(CURLOPT_PROXY, route.proxy_url().c_str());
+  options.set(CURLOPT_NOPROXY, "");  // overrides no_proxy
+}
+
+std::string route_failure(CURL* easy) {
+  long code = 0;
+  curl_easy_getinfo(easy, CURLINFO_PROXY_ERROR, &code);
+  return socks_failure(code == CURLPX_REPLY_CONNECTION_REFUSED    ? SocksReply::Refused
+                       : code == CURLPX_REPLY_HOST_UNREACHABLE    ? SocksReply::Unreachable
+                       : code == CURLPX_REPLY_NETWORK_UNREACHABLE ? SocksReply::NoAddress
+                                                                  : SocksReply::NotCarried);
+}
+
 void set_request(Options& options, Transfer& transfer) {
   const CurlRequest& request = transfer.request;
   options.set(CURLOPT_URL, request.url.c_str());
@@ -227,8 +247,9 @@ bool has_line_break(const CurlRequest& request) {
 std::string failure_of(const Transfer& transfer, CURLcode code) {
   if (!transfer.failure.empty()) return transfer.failure;
   if (code == CURLE_URL_MALFORMAT) return "the URL is not valid";
-  if (code == CURLE_COULDNT_CONNECT && transfer.sent)  // for libcurl's second attempt
+  if ((code == CURLE_COULDNT_CONNECT || code == CURLE_PROXY) && transfer.sent)  // a second attempt
     return "the connection closed without a response";
+  if (code == CURLE_PROXY) return route_failure(transfer.easy.get());
   std::string text =
       transfer.curl_error[0] != 0 ? transfer.curl_error.data() : curl_easy_strerror(code);
   // It can quote the server, and goes into records and onto terminals.
@@ -366,6 +387,8 @@ struct CurlClient::State : std::enable_shared_from_this<CurlClient::State> {
     if (transfers.size() >= kMaxCurlCalls)
       return std::to_string(kMaxCurlCalls) + " requests are waiting for a response";
     if (has_line_break(transfer.request)) return "the URL or a header contains a line break";
+    const std::optional<CarriedRoute> route = route_of(transfer.request);
+    if (route && !route->is_open()) return socks_failure(SocksReply::NotCarried);
     if (watch) transfer.easy.reset(curl_easy_init());
     if (!transfer.easy) return "libcurl cannot start: out of memory or file descriptors";
     Options options{transfer.easy.get()};
@@ -373,6 +396,7 @@ struct CurlClient::State : std::enable_shared_from_this<CurlClient::State> {
     set_tls(options, transfer.request.tls);
     set_headers(options, transfer);
     set_request(options, transfer);
+    if (route) set_route(options, *route);
     options.set(CURLOPT_OPENSOCKETFUNCTION, open_socket);
     options.set(CURLOPT_OPENSOCKETDATA, this);
     options.set(CURLOPT_CLOSESOCKETFUNCTION, close_socket);

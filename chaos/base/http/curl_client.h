@@ -2,8 +2,9 @@
 //
 // Invariant: one call sends at most one request, to the URL as written, and gets the final response
 // to that request (1xx responses are skipped). No redirect is followed, and no proxy variable or
-// .netrc is read. Each callback runs exactly once, from the loop, never inside call(). An error
-// names neither the URL nor a header value. The daemons do not link this library.
+// .netrc is read; a run's `via` applies (carried_route.h). Each callback runs exactly once, from
+// the loop, never inside call(). An error names neither the URL nor a header value. The daemons do
+// not link this library.
 #pragma once
 
 #include <cstddef>
@@ -40,6 +41,7 @@ struct CurlRequest {
   bool http2 = false;            // https://: if the server offers it. http://: without asking
   // Gets the body as it arrives, in place of the response. It must not use or destroy the client.
   std::function<void(std::string_view)> on_body = {};
+  bool is_direct = false;  // its server is no part of the system under test: see carried_route.h
 };
 
 class CurlClient {

@@ -73,7 +73,7 @@ void RunFolder::phase(const std::string& name, record::PhaseEvent event) {
   event.name = name;
   event.machine_paused = machine_.take();
   event.own_cores = claims_own_cores();
-  event.stalls = machine_.take_stalls();
+  for (record::OwnDelay& stall : machine_.take_stalls()) event.stalls.push_back(std::move(stall));
   for (record::OwnDelay& stall : loop_watch_.take()) event.stalls.push_back(std::move(stall));
   record::write_event(*log_, record::PhaseEvent::kEvent, event);
 }

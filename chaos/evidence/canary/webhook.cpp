@@ -36,7 +36,8 @@ Result<CurlRequest> read_webhook(const fs::path& file) {
   CurlRequest request{.method = "POST",
                       .timeout = kWebhookTimeout,
                       .max_response_bytes = kMaxWebhookBytes,
-                      .own_connection = true};
+                      .own_connection = true,
+                      .is_direct = true};
   std::istringstream lines(text->substr(text->starts_with("\xef\xbb\xbf") ? 3 : 0));
   std::size_t number = 0;
   const auto expected = [&](const char* what) {

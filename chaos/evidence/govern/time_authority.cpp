@@ -75,7 +75,8 @@ Result<IssuedStamp> request_stamp(const TimeAuthority& authority, const Hash32& 
                                     .url = authority.url,
                                     .body = time_stamp_request(digest),
                                     .content_type = "application/timestamp-query",
-                                    .max_response_bytes = kMostTokenBytes});
+                                    .max_response_bytes = kMostTokenBytes,
+                                    .is_direct = true});
   if (!response) return no_stamp(response.error().message);
   const std::string token = as_time_stamp_response(as_bytes(response->body));
   const std::string said = said_in_place_of_a_stamp(*response, token);

@@ -26,6 +26,7 @@
 #include "chaos/explore/strategy/trials_in_flight.h"
 #include "chaos/explore/trial_file.h"
 #include "chaos/judge/run_journal.h"
+#include "chaos/targets/agent/kept_agents.h"
 #include "chaos/view/exploration/views.h"
 #include "common/base/strings.h"
 #include "common/runtime/clock.h"
@@ -439,6 +440,7 @@ Result<int> explore_command(const ExploreOptions& options) {
   runs.runs_dir = strategy.runs_dir();
   runs.series_dir = fs::path(runs.runs_dir).replace_filename("series");
   runs.label = "explore";
+  const targets::agent::Keeping agents;
   return *copies ? engine::run_series(strategy, runs, **copies)
                  : engine::run_series(strategy, runs);
 }

@@ -8,6 +8,8 @@
 namespace roulette::chaos::targets::agent {
 
 inline constexpr int kProtocol = 1;
+// The one request that no service handles: see Link::undo_all().
+inline constexpr char kSessionService[] = "session", kUndoOperation[] = "undo";
 inline constexpr std::size_t kMaxLineBytes = 8 * 1024 * 1024;
 inline constexpr std::size_t kMaxQueuedBytes = 64 * 1024 * 1024;  // not yet taken by the peer
 inline constexpr std::size_t kMaxQueuedCallbacks = 200'000;       // not yet run by the loop

@@ -33,7 +33,7 @@ Result<json> outcome_of_reply(json& reply) {
 class AgentLink final : public Link {
  public:
   AgentLink(runtime::EventLoop& loop, std::string place, std::unique_ptr<Launched> launched)
-      : loop_(loop),
+      : loop_(&loop),
         name_(std::move(place)),
         launched_(std::move(launched)),
         channel_(launched_->socket(), launched_->socket()) {}
@@ -91,6 +91,38 @@ class AgentLink final : public Link {
       listeners_.erase(topic);
   }
 
+  void listen_on_thread(const std::string& topic, std::function<void(const json&)> event) override {
+    const std::lock_guard lock(mutex_);
+    if (event)
+      thread_listeners_[topic] = std::move(event);
+    else
+      thread_listeners_.erase(topic);
+  }
+
+  bool is_lost() const override {
+    const std::lock_guard lock(mutex_);
+    return lost_.has_value();
+  }
+
+  Status undo_all() override {
+    const Result<json> undone = ask(kSessionService, kUndoOperation, json::object(), kUndoLimit);
+    return undone ? Status{} : undone.error();
+  }
+
+  void move_to(runtime::EventLoop* loop) override {
+    std::unique_lock lock(mutex_);
+    loop_ = loop;
+    queued_ = std::make_shared<std::atomic<std::size_t>>(0);
+    calls_.clear();
+    listeners_.clear();
+    thread_listeners_.clear();
+    on_lost_ = nullptr;
+    if (loop == nullptr) return;
+    samples_ = 0;  // two clocks drift apart over hours
+    renew();
+    changed_.wait(lock, [this] { return lost_ || samples_ == kClockSamples; });
+  }
+
   void on_lost(std::function<void(const std::string&)> lost) override {
     const std::lock_guard lock(mutex_);
     on_lost_ = std::move(lost);
@@ -105,7 +137,7 @@ class AgentLink final : public Link {
 
   void renew() {
     renewed_us_ = runtime::monotonic_us();
-    channel_.send({{"renew", renewed_us_}});
+    channel_.send({{"renew", renewed_us_.load()}});
   }
 
   void receive(json& message) {
@@ -176,6 +208,8 @@ class AgentLink final : public Link {
   }
 
   void queue_event(const std::string& topic, json& event) {
+    if (const auto direct = thread_listeners_.find(topic); direct != thread_listeners_.end())
+      return direct->second(event);
     if (!listeners_.contains(topic)) return;
     enqueue([this, topic, content = std::move(event)] {
       std::unique_lock lock(mutex_);
@@ -203,30 +237,30 @@ class AgentLink final : public Link {
 
   // A callback may destroy this link, so each has a task of its own.
   void enqueue(std::function<void()> callback) {
+    if (loop_ == nullptr) return;
     if (++*queued_ > kMaxQueuedCallbacks) channel_.fail("it wrote faster than the run reads");
-    loop_.post([queued = std::weak_ptr(queued_), run = std::move(callback)] {
+    loop_->post([queued = std::weak_ptr(queued_), run = std::move(callback)] {
       if (queued.expired()) return;
       --*queued.lock();
       run();
     });
   }
 
-  runtime::EventLoop& loop_;
+  runtime::EventLoop* loop_;  // null between two runs
   const std::string name_;
   const std::unique_ptr<Launched> launched_;
-  const std::shared_ptr<std::atomic<std::size_t>> queued_ =
-      std::make_shared<std::atomic<std::size_t>>(0);
+  std::shared_ptr<std::atomic<std::size_t>> queued_ = std::make_shared<std::atomic<std::size_t>>(0);
   bool greeted_ = false;
-  std::int64_t renewed_us_ = 0;
+  std::atomic<std::int64_t> renewed_us_ = 0;
 
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   std::condition_variable changed_;
-  Greeting greeting_;  // constant once the clock is measured
+  Greeting greeting_;  // constant during a run
   int samples_ = 0;
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, Answer> calls_;
   std::map<std::uint64_t, std::optional<Result<json>>> asks_;
-  std::map<std::string, std::function<void(const json&)>> listeners_;
+  std::map<std::string, std::function<void(const json&)>> listeners_, thread_listeners_;
   std::function<void(const std::string&)> on_lost_;
   std::optional<std::string> lost_;
   Channel channel_;

@@ -3,7 +3,8 @@
 //
 // Invariants: the lease is renewed from a thread of its own while this object and this process
 // live. When it ends, the agent undoes everything and exits. Callbacks run on the loop, never from
-// within a call of this class, and in the order in which the agent wrote.
+// within a call of this class, and in the order in which the agent wrote. Any thread may use
+// ask(), is_lost(), and call() without an answer.
 #pragma once
 
 #include <cstdint>
@@ -57,8 +58,19 @@ class Link {
                                          const json& arguments, Duration limit) = 0;
   // The events of one topic (Session::emit). Null ends that.
   virtual void listen(const std::string& topic, std::function<void(const json&)> event) = 0;
+  // The same, on the link's own thread, also while the loop is blocked. `event` must not block or
+  // use the link. It is not called after a null one has replaced it.
+  virtual void listen_on_thread(const std::string& topic,
+                                std::function<void(const json&)> event) = 0;
   // Called once if the agent exits or is silent for a whole lease.
   virtual void on_lost(std::function<void(const std::string& why)> lost) = 0;
+  [[nodiscard]] virtual bool is_lost() const = 0;
+
+  // The agent undoes everything, as at the end of its lease, but stays. Blocks.
+  [[nodiscard]] virtual Status undo_all() = 0;
+  // Forgets every callback, and measures the clock again. Later callbacks run on `loop`. With null,
+  // the link may outlive its loop.
+  virtual void move_to(runtime::EventLoop* loop) = 0;
 
   [[nodiscard]] Instant local_time(std::int64_t remote_us) const {
     return Instant{remote_us - greeting().clock_offset_us};

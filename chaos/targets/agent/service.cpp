@@ -90,10 +90,7 @@ class AgentSession final : public Session {
                     },
                     [&](const std::string&) { end_lease(undone); }});
     loop_.run();
-    while (!made_.empty()) {  // the latest first
-      const std::unique_ptr<Service> service = std::move(made_.back().second);
-      made_.pop_back();
-    }
+    end_services();
     remove_folder();
     undone_.set_value();
     channel_.stop();
@@ -150,6 +147,13 @@ class AgentSession final : public Session {
   }
 
   // ---- on the loop ----
+  void end_services() {
+    while (!made_.empty()) {  // the latest first
+      const std::unique_ptr<Service> service = std::move(made_.back().second);
+      made_.pop_back();
+    }
+  }
+
   Service* service_named(const std::string& name) {
     for (const auto& [made, service] : made_) {
       if (made == name) return service.get();
@@ -169,6 +173,10 @@ class AgentSession final : public Session {
                      {"kind", static_cast<int>(outcome.error().kind)}});
     };
     try {
+      if (request.at("service") == kSessionService && request.at("operation") == kUndoOperation) {
+        end_services();
+        return reply(json::object());
+      }
       Service* service = service_named(request.at("service"));
       if (service == nullptr) return reply(Error{ErrorKind::Usage, "there is no such service"});
       service->handle(request.at("operation"), request.at("arguments"), reply);

@@ -1,6 +1,7 @@
 // The agent's end. What it does for a run is divided into services.
 //
-// Invariant: a service's destructor undoes all that the service did. It runs when the lease ends.
+// Invariant: a service's destructor undoes all that the service did. It runs when the lease ends,
+// or between two runs. The loop then goes on, so nothing that the service posted may still use it.
 #pragma once
 
 #include <functional>

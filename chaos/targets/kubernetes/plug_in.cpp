@@ -17,7 +17,7 @@ void register_kubernetes(experiment::Registry& registry) {
   registry.add("pods", pods_kind());
   registry.add("pods", PartRunner{pod_control});
   registry.add("container", agent::ServiceKind{container_service});
-  registry.add(kNamespaceField, NamespaceFinder{pod_network_namespace});
+  registry.add(kNamespaceField, NamespaceFinder{pod_processes});
   registry.add(cli::kContextFlag, cli::ContextDiscovery{discover_workloads});
 }
 

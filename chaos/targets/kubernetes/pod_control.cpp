@@ -122,9 +122,12 @@ class PodControl final : public PartControl,
   std::vector<Location> locations() override {
     std::vector<Location> out;
     if (!watch_) return out;
+    const bool loses_nodes = std::ranges::any_of(
+        places_.plan().parts, [](const experiment::PartPlan& one) { return one.needs.node_loss; });
     for (const PodFacts& pod : in_rotation()) {
       const Result<agent::Link*> link = agent_on(pod.node);
-      out.push_back({name_of(pod), link ? *link : nullptr, pod.uid, pod.node, pod.addresses});
+      out.push_back({name_of(pod), link ? *link : nullptr, pod.uid, pod.node, pod.addresses,
+                     loses_nodes && is_disposable(places_.plan(), pod.node)});
     }
     return out;
   }
@@ -313,7 +316,7 @@ class PodControl final : public PartControl,
   }
 
   bool needs_agents() const {
-    return gets_signals(part_) || part_.needs.network || part_.needs.taps;
+    return gets_signals(part_) || part_.needs.network || part_.needs.taps || part_.needs.resolves;
   }
 
   // Asking for an agent starts it.

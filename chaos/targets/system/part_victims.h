@@ -17,6 +17,7 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/record/record_writer.h"
 #include "chaos/targets/subject.h"
+#include "chaos/targets/system/carry/carrier.h"
 #include "chaos/targets/system/fault_observer.h"
 #include "chaos/targets/system/off_loop.h"
 #include "chaos/targets/system/part.h"
@@ -48,6 +49,7 @@ struct SystemState {
   // A held system call, or a change to a part's data.
   void record(record::PartLine line);
   Places places{loop, plan, [this](const std::string& what) { trouble(what); }};
+  std::unique_ptr<Carrier> carrier = {};  // with `via`; it uses the links of `places`
   OffLoop off_loop{loop};
   // Where a part or a tap that the run starts writes its output.
   [[nodiscard]] std::string log_of(const std::string& name) const {

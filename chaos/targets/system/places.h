@@ -22,9 +22,10 @@ inline constexpr char kPartService[] = "keeper";
 struct Location {
   std::string name;              // "host a", "pod pay/payout-7d9f-x2x"
   agent::Link* agent = nullptr;  // null: there is none on its node, or not yet
-  std::string pod_uid = {};      // empty: the agent's own namespace
+  std::string pod_uid = {};      // empty: the agent's own namespace; see kNamespaceField
   std::string node = {};         // of a pod
   std::vector<std::string> addresses = {};
+  bool may_lose_node = false;  // a fault of this run may cut off its node, with its agent
 };
 
 // The connections to one kind of place.

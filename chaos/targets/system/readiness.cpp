@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "chaos/base/http/carried_route.h"
 #include "chaos/base/http/curl_client.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/quoted_output.h"
@@ -93,6 +94,12 @@ Result<runtime::HttpResponse> fetch_probe(const experiment::ProbePlan& probe) {
 Status probe_tcp(const std::string& address, Duration timeout) {
   const std::optional<experiment::HostPort> place = experiment::split_address(address);
   if (!place) return Error{ErrorKind::Usage, "the address is not HOST:PORT"};
+  if (const std::optional<CarriedRoute> route = route_to(place->host)) {
+    const Status open = route->probe(place->host, place->port, timeout);
+    if (open) return open;
+    return not_ready("nothing accepts connections at " + address + " (" + open.error().message +
+                     ")");
+  }
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;

@@ -2,9 +2,12 @@
 #include "chaos/targets/system/system_check.h"
 
 #include <algorithm>
+#include <optional>
 
+#include "chaos/base/http/carried_route.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/tap/running_taps.h"
+#include "chaos/tap/tap.h"
 #include "chaos/tap/tap_address.h"
 #include "chaos/targets/system/data_directory.h"
 #include "chaos/targets/system/leader.h"
@@ -40,7 +43,10 @@ Checked check_part(Places& places, const experiment::PartPlan& wanted) {
     if (const Status safe = part.check_signals(); !safe) return safe.error();
     found = *running;
     for (const std::string& warning : part.warnings()) found += "; warning: " + warning;
-    const bool probed_here = !wanted.target.runs_probes;
+    const bool is_carried =
+        is_beyond_dry_run("http://" + wanted.ready) || is_beyond_dry_run(wanted.probe.url);
+    const bool probed_here = !wanted.target.runs_probes && !is_carried;
+    if (is_carried && !wanted.target.runs_probes) found += "; " + wanted.ready + kNeedsAgent;
     if (const Status ready = probed_here ? probe_part(without_command_probe(wanted)) : Status{};
         !ready) {
       const Checked later = unless_started(plan, ready.error().with_context("not ready"));
@@ -54,7 +60,11 @@ Checked check_part(Places& places, const experiment::PartPlan& wanted) {
 }
 
 Checked check_tap(const experiment::SystemPlan& plan, const experiment::TapPlan& tap) {
-  if (!tap.beside.empty()) return "would run beside " + tap.beside + " and lead to " + tap.to;
+  if (!tap.beside.empty()) {
+    if (const Status usable = tap::Tap::check_beside(tap.listen, tap.to); !usable)
+      return usable.error();
+    return "would run beside " + tap.beside + " and lead to " + tap.to;
+  }
   for (const experiment::TapPlan& other : plan.taps) {
     if (other.beside.empty() && other.name < tap.name && tap::same_place(other.listen, tap.listen))
       return Error{ErrorKind::Preflight, tap.listen + " is taken by the tap " + other.name};
@@ -64,11 +74,17 @@ Checked check_tap(const experiment::SystemPlan& plan, const experiment::TapPlan&
 
 Checked check_leader(const experiment::SystemPlan& plan) {
   if (!plan.leader->command.empty()) return std::string("its command was not executed");
+  if (is_beyond_dry_run(plan.leader->request.url)) return std::string("its URL") + kNeedsAgent;
   const Checked leader = find_leader(plan);
   return leader ? leader : unless_started(plan, {ErrorKind::Preflight, leader.error().message});
 }
 
 }  // namespace
+
+bool is_beyond_dry_run(const std::string& url) {
+  const std::optional<CarriedRoute> route = route_to_url(url);
+  return route && !route->is_open();
+}
 
 Checked unless_started(const experiment::SystemPlan& plan, const Error& error) {
   if (error.kind != ErrorKind::Preflight ||
@@ -93,6 +109,8 @@ Status check_system(const experiment::SystemPlan& plan, const std::vector<Worklo
     say(line);
     if (!finding) missing += (missing.empty() ? "" : "; ") + line;
   };
+  std::optional<CarriedRoute::InUse> closed_route;
+  if (!plan.via.empty()) closed_route.emplace(CarriedRoute{});
   Places places(loop, plan, say);
   const Status reached = places.open(say, true);
   if (!reached) report("hosts and cluster", reached.error());

@@ -25,6 +25,10 @@ struct WorkloadCheck {
 [[nodiscard]] Status check_system(const experiment::SystemPlan& plan,
                                   const std::vector<WorkloadCheck>& workload, const Say& say);
 
+// Whether only an agent reaches this URL, while the system is checked without one.
+[[nodiscard]] bool is_beyond_dry_run(const std::string& url);
+inline constexpr char kNeedsAgent[] = ", not checked: only the agent of a run reaches it";
+
 // `error`, unless what is missing now may appear once the run has started its own parts.
 [[nodiscard]] Checked unless_started(const experiment::SystemPlan& plan, const Error& error);
 // Whether the run starts and stops the part that serves at this address.

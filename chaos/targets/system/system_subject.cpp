@@ -9,8 +9,10 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "chaos/base/http/carried_route.h"
 #include "chaos/targets/system/left_parts.h"
 #include "common/base/json_text.h"
+#include "common/base/strings.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::targets {
@@ -28,11 +30,38 @@ Status SystemSubject::start(const Say& say) {
   for (const std::string& line : left_parts()) say("left by a run that was killed: " + line);
   tool_ = executable_of(::getpid());
   if (Status open = system_.places.open(say, false); !open) return open;
+  if (Status open = open_carrier(); !open) return open;
   if (Status taps = taps_.start(program_, say); !taps) return taps;
   if (Status parts = parts_.start(say, [this] { return cancelled_; }); !parts) return parts;
+  if (Status carried = check_carrier(say); !carried) return carried;
   if (Status surveyed = software_.survey_start(); !surveyed) return surveyed;
   if (Status taps = taps_.start_beside(say); !taps) return taps;
   return part_network_->start(say);
+}
+
+Status SystemSubject::open_carrier() {
+  if (system_.plan.via.empty()) return {};
+  auto opened = Carrier::open(system_.loop, [this] {
+    std::vector<Location> all;
+    for (const std::string& name : system_.plan.via) {
+      for (Location& one : parts_.members().at(name).part.locations())
+        all.push_back(std::move(one));
+    }
+    return all;
+  });
+  if (!opened) return opened.error();
+  system_.carrier = std::move(opened).value();
+  return {};
+}
+
+Status SystemSubject::check_carrier(const Say& say) {
+  if (!system_.carrier) return {};
+  std::vector<std::string> hosts = experiment::called_hosts(system_.plan);
+  std::erase_if(hosts, is_loopback_host);
+  if (Status usable = system_.carrier->check(hosts); !usable) return usable;
+  say("via: the agent on " + system_.carrier->link()->name() + " connects to " +
+      (hosts.empty() ? "no host so far" : joined(hosts, ", ")));
+  return {};
 }
 
 Status SystemSubject::begin(const fault::NetworkFault& fault) {
@@ -81,6 +110,10 @@ std::vector<record::OwnDelay> SystemSubject::take_holds() {
   return system_.holds.take();
 }
 
+std::vector<record::OwnDelay> SystemSubject::take_stalls() {
+  return system_.carrier ? system_.carrier->take_stalls() : std::vector<record::OwnDelay>{};
+}
+
 std::string SystemSubject::environment_json() const {
   const experiment::SystemPlan& plan = system_.plan;
   json out{{"format", "roulette-environment"},
@@ -122,6 +155,8 @@ void SystemSubject::abandon() {
   taps_.end_leases();
   parts_.end_all();
   taps_.stop_own();
+  // It stays: without it, a late request would go to whatever its name means on this machine.
+  if (system_.carrier) system_.check(system_.carrier->health());
   system_.places.close();
 }
 

@@ -37,6 +37,7 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   [[nodiscard]] Status finish(const LastSteps& steps, const Say& say) override;
   void abandon() override;
   [[nodiscard]] std::vector<record::OwnDelay> take_holds() override;
+  [[nodiscard]] std::vector<record::OwnDelay> take_stalls() override;
   [[nodiscard]] std::string environment_json() const override;
 
   // With `observe: true`, after begin().
@@ -56,6 +57,8 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   void trouble(const std::string& what) { system_.trouble(what); }
 
  private:
+  [[nodiscard]] Status open_carrier();
+  [[nodiscard]] Status check_carrier(const Say& say);
   // A network fault goes to the taps or to the parts, by its victim.
   [[nodiscard]] Status begin(const fault::NetworkFault& fault) override;
   void end(std::uint32_t id, std::function<void(fault::NetworkEvidence)> healed) override;

@@ -6,11 +6,13 @@
 
 #include <netdb.h>
 
+#include "chaos/base/http/carried_route.h"
 #include "chaos/base/http/filled_request.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/request/web_address.h"
 #include "chaos/experiment/part_plan.h"
 #include "chaos/targets/system/readiness.h"
+#include "chaos/targets/system/system_check.h"
 #include "chaos/workload/client/transports.h"
 
 namespace roulette::chaos::workload {
@@ -20,11 +22,13 @@ constexpr Duration kConnectLimit = seconds(2);
 
 Status check_host(const std::string& host) {
   if (host.ends_with(".localhost")) return {};  // libcurl knows these itself (RFC 6761, 6.3)
+  if (route_to(host)) return {};                // the carrier has checked it
   addrinfo* found = nullptr;
   const int failed = ::getaddrinfo(host.c_str(), nullptr, nullptr, &found);
   if (failed != 0)
-    return Error{ErrorKind::Preflight, host + ": the name has no address (" +
-                                           ::gai_strerror(failed) + "): correct the URL"};
+    return Error{ErrorKind::Preflight,
+                 host + ": the name has no address (" + ::gai_strerror(failed) +
+                     "): correct the URL, or add `via` if the name exists only in containers"};
   ::freeaddrinfo(found);
   return {};
 }
@@ -76,6 +80,7 @@ Status probe_client(const experiment::ClientPlan& plan) {
   if (!plan.request.unix_socket.empty()) return probe_socket(plan.request);
   Status open;
   for (const std::string& url : plan.request.urls) {
+    if (targets::is_beyond_dry_run(url)) return {};
     open = targets::probe_tcp(experiment::address_of_url(url), kConnectLimit);
     if (open) break;
   }

@@ -528,6 +528,8 @@ targets::Checked check_chain(runtime::EventLoop& /*loop*/, const experiment::Sys
   const PayoutPlan& plan = payout_plan(system);
   if (targets::is_started_by_run(system, experiment::address_of_url(plan.chain.rpc)))
     return quoted_command({plan.chain.rpc}) + ", of a part that would be started";
+  if (targets::is_beyond_dry_run(plan.chain.rpc))
+    return quoted_command({plan.chain.rpc}) + targets::kNeedsAgent;
   const auto chain = RegtestChain::open(plan.chain, {});
   if (!chain) return chain.error();
   if (const Status valid = WalletAddresses(plan).check_descriptors(); !valid) return valid.error();

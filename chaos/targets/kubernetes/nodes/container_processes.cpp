@@ -6,15 +6,10 @@
 #include "chaos/targets/kubernetes/nodes/container_processes.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <tuple>
 #include <utility>
 
-#include <sys/stat.h>
-
 #include "chaos/base/process/proc_files.h"
-#include "chaos/targets/system/network/network_namespace.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::targets::kubernetes {
@@ -55,27 +50,10 @@ Result<std::vector<HeldProcess>> container_processes(const std::string& id) {
   return processes_in_group_named(digits);
 }
 
-Result<runtime::Descriptor> pod_network_namespace(const std::string& pod_uid) {
+Result<std::vector<HeldProcess>> pod_processes(const std::string& pod_uid) {
   if (pod_uid.size() != kPodUidLength || !consists_of(pod_uid, "0123456789abcdef-"))
     return Error{ErrorKind::Refused, "`" + pod_uid + "` is not a valid pod uid"};
-  const auto processes = processes_in_group_named("pod" + pod_uid);
-  if (!processes) return processes.error();
-  const Error ended{ErrorKind::Preflight, "pod " + pod_uid + " has no process on this node"};
-  if (processes->empty()) return ended;
-  const HeldProcess& sandbox = processes->front();
-  auto file = open_network_file(proc_folder(sandbox.facts().pid) / "ns/net");
-  if (sandbox.gone()) return ended;
-  if (!file) return file;
-  // An agent that does network work is in its node's namespace.
-  struct stat of_pod {
-  }, of_node{};
-  if (::fstat(file->get(), &of_pod) != 0 || ::stat(kOwnNetworkFile, &of_node) != 0)
-    return Error{ErrorKind::Io, std::string("a network namespace: ") + std::strerror(errno)};
-  if (of_pod.st_ino == of_node.st_ino)
-    return Error{ErrorKind::Refused,
-                 "the pod uses its node's network (hostNetwork), so a network fault or a tap "
-                 "would affect the whole node"};
-  return file;
+  return processes_in_group_named("pod" + pod_uid);
 }
 
 }  // namespace roulette::chaos::targets::kubernetes

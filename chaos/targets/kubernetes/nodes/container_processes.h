@@ -14,7 +14,7 @@ namespace roulette::chaos::targets::kubernetes {
 // `id`: "containerd://HEX". The oldest comes first. Empty if the container has ended.
 [[nodiscard]] Result<std::vector<HeldProcess>> container_processes(const std::string& id);
 
-// The network namespace of a pod. It outlives the restarts of the pod's containers.
-[[nodiscard]] Result<runtime::Descriptor> pod_network_namespace(const std::string& pod_uid);
+// Likewise. The first holds the pod's network namespace, and outlives the restarts of the others.
+[[nodiscard]] Result<std::vector<HeldProcess>> pod_processes(const std::string& pod_uid);
 
 }  // namespace roulette::chaos::targets::kubernetes

@@ -24,7 +24,7 @@ constexpr std::size_t kMaxAgentStartsPerNode = 3;
 AgentPowers powers_for(const experiment::PartPlan& part) {
   if (pods_of(part) == nullptr) return {};
   return {part.signals.kill || part.signals.term || part.signals.pause,
-          part.needs.network || part.needs.node_loss || part.needs.taps};
+          part.needs.network || part.needs.node_loss || part.needs.taps || part.needs.resolves};
 }
 
 // The other parts are the far side of a network fault, so then their nodes need an agent too.
@@ -38,7 +38,7 @@ Result<std::set<std::string>> nodes_needing_agents(const Places& places) {
     if (pods_of(part) == nullptr || !(cuts || powers.signals || powers.network)) continue;
     const auto pods = api_of(places).pods(*pods_of(part));
     if (!pods) return pods.error().with_context("part " + part.name);
-    const bool enters_pods = part.needs.taps || part.needs.network;
+    const bool enters_pods = part.needs.taps || part.needs.resolves || part.needs.network;
     for (const json& pod : *pods) {
       if (enters_pods && pod.value(json::json_pointer("/spec/hostNetwork"), false))
         return Error{ErrorKind::Preflight,
@@ -146,11 +146,12 @@ Result<std::unique_ptr<NodeAgents>> NodeAgents::open(Places& places, const Place
   for (const experiment::PartPlan& part : places.plan().parts) {
     const AgentPowers own = powers_for(part);
     if ((own.signals || own.network) && plan.agent_image.empty())
-      return Error{ErrorKind::Preflight,
-                   "part " + part.name +
-                       ": signals, network faults and taps in pods need an agent on their nodes: "
-                       "add `agent: {image: IMAGE, namespace: NAME}` under `kubernetes`, or use "
-                       "evict-pod or delete-pod (docs/AGENT_PODS.md)"};
+      return Error{
+          ErrorKind::Preflight,
+          "part " + part.name +
+              ": signals, network faults, taps and `via` in pods need an agent on their nodes: "
+              "add `agent: {image: IMAGE, namespace: NAME}` under `kubernetes`, or use "
+              "evict-pod or delete-pod (docs/AGENT_PODS.md)"};
     powers = {powers.signals || own.signals, powers.network || own.network};
   }
   auto agents = std::make_unique<AgentsInPods>(places, powers);

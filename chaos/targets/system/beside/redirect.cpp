@@ -24,9 +24,13 @@ std::string unmarked_packets_to(const tap::SocketAddress& server) {
 std::string redirect_rules(const std::vector<tap::SocketAddress>& servers,
                            const std::vector<std::string>& listeners) {
   std::string redirects, resets;
-  for (std::size_t i = 0; i < std::min(servers.size(), listeners.size()); ++i) {
-    const std::string packets = unmarked_packets_to(servers[i]);
-    redirects += packets + " redirect to " + listeners[i].substr(listeners[i].rfind(':')) + "; ";
+  for (const tap::SocketAddress& server : servers) {
+    const auto listener = std::ranges::find_if(listeners, [&server](const std::string& one) {
+      return one.starts_with('[') == (server.storage.ss_family == AF_INET6);
+    });
+    if (listener == listeners.end()) continue;
+    const std::string packets = unmarked_packets_to(server);
+    redirects += packets + " redirect to " + listener->substr(listener->rfind(':')) + "; ";
     resets += packets + " tcp flags & psh == psh reject with tcp reset; ";
   }
   return "chain to_tap { type nat hook output priority -150; " + redirects +

@@ -1,6 +1,7 @@
 // In the agent: the nftables rules that lead a namespace's connections to a server through a tap.
 //
-// Invariant: only TCP packets to that one address and port are matched, and never the tap's own.
+// Invariant: only TCP packets to the server's addresses and port are matched, and never the tap's
+// own.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +15,7 @@ namespace roulette::chaos::targets {
 // SO_MARK of a tap's own connections. kube-proxy, Calico and Cilium use other bits.
 inline constexpr std::uint32_t kTapMark = 0x71;
 
-// `listeners[i]` is the tap's address in the family of `servers[i]`; the last may be missing.
+// `listeners` are the tap's addresses. A server without one of its family is left out.
 // A connection that is older than the rules is reset when its client next sends on it.
 [[nodiscard]] std::string redirect_rules(const std::vector<tap::SocketAddress>& servers,
                                          const std::vector<std::string>& listeners);

@@ -1,6 +1,7 @@
 // See tap_service.h.
 #include "chaos/targets/system/beside/tap_service.h"
 
+#include <algorithm>
 #include <future>
 #include <map>
 #include <thread>
@@ -12,6 +13,7 @@
 #include "chaos/tap/tap.h"
 #include "chaos/tap/tap_channel.h"
 #include "chaos/targets/agent/link.h"
+#include "chaos/targets/system/beside/named_server.h"
 #include "chaos/targets/system/beside/redirect.h"
 #include "chaos/targets/system/beside/socket_owner.h"
 #include "chaos/targets/system/network/network_namespace.h"
@@ -35,11 +37,18 @@ class AgentTap {
   AgentTap(const AgentTap&) = delete;
   AgentTap& operator=(const AgentTap&) = delete;
 
-  Status open(const std::string& pod_uid, const tap::TapPlace& place) {
-    const Result<runtime::Descriptor> network = network_namespace(pod_uid);
+  Status open(const std::string& pod_uid, tap::TapPlace place) {
+    Result<runtime::Descriptor> network = network_namespace(pod_uid);
     if (!network) return network.error();
+    network_ = std::move(network).value();
     if (!stop_) return network_call_error("cannot start a tap");
-    if (Status started = start_thread(network->get(), place); !started) return started;
+    if (tap::has_server_name(place.to)) {
+      auto named = NamedServer::open(session_.loop(), pod_uid, place.to, place.listen);
+      if (!named) return named.error();
+      named_ = std::move(named).value();
+      place.named_servers = [this] { return named_->addresses(); };
+    }
+    if (Status started = start_thread(network_.get(), place); !started) return started;
     auto made = tap::local_tap_channel(session_.loop(), place.control);
     if (!made) return made.error();
     channel = std::move(made).value();
@@ -48,17 +57,28 @@ class AgentTap {
                        forward({{"told", "refused"}, {"why", why}});
                      }});
     if (!place.listen.empty()) return {};
-    const std::vector<tap::SocketAddress> servers = tap::server_addresses(place.to).value();
-    auto table = NftTable::create(session_, network->get(), redirect_rules(servers, addresses_));
-    if (!table) return table.error();
-    redirect_ = std::move(table).value();
-    for (const tap::SocketAddress& server : servers) addresses_.push_back(server.text());
-    return {};
+    if (!named_) return redirect(tap::server_addresses(place.to).value());
+    named_->on_change([this] {
+      if (const Status moved = redirect(named_->addresses()); !moved)
+        forward({{"told", "refused"}, {"why", moved.error().message}});
+    });
+    return redirect(named_->addresses());
   }
 
   std::unique_ptr<tap::TapChannel> channel;  // null after the lease
 
  private:
+  // The new rules apply before the old ones end.
+  Status redirect(const std::vector<tap::SocketAddress>& servers) {
+    auto table = NftTable::create(session_, network_.get(), redirect_rules(servers, listeners_));
+    if (!table) return table.error();
+    redirect_ = std::move(table).value();
+    for (const tap::SocketAddress& server : servers) {
+      if (std::ranges::count(addresses_, server.text()) == 0) addresses_.push_back(server.text());
+    }
+    return {};
+  }
+
   Status start_thread(int network, const tap::TapPlace& place) {
     std::promise<Status> opened;
     std::future<Status> outcome = opened.get_future();
@@ -67,7 +87,7 @@ class AgentTap {
       const Status status = within_network(network, [&]() -> Status {
         const Result<std::unique_ptr<tap::Tap>> tap = tap::Tap::open(place);
         if (!tap) return tap.error();
-        addresses_ = (*tap)->addresses();
+        addresses_ = listeners_ = (*tap)->addresses();
         thread_id_ = ::gettid();
         runs = true;
         report.set_value({});
@@ -92,7 +112,10 @@ class AgentTap {
   agent::Session& session_;
   std::string topic_;
   runtime::Descriptor stop_{::eventfd(0, EFD_CLOEXEC)};
-  std::vector<std::string> addresses_;  // at which clients reach it
+  runtime::Descriptor network_;
+  std::unique_ptr<NamedServer> named_;  // null if `to` is an address
+  std::vector<std::string> listeners_;
+  std::vector<std::string> addresses_;  // at which clients reach it, or have reached it
   pid_t thread_id_ = 0;
   std::thread thread_;
   std::unique_ptr<NftTable> redirect_;

@@ -15,6 +15,7 @@
 #include <sched.h>
 #include <sys/stat.h>
 
+#include "chaos/base/process/proc_files.h"
 #include "chaos/experiment/registry.h"
 
 namespace roulette::chaos::targets {
@@ -22,6 +23,10 @@ namespace {
 
 runtime::Descriptor network_of_thread() {
   return runtime::Descriptor(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
+}
+
+Error namespace_has_ended(const std::string& pod_uid) {
+  return {ErrorKind::Preflight, "the pod or container " + pod_uid + " has no process here"};
 }
 
 }  // namespace
@@ -36,9 +41,44 @@ Result<runtime::Descriptor> open_network_file(const std::string& path) {
   return file;
 }
 
+std::string namespace_of_process(const ProcessFacts& process) {
+  return std::to_string(process.pid) + "@" + std::to_string(process.start_ticks);
+}
+
+Result<std::vector<HeldProcess>> namespace_processes(const std::string& pod_uid) {
+  const std::size_t at = pod_uid.find('@');
+  if (at == std::string::npos) {
+    auto found = experiment::registry().at<NamespaceFinder>(kNamespaceField).processes(pod_uid);
+    if (found && found->empty()) return namespace_has_ended(pod_uid);
+    return found;
+  }
+  const Result<pid_t> pid = parse_pid(pod_uid.substr(0, at));
+  Result<HeldProcess> held = pid ? HeldProcess::hold_unread(*pid) : pid.error();
+  if (!held) return held.error();
+  if (namespace_of_process(held->facts()) != pod_uid) return namespace_has_ended(pod_uid);
+  std::vector<HeldProcess> out;
+  out.push_back(std::move(held).value());
+  return out;
+}
+
 Result<runtime::Descriptor> network_namespace(const std::string& pod_uid) {
   if (pod_uid.empty()) return open_network_file(kOwnNetworkFile);
-  return experiment::registry().at<NamespaceFinder>(kNamespaceField).open(pod_uid);
+  const auto processes = namespace_processes(pod_uid);
+  if (!processes) return processes.error();
+  const HeldProcess& first = processes->front();
+  auto file = open_network_file(proc_folder(first.facts().pid) / "ns/net");
+  if (first.gone()) return namespace_has_ended(pod_uid);
+  if (!file) return file;
+  // An agent that does network work is in its machine's namespace.
+  struct stat of_part {};
+  struct stat of_agent {};
+  if (::fstat(file->get(), &of_part) != 0 || ::stat(kOwnNetworkFile, &of_agent) != 0)
+    return network_call_error("cannot identify the network namespace");
+  if (of_part.st_ino == of_agent.st_ino)
+    return Error{ErrorKind::Refused,
+                 "it uses its machine's network (hostNetwork), so a network fault or a tap would "
+                 "affect the whole node"};
+  return file;
 }
 
 Status within_network(int network, const std::function<Status()>& work) {

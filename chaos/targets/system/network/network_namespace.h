@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/base/process/held_process.h"
 #include "common/base/result.h"
 #include "common/runtime/descriptor.h"
 
@@ -13,13 +14,17 @@ namespace roulette::chaos::targets {
 inline constexpr char kOwnNetworkFile[] = "/proc/self/ns/net";
 [[nodiscard]] Result<runtime::Descriptor> open_network_file(const std::string& path);
 
-// The registry's entry, under kNamespaceField, that opens the namespace which this field of a
-// request names.
+// This field of a request names a network namespace. It is empty for the agent's own, the result of
+// namespace_of_process(), or a pod's uid. The registry has a finder for the last under this name.
 inline constexpr char kNamespaceField[] = "pod_uid";
 struct NamespaceFinder {
-  Result<runtime::Descriptor> (*open)(const std::string& uid) = nullptr;
+  Result<std::vector<HeldProcess>> (*processes)(const std::string& uid) = nullptr;
 };
-// In the agent: the namespace of a request, for setns(2). For an empty uid, the agent's own.
+// For the first process of a container on the agent's machine: "PID@START_TICKS".
+[[nodiscard]] std::string namespace_of_process(const ProcessFacts& process);
+// In the agent: some processes in the namespace, the oldest first. Never empty.
+[[nodiscard]] Result<std::vector<HeldProcess>> namespace_processes(const std::string& pod_uid);
+// In the agent: the namespace, for setns(2). Refused for a container that shares the agent's.
 [[nodiscard]] Result<runtime::Descriptor> network_namespace(const std::string& pod_uid);
 
 // Runs `work` with this thread in the namespace `network`. Sockets and children that it creates

@@ -58,8 +58,13 @@ SshEnds ssh_ends(const std::string& connection) {
   return ends;
 }
 
-std::string ssh_rules(const NetworkSide& side) {
+// The agent's DNS queries, and the ssh connections.
+std::string own_traffic_rules(const NetworkSide& side) {
   std::string out;
+  for (const auto& [ours, theirs] : {std::pair{'s', 'd'}, std::pair{'d', 's'}}) {
+    out += formatted("udp %cport %u-%u udp %cport 53 accept\n", ours, kFirstOwnQueryPort,
+                     kFirstOwnQueryPort + kOwnQueryPorts - 1, theirs);
+  }
   for (const std::string& connection : side.ssh) {
     const SshEnds ends = ssh_ends(connection);
     const char* ip = is_ipv6(ends.client) ? "ip6" : "ip";
@@ -205,7 +210,7 @@ Result<std::string> cutting_rules(const NetworkSide& side, Duration timeout,
       side.action == NetworkAction::Inbound ? "" : other_side_rules(side, "daddr", "jump cut");
   const auto chain = [&](const std::string& hook, const std::string& body) {
     return "chain on_" + hook + " { type filter hook " + hook +
-           " priority -10\nmeta nfproto != @live accept\n" + ssh_rules(side) + body + "}\n";
+           " priority -10\nmeta nfproto != @live accept\n" + own_traffic_rules(side) + body + "}\n";
   };
   return "set live { type nf_proto; flags timeout; elements = " +
          live_elements("ipv4", "ipv6", timeout) + "; }\n" + rules.sets + counting_chain(side) +
@@ -228,7 +233,7 @@ Result<std::string> delaying_rules(const NetworkSide& side, Duration timeout,
         "ip daddr 224.0.0.0/3 accept\nip6 daddr ff00::/8 accept\n"
         "icmpv6 type != { echo-request, echo-reply } accept\n",
         one.mark, one.device.c_str(), one.mark - kFirstDelayMark, one.mark, kLastDelayMark);
-    out += ssh_rules(side) +
+    out += own_traffic_rules(side) +
            other_side_rules(side, "daddr", "jump divert_" + std::to_string(one.mark)) + "}\n";
   }
   return out;

@@ -27,6 +27,8 @@ using IpAddresses = std::set<std::string>;
 //   probe {pod_uid, addresses, wait_us, answers}   replies {ADDRESS: shortest round trip in us}
 inline constexpr char kNetworkService[] = "network";
 inline constexpr char kSystemPacketsCounter[] = "system_packets";
+// The source ports of the agent's own DNS queries, above Linux's range for other sockets.
+inline constexpr unsigned kFirstOwnQueryPort = 61100, kOwnQueryPorts = 128;
 
 struct NetworkSide {
   std::string pod_uid = {};
