@@ -45,7 +45,9 @@ Checked check_part(Places& places, const experiment::PartPlan& wanted) {
     for (const std::string& warning : part.warnings()) found += "; warning: " + warning;
     const bool is_carried =
         is_beyond_dry_run("http://" + wanted.ready) || is_beyond_dry_run(wanted.probe.url);
-    const bool probed_here = !wanted.target.runs_probes && !is_carried;
+    // It may be ready only after its steps.
+    const bool probed_here =
+        !wanted.target.runs_probes && !is_carried && wanted.start.after_start.empty();
     if (is_carried && !wanted.target.runs_probes) found += "; " + wanted.ready + kNeedsAgent;
     if (const Status ready = probed_here ? probe_part(without_command_probe(wanted)) : Status{};
         !ready) {
@@ -117,6 +119,7 @@ Status check_system(const experiment::SystemPlan& plan, const std::vector<Worklo
   for (const experiment::PartPlan& part : plan.parts) {
     if (reached || !part.is_remote()) report("part " + part.name, check_part(places, part));
   }
+  for (const std::string& sentence : experiment::start_sentences(plan.parts)) say(sentence);
   for (const experiment::TapPlan& tap : plan.taps) report("tap " + tap.name, check_tap(plan, tap));
   if (plan.leader) report("leader", check_leader(plan));
   for (const WorkloadCheck& one : workload) report(one.name, one.check(loop, plan));
