@@ -73,8 +73,6 @@ NetworkEnds NetworkMap::ends() const {
   std::map<std::string, NetworkEnd> machines{{"", {"this machine", {experiment::kClient}}}};
   for (const InterfaceAddress& one : interface_addresses())
     machines.at("").addresses.insert(canonical_ip(one.address));
-  if (const agent::Link* carrier = system_.carrier ? system_.carrier->link() : nullptr)
-    machines.at("").carrier_addresses = canonical_ips(carrier->greeting().addresses);
   for (const auto& [host, link] : system_.places.hosts()) {
     NetworkEnd& end = machines[host];
     end.name = "host " + host;
@@ -164,13 +162,6 @@ PlacedSide NetworkMap::side_against(const NetworkEnd& end, const NetworkEnds& ot
     // Outside the cluster, a pod usually appears under its node's address.
     if (end.pod_uid.empty() && action != fault::NetworkAction::LoseNode)
       side.addresses.insert(other.node_addresses.begin(), other.node_addresses.end());
-    if (end.pod_uid.empty()) continue;
-    for (const std::string& address : other.carrier_addresses) {
-      side.addresses.insert(address);
-      if (action != fault::NetworkAction::Delay && end.node_addresses.contains(address) &&
-          !other.addresses.contains(address))
-        side.kubelet.insert(address);
-    }
   }
   erase_addresses(side.addresses, end.addresses);  // many hosts have the same bridge address
   side.ssh = ssh_connections(end);

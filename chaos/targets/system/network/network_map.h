@@ -22,8 +22,7 @@ struct NetworkEnd {
   agent::Link* agent = nullptr;      // null: no rules can be added there
   std::string pod_uid = {}, node = {};
   IpAddresses addresses = {};
-  IpAddresses node_addresses = {};     // of a pod, if its node has an agent
-  IpAddresses carrier_addresses = {};  // of this machine: those from which an agent connects for it
+  IpAddresses node_addresses = {};  // of a pod, if its node has an agent
 };
 using NetworkEnds = std::vector<NetworkEnd>;
 
