@@ -101,7 +101,8 @@ struct TapHolder::State {
             ends[3],
             report.value("location", ""),
             report.value("client_cgroup", ""),
-            report.value("client_ancestry", std::vector<std::string>{})};
+            report.value("client_ancestry", std::vector<std::string>{}),
+            report.value("client_problem", "")};
   }
 
   void hear_observed(const std::string& what, const json& report) {

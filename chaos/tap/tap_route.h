@@ -11,6 +11,7 @@ struct TapRoute {
   // Of a tap beside a remote part: its Location, and what its agent found out about the client.
   std::string location = {}, client_cgroup = {};
   std::vector<std::string> client_ancestry = {};  // "PID@START_TICKS", from the client upwards
+  std::string client_problem = {};                // why neither is known
 };
 
 }  // namespace roulette::chaos::tap

@@ -10,6 +10,7 @@
 
 #include <arpa/inet.h>
 #include <fcntl.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "common/base/whole_number.h"
@@ -33,6 +34,37 @@ std::optional<TcpEnd> table_end(const std::string& text) {
   std::uint16_t port = 0;
   std::from_chars(&text[colon + 1], &text[text.size()], port, 16);
   return tcp_end(colon == kHexWord ? AF_INET : AF_INET6, words.data(), port);
+}
+
+// The number after this label in a file of fdinfo; 0 without one.
+std::uint64_t fdinfo_number(const std::vector<std::string>& lines, const std::string& label) {
+  std::uint64_t number = 0;
+  for (const std::string& line : lines) {
+    if (line.starts_with(label)) std::istringstream(line.substr(label.size())) >> number;
+  }
+  return number;
+}
+
+// All sockets are on one mount of the kernel's own.
+std::uint64_t mount_of_sockets() {
+  const runtime::Descriptor own(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  return fdinfo_number(proc_lines("/proc/self/fdinfo/" + std::to_string(own.get())), "mnt_id:");
+}
+
+// The folder `fd` has mode 0500, so another user needs CAP_DAC_READ_SEARCH for it, even as root.
+// Since Linux 5.14, `fdinfo` has the inodes too, and needs only the right to trace the process.
+// The owner of a rootless container has that right, and so has CAP_SYS_PTRACE.
+std::set<std::uint64_t> socket_inodes_in_fdinfo(const fs::path& folder) {
+  std::set<std::uint64_t> out;
+  std::error_code error;
+  fs::directory_iterator file(folder / "fdinfo", error);
+  const std::uint64_t sockets = error ? 0 : mount_of_sockets();
+  for (; sockets != 0 && !error && file != fs::directory_iterator(); file.increment(error)) {
+    const std::vector<std::string> lines = proc_lines(file->path());
+    if (fdinfo_number(lines, "mnt_id:") == sockets) out.insert(fdinfo_number(lines, "ino:"));
+  }
+  out.erase(0);
+  return out;
 }
 
 }  // namespace
@@ -130,7 +162,7 @@ std::set<std::uint64_t> socket_inodes(const fs::path& folder) {
     const std::string number = link.substr(kPrefix.size(), link.size() - kPrefix.size() - 1);
     if (const auto inode = read_whole_number<std::uint64_t>(number)) out.insert(*inode);
   }
-  return out;
+  return error == std::errc::permission_denied ? socket_inodes_in_fdinfo(folder) : out;
 }
 
 }  // namespace roulette::chaos::inline base

@@ -29,7 +29,7 @@ void aim_part_at(const Part& part, const std::string& location) {
 
 RemoteSender::RemoteSender(const SystemState& system, const PartVictims& parts,
                            const tap::TapRoute& route)
-    : system_(system), parts_(parts), location_(route.location) {
+    : system_(system), parts_(parts), location_(route.location), problem_(route.client_problem) {
   std::size_t owners = 0;
   for (const auto& [name, member] : parts.members()) {
     if (std::ranges::count(member.part.locations(), location_, &Location::name) == 0) continue;
@@ -52,7 +52,8 @@ Sender RemoteSender::relative_to(const std::string& victim) const {
           victim == part_ ? SenderRelation::Victim
           : is_other      ? SenderRelation::OtherProgram
                           : SenderRelation::Unknown,
-          part_.empty() ? "a process at " + location_ + " that could not be traced to a part"
+          part_.empty() ? "a process at " + location_ + " that could not be traced to a part" +
+                              (problem_.empty() ? "" : " (" + problem_ + ")")
                         : "part " + part_ + " at " + location_};
 }
 

@@ -27,7 +27,7 @@ class RemoteSender {
  private:
   const SystemState& system_;
   const PartVictims& parts_;
-  std::string location_, part_;
+  std::string location_, problem_, part_;
 };
 
 }  // namespace roulette::chaos::targets

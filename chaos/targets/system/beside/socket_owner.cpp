@@ -40,7 +40,12 @@ SocketOwner find_socket_owner(pid_t thread, const std::string& client,
     if (proc_link(folder / "ns/net") == network && socket_inodes(folder).contains(socket->inode))
       return described_owner(pid);
   }
-  return {};
+  const auto is_same = [&](const TcpSocket& one) { return one.inode == socket->inode; };
+  if (std::ranges::none_of(tcp_sockets(ours), is_same)) return {};  // it was closed meanwhile
+  return {{},
+          {},
+          "the agent may not inspect the process that has the connection. Use `sudo` on a host; in "
+          "a container it needs Linux 5.14, and no AppArmor or SELinux rule against ptrace"};
 }
 
 }  // namespace roulette::chaos::targets

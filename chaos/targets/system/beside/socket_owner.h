@@ -13,6 +13,7 @@ namespace roulette::chaos::targets {
 struct SocketOwner {
   std::string cgroups;                // the lines of /proc/PID/cgroup
   std::vector<std::string> ancestry;  // "PID@START_TICKS", from the owner upwards
+  std::string problem = {};           // why none was found, if the user can change that
 };
 
 // `thread` is one of this process, in the connection's network namespace. `client` and `servers`

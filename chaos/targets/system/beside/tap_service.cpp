@@ -105,6 +105,7 @@ class AgentTap {
       const SocketOwner owner = find_socket_owner(thread_id_, line.at("route").at(0), addresses_);
       line["client_cgroup"] = owner.cgroups;
       line["client_ancestry"] = owner.ancestry;
+      line["client_problem"] = owner.problem;
     }
     session_.emit(topic_, line);
   }
