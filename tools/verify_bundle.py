@@ -4865,7 +4865,8 @@ class OwnSystem(Run):
         """The objective of a part that only an open port showed to be back, which may be a proxy's;
         then a success has to show it. Otherwise None."""
         if fault["fired"] is not True or keeps_running(fault) or stays_down(fault) or \
-                fault["victim"] in self.terms.get("proven_ready", []):
+                fault["victim"] in self.terms.get("proven_ready", []) or \
+                "ready_by" in fault["proof"].get("seen", {}):
             return None
         return self.return_allowance(fault)
 

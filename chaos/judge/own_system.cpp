@@ -109,6 +109,10 @@ std::vector<std::string> points_to_name(const std::map<std::string, std::uint64_
   return names;
 }
 
+bool has_own_probe(const FaultRecord& fault) {
+  return fault.seen.texts.contains(record::kSeenReadyBy);
+}
+
 }  // namespace
 
 CheckerList own_system_list(const std::shared_ptr<RunRecords>& records, Checker workload,
@@ -247,7 +251,7 @@ bool is_late_by_stalls(const Absence& absence, std::int64_t end_us, const Deadli
 
 bool return_is_proven(const RunRecords& records, const FaultRecord& fault) {
   const experiment::PartPlan* part = part_named(records, fault.victim);
-  return takes_nothing_down(fault) || keeps_running(fault) ||
+  return takes_nothing_down(fault) || keeps_running(fault) || has_own_probe(fault) ||
          (part != nullptr && part->proves_readiness());
 }
 
@@ -274,7 +278,11 @@ void note_return_objectives(const RunRecords& records, Verdict& verdict) {
   for (const Absence& absence : absences_of(records)) {
     if (!absence.returns_within_us) continue;
     const std::int64_t away_us = absence.back_us.value_or(0) - absence.gone_us;
-    const bool probed = part_named(records, absence.part)->proves_readiness();
+    const auto shows_probe = [&absence](const FaultRecord& fault) {
+      return fault.victim == absence.part && has_own_probe(fault);
+    };
+    const bool probed = part_named(records, absence.part)->proves_readiness() ||
+                        std::any_of(records.faults.begin(), records.faults.end(), shows_probe);
     verdict.objectives.push_back(
         {"return of " + absence.part + (probed ? "" : " (without a readiness probe)"),
          "at most " + std::to_string(*absence.returns_within_us / 1000) + " ms",

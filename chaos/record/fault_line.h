@@ -25,6 +25,10 @@ struct Seen {
   }
 };
 
+// In `seen` of a part that has ended: the kind of probe by which its orchestrator knows that it
+// serves again. A probe that only opens a connection is left out.
+inline constexpr char kSeenReadyBy[] = "ready_by";
+
 // What was done to one victim and what was seen of it. A fault's kind proves it from these.
 struct FaultFacts {
   std::map<std::string, std::uint32_t> parameters;

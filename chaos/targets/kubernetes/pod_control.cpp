@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "chaos/base/text/shell_word.h"
+#include "chaos/record/fault_line.h"
 #include "chaos/targets/kubernetes/cluster_connection.h"
 #include "chaos/targets/kubernetes/node_checks.h"
 #include "chaos/targets/kubernetes/node_loss.h"
@@ -224,6 +225,11 @@ class PodControl final : public PartControl,
       add("exit_code", watch_->ends().at(hit->pod.container_id).exit_code);
       add("node", hit->pod.node);
     }
+    const auto probe = [](const std::shared_ptr<PodHit>& hit) {
+      return serving_probe(hit->pod.spec);
+    };
+    if (std::ranges::count(ending_, "", probe) == 0)
+      out[record::kSeenReadyBy] = joined(ending_, ",", probe);
     return out;
   }
 

@@ -82,6 +82,17 @@ const json& api_field(const json& object, const char* pointer) {
   return *at;
 }
 
+std::string serving_probe(const json& container) {
+  for (const char* when : {"/readinessProbe", "/startupProbe"}) {
+    const json& probe = api_field(container, when);
+    if (!api_field(probe, "/httpGet/host").is_null()) continue;  // it asks another server
+    for (const char* kind : {"httpGet", "exec", "grpc"}) {
+      if (probe.contains(kind)) return kind;
+    }
+  }
+  return "";
+}
+
 PodFacts pod_facts(const json& pod, const std::string& container) {
   const json& metadata = api_field(pod, "/metadata");
   const json& spec = api_field(pod, "/spec");

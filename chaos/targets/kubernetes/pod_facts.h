@@ -41,6 +41,10 @@ struct PodFacts {
   std::map<std::string, ContainerEnd> ends;  // by container id
 };
 
+// "httpGet", "exec" or "grpc", if such a probe must pass before this container is ready; else
+// empty.
+[[nodiscard]] std::string serving_probe(const json& container);
+
 // `container`: its name; empty for the first one. It may be a sidecar among the init containers.
 [[nodiscard]] PodFacts pod_facts(const json& pod, const std::string& container);
 
