@@ -35,14 +35,14 @@ class ClusterConnection final : public PlaceConnection {
         {"context", plan_.context}, {"server", api_->server()}, {"version", api_->version()}};
   }
 
-  KubernetesApi* api() const { return api_.get(); }
+  const std::shared_ptr<KubernetesApi>& api() const { return api_; }
   NodeAgents* agents() const { return agents_.get(); }
 
  private:
   Places& places_;
   const KubernetesPlan& plan_;
-  std::unique_ptr<KubernetesApi> api_;
-  std::unique_ptr<NodeAgents> agents_;  // they delete their pods through `api_`
+  std::shared_ptr<KubernetesApi> api_;
+  std::unique_ptr<NodeAgents> agents_;
 };
 
 }  // namespace
@@ -51,10 +51,14 @@ std::unique_ptr<PlaceConnection> cluster_connection(Places& places) {
   return std::make_unique<ClusterConnection>(places);
 }
 
-KubernetesApi& api_of(const Places& places) {
+std::shared_ptr<KubernetesApi> shared_api_of(const Places& places) {
   const auto* cluster = places.find<ClusterConnection>();
   ROULETTE_ASSERT(cluster != nullptr && cluster->api() != nullptr);
-  return *cluster->api();
+  return cluster->api();
+}
+
+KubernetesApi& api_of(const Places& places) {
+  return *shared_api_of(places);
 }
 
 NodeAgents* agents_of(const Places& places) {

@@ -14,6 +14,7 @@ class NodeAgents;     // nodes/node_agents.h
 
 // Once the API server has responded.
 [[nodiscard]] KubernetesApi& api_of(const Places& places);
+[[nodiscard]] std::shared_ptr<KubernetesApi> shared_api_of(const Places& places);
 // Null until the connection is open.
 [[nodiscard]] NodeAgents* agents_of(const Places& places);
 

@@ -60,19 +60,19 @@ std::string agent_pod_failure(const json& pod) {
 
 }  // namespace
 
-AgentJob::AgentJob(KubernetesApi& api, const KubernetesPlan& plan, AgentPowers powers,
+AgentJob::AgentJob(std::shared_ptr<KubernetesApi> api, KubernetesPlan plan, AgentPowers powers,
                    std::string node)
-    : api_(api),
-      plan_(plan),
+    : api_(std::move(api)),
+      plan_(std::move(plan)),
       powers_(powers),
       node_(std::move(node)),
       name_(new_agent_job_name()),
-      jobs_path_("/apis/batch/v1/namespaces/" + plan.agent_namespace + "/jobs"),
-      pods_path_("/api/v1/namespaces/" + plan.agent_namespace + "/pods") {}
+      jobs_path_("/apis/batch/v1/namespaces/" + plan_.agent_namespace + "/jobs"),
+      pods_path_("/api/v1/namespaces/" + plan_.agent_namespace + "/pods") {}
 
 Result<json> AgentJob::call(const std::string& method, const std::string& path,
                             const json& body) const {
-  Result<ApiAnswer> answer = api_.request(method, path, body);
+  Result<ApiAnswer> answer = api_->request(method, path, body);
   if (!answer) return answer.error();
   if (answer->status / 100 == 2) return std::move(answer->body);
   return Error{ErrorKind::Preflight, "the API server answered " + std::to_string(answer->status) +
@@ -81,7 +81,7 @@ Result<json> AgentJob::call(const std::string& method, const std::string& path,
 
 Status AgentJob::check() const {
   for (const auto& [verb, resource] : kAgentPermissions) {
-    if (const Status allowed = api_.may(verb, resource, plan_.agent_namespace); !allowed)
+    if (const Status allowed = api_->may(verb, resource, plan_.agent_namespace); !allowed)
       return Error{ErrorKind::Preflight,
                    allowed.error().message + "; docs/deploy/kubernetes-agent-role.yaml has all"};
   }
@@ -123,7 +123,7 @@ Result<std::string> AgentJob::running_pod(const std::atomic<bool>& cancelled) co
 
 Result<std::unique_ptr<agent::Link>> AgentJob::connect(runtime::EventLoop& loop,
                                                        const std::string& pod) const {
-  std::vector<std::string> exec = api_.kubectl();
+  std::vector<std::string> exec = api_->kubectl();
   exec.insert(exec.end(), {"exec", "--stdin", "--namespace", plan_.agent_namespace, "--container",
                            "agent", pod, "--", "sh", "-c"});
   const auto shell = [exec](const std::string& script) {

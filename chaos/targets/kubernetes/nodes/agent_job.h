@@ -17,7 +17,9 @@ class KubernetesApi;
 
 class AgentJob {
  public:
-  AgentJob(KubernetesApi& api, const KubernetesPlan& plan, AgentPowers powers, std::string node);
+  // It may outlive the run that has made it.
+  AgentJob(std::shared_ptr<KubernetesApi> api, KubernetesPlan plan, AgentPowers powers,
+           std::string node);
   ~AgentJob() { remove(); }
   AgentJob(const AgentJob&) = delete;
   AgentJob& operator=(const AgentJob&) = delete;
@@ -37,8 +39,8 @@ class AgentJob {
                                                              const std::string& pod) const;
   [[nodiscard]] Status extend_deadline() const;
 
-  KubernetesApi& api_;
-  const KubernetesPlan& plan_;
+  const std::shared_ptr<KubernetesApi> api_;
+  const KubernetesPlan plan_;
   AgentPowers powers_;
   std::string node_, name_, jobs_path_, pods_path_;
   bool created_ = false;

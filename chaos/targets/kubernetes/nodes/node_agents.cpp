@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "chaos/targets/agent/kept_agents.h"
 #include "chaos/targets/kubernetes/cluster_connection.h"
 #include "chaos/targets/kubernetes/kubernetes_api.h"
 #include "chaos/targets/kubernetes/nodes/agent_job.h"
@@ -55,13 +56,20 @@ Result<std::set<std::string>> nodes_needing_agents(const Places& places) {
 class AgentsInPods final : public NodeAgents {
  public:
   AgentsInPods(Places& places, AgentPowers powers) : places_(places), powers_(powers) {}
-  ~AgentsInPods() override { close(); }
+  ~AgentsInPods() override {
+    close();
+    for (auto& [node, attempts] : attempts_) {
+      Attempt& last = *attempts.back();
+      if (last.link && !last.failure)
+        agent::keep_agent(last.key, {std::move(last.job), std::move(last.link)});
+    }
+  }
 
   Status start_all(const std::set<std::string>& nodes) {
     for (const std::string& node : nodes) start(node);
     for (const std::string& node : nodes) {
       Attempt& attempt = *attempts_[node].back();
-      adopt(node, attempt);
+      if (attempt.pending.valid()) adopt(node, attempt);
       if (attempt.failure) return *attempt.failure;
     }
     return {};
@@ -90,28 +98,54 @@ class AgentsInPods final : public NodeAgents {
   }
 
   void close() override {
-    closed_ = true;
+    if (closed_.exchange(true)) return;
     for (auto& [node, attempts] : attempts_) {
       for (const std::unique_ptr<Attempt>& attempt : attempts) {
         if (attempt->pending.valid()) adopt(node, *attempt);
         if (attempt->link) attempt->link->on_lost([](const std::string&) {});
+        const bool stays = agent::keeps_agents() && !attempt->failure && attempt->link->undo_all();
+        if (stays) continue;
         attempt->job->remove();
+        if (!attempt->failure) attempt->failure = Error{ErrorKind::Refused, "the run has ended"};
       }
     }
   }
 
  private:
   struct Attempt {
-    std::unique_ptr<AgentJob> job;  // belongs to the thread of `pending` while that is valid
+    std::string key;                // for agent::keep_agent()
+    std::shared_ptr<AgentJob> job;  // belongs to the thread of `pending` while that is valid
     std::unique_ptr<agent::Link> link;
     std::optional<Error> failure;
     std::future<Result<std::unique_ptr<agent::Link>>> pending;
   };
 
+  std::string key_of(const std::string& node, AgentPowers powers) const {
+    const KubernetesPlan& plan = kubernetes_of(places_.plan());
+    return json::array({plan.context, plan.kubeconfig, plan.agent_namespace, plan.agent_image, node,
+                        powers.network})
+        .dump();
+  }
+
+  // One with more powers than this run needs will do.
+  bool take_kept(const std::string& node, Attempt& attempt) {
+    for (const AgentPowers powers : {AgentPowers{true, true}, powers_}) {
+      attempt.key = key_of(node, powers);
+      std::optional<agent::KeptAgent> kept = agent::take_agent(attempt.key, places_.loop());
+      if (!kept) continue;
+      attempt.job = std::static_pointer_cast<AgentJob>(kept->home);
+      use(node, attempt, std::move(kept->link));
+      return true;
+    }
+    return false;
+  }
+
   void start(const std::string& node) {
     Attempt& attempt = *attempts_[node].emplace_back(std::make_unique<Attempt>());
-    attempt.job =
-        std::make_unique<AgentJob>(api_of(places_), kubernetes_of(places_.plan()), powers_, node);
+    if (take_kept(node, attempt)) return;
+    attempt.key = key_of(node, powers_);
+    attempt.job = std::make_shared<AgentJob>(shared_api_of(places_), kubernetes_of(places_.plan()),
+                                             powers_, node);
     attempt.pending = std::async(std::launch::async, [this, job = attempt.job.get()] {
       return job->start(places_.loop(), closed_);
     });
@@ -124,7 +158,11 @@ class AgentsInPods final : public NodeAgents {
       attempt.failure = link.error();
       return;
     }
-    attempt.link = std::move(link).value();
+    use(node, attempt, std::move(link).value());
+  }
+
+  void use(const std::string& node, Attempt& attempt, std::unique_ptr<agent::Link> link) {
+    attempt.link = std::move(link);
     attempt.link->on_lost([this, node, &attempt](const std::string& why) {
       attempt.failure =
           Error{ErrorKind::Network, "the agent on node " + node + " was lost: " + why};
@@ -154,13 +192,15 @@ Result<std::unique_ptr<NodeAgents>> NodeAgents::open(Places& places, const Place
               "evict-pod or delete-pod (docs/AGENT_PODS.md)"};
     powers = {powers.signals || own.signals, powers.network || own.network};
   }
+  // A later run of the series may send signals.
+  powers.signals = powers.signals || (powers.network && agent::keeps_agents());
   auto agents = std::make_unique<AgentsInPods>(places, powers);
   if (!powers.signals && !powers.network) return std::unique_ptr<NodeAgents>(std::move(agents));
 
   const Result<std::set<std::string>> nodes = nodes_needing_agents(places);
   if (!nodes) return nodes.error();
   const std::string where = "agent pods in namespace " + plan.agent_namespace;
-  const AgentJob sample(api_of(places), plan, powers, nodes->empty() ? "" : *nodes->begin());
+  const AgentJob sample(shared_api_of(places), plan, powers, nodes->empty() ? "" : *nodes->begin());
   if (const Status allowed = sample.check(); !allowed) return allowed.error().with_context(where);
   say(where + (places.is_dry_run() ? ": allowed, for " : ": starting on ") +
       (nodes->empty() ? "no node yet" : joined(*nodes, ", ")));

@@ -24,7 +24,7 @@ class NodeAgents {
   // long as this object.
   [[nodiscard]] virtual Result<agent::Link*> on(const std::string& node) = 0;
   [[nodiscard]] virtual bool is_starting(const std::string& node) const = 0;  // as of the last on()
-  virtual void close() = 0;                                                   // deletes their pods
+  virtual void close() = 0;  // deletes their pods, unless they are kept
 };
 
 // The agent's service "container". Every operation has `id`: the container's id as Kubernetes
