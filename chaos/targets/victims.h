@@ -72,6 +72,10 @@ class Victims {
   // ---- what faults (chaos/fault) are made of: 0, or -errno where nothing was done ----
   // SIGKILL, SIGTERM or SIGSTOP.
   [[nodiscard]] virtual int signal(const Victim& victim, int number) = 0;
+  // How long its orchestrator lets it take to stop, if it has one that says so.
+  [[nodiscard]] virtual std::optional<Duration> grace_period(const Victim&) const {
+    return std::nullopt;
+  }
   [[nodiscard]] virtual int cut_power(const Victim&) { return -EOPNOTSUPP; }
   // Whether a power loss now would keep data that was not on its disk at that time. If so, it may
   // act to make that less likely at the next point.

@@ -28,7 +28,7 @@ class Terminate final : public FaultKind {
 
   void inject(Injection& run) const override {
     run.sent(run.victims.signal(run.victim, SIGTERM));
-    run.after(kGrace, [&run] {
+    run.after(run.victims.grace_period(run.victim).value_or(kGrace), [&run] {
       if (run.over || run.facts.reaped_us) return;
       run.facts.escalated = true;
       // A victim that ended just now is proven by how it ended.

@@ -161,7 +161,8 @@ Status check_pods_are_unshared(KubernetesApi& api, const experiment::SystemPlan&
   return {};
 }
 
-std::vector<std::string> pod_warnings(KubernetesApi& api, const experiment::PartPlan& part,
+std::vector<std::string> pod_warnings(KubernetesApi& api, const experiment::SystemPlan& system,
+                                      const experiment::PartPlan& part,
                                       const std::vector<PodFacts>& pods) {
   std::vector<std::string> out;
   for (const PodFacts& pod : pods) {
@@ -176,7 +177,12 @@ std::vector<std::string> pod_warnings(KubernetesApi& api, const experiment::Part
     out.emplace_back(
         "from the second kill of a container on, the kubelet delays its restart "
         "(CrashLoopBackOff), and the recovery time includes that delay");
-  if (loses_pods(part) && part.returns_within_ms && !pods.empty() &&
+  if (part.signals.term && !pods.empty() && pods.front().stop_signal.empty() &&
+      kubernetes_of(system).runtime_socket.empty())
+    out.emplace_back(
+        "the API does not show its stop signal, so it gets SIGTERM: if its image has another "
+        "STOPSIGNAL, set `agent.runtime_socket`");
+  if ((loses_pods(part) || part.signals.term) && part.returns_within_ms && !pods.empty() &&
       pods.front().grace_s * 1000 >= *part.returns_within_ms)
     out.push_back("its grace period of " + std::to_string(pods.front().grace_s) +
                   " s counts towards `returns_within_ms`, so a container that ignores SIGTERM "

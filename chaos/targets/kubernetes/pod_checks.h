@@ -31,6 +31,7 @@ namespace roulette::chaos::targets::kubernetes {
                                              const std::vector<PodFacts>& pods);
 // Blocks.
 [[nodiscard]] std::vector<std::string> pod_warnings(KubernetesApi& api,
+                                                    const experiment::SystemPlan& system,
                                                     const experiment::PartPlan& part,
                                                     const std::vector<PodFacts>& pods);
 

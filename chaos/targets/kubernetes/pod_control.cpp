@@ -100,7 +100,7 @@ class PodControl final : public PartControl,
   }
 
   std::vector<std::string> warnings() override {
-    return pod_warnings(api(), part_, watch_->pods());
+    return pod_warnings(api(), places_.plan(), part_, watch_->pods());
   }
 
   Status ready(const Incarnation& /*now*/) override {
@@ -205,6 +205,14 @@ class PodControl final : public PartControl,
                                       ? " (a container was not reported as terminated)"
                                       : " (the request was not accepted: " + hit->refusal + ")");
     });
+  }
+
+  // The kubelet allows two seconds even where the pod allows none.
+  std::optional<Duration> grace_period() const override {
+    std::uint64_t grace_s = 2;
+    if (!watch_) return std::nullopt;
+    for (const PodFacts& pod : watch_->pods()) grace_s = std::max(grace_s, pod.grace_s);
+    return seconds(static_cast<std::int64_t>(std::min(grace_s, kMaxPodGraceSeconds)));
   }
 
   Duration death_limit() const override {
@@ -448,8 +456,11 @@ class PodControl final : public PartControl,
         const std::shared_ptr<PodHit> hit = weak.lock();  // the link outlives this control
         if (hit && !hit->accepted) conclude(*hit, reply ? "" : "agent: " + reply.error().message);
       };
-      links[i]->call("container", "signal", {{"id", hits[i]->pod.container_id}, {"number", number}},
-                     answered);
+      const PodFacts& pod = hits[i]->pod;
+      json arguments{
+          {"id", pod.container_id}, {"number", number}, {"stop_signal", pod.stop_signal}};
+      if (!kubernetes_of(places_.plan()).runtime_socket.empty()) arguments["image"] = pod.image_id;
+      links[i]->call("container", "signal", arguments, answered);
     }
     return {};
   }

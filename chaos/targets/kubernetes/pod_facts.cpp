@@ -28,6 +28,7 @@ void read_container_status(const json& status, PodFacts& out) {
     out.container_id = string_member(status, "containerID");
   out.image_id = string_member(status, "imageID");
   out.waiting = string_member(api_field(status, "/state/waiting"), "reason");
+  out.stop_signal = string_member(status, "stopSignal");
   out.restarts = unsigned_member(status, "restartCount");
   out.ready = !out.container_id.empty() && api_field(status, "/ready") == true;
   for (const char* state : {"/state/terminated", "/lastState/terminated"}) {
@@ -109,6 +110,8 @@ PodFacts pod_facts(const json& pod, const std::string& container) {
   for (const json& one : api_field(status, "/podIPs"))
     out.addresses.push_back(string_member(one, "ip"));
   read_containers(spec, status, container, out);
+  if (const json& stated = api_field(out.spec, "/lifecycle/stopSignal"); stated.is_string())
+    stated.get_to(out.stop_signal);
   out.ready = out.ready && true_condition(status, "Ready").is_object();
   out.evicted_by_taint = string_member(true_condition(status, "DisruptionTarget"), "reason") ==
                          "DeletionByTaintManager";

@@ -36,6 +36,7 @@ struct PodFacts {
   std::string container_id;  // empty unless it runs
   std::string image_id;      // "registry/name@sha256:HEX"
   std::string waiting;       // "CrashLoopBackOff"
+  std::string stop_signal;   // "SIGINT"; empty unless the API has it
   std::uint64_t restarts = 0;
   bool ready = false;                        // and so is the pod
   std::map<std::string, ContainerEnd> ends;  // by container id

@@ -92,6 +92,7 @@ std::shared_ptr<experiment::PlacePlan> read_kubernetes(const json& object) {
   const json agent = object.value("agent", json::object());
   read_key(agent, "image", out.agent_image);
   read_key(agent, "namespace", out.agent_namespace);
+  read_key(agent, "runtime_socket", out.runtime_socket);
   return std::make_shared<KubernetesPlan>(out);
 }
 

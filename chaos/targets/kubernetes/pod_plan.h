@@ -14,6 +14,7 @@ namespace roulette::chaos::targets::kubernetes {
 struct KubernetesPlan final : experiment::PlacePlan {
   std::string context, kubeconfig;
   std::string agent_image, agent_namespace;   // without an image, no agent is started
+  std::string runtime_socket;                 // on the nodes; empty: agents do not get it
   std::vector<std::string> disposable_nodes;  // the only ones that `lose-node` may cut off
 
   [[nodiscard]] std::vector<std::string> destinations() const override;

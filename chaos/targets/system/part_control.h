@@ -40,6 +40,8 @@ class PartControl {
   [[nodiscard]] virtual Status check_signals() = 0;
   // SIGKILL or SIGTERM; returns who got it. A second one goes to what has survived the first.
   [[nodiscard]] virtual Result<Incarnation> signal(int number) = 0;
+  // The time between SIGTERM and SIGKILL, where the part's own configuration states it.
+  [[nodiscard]] virtual std::optional<Duration> grace_period() const { return std::nullopt; }
   // What got the signal and is not proven to have ended: "process 4711". Empty is the proof.
   [[nodiscard]] virtual std::string survivors() = 0;
   // How long survivors() may name something.

@@ -20,7 +20,8 @@ constexpr Duration kMaxReturnLimit = seconds(900);  // but not for ever
 constexpr Duration kLastProbeLimit = seconds(5);    // for a part that is on its way back by itself
 constexpr Duration kLastProbeInterval = milliseconds(100);
 
-Duration return_limit_of(const experiment::PartPlan& part) {
+Duration return_limit_of(const Part& running) {
+  const experiment::PartPlan& part = running.plan();
   if (!part.returns_within_ms) return kReturnLimit;
   return std::clamp(milliseconds(*part.returns_within_ms) + kBeyondObjective, kReturnLimit,
                     kMaxReturnLimit);
@@ -78,8 +79,12 @@ bool PartVictims::runs(const std::string& name) const {
 
 Duration PartVictims::return_limit() const {
   Duration longest = kReturnLimit;
-  for (const experiment::PartPlan& part : system_.plan.parts)
-    longest = std::max(longest, return_limit_of(part));
+  for (const auto& [name, member] : members_) {
+    const experiment::PartPlan& part = member.part.plan();
+    const bool stops = part.signals.term || part.needs.eviction || part.needs.deletion;
+    const auto grace = stops ? member.part.control().grace_period() : std::nullopt;
+    longest = std::max(longest, return_limit_of(member.part) + grace.value_or(Duration{}));
+  }
   return longest;
 }
 
@@ -125,6 +130,10 @@ int PartVictims::signal(const Victim& victim, int number) {
   if (number == SIGSTOP) return pause(victim.name);
   return end_part(victim.name, number == SIGKILL,
                   [number](Part& part, const Part::Done& gone) { return part.kill(number, gone); });
+}
+
+std::optional<Duration> PartVictims::grace_period(const Victim& victim) const {
+  return members_.at(victim.name).part.control().grace_period();
 }
 
 int PartVictims::remove_pod(const Victim& victim, PodRemoval how) {
@@ -340,7 +349,7 @@ Status PartVictims::wait_for(const std::string& name, bool start) {
   const auto back = [this, name](const Result<Incarnation>& now) {
     on_back(name, now ? Status{} : now.error());
   };
-  Status waits = member.part.bring_back(return_limit_of(member.part.plan()), back, start);
+  Status waits = member.part.bring_back(return_limit_of(member.part), back, start);
   member.awaited = waits.ok();
   if (start && waits) member.started = true;
   changed_();
@@ -374,7 +383,7 @@ void PartVictims::restore(const std::string& name) {
   if (!member.awaited) system_.check(wait_for(name, true));
   // on_back() reports the outcome.
   static_cast<void>(loop.run_until([&] { return !member.awaited; },
-                                   return_limit_of(member.part.plan()) + kPartEndLimit));
+                                   return_limit_of(member.part) + kPartEndLimit));
 }
 
 void PartVictims::restore_all() {

@@ -92,6 +92,7 @@ class PartVictims final : public Victims {
   [[nodiscard]] Result<Victim> leader() override;
   void with_leader(const std::function<void()>& then) override;
   [[nodiscard]] int signal(const Victim& victim, int number) override;
+  [[nodiscard]] std::optional<Duration> grace_period(const Victim& victim) const override;
   [[nodiscard]] Status bring_back(const Victim& victim) override;
   [[nodiscard]] Status resume(const Victim& victim) override;
   void leave_down(const Victim& victim) override;

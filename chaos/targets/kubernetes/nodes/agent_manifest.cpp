@@ -67,6 +67,12 @@ json agent_job_manifest(const KubernetesPlan& plan, AgentPowers powers, const st
            {"tolerations", json::array({{{"operator", "Exists"}}})},
            {"volumes", json::array({{{"name", "tmp"}, {"emptyDir", json::object()}}})},
            {"containers", json::array({agent_container(plan.agent_image, powers)})}};
+  if (powers.signals && !plan.runtime_socket.empty()) {
+    pod["volumes"].push_back(
+        {{"name", "runtime"}, {"hostPath", {{"path", plan.runtime_socket}, {"type", "Socket"}}}});
+    pod["containers"][0]["volumeMounts"].push_back(
+        {{"name", "runtime"}, {"mountPath", kAgentRuntimeSocket}});
+  }
   // Kubernetes refuses this setting beside SYS_ADMIN.
   if (!powers.network) pod["containers"][0]["securityContext"]["allowPrivilegeEscalation"] = false;
   // A service mesh's sidecar would keep the pod running after the agent has gone.

@@ -14,6 +14,8 @@ namespace roulette::chaos::targets::kubernetes {
 // The pod's only writable folder, and the file in it to which the agent writes its pid.
 inline constexpr char kAgentPodFolder[] = "/tmp";
 inline constexpr char kAgentPidFile[] = "/tmp/roulette-agent.pid";
+// Where the pod has `agent.runtime_socket`.
+inline constexpr char kAgentRuntimeSocket[] = "/run/runtime.sock";
 
 // The Job's deadline until its agent answers: it ends a pod that never starts. Then it is extended.
 inline constexpr int kAgentStartDeadlineS = 180;

@@ -18,6 +18,7 @@
 #include "chaos/targets/kubernetes/nodes/agent_manifest.h"
 #include "chaos/targets/kubernetes/nodes/container_processes.h"
 #include "chaos/targets/kubernetes/nodes/node_agents.h"
+#include "chaos/targets/kubernetes/nodes/stop_signal.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::targets::kubernetes {
@@ -101,7 +102,7 @@ class ContainerService final : public agent::Service {
     const std::string id = arguments.at("id");
     if (operation == "resume") return reply(resume(id));
     const int number = operation == "signal" ? arguments.at("number").get<int>() : 0;
-    if (number == SIGTERM) return reply(terminate(id));
+    if (number == SIGTERM) return reply(terminate(id, arguments));
     if (number != SIGKILL && number != SIGSTOP)
       return reply(Error{ErrorKind::Refused, "unknown operation or signal: " + operation});
     if (const Status begun = begin(id, number, reply); !begun) reply(begun.error());
@@ -127,11 +128,22 @@ class ContainerService final : public agent::Service {
     return json::object();
   }
 
-  static Result<json> terminate(const std::string& id) {
+  static Result<int> stop_signal_of(const json& arguments) {
+    Result<std::string> name = arguments.value("stop_signal", "");
+    if (name->empty() && arguments.contains("image"))
+      name = image_stop_signal(kAgentRuntimeSocket, arguments.at("image"));
+    if (!name) return name.error();
+    if (const auto number = name->empty() ? SIGTERM : stop_signal_number(*name)) return *number;
+    return Error{ErrorKind::Refused, "its stop signal is not a signal of Linux"};
+  }
+
+  static Result<json> terminate(const std::string& id, const json& arguments) {
+    const Result<int> number = stop_signal_of(arguments);
+    if (!number) return number.error();
     const auto processes = container_processes(id);
     if (!processes) return processes.error();
     if (processes->empty()) return not_running();
-    if (const Status sent = processes->front().signal(SIGTERM); !sent) return sent.error();
+    if (const Status sent = processes->front().signal(*number); !sent) return sent.error();
     return json{{"pid", processes->front().facts().pid}};
   }
 

@@ -122,8 +122,8 @@ class AgentsInPods final : public NodeAgents {
 
   std::string key_of(const std::string& node, AgentPowers powers) const {
     const KubernetesPlan& plan = kubernetes_of(places_.plan());
-    return json::array({plan.context, plan.kubeconfig, plan.agent_namespace, plan.agent_image, node,
-                        powers.network})
+    return json::array({plan.context, plan.kubeconfig, plan.agent_namespace, plan.agent_image,
+                        plan.runtime_socket, node, powers.network})
         .dump();
   }
 

@@ -31,6 +31,8 @@ class NodeAgents {
 // reports it, "containerd://HEX".
 //   signal {id, number}  SIGKILL or SIGSTOP to all of its processes, SIGTERM to its first one.
 //                        Replies {pid} when they have ended or stopped; for SIGTERM, at once.
+//                        In place of SIGTERM: the optional `stop_signal`, or else that of the
+//                        optional `image`, for which the container runtime is asked.
 //   resume {id}          An error if it did not outlive its pause.
 [[nodiscard]] std::unique_ptr<agent::Service> container_service(agent::Session& session);
 
