@@ -120,6 +120,9 @@ Found message_defect(const FaultRule& rule) {
 // Whether the rule can be carried out on one of the parts that it may hit.
 Found part_rule_defect(const FaultRule& rule, const Experiment& e, const PartPlan& part) {
   const bool ends = rule.fault->ends_victim();
+  if (rule.fault->removal && !part.target.removable && part.target.on_nodes)
+    return PlanDefect{
+        "/do", "the pods of " + part.name + " have `replaceable: false`, so none may be removed"};
   if ((rule.fault->removal && !part.target.removable) ||
       (rule.fault->network == fault::NetworkAction::LoseNode && !part.target.on_nodes))
     return PlanDefect{"/do", rule.fault->name + " applies only to a part with `pods`"};

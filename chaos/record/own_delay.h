@@ -25,6 +25,8 @@ struct OwnDelay {
   static constexpr std::string_view kLoop = "loop", kCpu = "cpu", kMemory = "memory", kIo = "io";
   // Of a stall too: the agent that carries the run's connections was late, or lost.
   static constexpr std::string_view kAgent = "agent";
+  // And: an orchestrator delayed a restart because the run had killed that container before.
+  static constexpr std::string_view kBackOff = "back-off";
   // Of a hold: what the run kept back on purpose.
   static constexpr std::string_view kMessage = "message", kCall = "call", kBlocks = "blocks";
   std::string cause = {};

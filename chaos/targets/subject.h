@@ -80,7 +80,7 @@ class Subject {
 
   // The messages and calls that were held at points and released since the last call.
   [[nodiscard]] virtual std::vector<record::OwnDelay> take_holds() { return {}; }
-  // Likewise, the times at which the run's own way to the system was late or broken.
+  // Likewise, the stalls that only it can see, such as that of an agent.
   [[nodiscard]] virtual std::vector<record::OwnDelay> take_stalls() { return {}; }
   [[nodiscard]] virtual SubjectFacts facts() const { return {}; }
   [[nodiscard]] virtual std::string environment_json() const = 0;

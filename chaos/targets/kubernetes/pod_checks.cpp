@@ -16,7 +16,7 @@ Error pods_refused(std::string why) {
 }
 
 bool loses_pods(const experiment::PartPlan& part) {
-  return part.needs.eviction || part.needs.deletion;
+  return part.needs.eviction || part.needs.deletion || replaces_killed_pods(part);
 }
 
 bool loses_containers(const experiment::PartPlan& part) {
@@ -106,7 +106,7 @@ Status check_pod_access(KubernetesApi& api, const experiment::SystemPlan& system
   if (!plan.workload.empty())
     needed.emplace_back("get", plan.workload.substr(0, plan.workload.find('/')) + "s.apps");
   if (part.needs.eviction) needed.emplace_back("create", "pods/eviction");
-  if (part.needs.deletion) needed.emplace_back("delete", "pods");
+  if (part.needs.deletion || replaces_killed_pods(part)) needed.emplace_back("delete", "pods");
   for (const auto& [verb, resource] : needed) {
     if (const Status allowed = api.may(verb, resource, plan.name_space); !allowed)
       return pods_refused(allowed.error().message);
@@ -169,14 +169,15 @@ std::vector<std::string> pod_warnings(KubernetesApi& api, const experiment::Syst
     if (!pod.ready)
       out.push_back("pod " + pod.name + " is not ready" +
                     (pod.waiting.empty() ? "" : " (" + pod.waiting + ")"));
-    if (pod.restarts > 0)
+    if (pod.restarts > 0 && !replaces_killed_pods(part))
       out.push_back("pod " + pod.name + " has had " + counted(pod.restarts, "restart") +
                     ", so it may be in CrashLoopBackOff after its next exit");
   }
-  if (part.signals.kill || part.signals.term)
+  if ((part.signals.kill || part.signals.term) && !replaces_killed_pods(part))
     out.emplace_back(
         "from the second kill of a container on, the kubelet delays its restart "
-        "(CrashLoopBackOff), and the recovery time includes that delay");
+        "(CrashLoopBackOff), which can make the run inconclusive: write `replaceable: true` if its "
+        "pods keep no data in an emptyDir");
   if (part.signals.term && !pods.empty() && pods.front().stop_signal.empty() &&
       kubernetes_of(system).runtime_socket.empty())
     out.emplace_back(

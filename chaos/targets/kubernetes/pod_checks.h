@@ -17,6 +17,10 @@ namespace roulette::chaos::targets::kubernetes {
   return part.signals.kill || part.signals.term || part.signals.pause;
 }
 
+[[nodiscard]] inline bool replaces_killed_pods(const experiment::PartPlan& part) {
+  return (part.signals.kill || part.signals.term) && pods_of(part)->replaceable.value_or(false);
+}
+
 // The permissions and the agent that the part's faults need. Blocks.
 [[nodiscard]] Status check_pod_access(KubernetesApi& api, const experiment::SystemPlan& system,
                                       const experiment::PartPlan& part);

@@ -14,6 +14,7 @@
 
 #include "chaos/base/text/shell_word.h"
 #include "chaos/record/fault_line.h"
+#include "chaos/targets/kubernetes/back_off.h"
 #include "chaos/targets/kubernetes/cluster_connection.h"
 #include "chaos/targets/kubernetes/node_checks.h"
 #include "chaos/targets/kubernetes/node_loss.h"
@@ -29,6 +30,7 @@ namespace {
 
 constexpr Duration kPodCallLimit = milliseconds(1500);  // blocks the loop: below a tap's lease
 constexpr Duration kEvictionRetry = milliseconds(500);
+constexpr Duration kBackOffInterval = milliseconds(250);
 constexpr Duration kPodEndReportLimit = seconds(30);  // beyond the pod's grace period
 constexpr std::uint64_t kMaxPodGraceSeconds = 900;
 constexpr int kHttpTooManyRequests = 429;
@@ -59,7 +61,8 @@ class PodControl final : public PartControl,
       : part_(context.plan),
         places_(*context.places),
         client_(places_.loop()),
-        retry_(places_.loop(), [this] { retry_evictions(); }) {}
+        retry_(places_.loop(), [this] { retry_evictions(); }),
+        back_off_timer_(places_.loop(), [this] { follow_back_offs(); }) {}
 
   Status check_start() const override { return watch_ ? Status{} : start_watch(); }
 
@@ -171,6 +174,8 @@ class PodControl final : public PartControl,
     const Result<PodHits> hits = now ? choose_victims() : now.error();
     if (!hits) return hits.error();
     if (const Status sent = send_signal(*hits, number); !sent) return sent.error();
+    for (const auto& hit : *hits) back_offs_.note_kill(hit->pod);
+    back_off_timer_.arm(places_.loop().now());
     return expect_end(*hits, *now);
   }
 
@@ -285,10 +290,16 @@ class PodControl final : public PartControl,
            " describe pods  # shows what they wait for";
   }
 
+  Duration longest_back_off() const override {
+    const bool is_killed = part_.signals.kill || part_.signals.term;
+    return is_killed && !replaces_killed_pods(part_) ? kLongestBackOff : Duration{};
+  }
+
   Status end(runtime::EventLoop& /*loop*/, Duration /*limit*/) override {
     if (settled_) report_unexplained_ends();
     settled_ = false;
     retry_.cancel();
+    back_off_timer_.cancel();
     return {};
   }
 
@@ -346,7 +357,11 @@ class PodControl final : public PartControl,
       // A replacement waits for its turn, and may need an agent on another node.
       if (last_hit_.try_emplace(pod.uid, turn_ + 1).second) ++turn_;
       static_cast<void>(agent_on(pod.node));
-      if (!pod.container_id.empty()) seen_running_[pod.container_id] = pod.name;
+      // The kubelet may have restarted it just as its pod was deleted.
+      if (replaced_.contains(pod.uid))
+        killed_.insert(pod.container_id);
+      else if (!pod.container_id.empty())
+        seen_running_[pod.container_id] = pod.name;
     }
     report_unexplained_ends();
   }
@@ -365,6 +380,7 @@ class PodControl final : public PartControl,
     }
     for (const auto& [id, end] : watch_->ends()) {
       if (!last_hit_.contains(end.pod_uid)) continue;  // it was being deleted before the run
+      if (replaced_.contains(end.pod_uid)) continue;
       report(id, "the container of pod " + end.pod + " exited with status " + end.exit_code);
     }
     const std::vector<PodFacts> pods = watch_->pods();
@@ -502,6 +518,22 @@ class PodControl final : public PartControl,
                  });
   }
 
+  // The back-off belongs to the pod, so its replacement starts at once.
+  void follow_back_offs() {
+    const Instant now = places_.loop().now();
+    for (const PodFacts& pod : back_offs_.look(watch_->pods(), now, places_.stalls())) {
+      if (!replaces_killed_pods(part_)) continue;
+      replaced_.insert(pod.uid);
+      client_.call(removal_request(pod, PodRemoval::Delete),
+                   [this, name = name_of(pod)](const Result<runtime::HttpResponse>& response) {
+                     if (const std::string why = refusal_in(api_answer(response)); !why.empty())
+                       places_.trouble("part " + part_.name + ": " + name +
+                                       " could not be replaced after its kill: " + why);
+                   });
+    }
+    if (back_offs_.is_watching()) back_off_timer_.arm(now + kBackOffInterval);
+  }
+
   // A budget can allow the first victim and make the others wait, as in `kubectl drain`.
   void retry_evictions() {
     for (const auto& hit : ending_) {
@@ -519,9 +551,11 @@ class PodControl final : public PartControl,
   std::function<void()> on_change_ = [this] { on_change(); };
   mutable std::unique_ptr<PodWatch> watch_;  // null until check_start() has succeeded
   CurlClient client_;
-  runtime::Timer retry_;
-  bool settled_ = false;          // from the moment when it first served to the end of the run
-  mutable std::size_t full_ = 0;  // its number of pods
+  runtime::Timer retry_, back_off_timer_;
+  BackOffs back_offs_;
+  std::set<std::string> replaced_;  // the uids of pods that were deleted to end a back-off
+  bool settled_ = false;            // from the moment when it first served to the end of the run
+  mutable std::size_t full_ = 0;    // its number of pods
   std::string aimed_, obstacle_;
   Instant obstacle_until_;
   bool prefers_disposable_ = false, was_unreachable_ = false;

@@ -105,6 +105,7 @@ PodsPlan read_pods(const json& object) {
   read_key(object, "container", out.container);
   read_key(object, "victims", out.victims);
   read_key(object, "at_most", out.at_most);
+  read_key(object, "replaceable", out.replaceable);
   return out;
 }
 
@@ -126,7 +127,8 @@ experiment::PartTarget read_pod_part(const json& part, const experiment::PlacePl
   experiment::PartTarget out;
   out.own = pods;
   out.remote = out.own_network = true;
-  out.pausable = out.removable = out.on_nodes = true;
+  out.pausable = out.on_nodes = true;
+  out.removable = pods.replaceable.value_or(true);
   out.replicated = pods.pod.empty();
   out.victims = pods.victims;
   const auto* cluster = experiment::place_plan<KubernetesPlan>(places);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,8 @@ struct PodsPlan {
   std::string container;                // empty: the pod's only one
   std::uint32_t victims = 1;            // pods that one fault hits
   std::uint32_t at_most = 16;           // pods that the part may have
+  // True: a killed pod may be deleted, to spare it a back-off. False: no fault may remove one.
+  std::optional<bool> replaceable;
 };
 
 [[nodiscard]] experiment::PlaceKind kubernetes_kind();

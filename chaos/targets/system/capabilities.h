@@ -146,6 +146,8 @@ class Restartable {
   // After each find() of that wait. An error ends it; Refused: its restart policy leaves it down.
   [[nodiscard]] virtual Status follow_return(bool /*found*/, Instant /*now*/) { return {}; }
   [[nodiscard]] virtual Duration find_interval() const { return kUsualFindInterval; }
+  // The longest for which others may put off its restart because of earlier faults.
+  [[nodiscard]] virtual Duration longest_back_off() const { return {}; }
   virtual void returned() {}
 };
 

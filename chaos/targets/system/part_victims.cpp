@@ -22,9 +22,11 @@ constexpr Duration kLastProbeInterval = milliseconds(100);
 
 Duration return_limit_of(const Part& running) {
   const experiment::PartPlan& part = running.plan();
-  if (!part.returns_within_ms) return kReturnLimit;
-  return std::clamp(milliseconds(*part.returns_within_ms) + kBeyondObjective, kReturnLimit,
-                    kMaxReturnLimit);
+  const auto* restart = running.control().as<Restartable>();
+  const Duration back_off = restart == nullptr ? Duration{} : restart->longest_back_off();
+  if (!part.returns_within_ms) return kReturnLimit + back_off;
+  return back_off + std::clamp(milliseconds(*part.returns_within_ms) + kBeyondObjective,
+                               kReturnLimit, kMaxReturnLimit);
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "chaos/experiment/system_plan.h"
+#include "chaos/record/own_delay.h"
 #include "chaos/targets/agent/link.h"
 
 namespace roulette::chaos::targets {
@@ -60,6 +61,9 @@ class Places {
   [[nodiscard]] bool is_dry_run() const { return dry_run_; }
   void trouble(const std::string& what) const { trouble_(what); }
 
+  // Time that a place has taken from the system because of the run.
+  [[nodiscard]] record::OwnDelayLog& stalls() { return stalls_; }
+
   // Other machines, each with an agent that has the service kPartService.
   [[nodiscard]] const Hosts& hosts() const { return hosts_; }
   void add_host(const std::string& name, std::unique_ptr<agent::Link> link) {
@@ -80,6 +84,7 @@ class Places {
   const experiment::SystemPlan& plan_;
   Line trouble_;
   bool dry_run_ = false;
+  record::OwnDelayLog stalls_;
   Hosts hosts_;
   std::vector<std::unique_ptr<PlaceConnection>> places_;
 };

@@ -111,7 +111,10 @@ std::vector<record::OwnDelay> SystemSubject::take_holds() {
 }
 
 std::vector<record::OwnDelay> SystemSubject::take_stalls() {
-  return system_.carrier ? system_.carrier->take_stalls() : std::vector<record::OwnDelay>{};
+  std::vector<record::OwnDelay> out = system_.places.stalls().take();
+  if (!system_.carrier) return out;
+  for (record::OwnDelay& stall : system_.carrier->take_stalls()) out.push_back(std::move(stall));
+  return out;
 }
 
 std::string SystemSubject::environment_json() const {
