@@ -129,6 +129,7 @@ def serve(cluster: Cluster, command: list[str]) -> int:
     cluster.wait("the API server", lambda: call("kubectl", "get", "--raw=/readyz"))
     cluster.api_ready.touch()
     start_controllers(cluster)
+    cluster.start("names", *SELF, "--names", cluster.folder)
     cluster.wait("the nodes", nodes_take_pods)
     print(f"kubernetes: {len(NODES)} nodes are ready after {time.monotonic() - began:.0f} s; "
           f"their logs are in {cluster.logs}", file=sys.stderr)

@@ -11,7 +11,7 @@ SANDBOX, BUSYBOX = "localhost/pause:1", "localhost/busybox:1"
 
 
 def load(cluster: Cluster, name: str, files: str | pathlib.Path,
-         entrypoint: list[str] | None = None) -> None:
+         entrypoint: list[str] | None = None, stop_signal: str = "") -> None:
     """Imports an archive of one layer, in the format of `docker save`, on every node."""
     with tempfile.TemporaryDirectory(dir=cluster.folder) as temporary:
         work = pathlib.Path(temporary)
@@ -20,7 +20,8 @@ def load(cluster: Cluster, name: str, files: str | pathlib.Path,
         (work / "config.json").write_text(json.dumps({
             "os": "linux", "architecture": call("dpkg", "--print-architecture").strip(),
             "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest}"]},
-            "config": {"Entrypoint": entrypoint, "Env": ["PATH=/usr/sbin:/usr/bin:/sbin:/bin"]}}))
+            "config": {"Entrypoint": entrypoint, "StopSignal": stop_signal,
+                       "Env": ["PATH=/usr/sbin:/usr/bin:/sbin:/bin"]}}))
         (work / "manifest.json").write_text(json.dumps(
             [{"RepoTags": [name], "Config": "config.json", "Layers": ["files.tar"]}]))
         call("tar", "--create", "--file", work / "image.tar", "--directory", work,

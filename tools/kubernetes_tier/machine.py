@@ -12,6 +12,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+from collections.abc import Callable
 
 from . import cgroups, packages
 from .layout import SELF, Missing
@@ -31,7 +32,9 @@ def check() -> None:
         raise Missing("Kubernetes is not downloaded: run tools/kubernetes setup")
 
 
-def run(command: list[str]) -> int:
+def run(command: list[str],
+        started: Callable[[int, pathlib.Path], None] = lambda pid, folder: None) -> int:
+    """`started` gets the process that has the cluster's namespaces, and the cluster's folder."""
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda received, _: sys.exit(128 + received))
     cgroups.remove_abandoned()
@@ -49,5 +52,6 @@ def run(command: list[str]) -> int:
              *command])
         undo.callback(child.wait)
         undo.callback(child.kill)
+        started(child.pid, folder)
         status = child.wait()
     return status

@@ -10,14 +10,14 @@ import resource
 import socket
 
 from . import cgroups, images
-from .layout import (ALL_PODS, NODES, PODS_SERVICES_AND_NODES, SERVICE_RANGE, Cluster, Missing,
-                     call, flags, node_address, pod_range)
+from .layout import (ALL_PODS, API_ADDRESS, DOMAIN, NODES, PODS_SERVICES_AND_NODES, SERVICE_RANGE,
+                     Cluster, Missing, call, flags, node_address, pod_range)
 
 # A kubelet insists on these values of the whole kernel. It gets plain files that contain them.
 KUBELET_SYSCTLS = {"kernel/keys/root_maxbytes": 25_000_000, "kernel/keys/root_maxkeys": 1_000_000,
                    "kernel/panic": 10, "kernel/panic_on_oops": 1, "vm/overcommit_memory": 1,
                    "vm/panic_on_oom": 0}
-LONGEST_CRASH_BACK_OFF = "1s"
+LONGEST_CRASH_BACK_OFF = {1: "1s", 2: "1s", 3: "300s"}  # the last is the default
 
 
 def mount_files(home: pathlib.Path) -> None:
@@ -88,6 +88,7 @@ def start_kubelet(cluster: Cluster, number: int) -> None:
         "authentication": {"x509": {"clientCAFile": str(cluster.folder / "ca.crt")}},
         "containerRuntimeEndpoint": "unix:///run/containerd/containerd.sock",
         "volumePluginDir": "/var/lib/kubelet/volume-plugins",
+        "clusterDNS": [API_ADDRESS], "clusterDomain": DOMAIN,
         # It takes the machine as it is.
         "protectKernelDefaults": True, "failCgroupV1": False, "failSwapOn": False,
         "cgroupDriver": "cgroupfs", "oomScoreAdj": 0, "makeIPTablesUtilChains": False,
@@ -96,7 +97,7 @@ def start_kubelet(cluster: Cluster, number: int) -> None:
         "evictionHard": {"memory.available": "1Mi"}, "localStorageCapacityIsolation": False,
         "imageGCHighThresholdPercent": 100,
         "featureGates": {"KubeletCrashLoopBackOffMax": True},
-        "crashLoopBackOff": {"maxContainerRestartPeriod": LONGEST_CRASH_BACK_OFF}}))
+        "crashLoopBackOff": {"maxContainerRestartPeriod": LONGEST_CRASH_BACK_OFF[number]}}))
     cluster.start(f"kubelet-{number}", "kubelet", *flags(
         config=home / "kubelet.json", kubeconfig=cluster.kubeconfig(home.name), node_ip=address))
     # The zeros keep it from changing the kernel's connection tracking.

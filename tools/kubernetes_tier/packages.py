@@ -10,7 +10,8 @@ FOLDER = ROOT / "build/kubernetes"
 CONDA, DEBIAN = FOLDER / "conda", FOLDER / "debian"
 FROM_CONDA = [f"kubernetes-{part}=1.34" for part in ("server", "node", "client")]
 FROM_DEBIAN = ["busybox-static", "catatonit", "containerd", "containernetworking-plugins",
-               "etcd-server", "iproute2", "nftables", "runc"]
+               "etcd-server", "iproute2", "nftables", "postgresql-15", "python3-psycopg2",
+               "python3-redis", "redis-server", "runc"]
 RECEIPT, WANTED = FOLDER / "packages.txt", "\n".join(FROM_CONDA + FROM_DEBIAN) + "\n"
 
 
