@@ -1,4 +1,4 @@
-// `roulette clean`: deletes run folders that nobody needs.
+// `roulette clean`: deletes run folders that nobody needs, and stacks that the tool has left.
 //
 // Invariant: only folders that carry a run's name and a run's files directly below --runs are
 // touched, never through a link; one that a process works in is left, by its lock. Without --yes it
@@ -13,6 +13,8 @@
 
 #include "chaos/base/files/record_file.h"
 #include "chaos/cli/command.h"
+#include "chaos/experiment/registry.h"
+#include "chaos/experiment/stack_kind.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 #include "common/runtime/folder_lock.h"
@@ -97,16 +99,39 @@ std::string megabytes(std::uintmax_t bytes) {
   return std::to_string((bytes + 999'999) / 1'000'000) + " MB";
 }
 
+// Clears `whole` if one could not be removed. Returns how many there were.
+std::size_t clean_stacks(const CleanOptions& options, bool& whole) {
+  std::size_t count = 0;
+  for (const auto& [key, kind] : experiment::registry().all<experiment::StackKind>()) {
+    if (kind->left == nullptr) continue;
+    for (const experiment::LeftStack& stack : kind->left()) {
+      ++count;
+      const Status removed = options.yes && !stack.in_use ? stack.remove() : Status{};
+      whole = whole && removed.ok();
+      if (!removed)
+        std::cerr << "error: cannot delete " << stack.name << ": " << removed.error().message
+                  << "\n";
+      else if (stack.in_use)
+        std::cout << "kept      " << stack.name << "  in use\n";
+      else
+        std::cout << (options.yes ? "deleted  " : "to delete ") << stack.name << "\n";
+    }
+  }
+  return count;
+}
+
 Result<int> clean_command(const CleanOptions& options) {
+  bool whole = true;
+  const bool had_stacks = clean_stacks(options, whole) > 0;
   std::error_code failed;
   std::vector<FoundRun> found = find_runs(options.runs_dir, failed);
-  if (failed)
+  // A command that was killed while its stack started has made no run.
+  if (failed && !(had_stacks && failed == std::errc::no_such_file_or_directory))
     return Error{ErrorKind::Preflight, "cannot list the runs in " + options.runs_dir + ": " +
                                            failed.message() + "; set --runs"};
   decide(found, options);
   std::size_t gone = 0;
   std::uintmax_t bytes = 0;
-  bool whole = true;
   for (const FoundRun& run : found) {
     if (!run.kept_because.empty()) {
       std::cout << "kept      " << run.path.string() << "  " << run.kept_because << "\n";
@@ -132,7 +157,10 @@ Result<int> clean_command(const CleanOptions& options) {
 
 const Registration kCleanCommand(Task::Results, "clean", [](Command& c) {
   c.summary = "Delete old run folders";
-  c.details = "Runs that are in use are always kept.";
+  c.details =
+      "Runs that are in use are always kept. It also removes the Compose projects that the tool "
+      "has "
+      "started and left.";
   c.example = "roulette clean --keep 5 --yes";
   auto& o = c.runs(clean_command);
   c.number("--keep N", o.keep, "Keep this many of the newest runs");

@@ -289,10 +289,13 @@ Result<int> govern_checkpoint_command(const GovernOptions& options) {
 }
 
 Result<json> facts_to_approve(const fs::path& folder, const GovernOptions& options) {
+  engine::RunOptions reading = options.run;
+  reading.govern = folder;
+  reading.stack_use = experiment::StackUse::Check;
   // A search writes out what each of its steps requires.
   Result<experiment::Experiment> experiment =
       options.search ? experiment::load_experiment_input(options.file)
-                     : engine::complete_experiment(options.file, options.run);
+                     : engine::complete_experiment(options.file, reading);
   if (!experiment) return experiment.error();
   if (options.run.seed) experiment->seed = *options.run.seed;
   if (!options.minutes)

@@ -25,6 +25,7 @@
 
 namespace roulette::chaos::experiment {
 
+class Stack;
 struct SubjectPlan;
 struct SystemPlan;
 struct YamlDocument;
@@ -139,6 +140,7 @@ struct Experiment {
   // What is under test: exactly one of the two. subject_of() of subject_plan.h returns either.
   std::shared_ptr<const SystemPlan> system;     // the user's own
   std::shared_ptr<const SubjectPlan> built_in;  // one that a plug-in creates for the run
+  std::shared_ptr<Stack> stack;  // of a file that a command has read: see stack_kind.h
   WorkloadPlan workload;
   // By group of victims, in the order of a report.
   std::vector<std::pair<std::string, std::uint32_t>> blast_radius;

@@ -11,6 +11,14 @@
 
 namespace roulette::chaos::experiment {
 
+// With its variables filled in, in whichever form it has.
+[[nodiscard]] Result<YamlDocument> input_document(const std::string& written,
+                                                  const std::string& name,
+                                                  const Variables& variables);
+// Usage if a "${NAME}" is left that would be sent literally.
+[[nodiscard]] Status refuse_unfilled_variables(const YamlDocument& document,
+                                               const std::string& name);
+
 // Of a document in the short form (short_form.h) whose variables are filled in.
 [[nodiscard]] Result<Experiment> parse_short_form(const YamlDocument& written,
                                                   const std::string& name);

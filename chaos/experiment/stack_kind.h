@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/experiment/yaml_input.h"
 #include "common/base/result.h"
 #include "common/json/json.h"
 
@@ -29,7 +30,7 @@ struct StackServer {
 
 // Why a command uses the stack.
 enum class StackUse : std::uint8_t {
-  Check,     // a dry run or a plan: no operation is sent
+  Check,     // a dry run or a plan: a stack that runs already gets no operation
   Run,       // a stack that the tool makes is new
   Continue,  // it may be one that keep() has left
 };
@@ -43,11 +44,16 @@ class Stack {
   // Starts the stack or attaches to it, and blocks. Returns keys of `system`: `parts`, and `chain`
   // if it has a node and `wants_chain`. `written` is the file's own `system`.
   [[nodiscard]] virtual Result<json> describe(const json& written, bool wants_chain) = 0;
+  // After describe(): `written`, with the stack's own names in place of addresses that lead to it.
+  [[nodiscard]] virtual json with_inner_addresses(const json& written) { return written; }
   // After describe(): what a part reaches at this numeric address, "10.89.0.4:5432". Nothing for a
   // server outside the stack.
   [[nodiscard]] virtual std::optional<StackServer> server_at(const std::string& address) = 0;
+  // See targets::Location.
+  [[nodiscard]] virtual bool taps_by_port() const { return false; }
 
   // The rest is for a stack that the tool starts, and whose data therefore ends with it.
+  [[nodiscard]] virtual bool is_private() const { return false; }
   // Starts it. The text changes when its data or programs are replaced. Empty: others keep it.
   [[nodiscard]] virtual Result<std::string> data_identity() { return std::string(); }
   // The destructor leaves it, for StackUse::Continue.
@@ -71,10 +77,10 @@ struct LeftStack {
 struct StackKind {
   // Of the key's value, as the schema accepted it. Null if that names only a place.
   std::shared_ptr<Stack> (*make)(const json& value, StackUse use) = nullptr;
-  // Optional, for a file in the stack's own format. The text of the experiment that it holds, or
-  // nothing if it has another format.
-  Result<std::optional<std::string>> (*experiment_in)(const std::string& path,
-                                                      const std::string& text) = nullptr;
+  // Optional, for a file in the stack's own format. The experiment that it holds, in the short
+  // form, or nothing if it has another format.
+  Result<std::optional<YamlDocument>> (*experiment_in)(const std::string& path,
+                                                       const std::string& text) = nullptr;
   // Optional, for `roulette clean`.
   std::vector<LeftStack> (*left)() = nullptr;
 };

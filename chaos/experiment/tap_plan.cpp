@@ -113,7 +113,7 @@ std::optional<PlanDefect> tap_place_defect(const TapPlan& tap, const std::vector
   if (tap.beside.empty() && tap.listen.empty()) return PlanDefect{at, "missing key 'listen'"};
   const auto part = std::ranges::find(parts, tap.beside, &PartPlan::name);
   if (tap.beside.empty() || (part != parts.end() && part->is_remote())) return std::nullopt;
-  return PlanDefect{at + "/beside", "name a part that has `host` or `pods`"};
+  return PlanDefect{at + "/beside", "name a part that has `host`, `pods` or `service`"};
 }
 
 std::string tap_point_defect(const TapPlan& tap, const TapPoint& point) {

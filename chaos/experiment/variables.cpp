@@ -212,7 +212,7 @@ Status refuse_unfilled(const json& node, const json::json_pointer& at, const Lin
   if (node.is_string()) {
     const std::string used = variable_in(node.get<std::string>());
     if (used.empty()) return {};
-    return error_at(name, lines.at(at.to_string()),
+    return error_at(name, line_of_pointer(lines, at.to_string()),
                     "${" + used +
                         "} is not defined and would be sent literally: define it under "
                         "`configuration`. To read the environment, use {env: NAME} in a header, or "
@@ -253,12 +253,24 @@ Result<std::vector<Variables>> variables_by_file(const std::vector<std::string>&
                                      "' in its configuration"};
 }
 
-Result<Experiment> parse_short_form(const YamlDocument& written, const std::string& name) {
-  for (const auto& [key, value] : written.tree.items()) {
+Result<YamlDocument> input_document(const std::string& written, const std::string& name,
+                                    const Variables& variables) {
+  const Result<std::string> text = filled_text(written, name, variables, true);
+  return text ? parse_yaml_input(*text, name) : text.error();
+}
+
+Status refuse_unfilled_variables(const YamlDocument& document, const std::string& name) {
+  for (const auto& [key, value] : document.tree.items()) {
     if (key == "title" || key == "description" || key == "tags") continue;
-    const Status filled = refuse_unfilled(value, json::json_pointer() / key, written.lines, name);
-    if (!filled) return filled.error();
+    Status filled = refuse_unfilled(value, json::json_pointer() / key, document.lines, name);
+    if (!filled) return filled;
   }
+  return {};
+}
+
+Result<Experiment> parse_short_form(const YamlDocument& written, const std::string& name) {
+  if (const Status filled = refuse_unfilled_variables(written, name); !filled)
+    return filled.error();
   const Result<YamlDocument> expanded = long_form(written, name);
   if (!expanded) return expanded.error();
   return read_experiment(*expanded, yaml_document(expanded->tree), name);

@@ -56,6 +56,8 @@ struct WorkloadKind {
   bool named_in_terms = true;
 
   ShortFormDefaults short_form = {};
+  // The key of `system` with the `rpc` and `cookie` of its witness, which a stack can supply.
+  std::string witness_key = {};
 };
 
 // Parts that work as long as enough of them are up.
@@ -91,6 +93,8 @@ struct SystemWorkload {
   [[nodiscard]] virtual std::string witness_url() const { return {}; }
   // Of a part that the run starts.
   [[nodiscard]] virtual bool is_witness(const PartPlan& /*part*/) const { return false; }
+  // Whether a request uses up a number that no later one can have, such as a slot.
+  [[nodiscard]] virtual bool has_numbered_requests() const { return false; }
   // The targets of faults that only this workload has, with their locations (outline.h).
   [[nodiscard]] virtual std::map<std::string, std::string> own_targets() const { return {}; }
 

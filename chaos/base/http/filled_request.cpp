@@ -9,6 +9,7 @@
 
 #include <unistd.h>
 
+#include "chaos/base/http/found_cookie.h"
 #include "chaos/base/text/secret_text.h"
 #include "common/base/base64.h"
 #include "common/base/strings.h"
@@ -73,6 +74,12 @@ Result<std::string> read_source(const HeaderValue& source) {
     return unreadable(may_be_secret
                           ? "write the name of a variable, not the secret itself"
                           : "the environment has no variable " + source.value + ", or it is empty");
+  }
+  if (source.value == kFoundCookie) {
+    if (std::string found = found_cookie(); !found.empty()) return found;
+    return unreadable(
+        "it has neither a cookie nor an rpcpassword in its container: put user:password into a "
+        "file, and name that as `chain.cookie`");
   }
   const Result<Bytes> content = runtime::read_whole_file(with_home(source.value), kMaxSecretBytes);
   if (content) return std::string(content->begin(), content->end());

@@ -92,10 +92,17 @@ void contain(const PrivateView& view, const ContainedProcess::Work& work) noexce
   });
 }
 
+void work_uncontained(const ContainedProcess::Work& work) noexcept {
+  die_with_parent();
+  const sigset_t signals = relayed_signals();
+  ::sigprocmask(SIG_UNBLOCK, &signals, nullptr);
+  work(Status{});
+}
+
 }  // namespace
 
-Result<std::unique_ptr<ContainedProcess>> ContainedProcess::start(const PrivateView& view,
-                                                                  const Work& work) {
+Result<std::unique_ptr<ContainedProcess>> ContainedProcess::start(
+    const std::optional<PrivateView>& view, const Work& work) {
   std::unique_ptr<ContainedProcess> out(new ContainedProcess());
   runtime::Descriptor output, reports;
   if (const Status made = open_pipe(out->output_pipe_, output); !made) return made.error();
@@ -105,7 +112,8 @@ Result<std::unique_ptr<ContainedProcess>> ContainedProcess::start(const PrivateV
   sigset_t before;
   ::sigprocmask(SIG_BLOCK, &signals, &before);
   const Result<pid_t> pid = fork_apart([&] {
-    if (keep_only_pipes(output.get(), reports.get())) contain(view, work);
+    if (!keep_only_pipes(output.get(), reports.get())) return;
+    view ? contain(*view, work) : work_uncontained(work);
   });
   ::sigprocmask(SIG_SETMASK, &before, nullptr);
   if (!pid) return pid.error();

@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,9 +24,10 @@ class ContainedProcess {
  public:
   // After an error it is not contained, and may only report that. It has none of our descriptors.
   using Work = std::function<void(const Status& contained)>;
-  // This process must have one thread.
-  [[nodiscard]] static Result<std::unique_ptr<ContainedProcess>> start(const PrivateView& view,
-                                                                       const Work& work);
+  // This process must have one thread. Without a view there are no namespaces, and only the work
+  // itself ends with this process.
+  [[nodiscard]] static Result<std::unique_ptr<ContainedProcess>> start(
+      const std::optional<PrivateView>& view, const Work& work);
   // For the work: adds to reports().
   static void report(std::string_view text);
 

@@ -2,7 +2,8 @@
 //
 // Follows Bitcoin Core's doc/bitcoin-conf.md and doc/files.md: the command line (last value) goes
 // before settings.json, the network's section and the top of bitcoin.conf (first value).
-// Invariant: no value of the configuration leaves this file except the network, a port and paths.
+// Invariant: no value of the configuration leaves this file except the network, a port and paths,
+// and through bitcoin_access() the credentials.
 #include <algorithm>
 #include <charconv>
 #include <map>
@@ -82,6 +83,15 @@ class NodeOptionsReader {
     if (cookie && text("rpcpassword", "").value_or("0").empty())
       out.cookie = (data / *cookie).lexically_normal().string();
     return out;
+  }
+
+  // After rpc().
+  std::string credentials(const BitcoindRpc& found) {
+    const std::string password = text("rpcpassword", "").value_or("");
+    if (!password.empty()) return text("rpcuser", "").value_or("") + ":" + password;
+    if (found.cookie.empty()) return "";
+    const Result<std::string> cookie = experiment::read_input_file(here(found.cookie));
+    return cookie ? *cookie : "";
   }
 
  private:
@@ -198,17 +208,23 @@ bool is_bitcoind(const std::string& program) {
   return name == "bitcoind" || name == "bitcoin-qt" || name == "bitcoin-node";
 }
 
-std::optional<BitcoinNode> as_node(const RunningProcess& process) {
+// Nothing unless the process runs bitcoind.
+std::optional<std::vector<std::string>> bitcoind_arguments(const RunningProcess& process) {
   // Started through the dynamic loader, the program is one of the arguments.
   const bool loader = fs::path(process.executable).filename().string().starts_with("ld-");
   auto program = process.words.begin();
   if (loader) program = std::ranges::find_if(process.words, is_bitcoind);
   if (program == process.words.end()) return std::nullopt;
   if (!is_bitcoind(*program) && !is_bitcoind(process.executable)) return std::nullopt;
+  return std::vector(std::next(program), process.words.end());
+}
+
+std::optional<BitcoinNode> as_node(const RunningProcess& process) {
+  const std::optional<std::vector<std::string>> arguments = bitcoind_arguments(process);
+  if (!arguments) return std::nullopt;
   BitcoinNode out;
   out.pid = process.pid;
-  const Result<BitcoindRpc> rpc =
-      NodeOptionsReader(process, {std::next(program), process.words.end()}).rpc();
+  const Result<BitcoindRpc> rpc = NodeOptionsReader(process, *arguments).rpc();
   if (!rpc) out.doubt = rpc.error().message;
   if (!rpc || !rpc->regtest) return out;
   const std::string port = ":" + std::to_string(rpc->port);
@@ -227,6 +243,15 @@ std::optional<BitcoinNode> as_node(const RunningProcess& process) {
 }
 
 }  // namespace
+
+std::optional<BitcoinAccess> bitcoin_access(const RunningProcess& process) {
+  const std::optional<std::vector<std::string>> arguments = bitcoind_arguments(process);
+  if (!arguments) return std::nullopt;
+  NodeOptionsReader reader(process, *arguments);
+  const Result<BitcoindRpc> rpc = reader.rpc();
+  if (!rpc) return BitcoinAccess{false, 0, "", rpc.error().message};
+  return BitcoinAccess{rpc->regtest, rpc->port, rpc->regtest ? reader.credentials(*rpc) : "", ""};
+}
 
 std::vector<BitcoinNode> bitcoin_nodes(const RunningHere& here) {
   std::vector<BitcoinNode> out;

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -46,6 +47,15 @@ struct BitcoinNode {
 };
 // Of those that run bitcoind, by their command lines and their bitcoin.conf.
 [[nodiscard]] std::vector<BitcoinNode> bitcoin_nodes(const RunningHere& here);
+
+struct BitcoinAccess {
+  bool regtest = false;  // if not, there is no port and no credentials
+  std::uint16_t port = 0;
+  std::string credentials;  // "user:password" of its configuration or its cookie; may be empty
+  std::string problem;      // why its configuration cannot be read
+};
+// Nothing unless the process runs bitcoind.
+[[nodiscard]] std::optional<BitcoinAccess> bitcoin_access(const RunningProcess& process);
 
 struct SafeCommand {
   std::vector<std::string> words;

@@ -6,9 +6,11 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <memory>
 #include <vector>
 
 #include "chaos/base/process/private_view.h"
+#include "chaos/experiment/stack_kind.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::engine {
@@ -23,6 +25,8 @@ struct CopyPlan {
   std::vector<std::filesystem::path> written = {};  // by the system; none lies in another
   std::vector<std::filesystem::path> shared = {};   // written by the tool; `home` lies in one
   std::uint32_t used = 0;                           // so many, from the first on, exist already
+  // Not null: it has made the copies, and a run needs no namespaces of its own.
+  std::shared_ptr<experiment::Stack> stack = {};
 };
 
 struct SystemCopy {

@@ -78,7 +78,7 @@ RunResult reported_result(const std::string& reports) {
 }  // namespace
 
 Status check_namespaces() {
-  const auto process = ContainedProcess::start({}, [](const Status& contained) {
+  const auto process = ContainedProcess::start(PrivateView{}, [](const Status& contained) {
     ContainedProcess::report(contained ? "\n" : contained.error().message);
   });
   if (!process) return process.error();
@@ -98,10 +98,11 @@ Status check_namespaces() {
 Result<std::unique_ptr<CopyRunner>> CopyRunner::open(const CopyPlan& plan) {
   Result<std::vector<SystemCopy>> copies = make_copies(plan);
   if (!copies) return copies.error();
-  return std::unique_ptr<CopyRunner>(new CopyRunner(std::move(copies).value()));
+  return std::unique_ptr<CopyRunner>(new CopyRunner(std::move(copies).value(), plan.stack));
 }
 
-CopyRunner::CopyRunner(std::vector<SystemCopy> copies) : copies_(std::move(copies)) {
+CopyRunner::CopyRunner(std::vector<SystemCopy> copies, std::shared_ptr<experiment::Stack> stack)
+    : copies_(std::move(copies)), stack_(std::move(stack)) {
   g_copies_signalled = 0;
   handle_copies_signals(note_copies_signal);
 }
@@ -128,7 +129,9 @@ void CopyRunner::start(const PlannedRun& planned, const RunOptions& options) {
   own.on_phase = [](const std::string& /*phase*/, const targets::Victims&) {
     ContainedProcess::report("\n");
   };
-  auto process = ContainedProcess::start(copy.view, [&](const Status& contained) {
+  const std::optional<PrivateView> view = stack_ ? std::nullopt : std::optional(copy.view);
+  auto process = ContainedProcess::start(view, [&](const Status& contained) {
+    if (stack_) stack_->use_copy(planned.copy);
     report_result(contained ? run_once(planned.experiment, own) : RunResult{contained.error()});
   });
   busy_.push_back({planned.copy, std::move(process), runtime::monotonic_s()});

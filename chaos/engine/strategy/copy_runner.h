@@ -39,9 +39,10 @@ class CopyRunner final : public Runner {
     Result<std::unique_ptr<ContainedProcess>> process;
     double began_s = 0;
   };
-  explicit CopyRunner(std::vector<SystemCopy> copies);
+  CopyRunner(std::vector<SystemCopy> copies, std::shared_ptr<experiment::Stack> stack);
 
   const std::vector<SystemCopy> copies_;
+  const std::shared_ptr<experiment::Stack> stack_;  // see CopyPlan
   std::vector<Busy> busy_;
 };
 

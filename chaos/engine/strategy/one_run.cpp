@@ -7,9 +7,9 @@
 
 #include "chaos/base/attestation/operator_key.h"
 #include "chaos/base/process/own_files.h"
+#include "chaos/engine/strategy/described_stack.h"
 #include "chaos/engine/strategy/progress.h"
 #include "chaos/evidence/govern/governed.h"
-#include "chaos/experiment/experiment_input.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/request_checks.h"
 #include "chaos/experiment/subject_plan.h"
@@ -57,7 +57,7 @@ void set_environment() {
 Result<experiment::Experiment> experiment_of(const std::string& path, const RunOptions& options) {
   const Result<experiment::Variables> variables = experiment::parse_variables(options.variables);
   if (!variables) return variables.error();
-  Result<experiment::Experiment> experiment = experiment::load_experiment_input(path, *variables);
+  Result<experiment::Experiment> experiment = load_with_stack(path, *variables, options);
   if (!experiment) return experiment;
   for (const auto& [name, flag] : experiment::registry().all<SubjectFlag>()) {
     const std::string value = flag_value(options.subject_flags, name);

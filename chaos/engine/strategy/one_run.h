@@ -11,6 +11,7 @@
 
 #include "chaos/base/text/exit_code.h"
 #include "chaos/engine/run.h"
+#include "chaos/experiment/stack_kind.h"
 
 namespace roulette::chaos::engine {
 
@@ -26,6 +27,8 @@ struct RunOptions : RunSettings {
   std::optional<std::string> trust;    // whose bundles: a fingerprint or a key's file
   std::string program = "roulette";    // as it was called, for the suggested next command
   std::string govern, key;             // a governance folder and who acts; empty: governed.h says
+  // Nothing: the command starts no stack to complete its file (described_stack.h).
+  std::optional<experiment::StackUse> stack_use;
   // Called as each phase begins, while the processes run.
   std::function<void(const std::string& phase, const targets::Victims& processes)> on_phase;
 };

@@ -278,8 +278,10 @@ Result<int> run_command(const RunOptions& options) {
   int code = kExitPass;
   // A wrong file is told of before the first one runs, not an hour later.
   std::vector<experiment::Experiment> experiments;
+  RunOptions reading = options;
+  reading.stack_use = options.dry_run ? experiment::StackUse::Check : experiment::StackUse::Run;
   for (const std::string& file : *files) {
-    Result<experiment::Experiment> experiment = experiment_of(file, options);
+    Result<experiment::Experiment> experiment = experiment_of(file, reading);
     if (experiment)
       experiments.push_back(std::move(experiment).value());
     else

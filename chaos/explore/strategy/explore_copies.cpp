@@ -129,6 +129,26 @@ Result<std::vector<fs::path>> folders_to_copy(const experiment::Experiment& expl
   return out;
 }
 
+Result<std::vector<fs::path>> prepare_copies(const experiment::Experiment& explored,
+                                             const experiment::ExploreScope& scope,
+                                             std::uint32_t count) {
+  if (!explored.stack) {
+    Result<std::vector<fs::path>> written = folders_to_copy(explored, scope);
+    const Status possible = written ? engine::check_namespaces() : written.error();
+    return possible ? written : possible.error();
+  }
+  const experiment::SystemPlan& system = *explored.system;
+  for (const experiment::PartPlan& part : system.parts) {
+    if (!part.target.own_network || system.places.size() > 1)
+      return not_copied("part " + part.name + " may be outside the stack, so it cannot be copied");
+  }
+  if (std::ranges::count(system.taps, "", &experiment::TapPlan::beside) > 0)
+    return not_copied("all copies would share a tap without `beside`");
+  if (const Status made = explored.stack->make_copies(count); !made)
+    return made.error().with_context("--copies");
+  return std::vector<fs::path>();
+}
+
 Result<std::unique_ptr<engine::CopyRunner>> open_copies(const experiment::Experiment& explored,
                                                         const ExploreOptions& options,
                                                         const ExploreFolder& folder,
@@ -141,7 +161,8 @@ Result<std::unique_ptr<engine::CopyRunner>> open_copies(const experiment::Experi
                        own / kCopiesFolder,
                        std::move(written),
                        {own},
-                       copies_used(folder.exploration)};
+                       copies_used(folder.exploration),
+                       explored.stack};
   if (const std::optional<std::string>& name = *governed)
     out.shared.push_back(targets::resolved_path(*name));
   for (const fs::path& shared : out.shared) {

@@ -19,7 +19,12 @@ namespace roulette::chaos::explore {
 [[nodiscard]] Result<std::vector<std::filesystem::path>> folders_to_copy(
     const experiment::Experiment& explored, const experiment::ExploreScope& scope);
 
-// Null without `options.copies`. `written`: from folders_to_copy().
+// The same, once the system is found fit for copies. A stack makes `count` of itself instead.
+[[nodiscard]] Result<std::vector<std::filesystem::path>> prepare_copies(
+    const experiment::Experiment& explored, const experiment::ExploreScope& scope,
+    std::uint32_t count);
+
+// Null without `options.copies`. `written`: from prepare_copies().
 [[nodiscard]] Result<std::unique_ptr<engine::CopyRunner>> open_copies(
     const experiment::Experiment& explored, const ExploreOptions& options,
     const ExploreFolder& folder, std::vector<std::filesystem::path> written);

@@ -2,6 +2,7 @@
 #include "chaos/explore/strategy/explore_folder.h"
 
 #include <algorithm>
+#include <fstream>
 #include <iostream>
 #include <optional>
 #include <utility>
@@ -23,6 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kMostStemBytes = 100;
+constexpr char kStackFile[] = "stack";  // has the Stack::data_identity() of its runs
 
 Exploration new_exploration(const experiment::Experiment& explored) {
   Exploration out;
@@ -62,6 +64,17 @@ std::string why_other_copies(const Exploration& old, const fs::path& folder,
   return fs::exists(folder / kCopiesFolder, error) ? "" : "the data of its copies was deleted";
 }
 
+Result<std::string> stack_identity(const experiment::Experiment& explored) {
+  return explored.stack ? explored.stack->data_identity() : std::string();
+}
+
+// Later runs could not show what the earlier faults did to data that is gone.
+std::string why_other_stack(const fs::path& folder, const std::string& identity) {
+  std::string recorded;
+  std::getline(std::ifstream(folder / kStackFile), recorded);
+  return recorded == identity ? "" : "its stack was removed, or is not the same any more";
+}
+
 // Folder names begin with the time.
 std::optional<fs::path> newest_of(const Exploration& wanted, const std::string& runs_dir) {
   std::vector<fs::path> folders;
@@ -90,6 +103,12 @@ Result<ExploreFolder> create(const experiment::Experiment& explored, Exploration
   if (!lock) return lock.error();
   if (const Status kept = engine::write_files(*path, {{"experiment.yaml", explored.text}}); !kept)
     return Error{ErrorKind::Preflight, kept.error().message};
+  const Result<std::string> stack = stack_identity(explored);
+  if (!stack) return stack.error();
+  if (const Status kept =
+          stack->empty() ? Status{} : engine::write_files(*path, {{kStackFile, *stack}});
+      !kept)
+    return Error{ErrorKind::Preflight, kept.error().message};
   return ExploreFolder{*path, std::move(lock).value(), std::move(exploration)};
 }
 
@@ -105,6 +124,12 @@ const ExplorationFinding* finding_to_repeat(const Exploration& exploration) {
   if (first == exploration.runs.end() || std::any_of(first, exploration.runs.end(), is_repeat))
     return nullptr;
   return &newest;
+}
+
+bool can_be_continued(const Exploration& exploration, ExploreOptions options) {
+  options.fresh = options.observe = false;
+  return !exploration.programs_sha256.empty() &&
+         why_not_continued(exploration, exploration, options).empty();
 }
 
 std::uint32_t copies_used(const Exploration& exploration) {
@@ -146,6 +171,9 @@ Result<ExploreFolder> open_explore_folder(const experiment::Experiment& explored
   if (!old) return old.error();
   std::string why = why_not_continued(*old, wanted, options);
   if (why.empty()) why = why_other_copies(*old, *path, options);
+  const Result<std::string> stack = stack_identity(explored);
+  if (!stack) return stack.error();
+  if (why.empty()) why = why_other_stack(*path, *stack);
   if (why.empty()) {
     std::cerr << "continuing the exploration in " << path->string()
               << " (--fresh starts a new one)\n";

@@ -404,13 +404,16 @@ Result<int> ExploreStrategy::conclude() {
   screen << "\n" << view::grid_text(state_, folder_.path) << std::flush;
   print_next_steps();
   leave_copies(options_, folder_);
+  if (explored_.stack && can_be_continued(state_, options_)) explored_.stack->keep();
   return judge::verdict_exit_code(verdict_of(state_));
 }
 
 }  // namespace
 
 Result<int> explore_command(const ExploreOptions& options) {
-  Result<experiment::Experiment> explored = engine::experiment_of(options.path, options);
+  engine::RunOptions reading = options;
+  reading.stack_use = options.fresh ? experiment::StackUse::Run : experiment::StackUse::Continue;
+  Result<experiment::Experiment> explored = engine::experiment_of(options.path, reading);
   if (!explored) return explored.error();
   Result<experiment::ExploreScope> scope = experiment::explore_scope(*explored);
   if (!scope) return scope.error();
@@ -423,10 +426,8 @@ Result<int> explore_command(const ExploreOptions& options) {
   if (!explored->faults.empty())
     std::cerr << "note: the `faults` of the file are not used; `explore` plans its own\n";
   Result<std::vector<fs::path>> written = std::vector<fs::path>();
-  if (options.copies) written = folders_to_copy(*explored, *scope);
+  if (options.copies) written = prepare_copies(*explored, *scope, *options.copies);
   if (!written) return written.error();
-  if (const Status possible = options.copies ? engine::check_namespaces() : Status{}; !possible)
-    return possible.error();
   engine::set_environment();
   Result<ExploreFolder> folder = open_explore_folder(*explored, options);
   if (!folder) return folder.error();

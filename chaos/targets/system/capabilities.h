@@ -56,6 +56,14 @@ class ReportsReadiness {
   [[nodiscard]] virtual bool is_steady() { return true; }
 };
 
+// Its connections may be older than the taps beside it, and it can be restarted before the load.
+class Reconnectable {
+ public:
+  virtual ~Reconnectable() = default;
+  // Whether a restart has begun. find() then fails until it is over.
+  [[nodiscard]] virtual Result<bool> begin_reconnecting() = 0;
+};
+
 // ---- faults ----
 
 // The control of a remote part has an agent resume it if the tool dies.

@@ -26,8 +26,21 @@ Duration return_limit_of(const Part& running) {
   const Duration back_off = restart == nullptr ? Duration{} : restart->longest_back_off();
   const Duration least = std::max(kReturnLimit, seconds(part.start.within_s));
   if (!part.returns_within_ms) return least + back_off;
-  return back_off + std::max(least, std::min(milliseconds(*part.returns_within_ms) + kBeyondObjective,
-                                             kMaxReturnLimit));
+  return back_off +
+         std::max(least, std::min(milliseconds(*part.returns_within_ms) + kBeyondObjective,
+                                  kMaxReturnLimit));
+}
+
+// A restart breaks the connections of a part's clients, so they come after it.
+void list_after_servers(const experiment::SystemPlan& plan, const std::string& part,
+                        std::set<std::string>& visited, std::vector<std::string>& order) {
+  if (!visited.insert(part).second) return;
+  for (const experiment::TapPlan& tap : plan.taps) {
+    const experiment::PartPlan* server =
+        tap.beside == part ? experiment::part_at(plan, "http://" + tap.to) : nullptr;
+    if (server != nullptr) list_after_servers(plan, server->name, visited, order);
+  }
+  order.push_back(part);
 }
 
 }  // namespace
@@ -65,6 +78,31 @@ Status PartVictims::start(const Say& say, const std::function<bool()>& cancelled
     if (Status kept = member.part.plan().needs.rollback ? member.disk->keep_copy() : Status{};
         !kept)
       return kept;
+  }
+  return {};
+}
+
+Status PartVictims::reconnect(const Say& say, const std::function<bool()>& cancelled) {
+  std::set<std::string> visited;
+  std::vector<std::string> order;
+  for (const auto& [name, member] : members_)
+    list_after_servers(system_.plan, name, visited, order);
+  for (const std::string& name : order) {
+    Part& part = members_.at(name).part;
+    auto* client = part.plan().needs.taps ? part.control().as<Reconnectable>() : nullptr;
+    const Result<bool> restarts = client == nullptr ? false : client->begin_reconnecting();
+    if (!restarts) return restarts.error().with_context("part " + name);
+    if (!*restarts) continue;
+    say("part " + name + ": restarting, so that it connects through its taps");
+    const auto outcome = std::make_shared<std::optional<Status>>();
+    const auto back = [outcome](const Result<Incarnation>& now) {
+      *outcome = now ? Status{} : now.error();
+    };
+    if (Status waits = part.bring_back(return_limit_of(part), back); !waits) return waits;
+    static_cast<void>(system_.loop.run_until([&] { return outcome->has_value() || cancelled(); },
+                                             return_limit_of(part) + kPartEndLimit));
+    if (Status served = outcome->value_or(Error{ErrorKind::Preflight, "interrupted"}); !served)
+      return served;
   }
   return {};
 }

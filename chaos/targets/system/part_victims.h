@@ -109,6 +109,8 @@ class PartVictims final : public Victims {
                                     std::uint32_t fault_id) override;
 
   [[nodiscard]] Status start(const Say& say, const std::function<bool()>& cancelled);
+  // Restarts the parts that would otherwise lose a connection to their new taps. Runs the loop.
+  [[nodiscard]] Status reconnect(const Say& say, const std::function<bool()>& cancelled);
   [[nodiscard]] const std::map<std::string, Member>& members() const { return members_; }
   // It is up or, in a sequence, on its way back: a second fault may wait for its recovery code.
   [[nodiscard]] bool runs(const std::string& name) const;

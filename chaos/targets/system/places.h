@@ -19,6 +19,8 @@ namespace roulette::chaos::targets {
 // The service of a host's agent that controls its parts. The name is part of the protocol.
 inline constexpr char kPartService[] = "keeper";
 
+using KnownNames = std::map<std::string, std::vector<std::string>>;  // addresses, by host name
+
 // A network namespace of a part: its host's, or that of one of its pods.
 struct Location {
   std::string name;              // "host a", "pod pay/payout-7d9f-x2x"
@@ -27,6 +29,12 @@ struct Location {
   std::string node = {};         // of a pod
   std::vector<std::string> addresses = {};
   bool may_lose_node = false;  // a fault of this run may cut off its node, with its agent
+  // Those of its stack, if the engine states them. No name server is then asked for a plain name.
+  std::shared_ptr<const KnownNames> names = {};
+  // Its servers change their addresses, so a tap takes its connections to any server with the port.
+  bool taps_by_port = false;
+  // Optional. A tap beside it has got all its orders, or the run has let go of one.
+  std::function<void(bool is_open)> on_tap = {};
 };
 
 // The connections to one kind of place.

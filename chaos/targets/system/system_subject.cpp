@@ -36,7 +36,16 @@ Status SystemSubject::start(const Say& say) {
   if (Status carried = check_carrier(say); !carried) return carried;
   if (Status surveyed = software_.survey_start(); !surveyed) return surveyed;
   if (Status taps = taps_.start_beside(say); !taps) return taps;
+  if (Status parts = parts_.reconnect(say, [this] { return cancelled_; }); !parts) return parts;
   return part_network_->start(say);
+}
+
+std::map<std::string, std::vector<Location>> SystemSubject::locations() const {
+  std::map<std::string, std::vector<Location>> out;
+  for (const auto& [name, member] : parts_.members()) {
+    if (member.part.plan().target.own_network) out[name] = member.part.locations();
+  }
+  return out;
 }
 
 Status SystemSubject::open_carrier() {

@@ -40,6 +40,8 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   [[nodiscard]] std::vector<record::OwnDelay> take_stalls() override;
   [[nodiscard]] std::string environment_json() const override;
 
+  // By part, of those that have a network of their own. After start().
+  [[nodiscard]] std::map<std::string, std::vector<Location>> locations() const;
   // With `observe: true`, after begin().
   [[nodiscard]] PointRecorder& recorder() { return *recorder_; }
 

@@ -1,10 +1,10 @@
 # The payment workload, on a user's own system. Its checkers, in judge/, are pure.
 chaos_embed(kPaymentSchema schema.json)
 chaos_module(answer_hold.cpp block_hold.cpp broadcast_log.cpp chain_fault_queue.cpp chain_faults.cpp
-  kept_chain.cpp late_payments.cpp node_controls.cpp node_facts.cpp node_fault.cpp node_rpc.cpp
-  open_orders.cpp order_outcomes.cpp payment_answer.cpp payment_plan.cpp plug_in.cpp recorder.cpp
-  regtest_chain.cpp series_coins.cpp series_nonces.cpp series_orders.cpp service_payer.cpp
-  sightings.cpp system_payments.cpp wallet_addresses.cpp which_node.cpp
+  funding.cpp kept_chain.cpp late_payments.cpp node_controls.cpp node_facts.cpp node_fault.cpp
+  node_rpc.cpp open_orders.cpp order_outcomes.cpp payment_answer.cpp payment_plan.cpp plug_in.cpp
+  recorder.cpp regtest_chain.cpp series_coins.cpp series_nonces.cpp series_orders.cpp
+  service_payer.cpp sightings.cpp system_payments.cpp wallet_addresses.cpp which_node.cpp
   explore/broadcasts.cpp explore/payment_cells.cpp explore/payment_follower.cpp
   judge/after_faults.cpp judge/coins.cpp judge/earlier_orders.cpp judge/payment_clock.cpp
   judge/payment_timelines.cpp judge/system_checkers.cpp judge/system_coverage.cpp

@@ -29,6 +29,9 @@ ChainPlan read_chain_plan(const json& object) {
   experiment::read_key(object, "mine_every_ms", out.mine_every_ms);
   experiment::read_key(object, "confirmations", out.confirmations);
   experiment::read_key(object, "hold_blocks_s", out.hold_blocks_s);
+  const json fund = object.value("fund", json(false));
+  out.funds_wallets = fund == true;
+  if (fund.is_array()) fund.get_to(out.funded_addresses);
   return out;
 }
 
@@ -99,7 +102,8 @@ experiment::WorkloadKind payment_kind() {
           .keys_defect = missing_chain_defect,
           .foreign_keys_defect = bitcoin_keys_defect,
           .named_in_terms = false,
-          .short_form = {.load = kShortPaymentLoad}};
+          .short_form = {.load = kShortPaymentLoad},
+          .witness_key = "chain"};
 }
 
 WalletUse WalletPlan::use() const {

@@ -26,6 +26,8 @@ struct ChainPlan {
   std::uint32_t mine_every_ms = 500;
   std::uint32_t confirmations = 1;
   std::uint32_t hold_blocks_s = kDefaultHoldBlocksS;  // after recovery from a fault; 0: no holds
+  bool funds_wallets = false;                         // see funding.h
+  std::vector<std::string> funded_addresses = {};
 };
 
 // At most one of `name`, `descriptors` and `shared` is set.

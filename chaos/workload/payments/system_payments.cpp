@@ -16,6 +16,7 @@
 #include "chaos/workload/payments/block_hold.h"
 #include "chaos/workload/payments/broadcast_log.h"
 #include "chaos/workload/payments/chain_fault_queue.h"
+#include "chaos/workload/payments/funding.h"
 #include "chaos/workload/payments/judge/after_faults.h"
 #include "chaos/workload/payments/node_facts.h"
 #include "chaos/workload/payments/open_orders.h"
@@ -179,6 +180,13 @@ Status SystemPayments::start(const targets::Say& say) {
   Result<std::unique_ptr<RegtestChain>> chain =
       RegtestChain::open(plan_.chain, std::max(targets::kSystemStartLimit, longest_start));
   if (!chain) return chain.error();
+  const Result<bool> funded = fund_service(plan_.chain);
+  if (!funded) return funded.error();
+  if (*funded) {
+    say("chain: the service had no coins, so some were mined for it");
+    chain = RegtestChain::open(plan_.chain, std::max(targets::kSystemStartLimit, longest_start));
+    if (!chain) return chain.error();
+  }
   chain_ = std::move(chain).value();
   say("chain: regtest at " + without_secrets(plan_.chain.rpc) + ", block " +
       std::to_string(chain_->start().height));

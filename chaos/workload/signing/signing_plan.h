@@ -56,6 +56,7 @@ struct SigningPlan final : experiment::SystemWorkload {
 
   const experiment::ClientPlan& client_plan() const override { return client; }
   const QuorumPlan* quorum_plan() const override { return &quorum; }
+  bool has_numbered_requests() const override { return uses_slots(); }
   void set_load_defaults(experiment::WorkloadPlan& load) const override;
   std::optional<PlanDefect> plan_defect(const experiment::SystemPlan& system) const override;
   std::string own_terms(const experiment::SystemPlan& system) const override;

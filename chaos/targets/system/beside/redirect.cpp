@@ -16,25 +16,49 @@ std::string unmarked_packets_to(const tap::SocketAddress& server) {
          " meta mark != " + std::to_string(kTapMark);
 }
 
-}  // namespace
-
 // The first chain precedes kube-proxy's (-100), so a Service's address is still unchanged there.
 // The second one sees that address only in packets of connections that were not redirected. It must
 // leave out resets and the last acknowledgement of the tap's own closed sockets, which has no mark.
+class RedirectChains {
+ public:
+  void add(const std::string& packets, const std::string& listener) {
+    redirects_ += packets + " redirect to " + listener.substr(listener.rfind(':')) + "; ";
+    resets_ += packets + " tcp flags & psh == psh reject with tcp reset; ";
+  }
+  [[nodiscard]] std::string text() const {
+    return "chain to_tap { type nat hook output priority -150; " + redirects_ +
+           "}; chain older { type filter hook output priority -50; " + resets_ + "}";
+  }
+
+ private:
+  std::string redirects_, resets_;
+};
+
+}  // namespace
+
 std::string redirect_rules(const std::vector<tap::SocketAddress>& servers,
                            const std::vector<std::string>& listeners) {
-  std::string redirects, resets;
+  RedirectChains chains;
   for (const tap::SocketAddress& server : servers) {
     const auto listener = std::ranges::find_if(listeners, [&server](const std::string& one) {
       return one.starts_with('[') == (server.storage.ss_family == AF_INET6);
     });
-    if (listener == listeners.end()) continue;
-    const std::string packets = unmarked_packets_to(server);
-    redirects += packets + " redirect to " + listener->substr(listener->rfind(':')) + "; ";
-    resets += packets + " tcp flags & psh == psh reject with tcp reset; ";
+    if (listener != listeners.end()) chains.add(unmarked_packets_to(server), *listener);
   }
-  return "chain to_tap { type nat hook output priority -150; " + redirects +
-         "}; chain older { type filter hook output priority -50; " + resets + "}";
+  return chains.text();
+}
+
+// What goes to one of its own addresses leaves through loopback.
+std::string port_redirect_rules(const std::string& port,
+                                const std::vector<std::string>& listeners) {
+  RedirectChains chains;
+  for (const std::string& listener : listeners) {
+    chains.add(std::string("meta nfproto ") + (listener.starts_with('[') ? "ipv6" : "ipv4") +
+                   " oif != lo tcp dport " + port.substr(1) +
+                   " meta mark != " + std::to_string(kTapMark),
+               listener);
+  }
+  return chains.text();
 }
 
 }  // namespace roulette::chaos::targets

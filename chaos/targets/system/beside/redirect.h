@@ -19,5 +19,8 @@ inline constexpr std::uint32_t kTapMark = 0x71;
 // A connection that is older than the rules is reset when its client next sends on it.
 [[nodiscard]] std::string redirect_rules(const std::vector<tap::SocketAddress>& servers,
                                          const std::vector<std::string>& listeners);
+// The same for every server outside the namespace that has this port, such as ":5432".
+[[nodiscard]] std::string port_redirect_rules(const std::string& port,
+                                              const std::vector<std::string>& listeners);
 
 }  // namespace roulette::chaos::targets

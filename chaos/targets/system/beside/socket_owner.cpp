@@ -31,7 +31,8 @@ SocketOwner find_socket_owner(pid_t thread, const std::string& client,
   const std::vector<TcpSocket> sockets = tcp_sockets(ours);
   const auto socket = std::ranges::find_if(sockets, [&](const TcpSocket& one) {
     return one.inode != 0 && one.local.text() == client &&
-           std::ranges::count(servers, one.remote.text()) > 0;
+           (std::ranges::count(servers, one.remote.text()) > 0 ||
+            std::ranges::count(servers, ":" + std::to_string(one.remote.port)) > 0);
   });
   if (socket == sockets.end()) return {};
   const std::string network = proc_link(ours / "ns/net");

@@ -35,6 +35,7 @@ TapGroup::~TapGroup() {
     if (member.location.agent == nullptr) continue;
     member.location.agent->listen(member.topic, nullptr);
     member.location.agent->call("tap", "end-lease", {{"id", member.topic}}, nullptr);
+    if (member.location.on_tap) member.location.on_tap(false);
   }
 }
 
@@ -92,7 +93,8 @@ void TapGroup::open(Id id, Member& member) {
              {{"id", member.topic},
               {"pod_uid", member.location.pod_uid},
               {"listen", plan_.listen},
-              {"to", plan_.to}},
+              {"to", plan_.to},
+              {"by_port", member.location.taps_by_port}},
              [this, id, alive = std::weak_ptr(alive_)](const Result<json>& outcome) {
                if (!alive.expired() && members_.contains(id)) on_opened(id, outcome);
              });
@@ -105,6 +107,7 @@ void TapGroup::on_opened(Id id, const Result<json>& outcome) {
   if (!outcome) member.problem = outcome.error().message;
   for (const json& order : setup_) send_to(id, order);
   for (const auto& [point, armed] : armed_) send_to(id, armed.order);
+  if (member.open && member.location.on_tap) member.location.on_tap(true);
 }
 
 // A pod that is gone takes the messages that it held with it.

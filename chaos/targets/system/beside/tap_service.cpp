@@ -37,12 +37,15 @@ class AgentTap {
   AgentTap(const AgentTap&) = delete;
   AgentTap& operator=(const AgentTap&) = delete;
 
-  Status open(const std::string& pod_uid, tap::TapPlace place) {
+  Status open(const std::string& pod_uid, tap::TapPlace place, bool by_port) {
     Result<runtime::Descriptor> network = network_namespace(pod_uid);
     if (!network) return network.error();
     network_ = std::move(network).value();
     if (!stop_) return network_call_error("cannot start a tap");
-    if (tap::has_server_name(place.to)) {
+    by_port = by_port && place.listen.empty() && tap::has_server_name(place.to);
+    if (by_port) {
+      place.named_servers = [] { return std::vector<tap::SocketAddress>(); };  // clients choose
+    } else if (tap::has_server_name(place.to)) {
       auto named = NamedServer::open(session_.loop(), pod_uid, place.to, place.listen);
       if (!named) return named.error();
       named_ = std::move(named).value();
@@ -57,6 +60,7 @@ class AgentTap {
                        forward({{"told", "refused"}, {"why", why}});
                      }});
     if (!place.listen.empty()) return {};
+    if (by_port) return redirect_port(place.to.substr(place.to.rfind(':')));
     if (!named_) return redirect(tap::server_addresses(place.to).value());
     named_->on_change([this] {
       if (const Status moved = redirect(named_->addresses()); !moved)
@@ -76,6 +80,14 @@ class AgentTap {
     for (const tap::SocketAddress& server : servers) {
       if (std::ranges::count(addresses_, server.text()) == 0) addresses_.push_back(server.text());
     }
+    return {};
+  }
+
+  Status redirect_port(const std::string& port) {
+    auto table = NftTable::create(session_, network_.get(), port_redirect_rules(port, listeners_));
+    if (!table) return table.error();
+    redirect_ = std::move(table).value();
+    addresses_.push_back(port);
     return {};
   }
 
@@ -160,7 +172,7 @@ class AgentTaps final : public agent::Service {
     place.mark = place.listen.empty() ? kTapMark : 0;
     place.lease = agent::kLease;
     auto tap = std::make_unique<AgentTap>(session_, id);
-    Status status = tap->open(arguments.at("pod_uid"), place);
+    Status status = tap->open(arguments.at("pod_uid"), place, arguments.value("by_port", false));
     if (status) taps_[id] = std::move(tap);
     return status;
   }

@@ -24,6 +24,9 @@ Result<Reply> ask_inside(const Location& where, const char* operation, json argu
 
 Result<ResolvedName> resolve_at(const Location& where, const std::string& host,
                                 const std::string& full_name) {
+  if (where.names && where.names->contains(host)) return ResolvedName{where.names->at(host), ""};
+  // A search domain could make a service's name mean a machine of the company.
+  if (where.names && host.find('.') == std::string::npos) return ResolvedName{{}, ""};
   return ask_inside<ResolvedName>(where, "resolve", {{"host", host}, {"full_name", full_name}});
 }
 

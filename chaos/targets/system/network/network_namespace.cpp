@@ -5,6 +5,8 @@
 #include <cerrno>
 #include <cstring>
 #include <fstream>
+#include <map>
+#include <mutex>
 #include <system_error>
 
 #include <fcntl.h>
@@ -23,6 +25,22 @@ namespace {
 
 runtime::Descriptor network_of_thread() {
   return runtime::Descriptor(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
+}
+
+struct NamespaceSuccessors {
+  std::mutex mutex;
+  std::map<std::string, std::string> by_name;
+};
+
+NamespaceSuccessors& namespace_successors() {
+  static NamespaceSuccessors successors;
+  return successors;
+}
+
+std::string newest_process_of(const std::string& name) {
+  const std::lock_guard lock(namespace_successors().mutex);
+  const auto found = namespace_successors().by_name.find(name);
+  return found == namespace_successors().by_name.end() ? name : found->second;
 }
 
 Error namespace_has_ended(const std::string& pod_uid) {
@@ -45,17 +63,23 @@ std::string namespace_of_process(const ProcessFacts& process) {
   return std::to_string(process.pid) + "@" + std::to_string(process.start_ticks);
 }
 
+void continue_namespace(const std::string& name, const std::string& successor) {
+  const std::lock_guard lock(namespace_successors().mutex);
+  namespace_successors().by_name[name] = successor;
+}
+
 Result<std::vector<HeldProcess>> namespace_processes(const std::string& pod_uid) {
-  const std::size_t at = pod_uid.find('@');
+  const std::string process = newest_process_of(pod_uid);
+  const std::size_t at = process.find('@');
   if (at == std::string::npos) {
     auto found = experiment::registry().at<NamespaceFinder>(kNamespaceField).processes(pod_uid);
     if (found && found->empty()) return namespace_has_ended(pod_uid);
     return found;
   }
-  const Result<pid_t> pid = parse_pid(pod_uid.substr(0, at));
+  const Result<pid_t> pid = parse_pid(process.substr(0, at));
   Result<HeldProcess> held = pid ? HeldProcess::hold_unread(*pid) : pid.error();
   if (!held) return held.error();
-  if (namespace_of_process(held->facts()) != pod_uid) return namespace_has_ended(pod_uid);
+  if (namespace_of_process(held->facts()) != process) return namespace_has_ended(pod_uid);
   std::vector<HeldProcess> out;
   out.push_back(std::move(held).value());
   return out;

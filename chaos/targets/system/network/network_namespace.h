@@ -22,6 +22,8 @@ struct NamespaceFinder {
 };
 // For the first process of a container on the agent's machine: "PID@START_TICKS".
 [[nodiscard]] std::string namespace_of_process(const ProcessFacts& process);
+// In the agent: such a name stays valid, because this later process has the same namespace.
+void continue_namespace(const std::string& name, const std::string& successor);
 // In the agent: some processes in the namespace, the oldest first. Never empty.
 [[nodiscard]] Result<std::vector<HeldProcess>> namespace_processes(const std::string& pod_uid);
 // In the agent: the namespace, for setns(2). Refused for a container that shares the agent's.

@@ -1,0 +1,214 @@
+// See described_stack.h.
+#include "chaos/engine/strategy/described_stack.h"
+
+#include <algorithm>
+#include <iostream>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "chaos/engine/strategy/first_connections.h"
+#include "chaos/evidence/govern/governed.h"
+#include "chaos/evidence/govern/lever.h"
+#include "chaos/experiment/document_text.h"
+#include "chaos/experiment/experiment_input.h"
+#include "chaos/experiment/registry.h"
+#include "chaos/experiment/schema.h"
+#include "chaos/experiment/short_form.h"
+#include "chaos/experiment/system_plan.h"
+
+namespace roulette::chaos::engine {
+namespace {
+
+using experiment::Experiment;
+using experiment::StackKind;
+using experiment::YamlDocument;
+
+// A file in the long form, which may still lack `parts` and `chain`.
+class StackFile {
+ public:
+  StackFile(YamlDocument document, std::string path)
+      : document_(std::move(document)), path_(std::move(path)) {}
+
+  [[nodiscard]] const json& extension() const { return document_.tree.at("extensions").at(0); }
+  [[nodiscard]] const json& written() const { return extension().at("system"); }
+
+  // `for_trial`: without what may name a tap.
+  [[nodiscard]] Result<Experiment> with(const json& system, bool for_trial) const {
+    YamlDocument whole = document_;
+    json& own = whole.tree.at("extensions").at(0);
+    own["system"] = system;
+    for (const char* key : {"explore", "faults", "sequence", "observe", "floor", "stop"}) {
+      if (for_trial) own.erase(key);
+    }
+    return experiment::read_experiment(whole, experiment::yaml_document(whole.tree), path_);
+  }
+
+ private:
+  YamlDocument document_;
+  std::string path_;
+};
+
+// Null if the document has none.
+json* system_in(json& tree) {
+  const json::json_pointer in_long_form("/extensions/0/system");
+  if (!tree.is_object()) return nullptr;
+  if (!tree.contains("extensions")) return &tree;
+  return tree.contains(in_long_form) && tree.at(in_long_form).is_object() ? &tree.at(in_long_form)
+                                                                          : nullptr;
+}
+
+bool asks_for_description(const json& system) {
+  const auto lacks_kind = [](const json& part) {
+    const auto kinds = experiment::registry().all<experiment::PartKind>();
+    return std::ranges::none_of(kinds, [&](const auto& kind) { return part.contains(kind.first); });
+  };
+  const json parts = system.value("parts", json());
+  return parts.is_null() || std::any_of(parts.begin(), parts.end(), lacks_kind);
+}
+
+// The key of `system` that describes the workload's witness, if it has one.
+std::string witness_key_of(const json& system) {
+  for (const auto& [key, kind] : experiment::registry().all<experiment::WorkloadKind>()) {
+    if (system.contains(key)) return kind->witness_key;
+  }
+  return "";
+}
+
+// The schema requires keys that the stack will supply, so they are lent for the check.
+Result<YamlDocument> checked_long_form(YamlDocument document, const std::string& path) {
+  json& system = *system_in(document.tree);
+  const json written = system;
+  const std::string witness = witness_key_of(system);
+  system.emplace("parts", json{{"lent", json::object()}});
+  if (!witness.empty()) system.emplace(witness, json::object());
+  for (const char* key : {"rpc", "cookie"}) {
+    if (!witness.empty() && system.at(witness).is_object()) system.at(witness).emplace(key, "lent");
+  }
+  if (const Status filled = experiment::refuse_unfilled_variables(document, path); !filled)
+    return filled.error();
+  Result<YamlDocument> out =
+      document.tree.contains("extensions") ? document : experiment::long_form(document, path);
+  if (!out) return out;
+  YamlDocument whole = std::move(out).value();
+  if (const auto violation = experiment::check_experiment_schema(whole.tree))
+    return experiment::error_at(path, experiment::line_of_pointer(whole.lines, violation->pointer),
+                                violation->what);
+  json& own = *system_in(whole.tree);
+  for (const std::string& key : {std::string("parts"), witness}) {
+    own.erase(key);
+    if (written.contains(key)) own[key] = written.at(key);
+  }
+  return whole;
+}
+
+Result<json> described_system(experiment::Stack& stack, const json& written) {
+  const Result<json> found = stack.describe(written, !witness_key_of(written).empty());
+  if (!found) return found;
+  json out = *found;
+  out.update(stack.with_inner_addresses(written), true);
+  return out;
+}
+
+// Why no operation may be sent to find the taps; empty if one may.
+Result<std::string> why_no_trial(const Experiment& trial, const experiment::Stack& stack,
+                                 const RunOptions& options) {
+  if (trial.system->workload->has_numbered_requests())
+    return std::string("its requests use up numbers that the runs need");
+  const auto obeyed = evidence::govern::folder_to_obey(options.govern, &trial);
+  if (!obeyed) return obeyed.error();
+  const std::optional<std::string>& folder = *obeyed;
+  if (const auto lever = folder ? evidence::govern::lever_says(*folder) : std::nullopt)
+    return Error{ErrorKind::Preflight, "the lever is engaged: " + *lever};
+  if (stack.is_private() || (!folder && options.stack_use != experiment::StackUse::Check))
+    return std::string();
+  return std::string(folder ? "under governance, only an approved run may use the system"
+                            : "a dry run sends none to a stack that runs already");
+}
+
+// A server that has no probe yet is ready when its port is open.
+void add_taps(const std::vector<FoundTap>& taps, json& system) {
+  system["taps"] = json::object();
+  for (const FoundTap& tap : taps) {
+    system["taps"][tap.name] = {{"beside", tap.client}, {"to", tap.server.to}};
+    if (json& parts = system.at("parts"); parts.contains(tap.server.name))
+      parts.at(tap.server.name).emplace("ready", json{{"tcp", tap.server.to}});
+  }
+}
+
+Result<Experiment> described_experiment(const StackFile& file, experiment::Stack& stack,
+                                        const RunOptions& options) {
+  Result<json> system = described_system(stack, file.written());
+  if (!system) return system.error();
+  if (system->contains("taps")) return file.with(*system, false);
+  const Result<Experiment> trial = file.with(*system, true);
+  const Result<std::string> refusal = trial ? why_no_trial(*trial, stack, options) : trial.error();
+  if (!refusal) return refusal.error();
+  if (!refusal->empty())
+    return Error{ErrorKind::Preflight,
+                 trial->path + ": the taps are found by sending a few operations, and " + *refusal +
+                     ": write `taps` in the file, or `taps: {}` for none (docs/COMPOSE.md)"};
+  const Result<std::vector<PartConnection>> seen = first_connections(*trial);
+  if (!seen) return seen.error();
+  // A service that prepares the stack may have ended only now.
+  system = described_system(stack, file.written());
+  if (!system) return system.error();
+  json whole = *system;
+  add_taps(taps_for(*seen, whole.at("parts"), stack, std::cerr), whole);
+  return file.with(whole, false);
+}
+
+// Nothing if it has no stack's format.
+Result<std::optional<YamlDocument>> in_stack_format(const std::string& path,
+                                                    const std::string& text,
+                                                    const experiment::Variables& variables) {
+  for (const auto& [key, kind] : experiment::registry().all<StackKind>()) {
+    if (kind->experiment_in == nullptr) continue;
+    Result<std::optional<YamlDocument>> found = kind->experiment_in(path, text);
+    if (found && !found->has_value()) continue;
+    if (!found || variables.empty()) return found;
+    return Error{ErrorKind::Usage,
+                 "--var does not apply to " + path + ": set its own variables in the environment"};
+  }
+  return std::optional<YamlDocument>();
+}
+
+}  // namespace
+
+Result<Experiment> load_with_stack(const std::string& path, const experiment::Variables& variables,
+                                   const RunOptions& options) {
+  const Result<std::string> text = experiment::read_input_file(path);
+  if (!text) return text.error();
+  const Result<std::optional<YamlDocument>> inner = in_stack_format(path, *text, variables);
+  if (!inner) return inner.error();
+  const std::optional<YamlDocument>& held = *inner;
+  Result<YamlDocument> read = held ? *held : experiment::input_document(*text, path, variables);
+  if (!read) return read.error();
+  YamlDocument document = std::move(read).value();
+  const json* system = system_in(document.tree);
+  const auto kinds = experiment::registry().all<StackKind>();
+  const auto named = std::ranges::find_if(kinds, [system](const auto& kind) {
+    return system != nullptr && system->contains(kind.first);
+  });
+  const auto as_written = [&] {
+    return held ? experiment::parse_short_form(document, path)
+                : experiment::parse_experiment_input(*text, path, variables);
+  };
+  if (named == kinds.end()) return as_written();
+
+  const Result<YamlDocument> whole = checked_long_form(document, path);
+  if (!whole) return whole.error();
+  const StackFile file(*whole, path);
+  const std::shared_ptr<experiment::Stack> stack = named->second->make(
+      file.written().at(named->first), options.stack_use.value_or(experiment::StackUse::Run));
+  const bool describes = stack && asks_for_description(file.written());
+  if (describes && !options.stack_use)
+    return Error{ErrorKind::Usage,
+                 path + " has no complete `parts`, which this command needs: give it the " +
+                     "experiment.yaml from a folder of `roulette run` or `roulette explore`"};
+  Result<Experiment> out = describes ? described_experiment(file, *stack, options) : as_written();
+  if (out) out->stack = stack;
+  return out;
+}
+
+}  // namespace roulette::chaos::engine
