@@ -4,6 +4,7 @@
 #include "chaos/cluster/faults/token_failure.h"
 #include "chaos/cluster/plug_in.h"
 #include "chaos/fault/kinds/built_in.h"
+#include "chaos/targets/compose/plug_in.h"
 #include "chaos/targets/container/plug_in.h"
 #include "chaos/targets/host/plug_in.h"
 #include "chaos/targets/kubernetes/plug_in.h"
@@ -41,6 +42,7 @@ Registry built_in_plug_ins() {
   workload::signing::register_signing(out);
   // Messages list the kinds of target in this order, and places are checked and opened in it.
   targets::host::register_hosts(out);
+  targets::compose::register_compose(out);
   targets::kubernetes::register_kubernetes(out);
   targets::local::register_pid_file(out);
   targets::local::register_systemd(out);

@@ -35,6 +35,7 @@ include(site_tests.cmake)
 include(host_network_tests.cmake)
 include(tap_network_tests.cmake)
 include(pod_tests.cmake)
+include(compose_tests.cmake)
 include(host_tests.cmake)
 include(sanitizer_slices.cmake)
 

@@ -119,7 +119,7 @@ TEST_CASE("a system that cannot work as it is written is refused with what to wr
         }).starts_with("/payment/status: the URL does not identify the order"));
   CHECK(defect([](json& f) { f["parts"]["payout"]["command"] = {"payout"}; }) ==
         "/parts/payout: a part has exactly one of pid_file, systemd, container and command, "
-        "or pods");
+        "or service, or pods");
   CHECK(defect([](json& f) {
           f["parts"]["payout"].erase("executable");
         }).starts_with("/parts/payout: a pid_file needs the executable"));

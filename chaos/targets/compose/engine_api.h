@@ -1,0 +1,52 @@
+// The Docker Engine API on a Unix socket. Podman serves it too.
+//
+// Invariant: every call blocks, has a time limit, and may be made on any thread.
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "chaos/targets/compose/container_facts.h"
+#include "chaos/targets/compose/limits.h"
+#include "common/runtime/http_message.h"
+
+namespace roulette::chaos::targets::compose {
+
+struct EngineFacts {
+  bool is_podman = false, is_rootless = false;
+  std::string version;  // "Podman 4.3.1"
+};
+
+class EngineApi {
+ public:
+  explicit EngineApi(std::string socket) : socket_(std::move(socket)) {}
+  [[nodiscard]] const std::string& socket() const { return socket_; }
+
+  // The response, whatever its status.
+  [[nodiscard]] Result<runtime::HttpResponse> send(const char* method, const std::string& path,
+                                                   const json& body = {},
+                                                   Duration limit = kEngineCallLimit) const;
+  // The body of a 2xx response; null if it is not JSON.
+  [[nodiscard]] Result<json> ask(const char* method, const std::string& path,
+                                 const json& body = {}) const;
+  // What `GET path` lists with the label of this Compose project.
+  [[nodiscard]] Result<json> list_of_project(const std::string& path,
+                                             const std::string& project) const;
+
+  [[nodiscard]] Result<EngineFacts> facts() const;
+  // Also those that have ended, but none of `compose run`. By service and number.
+  [[nodiscard]] Result<Containers> containers(const std::string& project) const;
+  // Runs the container's health check now. Its schedule may be slow, and Podman has none without
+  // systemd.
+  [[nodiscard]] Status check_health(const ContainerFacts& container) const;
+  // "its log ends: ...", without secrets; empty if it has none.
+  [[nodiscard]] std::string log_end(const ContainerFacts& container) const;
+
+ private:
+  std::string socket_;
+};
+
+// The text of a response that interleaves standard output and error in frames.
+[[nodiscard]] std::string without_stream_frames(const std::string& body);
+
+}  // namespace roulette::chaos::targets::compose

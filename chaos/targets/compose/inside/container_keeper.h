@@ -1,0 +1,55 @@
+// The agent's service for the containers of a Compose project, and its messages.
+//
+// Invariant: when the lease ends, every container that it watches runs again: none stays paused,
+// held or killed.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "chaos/targets/agent/service.h"
+#include "common/json/members.h"
+
+namespace roulette::chaos::targets::compose {
+
+struct WatchedContainer {
+  std::string id, engine;
+  int stop_signal = 0;
+  bool is_node = false;  // its Bitcoin node's credentials are reported
+};
+ROULETTE_JSON_MEMBERS(WatchedContainer, id, engine, stop_signal, is_node)
+
+struct ContainerState {
+  std::uint64_t sequence = 0;  // rises with every change
+  std::string process;         // its first one, as namespace_of_process() names it; empty: none
+  std::string network;         // a Location::pod_uid; it changes only with the namespace
+  std::vector<std::string> addresses;
+  bool held = false;  // it has a new network, and is stopped until `release`
+  bool paused = false;
+  bool backed_off = false;  // the engine has put off its last restart
+  std::string terms, why_down;
+  std::string hazard;    // why a kill would destroy data
+  std::string untapped;  // why some of its messages may have missed its taps
+  std::string credentials;
+  bool operator==(const ContainerState&) const = default;
+};
+ROULETTE_JSON_MEMBERS(ContainerState, sequence, process, network, addresses, held, paused,
+                      backed_off, terms, why_down, hazard, untapped, credentials)
+
+// Every operation has the container's `id`, which is also the topic of its ContainerState.
+//   find_node {id, engine}        replies {found, regtest, port, problem}, and needs no `watch`
+// The others reply a ContainerState:
+//   watch WatchedContainer
+//   signal {id, process, number}  SIGKILL to all its processes; for SIGTERM, its stop signal to the
+//                                 first. Nothing is sent if `process` has ended
+//   pause {id, process}, resume {id}
+//   start {id}                    once it is down, unless its restart policy does so in time
+//   hold_starts {id, on}          whether it is held when it has a new network
+//   release {id, network}
+//   reconnect {id, ports}         restarts it if it has, or has lost, a connection to such a port
+inline constexpr char kKeeperService[] = "compose";
+[[nodiscard]] std::unique_ptr<agent::Service> container_keeper(agent::Session& session);
+
+}  // namespace roulette::chaos::targets::compose

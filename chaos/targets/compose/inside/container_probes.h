@@ -1,0 +1,36 @@
+// In the agent: what /proc shows of a container sooner, or better, than its engine.
+//
+// Invariant: these functions only read.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "chaos/base/process/held_process.h"
+#include "chaos/cli/discover/running_here.h"
+
+namespace roulette::chaos::targets::compose {
+
+// Finds a container's next first process as soon as it has its root folder. The runtime then still
+// waits for the engine's order to start, and the engine reports the pid only after that.
+class StartWatch {
+ public:
+  explicit StartWatch(std::string id) : id_(std::move(id)) {}
+  [[nodiscard]] std::optional<HeldProcess> find();
+
+ private:
+  std::string id_;
+  std::set<pid_t> others_;
+};
+
+// Whether any connection was ever begun in the network of this process. In doubt, yes.
+[[nodiscard]] bool has_ever_connected(pid_t pid);
+// Whether this process or a descendant has a connection to one of these ports, or a broken one.
+[[nodiscard]] bool keeps_connection(pid_t root, const std::set<std::uint16_t>& ports);
+// Of the first Bitcoin node among this process and its descendants.
+[[nodiscard]] std::optional<cli::BitcoinAccess> node_below(pid_t root);
+
+}  // namespace roulette::chaos::targets::compose

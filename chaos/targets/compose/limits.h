@@ -1,0 +1,20 @@
+// The bounds of Compose projects and of the calls to their engine.
+#pragma once
+
+#include <cstddef>
+
+#include "common/base/time.h"
+
+namespace roulette::chaos::targets::compose {
+
+inline constexpr std::size_t kMostProjectContainers = 100;
+inline constexpr std::size_t kMostModelBytes = 8 * 1024 * 1024;  // of `compose config`
+inline constexpr Duration kEngineCallLimit = seconds(60);
+inline constexpr Duration kComposeConfigLimit = seconds(60);
+inline constexpr Duration kNodeSearchLimit = seconds(60);
+// A new container waits for its taps for at most this long.
+inline constexpr Duration kStartHoldLimit = seconds(10);
+// From the stop signal to SIGKILL, when a container is restarted for its taps.
+inline constexpr Duration kClientStopLimit = seconds(5);
+
+}  // namespace roulette::chaos::targets::compose

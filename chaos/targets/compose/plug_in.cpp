@@ -1,0 +1,23 @@
+// See plug_in.h.
+#include "chaos/targets/compose/plug_in.h"
+
+#include "chaos/targets/compose/compose_file.h"
+#include "chaos/targets/compose/inside/container_keeper.h"
+#include "chaos/targets/compose/own_project.h"
+#include "chaos/targets/compose/project.h"
+#include "chaos/targets/compose/project_connection.h"
+#include "chaos/targets/compose/service_control.h"
+
+namespace roulette::chaos::targets::compose {
+
+void register_compose(experiment::Registry& registry) {
+  registry.add(kComposeKey, compose_kind());
+  registry.add(kComposeKey, PlaceRunner{project_connection});
+  registry.add(kComposeKey,
+               experiment::StackKind{compose_stack, experiment_in_compose_file, left_projects});
+  registry.add(kServiceKey, service_kind());
+  registry.add(kServiceKey, PartRunner{service_control});
+  registry.add(kKeeperService, agent::ServiceKind{container_keeper});
+}
+
+}  // namespace roulette::chaos::targets::compose

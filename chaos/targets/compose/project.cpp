@@ -1,0 +1,224 @@
+// See project.h.
+#include "chaos/targets/compose/project.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <poll.h>
+
+#include "chaos/base/http/found_cookie.h"
+#include "chaos/targets/compose/agent_transport.h"
+#include "chaos/targets/compose/compose_model.h"
+#include "chaos/targets/compose/description.h"
+#include "chaos/targets/compose/inside/container_keeper.h"
+#include "common/base/json_text.h"
+#include "common/base/strings.h"
+#include "common/runtime/clock.h"
+
+namespace roulette::chaos::targets::compose {
+namespace {
+
+constexpr int kProjectLookMs = 500;
+constexpr Duration kFailedServiceGrace = seconds(10);  // its policy may restart it
+constexpr Duration kFindNodeLimit = seconds(20);
+
+std::string stack_key(const ComposePlan& plan) {
+  const Result<std::string> socket = engine_of(plan);
+  return json_line(json::array({socket ? *socket : "", plan.files, plan.project, plan.profiles,
+                                plan.without, plan.publish}));
+}
+
+struct FoundNode {
+  const ContainerFacts* container = nullptr;
+  json facts;  // see `find_node`
+};
+
+Result<std::vector<FoundNode>> nodes_in(agent::Link& link, const EngineApi& engine,
+                                        const Containers& containers) {
+  std::vector<FoundNode> out;
+  for (const ContainerFacts& one : containers) {
+    if (!one.runs()) continue;
+    const Result<json> reply = link.ask(
+        kKeeperService, "find_node", {{"id", one.id}, {"engine", engine.socket()}}, kFindNodeLimit);
+    if (!reply) return reply.error().with_context("container " + one.name);
+    if (member_or_null(*reply, "found") == true) out.push_back({&one, *reply});
+  }
+  return out;
+}
+
+// A start script may have work to do before it runs the node.
+Result<FoundNode> only_node(agent::Link& link, const EngineApi& engine,
+                            const Containers& containers) {
+  const std::int64_t until_us = runtime::monotonic_us() + kNodeSearchLimit.us;
+  const std::string remedy = "`chain: {rpc: \"http://SERVICE:18443\"}`";
+  while (true) {
+    const Result<std::vector<FoundNode>> nodes = nodes_in(link, engine, containers);
+    if (!nodes) return nodes.error();
+    if (nodes->size() == 1) return nodes->front();
+    if (nodes->size() > 1)
+      return Error{
+          ErrorKind::Usage,
+          "several containers run bitcoind (" +
+              joined(*nodes, ", ", [](const FoundNode& one) { return one.container->service; }) +
+              "): name the one that mines with " + remedy};
+    if (runtime::monotonic_us() >= until_us)
+      return Error{ErrorKind::Preflight,
+                   "no container runs bitcoind: name the node with " + remedy + " and `cookie`"};
+    ::poll(nullptr, 0, kProjectLookMs);
+  }
+}
+
+}  // namespace
+
+std::shared_ptr<Project> Project::of(const ComposePlan& plan, experiment::StackUse use) {
+  static std::map<std::string, std::weak_ptr<Project>> known;
+  std::weak_ptr<Project>& entry = known[stack_key(plan)];
+  std::shared_ptr<Project> out = entry.lock();
+  if (!out) entry = out = std::make_shared<Project>(plan, use);
+  return out;
+}
+
+std::shared_ptr<experiment::Stack> compose_stack(const json& value, experiment::StackUse use) {
+  return Project::of(read_compose(value), use);
+}
+
+std::string Project::name() const {
+  return plan_.is_own() ? copies_.at(copy_)->name() : plan_.project;
+}
+
+Status Project::start_copy() {
+  Result<std::unique_ptr<OwnProject>> started =
+      OwnProject::start(plan_, engine_, static_cast<std::uint32_t>(copies_.size() + 1),
+                        use_ == experiment::StackUse::Continue);
+  if (!started) return started.error();
+  if (Status up = await_services((*started)->name()); !up) return up;
+  copies_.push_back(std::move(started).value());
+  return {};
+}
+
+// Until each has completed, or runs and passes its health check.
+Status Project::await_services(const std::string& project) const {
+  const std::int64_t began_us = runtime::monotonic_us();
+  std::set<std::string> serving;
+  while (true) {
+    const Result<Containers> all = engine_.containers(project);
+    if (!all) return all.error();
+    const Duration waited = microseconds(runtime::monotonic_us() - began_us);
+    bool is_up = true;
+    for (const ContainerFacts& one : *all) {
+      if (one.has_completed() || serving.contains(one.id) ||
+          std::ranges::count(plan_.ignored, one.service) > 0)
+        continue;
+      const Status serves =
+          !one.runs() ? Error{ErrorKind::Preflight, "service " + one.service + " is " + one.status +
+                                                        " (" + std::to_string(one.exit_code) + ")"}
+          : one.health_check.empty() ? Status{}
+                                     : engine_.check_health(one);
+      if (serves) serving.insert(one.id);
+      is_up = is_up && serves.ok();
+      const bool may_come = one.runs() || one.status == "restarting";
+      if (serves || waited < (may_come ? seconds(plan_.up_within_s) : kFailedServiceGrace))
+        continue;
+      const std::string log = engine_.log_end(one);
+      return serves.error()
+          .with_context(plan_.text() + " did not start")
+          .with_remark(log.empty() ? "" : "; " + log);
+    }
+    if (is_up) return {};
+    ::poll(nullptr, 0, kProjectLookMs);
+  }
+}
+
+Result<Containers> Project::containers() {
+  if (const auto defect = compose_keys_defect(plan_))
+    return Error{ErrorKind::Usage, kComposeKey + defect->pointer + ": " + defect->what};
+  const Result<std::string> socket = engine_of(plan_);
+  if (!socket) return socket.error();
+  engine_ = EngineApi(*socket);
+  if (const Status started = plan_.is_own() && copies_.empty() ? start_copy() : Status{}; !started)
+    return started.error();
+  Result<Containers> all = engine_.containers(name());
+  if (!all || std::ranges::any_of(*all, &ContainerFacts::runs)) return all;
+  return Error{ErrorKind::Preflight, "no container of " + plan_.text() + " runs on " + *socket +
+                                         ": start it, or check its name with `compose ls`"};
+}
+
+json Project::with_inner_addresses(const json& written) {
+  return with_service_addresses(
+      written, plan_.is_own() ? copies_.at(copy_)->published() : published_by(described_));
+}
+
+Result<json> Project::describe(const json& written, bool wants_chain) {
+  Result<Containers> all = containers();
+  if (!all) return all.error();
+  described_ = std::move(all).value();
+  const json inner = with_inner_addresses(written);
+  const Result<json> parts = parts_of_containers(described_, plan_, inner);
+  if (!parts) return parts;
+  parts_ = *parts;
+  parts_.update(inner.value("parts", json::object()), true);
+  json found{{"parts", *parts}, {kComposeKey, {{"engine", engine_.socket()}}}};
+  // Each of them knows the names of the whole project.
+  for (const auto& [part, keys] : parts_.items()) {
+    if (keys.contains(kServiceKey)) found.emplace("via", json::array({part}));
+  }
+  if (const Status node = wants_chain ? describe_node(inner, found) : Status{}; !node)
+    return node.error();
+  return found;
+}
+
+Status Project::describe_node(const json& written, json& found) const {
+  found["chain"] = {{"cookie", kFoundCookie}};
+  if (plan_.is_own()) found["chain"]["fund"] = true;
+  if (member_or_null(written, "chain").contains("rpc")) return {};
+  runtime::EventLoop loop;
+  const auto link = open_agent(loop, plan_, engine_, described_);
+  const Result<FoundNode> node = link ? only_node(**link, engine_, described_) : link.error();
+  if (!node) return node.error();
+  const std::string node_name = "the node in service " + node->container->service;
+  if (const std::string problem = string_member(node->facts, "problem"); !problem.empty())
+    return Error{ErrorKind::Preflight,
+                 node_name + ": " + problem + ": write `chain: {rpc: URL, cookie: FILE}`"};
+  if (member_or_null(node->facts, "regtest") != true)
+    return Error{ErrorKind::Preflight,
+                 node_name + " is not on regtest: only a regtest node is ever used"};
+  const auto port = static_cast<std::uint16_t>(unsigned_member(node->facts, "port"));
+  const std::optional<experiment::StackServer> part = server_of(*node->container, port, parts_);
+  const std::string address =
+      part ? part->to : node->container->service + ":" + std::to_string(port);
+  found["chain"]["rpc"] = "http://" + address;
+  if (part) found["parts"][part->name]["ready"]["tcp"] = address;
+  return {};
+}
+
+std::optional<experiment::StackServer> Project::server_at(const std::string& address) {
+  const std::optional<experiment::HostPort> called = experiment::split_address(address);
+  for (const ContainerFacts& one : described_) {
+    if (called && std::ranges::count(one.addresses, called->host) > 0)
+      return server_of(one, called->port, parts_);
+  }
+  return std::nullopt;
+}
+
+Result<std::string> Project::data_identity() {
+  const Result<Containers> all = containers();
+  if (!all) return all.error();
+  return joined(copies_, " ", [](const std::unique_ptr<OwnProject>& one) { return one->name(); });
+}
+
+void Project::keep() {
+  for (const std::unique_ptr<OwnProject>& one : copies_) one->keep();
+}
+
+Status Project::make_copies(std::uint32_t count) {
+  if (!plan_.is_own()) return Stack::make_copies(count);
+  if (const Result<Containers> first = containers(); !first) return first.error();
+  const std::string why = count > 1 ? why_not_copied(copies_.front()->model(), name()) : "";
+  if (!why.empty()) return Error{ErrorKind::Usage, why};
+  while (copies_.size() < count) {
+    if (Status started = start_copy(); !started) return started;
+  }
+  return {};
+}
+
+}  // namespace roulette::chaos::targets::compose

@@ -1,0 +1,60 @@
+// The Compose project of a command: one that runs and is named, or one that the tool starts.
+//
+// Invariant: all experiments of this process that name the same stack get the same project, for as
+// long as one of them holds it. A project that was named is never started, changed or removed here.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/stack_kind.h"
+#include "chaos/targets/compose/own_project.h"
+
+namespace roulette::chaos::targets::compose {
+
+class Project final : public experiment::Stack {
+ public:
+  // It has no effect until it is used.
+  [[nodiscard]] static std::shared_ptr<Project> of(const ComposePlan& plan,
+                                                   experiment::StackUse use);
+  Project(ComposePlan plan, experiment::StackUse use) : plan_(std::move(plan)), use_(use) {}
+
+  // Starts it, if that is the tool's part and has not happened yet. Blocks.
+  [[nodiscard]] Result<Containers> containers();
+  // Both after containers() has succeeded.
+  [[nodiscard]] const EngineApi& engine() const { return engine_; }
+  [[nodiscard]] std::string name() const;
+
+  [[nodiscard]] Result<json> describe(const json& written, bool wants_chain) override;
+  [[nodiscard]] json with_inner_addresses(const json& written) override;
+  [[nodiscard]] std::optional<experiment::StackServer> server_at(
+      const std::string& address) override;
+  [[nodiscard]] bool is_private() const override { return plan_.is_own(); }
+  [[nodiscard]] bool taps_by_port() const override { return true; }
+  [[nodiscard]] Result<std::string> data_identity() override;
+  void keep() override;
+  [[nodiscard]] Status make_copies(std::uint32_t count) override;
+  void use_copy(std::uint32_t number) override { copy_ = number - 1; }
+
+ private:
+  [[nodiscard]] Status start_copy();
+  [[nodiscard]] Status await_services(const std::string& project) const;
+  [[nodiscard]] Status describe_node(const json& written, json& found) const;
+
+  const ComposePlan plan_;
+  const experiment::StackUse use_;
+  EngineApi engine_{""};
+  std::vector<std::unique_ptr<OwnProject>> copies_;
+  std::size_t copy_ = 0;
+  Containers described_;  // as of the last describe()
+  json parts_;            // likewise, with the user's
+};
+
+// See StackKind::make.
+[[nodiscard]] std::shared_ptr<experiment::Stack> compose_stack(const json& value,
+                                                               experiment::StackUse use);
+
+}  // namespace roulette::chaos::targets::compose

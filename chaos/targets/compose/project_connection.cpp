@@ -1,0 +1,165 @@
+// See project_connection.h.
+#include "chaos/targets/compose/project_connection.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "chaos/base/http/found_cookie.h"
+#include "chaos/targets/compose/agent_transport.h"
+#include "chaos/targets/compose/description.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::targets::compose {
+namespace {
+
+constexpr Duration kWatchLimit = seconds(20);
+constexpr Duration kKeeperCallLimit = seconds(3);  // blocks the loop: below a tap's lease
+
+}  // namespace
+
+ProjectConnection::ProjectConnection(Places& places)
+    : places_(places),
+      plan_(*experiment::place_plan<ComposePlan>(places.plan().places)),
+      project_(Project::of(plan_, experiment::StackUse::Run)) {}
+
+ProjectConnection::~ProjectConnection() {
+  set_found_cookie("");
+}
+
+std::unique_ptr<PlaceConnection> project_connection(Places& places) {
+  return std::make_unique<ProjectConnection>(places);
+}
+
+Status ProjectConnection::open(const Line& say) {
+  const Result<Containers> all = project_->containers();
+  const Result<EngineFacts> facts = all ? engine().facts() : all.error();
+  if (!facts) return facts.error();
+  engine_version_ = facts->version;
+  for (const ContainerFacts& one : *all) containers_.push_back({one});
+  if (Status chosen = choose_containers(); !chosen) return chosen;
+  auto opened = open_agent(places_.loop(), plan_, engine(), *all);
+  if (!opened) return opened.error();
+  link_ = std::move(opened).value();
+  link_->on_lost([this](const std::string& why) {
+    places_.trouble("the agent of " + plan_.text() + " was lost: " + why);
+  });
+  const auto witness =
+      experiment::split_address(experiment::address_of_url(places_.plan().workload->witness_url()));
+  const ContainerFacts* node = witness ? container_called(*all, witness->host) : nullptr;
+  for (ProjectContainer& one : containers_) {
+    const bool is_node = node != nullptr && node->id == one.facts.id && node->runs();
+    if (Status watched = one.is_watched || is_node ? watch(one, is_node) : Status{}; !watched)
+      return watched;
+  }
+  list_names();
+  say("Compose: project " + project_->name() + " on " + engine_version_);
+  return {};
+}
+
+// A stack of the tool's own may have lost a container to the end of the last run's taps.
+Status ProjectConnection::choose_containers() {
+  for (const experiment::PartPlan& part : places_.plan().parts) {
+    const ServicePlan* service = service_of(part);
+    if (service == nullptr) continue;
+    const auto refuse = [&](const std::string& why) {
+      return Error{ErrorKind::Preflight, "part " + part.name + ": service " + service->name + why};
+    };
+    std::size_t count = 0;
+    for (ProjectContainer& one : containers_) {
+      const bool may_run = plan_.is_own() || one.facts.runs() || one.facts.status == "restarting";
+      if (!may_run || !has_container(*service, one.facts)) continue;
+      if (!one.facts.has_own_network) return refuse(" has no network of its own: remove the part");
+      if (service->health_check && one.facts.health_check.empty())
+        return refuse(" has no health check: remove `health_check`");
+      one.is_watched = true;
+      ++count;
+    }
+    if (count == 0) return refuse(" does not run in " + plan_.text() + ": start it");
+    if (count != service->replicas)
+      return refuse(" has " + counted(count, "container") + ": write `service: {name: " +
+                    service->name + ", replicas: " + std::to_string(count) + "}`");
+  }
+  return {};
+}
+
+Status ProjectConnection::watch(ProjectContainer& container, bool is_node) {
+  const ContainerFacts& facts = container.facts;
+  link_->listen(facts.id, [this, &container](const json& event) { update(container, event); });
+  const WatchedContainer watched{facts.id, engine().socket(), facts.stop_signal, is_node};
+  const Result<json> reply = link_->ask(kKeeperService, "watch", watched, kWatchLimit);
+  if (!reply) return reply.error().with_context("container " + facts.name);
+  return ask(container, plan_.is_own() ? "start" : "watch");
+}
+
+void ProjectConnection::update(ProjectContainer& container, ContainerState state) {
+  if (state.sequence <= container.state.sequence) return;
+  const ContainerState before = std::exchange(container.state, std::move(state));
+  const ContainerState& now = container.state;
+  if (now.process != before.process || now.held != before.held) {
+    const Instant at = places_.loop().now(), since = std::exchange(container.changed, at);
+    if (before.held) places_.stalls().add(record::OwnDelay::kAgent, since, at);
+    if (before.process.empty() && now.backed_off && before.sequence > 0)
+      places_.stalls().add(record::OwnDelay::kBackOff, since, at);
+  }
+  if (now.addresses != before.addresses) list_names();
+  if (now.credentials != before.credentials) set_found_cookie(now.credentials);
+  if (now.untapped != before.untapped)
+    places_.trouble("some messages of container " + container.facts.name +
+                    " may have missed its taps: " + now.untapped);
+}
+
+// A service's own name goes before another one's SERVICE-N.
+void ProjectConnection::list_names() {
+  KnownNames names;
+  for (const ProjectContainer& one : containers_) {
+    const auto& addresses = one.state.sequence > 0 ? one.state.addresses : one.facts.addresses;
+    for (const std::string& name : names_of_container(one.facts)) {
+      const auto is_its_alias = [&name](const ProjectContainer& other) {
+        return other.facts.aliases.contains(name);
+      };
+      if (is_its_alias(one) || std::ranges::none_of(containers_, is_its_alias))
+        names[name].insert(names[name].end(), addresses.begin(), addresses.end());
+    }
+  }
+  names_ = std::make_shared<const KnownNames>(std::move(names));
+}
+
+std::vector<ProjectContainer*> ProjectConnection::containers_of(const ServicePlan& service) {
+  std::vector<ProjectContainer*> out;
+  for (ProjectContainer& one : containers_) {
+    if (one.is_watched && has_container(service, one.facts)) out.push_back(&one);
+  }
+  return out;
+}
+
+Status ProjectConnection::ask(ProjectContainer& container, const char* operation, json arguments) {
+  arguments["id"] = container.facts.id;
+  const Result<json> reply = link_->ask(kKeeperService, operation, arguments, kKeeperCallLimit);
+  if (!reply) return reply.error().with_context("container " + container.facts.name);
+  try {
+    update(container, *reply);
+  } catch (const json::exception&) {
+    return Error{ErrorKind::Corrupt, "the agent sent a malformed reply"};
+  }
+  return {};
+}
+
+void ProjectConnection::tell(ProjectContainer& container, const char* operation, json arguments) {
+  arguments["id"] = container.facts.id;
+  link_->call(kKeeperService, operation, arguments, [this, &container](const Result<json>& reply) {
+    if (!reply && !link_->is_lost())
+      places_.trouble("container " + container.facts.name + ": " + reply.error().message);
+  });
+}
+
+void ProjectConnection::close() {
+  if (link_) link_->on_lost([](const std::string&) {});
+}
+
+void ProjectConnection::describe(json& places) const {
+  if (!link_) return;
+  places[kComposeKey] = {
+      {"project", project_->name()}, {"engine", engine().socket()}, {"version", engine_version_}};
+}
+
+}  // namespace roulette::chaos::targets::compose

@@ -1,0 +1,309 @@
+// See service_control.h.
+//
+// Invariants: a fault hits one container. It has ended only when the agent has seen its process
+// exit. The part serves only while all of its containers run and pass their health check.
+#include "chaos/targets/compose/service_control.h"
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <future>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include "chaos/record/fault_line.h"
+#include "chaos/targets/compose/project_connection.h"
+#include "chaos/targets/system/part_software.h"
+#include "chaos/targets/system/process/kill_hazard.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::targets::compose {
+namespace {
+
+constexpr Duration kHealthInterval = milliseconds(250);
+constexpr Duration kHealthLifetime = seconds(1);
+
+using Replicas = std::vector<ProjectContainer*>;
+
+// The health checks of one incarnation, off the loop.
+class HealthChecks {
+ public:
+  Status passes(const std::string& incarnation, Instant now, const std::function<Status()>& check) {
+    if (running_.valid() &&
+        running_.wait_for(std::chrono::seconds(0)) == std::future_status::ready) {
+      last_ = running_.get();
+      // A result that nobody collected may be of any age.
+      ended_ = now - asked_ > kHealthLifetime ? Instant{} : now;
+    }
+    asked_ = now;
+    const bool is_current = incarnation == checked_ && now - ended_ <= kHealthLifetime;
+    if (is_current && last_) return {};
+    if (!running_.valid() && (!is_current || now - ended_ >= kHealthInterval)) {
+      if (std::exchange(checked_, incarnation) != incarnation || last_) last_ = unfinished();
+      running_ = std::async(std::launch::async, check);
+    }
+    return last_ ? unfinished() : last_;
+  }
+
+ private:
+  static Status unfinished() {
+    return Error{ErrorKind::Preflight, "its health check has not finished"};
+  }
+  std::future<Status> running_;
+  std::string checked_;
+  Status last_ = unfinished();
+  Instant asked_, ended_;
+};
+
+class ServiceControl final : public PartControl,
+                             public Identifiable,
+                             public ReportsReadiness,
+                             public Pausable,
+                             public Located,
+                             public ChoosesVictims,
+                             public Reconnectable,
+                             public Restartable {
+ public:
+  explicit ServiceControl(const PartContext& context)
+      : part_(context.plan), places_(*context.places) {}
+
+  // All of its containers, or only the one that was aimed at.
+  Result<Incarnation> find() override {
+    Replicas found = replicas();
+    if (found.empty()) return Error{ErrorKind::Preflight, "its project cannot be used"};
+    if (project().link()->is_lost()) return Error{ErrorKind::Network, "its agent was lost"};
+    if (ProjectContainer* one = aimed_at()) found = {one};
+    for (const ProjectContainer* one : found) {
+      if (one->runs()) continue;
+      return Error{
+          ErrorKind::Preflight,
+          name_of(one) + ": " + (one->state.held ? "it waits for its taps" : one->state.why_down)};
+    }
+    return Incarnation{joined(found, " ", [](const auto* one) { return one->state.process; }),
+                       joined(found, ", ", name_of)};
+  }
+
+  std::string terms() const override {
+    const Replicas all = replicas();
+    return all.empty() ? "" : all.front()->state.terms;
+  }
+
+  Status check_signals() override {
+    return refuse_hazards(hazards(), part_.signals, part_.disposable);
+  }
+
+  Status ready(const Incarnation& now) override {
+    std::vector<ContainerFacts> checked;
+    for (const ProjectContainer* one : replicas()) {
+      if (!one->runs()) return Error{ErrorKind::Preflight, name_of(one) + " does not run"};
+      checked.push_back(one->facts);
+    }
+    if (!service().health_check) return {};
+    return health_.passes(now.id, places_.loop().now(), [engine = project().engine(), checked] {
+      for (const ContainerFacts& one : checked) {
+        if (Status healthy = engine.check_health(one); !healthy) return healthy;
+      }
+      return Status{};
+    });
+  }
+
+  PendingSoftware software() override {
+    PendingSoftware out;
+    for (const ProjectContainer* one : replicas())
+      out.push_back(known_software({image_item(image_name(one->facts), one->facts.image_id)}));
+    return out;
+  }
+
+  std::vector<Location> locations() override {
+    std::vector<Location> out;
+    for (ProjectContainer* one : in_rotation()) {
+      const ContainerState& state = one->state;
+      if (state.network.empty()) continue;
+      out.push_back({.name = name_of(one),
+                     .agent = project().link(),
+                     .pod_uid = state.network,
+                     .addresses = state.addresses,
+                     .names = project().names(),
+                     .taps_by_port = true,
+                     .on_tap = [this, one, network = state.network](bool is_open) {
+                       on_tap(*one, network, is_open);
+                     }});
+    }
+    return out;
+  }
+
+  void aim_at(const std::string& location) override { aimed_ = location; }
+
+  void note_network_fault(const fault::NetworkFault& /*fault*/, const std::string& pod_uid,
+                          const std::string& /*node*/) override {
+    for (const ProjectContainer* one : replicas()) {
+      if (one->state.network == pod_uid) last_hit_[one] = ++turn_;
+    }
+  }
+
+  Result<Incarnation> signal(int number) override {
+    if (!survivors().empty()) {  // after SIGTERM: never another container
+      const Status sent = send("signal", *victim_, hit_.id, number);
+      if (!sent && sent.error().kind != ErrorKind::Preflight) return sent.error();  // else it ended
+      return hit_;
+    }
+    if (const Status safe = check_signals(); !safe) return safe.error();
+    const Result<ProjectContainer*> victim = paused_ != nullptr ? paused_ : choose_victim();
+    if (!victim) return victim.error();
+    const Incarnation hit{(*victim)->state.process, name_of(*victim)};
+    if (const Status sent = send("signal", **victim, hit.id, number); !sent) return sent.error();
+    victim_ = *victim;
+    paused_ = nullptr;
+    return hit_ = hit;
+  }
+
+  std::string survivors() override {
+    return victim_ != nullptr && victim_->state.process == hit_.id ? hit_.description : "";
+  }
+
+  std::map<std::string, std::string> proof() const override {
+    std::map<std::string, std::string> out{{"container_id", victim_->facts.id},
+                                           {"pid", hit_.id.substr(0, hit_.id.find('@'))}};
+    if (service().health_check) out[record::kSeenReadyBy] = "exec";
+    return out;
+  }
+
+  std::optional<Duration> grace_period() const override {
+    const Replicas all = replicas();
+    return all.empty() ? std::nullopt : all.front()->facts.stop_limit;
+  }
+
+  Status pause() override {
+    const Result<ProjectContainer*> victim = choose_victim();
+    if (!victim) return victim.error();
+    if (Status sent = send("pause", **victim, (*victim)->state.process, SIGSTOP); !sent)
+      return sent;
+    paused_ = *victim;
+    return {};
+  }
+  bool is_paused() const override {
+    return paused_ != nullptr && paused_->state.paused && !project().link()->is_lost();
+  }
+  Status resume() override {
+    ProjectContainer* const paused = std::exchange(paused_, nullptr);
+    return paused == nullptr ? Status{} : project().ask(*paused, "resume");
+  }
+
+  Result<bool> begin_reconnecting() override {
+    if (!project().plan().restart_clients || !refuse_hazards(hazards(), {}, part_.disposable))
+      return false;
+    std::set<std::uint16_t> ports;
+    for (const experiment::TapPlan& tap : places_.plan().taps) {
+      const std::optional<experiment::HostPort> server = experiment::split_address(tap.to);
+      if (tap.beside == part_.name && tap.listen.empty() && server) ports.insert(server->port);
+    }
+    bool restarts = false;
+    for (ProjectContainer* one : replicas()) {
+      if (const Status asked = project().ask(*one, "reconnect", {{"ports", ports}}); !asked)
+        return asked.error();
+      restarts = restarts || !one->runs();
+    }
+    return restarts;
+  }
+
+  void expect_return(bool /*force*/) override {
+    for (ProjectContainer* one : replicas()) project().tell(*one, "start");
+  }
+  Status follow_return(bool /*found*/, Instant /*now*/) override {
+    if (!project().link()->is_lost()) return {};
+    return Error{ErrorKind::Network, "the agent of part " + part_.name + " was lost"};
+  }
+  std::string start_by_hand() const override {
+    return "docker start " +
+           joined(replicas(), " ", [](const auto* one) { return one->facts.name; });
+  }
+
+ private:
+  const ServicePlan& service() const { return *service_of(part_); }
+  ProjectConnection& project() const { return *places_.find<ProjectConnection>(); }
+  static std::string name_of(const ProjectContainer* one) { return "container " + one->facts.name; }
+
+  // None unless the project was opened.
+  Replicas replicas() const {
+    auto* opened = places_.find<ProjectConnection>();
+    return opened == nullptr || opened->link() == nullptr ? Replicas()
+                                                          : opened->containers_of(service());
+  }
+
+  // Compose names an image that it builds after the project, which differs between copies.
+  static std::string image_name(const ContainerFacts& facts) {
+    const bool is_built =
+        facts.image.find(facts.project + "-" + facts.service) != std::string::npos;
+    return is_built ? facts.service : facts.image;
+  }
+
+  Hazards hazards() const {
+    Hazards out;
+    for (const ProjectContainer* one : replicas()) {
+      if (!one->state.hazard.empty()) out.push_back({Hazard::Kind::Destroys, one->state.hazard});
+      for (const std::string& path : one->facts.data_in_memory)
+        out.push_back({Hazard::Kind::Destroys, name_of(one) + " has its data in a tmpfs at " +
+                                                   path +
+                                                   ", which every restart clears. Use a volume"});
+    }
+    return out;
+  }
+
+  ProjectContainer* aimed_at() const {
+    const Replicas all = replicas();
+    const auto found = std::ranges::find(all, aimed_, name_of);
+    return found == all.end() ? nullptr : *found;
+  }
+
+  // The one that was aimed at, then those that run, the one that has waited longest first.
+  Replicas in_rotation() {
+    Replicas out = replicas();
+    std::ranges::stable_sort(out, {}, [this](const ProjectContainer* one) {
+      return std::tuple(name_of(one) != aimed_, !one->runs(), last_hit_[one]);
+    });
+    return out;
+  }
+
+  Result<ProjectContainer*> choose_victim() {
+    const Replicas all = in_rotation();
+    if (all.empty() || !all.front()->runs() || (!aimed_.empty() && aimed_at() == nullptr))
+      return Error{ErrorKind::Preflight,
+                   (aimed_.empty() ? "its container" : aimed_) + " does not run"};
+    return all.front();
+  }
+
+  Status send(const char* operation, ProjectContainer& victim, const std::string& process,
+              int number) {
+    last_hit_[&victim] = ++turn_;
+    return project().ask(victim, operation, {{"process", process}, {"number", number}});
+  }
+
+  // The agent holds a container with a new network until all of its taps are there.
+  void on_tap(ProjectContainer& container, const std::string& network, bool is_open) {
+    if (!is_open) return project().tell(container, "hold_starts", {{"on", false}});
+    if (++open_taps_[network] <
+        std::ranges::count(places_.plan().taps, part_.name, &experiment::TapPlan::beside))
+      return;
+    project().tell(container, "hold_starts", {{"on", true}});
+    project().tell(container, "release", {{"network", network}});
+  }
+
+  const experiment::PartPlan part_;
+  Places& places_;
+  HealthChecks health_;
+  std::string aimed_;
+  std::uint64_t turn_ = 0;
+  std::map<const ProjectContainer*, std::uint64_t> last_hit_;
+  std::map<std::string, std::ptrdiff_t> open_taps_;  // by network
+  ProjectContainer *victim_ = nullptr, *paused_ = nullptr;
+  Incarnation hit_;  // of `victim_`
+};
+
+}  // namespace
+
+std::unique_ptr<PartControl> service_control(const PartContext& context) {
+  return std::make_unique<ServiceControl>(context);
+}
+
+}  // namespace roulette::chaos::targets::compose

@@ -1,0 +1,122 @@
+"""What the tool starts and removes for a Compose file, with stand-ins for Compose and the engine.
+
+Invariant: PATH has no other Compose, and the engine's socket is this test's.
+"""
+import http.server
+import json
+import os
+import shutil
+import socketserver
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+
+from run_tool import PATIENCE, TOOL, fresh_runs, main
+
+LABEL = "com.docker.compose.project"
+# `up` kills the tool, or fails.
+COMPOSE = f"""#!{sys.executable} -S
+import os, sys
+if "--help" in sys.argv:
+    print("--format")
+elif "config" in sys.argv:
+    print(open("model.json").read().replace("PROJECT", sys.argv[2]))
+else:
+    open("started", "w").write(sys.argv[2])
+    if os.path.exists("kill"):
+        os.kill(os.getppid(), 9)
+    sys.exit("no such image")
+"""
+MODEL = {
+    "services": {"db": {"image": "db", "volumes": [
+        {"type": "volume", "source": name, "target": f"/{name}"} for name in ("own", "real")]}},
+    "volumes": {"own": {"name": "PROJECT_own"}, "real": {"name": "PROJECT_orders"}},
+    "x-roulette": {"payment": {"request": {"url": "http://db:80/", "body": {"to": "{address}"}}}}}
+
+
+class Engine(http.server.BaseHTTPRequestHandler):
+    """It ignores filters, so the tool has to compare the labels."""
+
+    def listed(self):
+        started = self.server.folder / "started"
+        project = started.read_text() if started.exists() else "none"
+        ours, theirs = {"Labels": {LABEL: project}}, {"Labels": {LABEL: "shop"}}
+        containers = self.server.running + [{"Id": "a", **ours}, {"Id": "b", **theirs}]
+        return {"/containers/json": containers,
+                "/networks": [{"Name": f"{project}_default", **ours}, {"Name": "shop", **theirs}],
+                "/volumes": {"Volumes": [{"Name": f"{project}_own", **ours},
+                                         {"Name": f"{project}_orders", **ours},
+                                         {"Name": "orders", **ours}]},
+                "/version": {"Version": "1"}, "/info": {}}.get(self.path.partition("?")[0])
+
+    def do_GET(self):
+        body = self.listed()
+        self.send_response(404 if body is None else 200)
+        self.end_headers()
+        self.wfile.write(json.dumps(body).encode())
+
+    def do_DELETE(self):
+        self.server.deleted.append(self.path.partition("?")[0])
+        self.send_response(204)
+        self.end_headers()
+
+    def log_message(self, *words):
+        pass
+
+
+class ComposeProject(unittest.TestCase):
+    def setUp(self):
+        self.folder = fresh_runs("compose-project-" + self.id().rsplit(".", 1)[-1])
+        (self.folder / "compose.yaml").write_text("services: {}\nx-roulette: {}\n")
+        (self.folder / "docker-compose").write_text(COMPOSE)
+        (self.folder / "docker-compose").chmod(0o755)
+        (self.folder / "env").symlink_to(shutil.which("env"))
+        self.socket = self.enterContext(tempfile.TemporaryDirectory(dir="/tmp")) + "/engine"
+        self.engine = self.enterContext(socketserver.UnixStreamServer(self.socket, Engine))
+        self.engine.folder, self.engine.running, self.engine.deleted = self.folder, [], []
+        threading.Thread(target=self.engine.serve_forever, args=(0.01,)).start()
+        self.addCleanup(self.engine.shutdown)
+
+    def call(self, code, *words, model=MODEL):
+        (self.folder / "model.json").write_text(json.dumps(model))
+        done = subprocess.run(
+            [TOOL, *words], cwd=self.folder, text=True, capture_output=True, timeout=30 * PATIENCE,
+            env=dict(os.environ, PATH=str(self.folder), DOCKER_HOST=f"unix://{self.socket}",
+                     XDG_STATE_HOME=str(self.folder / "state")))
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done
+
+    def check_only_its_own_was_removed(self):
+        project = (self.folder / "started").read_text()
+        self.assertEqual(self.engine.deleted, ["/containers/a", f"/networks/{project}_default",
+                                               f"/volumes/{project}_own"])
+        self.assertEqual(list(self.folder.glob("state/roulette/projects/*")), [])
+
+    def test_a_stack_that_fails_to_start_is_removed(self):
+        self.assertIn("no such image", self.call(2, "explore", "compose.yaml").stderr)
+        self.check_only_its_own_was_removed()
+
+    def test_clean_removes_the_stack_of_a_killed_tool(self):
+        (self.folder / "kill").touch()
+        self.call(-9, "run", "compose.yaml")
+        self.call(0, "clean")
+        self.assertEqual(self.engine.deleted, [])
+        self.call(0, "clean", "--yes")
+        self.check_only_its_own_was_removed()
+
+    def test_nothing_starts_for_a_wrong_file_or_on_data_that_is_in_use(self):
+        self.call(64, "explore", "compose.yaml", model={**MODEL, "x-roulette": None})
+        wrong = self.call(64, "explore", "compose.yaml", model={**MODEL, "x-roulette": {"pay": 1}})
+        self.assertIn("compose.yaml:2: ", wrong.stderr)
+        self.engine.running = [{"Names": ["/shop-db-1"],
+                                "Mounts": [{"Name": "orders", "RW": True}]}]
+        shared = {**MODEL, "volumes": {**MODEL["volumes"], "real": {"name": "orders"}}}
+        self.assertIn("shop-db-1", self.call(2, "explore", "compose.yaml", model=shared).stderr)
+        self.assertFalse((self.folder / "started").exists())
+        self.assertEqual(self.engine.deleted, [])
+
+
+if __name__ == "__main__":
+    main()

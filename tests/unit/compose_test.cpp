@@ -1,0 +1,249 @@
+// Compose stacks, from answers in the shapes that Podman and Docker give.
+#include <csignal>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include <catch2/catch.hpp>
+
+#include "chaos/engine/strategy/first_connections.h"
+#include "chaos/experiment/experiment_input.h"
+#include "chaos/tap/tap_sockets.h"
+#include "chaos/targets/compose/compose_file.h"
+#include "chaos/targets/compose/compose_model.h"
+#include "chaos/targets/compose/description.h"
+#include "chaos/targets/compose/engine_api.h"
+#include "chaos/targets/compose/inside/container_probes.h"
+#include "chaos/targets/system/carry/inside.h"
+
+namespace roulette::chaos::targets::compose {
+namespace {
+
+constexpr char kInspectedByPodman[] = R"({
+  "Id": "557c", "Name": "/shop-api-1", "Image": "sha256:0cbc",
+  "State": {"Status": "running", "Pid": 399, "ExitCode": 0, "Health": {"Status": "starting"}},
+  "HostConfig": {"NetworkMode": "bridge", "Tmpfs": null}, "Mounts": [],
+  "Config": {"Image": "localhost/base:1", "Volumes": null, "StopSignal": "2", "StopTimeout": 0,
+    "Healthcheck": {"Test": ["CMD-SHELL", "wget -q localhost"], "Timeout": 3000000000},
+    "Labels": {"com.docker.compose.container-number": "1", "com.docker.compose.oneoff": "False",
+      "com.docker.compose.depends_on":
+        "queue:service_started:false,migrate:service_completed_successfully:false",
+      "com.docker.compose.project": "shop", "com.docker.compose.service": "api"}},
+  "NetworkSettings": {"Ports": {"8080/tcp": [{"HostIp": "127.0.0.1", "HostPort": "18080"}]},
+    "Networks": {"shop_back": {"Aliases": ["shop-api-1", "api", "557c"], "IPAddress": "10.89.0.5",
+                               "GlobalIPv6Address": ""}}}})";
+
+constexpr char kResolvedModel[] = R"({
+  "networks": {"back": {"name": "company", "ipam": {}}},
+  "volumes": {"db": {"name": "own_db"}},
+  "services": {
+    "api": {"container_name": "shop-api", "networks": {"back": null}, "profiles": ["web"],
+            "ports": [{"target": 8080, "published": "18080", "protocol": "tcp"}],
+            "depends_on": {"miner": {"condition": "service_started"}},
+            "volumes": [{"type": "bind", "source": "/src", "target": "/app", "read_only": true}]},
+    "db": {"volumes": [{"type": "volume", "source": "db", "target": "/data"}]},
+    "miner": {}}})";
+
+ContainerFacts inspected_with(const char* changes) {
+  json inspected = json::parse(kInspectedByPodman);
+  inspected.merge_patch(json::parse(changes));
+  return read_container_facts(inspected).value();
+}
+
+ContainerFacts running_replica(const std::string& service, std::uint32_t number) {
+  ContainerFacts out;
+  out.service = service;
+  out.number = number;
+  out.status = "running";
+  out.aliases = {service};
+  return out;
+}
+
+json own_model_with(const char* changes, const char* keys = R"({"file": "f"})") {
+  json model = json::parse(kResolvedModel);
+  model.merge_patch(json::parse(changes));
+  return private_model(model, "own", read_compose(json::parse(keys))).value();
+}
+
+// The line at which a short file with these keys is refused; 0 if it is accepted.
+int refused_line_of(const std::string& keys, const std::string& host = "api") {
+  const auto read = experiment::parse_experiment_input(
+      keys + "chain: {rpc: \"http://node:18443\", cookie: (found)}\n" +
+          "payment: {request: {url: \"http://" + host + ":80/\", body: {to: \"{address}\"}}}\n",
+      "f");
+  return read ? 0 : std::stoi(read.error().message.substr(2));
+}
+
+class TwoServerStack final : public experiment::Stack {
+ public:
+  Result<json> describe(const json& /*written*/, bool /*wants_chain*/) override { return json(); }
+  bool taps_by_port() const override { return true; }
+  std::optional<experiment::StackServer> server_at(const std::string& address) override {
+    if (address.starts_with("192.")) return std::nullopt;
+    const std::string name = address.starts_with("10.0.0.2:") ? "db" : "spare";
+    return experiment::StackServer{name, name + address.substr(address.find(':'))};
+  }
+};
+
+TEST_CASE("a container is read alike from Podman and from Docker") {
+  const ContainerFacts podman = inspected_with("{}");
+  CHECK(podman.name == "shop-api-1");
+  CHECK(podman.stop_signal == SIGINT);
+  CHECK_FALSE(podman.stop_limit.has_value());
+  CHECK(podman.health_check == std::vector<std::string>{"/bin/sh", "-c", "wget -q localhost"});
+  CHECK(podman.health_limit == seconds(3));
+  CHECK(podman.awaits == std::set<std::string>{"migrate"});
+  CHECK(podman.addresses == std::vector<std::string>{"10.89.0.5"});
+  CHECK(published_by({podman}).at(18080) == "api:8080");
+
+  const ContainerFacts docker = inspected_with(R"({
+    "Config": {"StopSignal": "SIGQUIT", "StopTimeout": 60, "Healthcheck": {"Test": ["NONE"]},
+               "Volumes": {"/var/lib/data": {}}},
+    "HostConfig": {"NetworkMode": "container:557c", "Tmpfs": {"/var/lib/data": "", "/run": ""}}})");
+  CHECK(docker.stop_signal == SIGQUIT);
+  CHECK(docker.stop_limit == seconds(60));
+  CHECK(docker.health_check.empty());
+  CHECK_FALSE(docker.has_own_network);
+  CHECK(docker.data_in_memory == std::vector<std::string>{"/var/lib/data"});
+  CHECK(inspected_with(R"({"Config": {"StopSignal": null}})").stop_signal == SIGTERM);
+  CHECK_FALSE(read_container_facts(json::parse(R"({"Id": 1})")).ok());
+}
+
+TEST_CASE("an engine's output is read with and without frames") {
+  CHECK(without_stream_frames(std::string("\1\0\0\0\0\0\0\2ab\2\0\0\0\0\0\0\7c", 19)) == "abc");
+  CHECK(without_stream_frames("from a terminal") == "from a terminal");
+}
+
+TEST_CASE("a stack of the tool's own shares no port, name or network with the developer's") {
+  const json model = own_model_with("{}", R"({"file": "f", "without": ["miner"]})");
+  const json& api = model.at("services").at("api");
+  for (const char* key : {"ports", "container_name", "profiles"}) CHECK_FALSE(api.contains(key));
+  CHECK(api.at("networks").at("back").at("aliases") == json::array({"shop-api"}));
+  CHECK(api.at("depends_on").empty());
+  CHECK(model.at("networks").at("back").at("name").text() == "own_back");
+  CHECK(why_not_copied(model, "own").empty());
+  CHECK(published_in(json::parse(kResolvedModel)).at(18080) == "api:8080");
+
+  const json on_host = json::parse(R"({"services": {"api": {"network_mode": "host"}}})");
+  CHECK_FALSE(private_model(on_host, "own", {}).ok());
+}
+
+TEST_CASE("shared data is not copied, and not used while another container writes it") {
+  const json developers = json::parse(R"([{"Names": ["/shop-db-1"], "Labels": {},
+    "Mounts": [{"Name": "orders", "RW": true}, {"Source": "/src", "RW": true}]}])");
+  CHECK(conflict_with(developers, own_model_with("{}"), "own", "/shop").empty());
+  for (const char* change :
+       {R"({"volumes": {"db": {"name": "orders"}}})",
+        R"({"volumes": {"db": {"name": "orders", "external": true}}})",
+        R"({"services": {"db": {"volumes": [{"type": "bind", "source": "/src"}]}}})"}) {
+    CAPTURE(change);
+    CHECK_FALSE(conflict_with(developers, own_model_with(change), "own", "/shop").empty());
+    CHECK_FALSE(why_not_copied(own_model_with(change), "own").empty());
+  }
+  const json on_device =
+      own_model_with(R"({"volumes": {"db": {"driver_opts": {"device": "/d"}}}})");
+  CHECK(shared_resources(on_device, "own").volumes == std::set<std::string>{"own_db"});
+
+  const json outside = own_model_with(R"({"networks": {"back": {"external": true}}})");
+  const json namesake = json::parse(R"([{"Labels": {"com.docker.compose.service": "db"},
+    "NetworkSettings": {"Networks": {"company": {}}}}])");
+  CHECK_FALSE(conflict_with(namesake, outside, "own", "/shop").empty());
+  CHECK(conflict_with(developers, outside, "own", "/shop").empty());
+  CHECK_FALSE(why_not_copied(outside, "own").empty());
+}
+
+TEST_CASE("each service that keeps running becomes a part, and none is disposable") {
+  Containers all{inspected_with("{}"),          running_replica("migrate", 1),
+                 running_replica("pay_out", 1), running_replica("pay_out", 2),
+                 running_replica("signer", 1),  running_replica("signer", 2),
+                 running_replica("adminer", 1), running_replica("seed", 1)};
+  all.back().status = "exited";
+  const json written = json::parse(R"({"url": "http://API:8080/pay", "members": ["signer-2"],
+    "body": {"url": "http://signer-1:1/"}})");
+  const ComposePlan plan = read_compose(json::parse(R"({"file": "f", "ignore": ["adminer"]})"));
+  const json parts = parts_of_containers(all, plan, written).value();
+  CHECK(parts == json::parse(R"({
+    "api": {"service": {"name": "api", "health_check": true}, "ready": {"tcp": "API:8080"}},
+    "pay-out": {"service": {"name": "pay_out", "replicas": 2}},
+    "signer-1": {"service": {"name": "signer", "replica": 1}},
+    "signer-2": {"service": {"name": "signer", "replica": 2}}})"));
+  CHECK(server_of(running_replica("signer", 2), 7, parts).value().to == "signer-2:7");
+  CHECK_FALSE(server_of(running_replica("adminer", 1), 80, parts).has_value());
+
+  all.front().has_own_network = false;
+  CHECK_FALSE(parts_of_containers(all, plan, written).ok());
+}
+
+TEST_CASE("a published port in a URL means the service, and a body stays as it is") {
+  const json written = json::parse(R"({"urls": ["http://localhost:18080/a", "http://127.0.0.1/b",
+    "http://localhost:1/c", "https://localhost:18080/d"],
+    "body": {"url": "http://localhost:18080"}})");
+  const json changed = with_service_addresses(written, {{18080, "api:8080"}, {80, "web:81"}});
+  CHECK(changed.at("urls") == json::array({"http://api:8080/a", "http://web:81/b",
+                                           "http://localhost:1/c", "https://localhost:18080/d"}));
+  CHECK(changed.at("body") == written.at("body"));
+}
+
+TEST_CASE("a file is refused if it could reach another stack, or hit a container twice") {
+  const std::string own = "compose: {file: f}\n", api = "parts: {api: {service: api}}\n";
+  CHECK(refused_line_of(own + api) == 0);
+  CHECK(refused_line_of(own + api, "localhost") == 1);
+  CHECK(refused_line_of("compose: {file: f, publish: true}\n" + api, "localhost") == 0);
+  CHECK(refused_line_of("compose: {file: f, project: shop}\n" + api) == 1);
+  CHECK(refused_line_of("compose: {project: shop, engine: \"tcp://a:1\"}\n" + api) == 1);
+  CHECK(refused_line_of(api) == 1);
+  CHECK(refused_line_of(own + "parts: {a: {service: api}, b: {service: api}}\n") == 2);
+  CHECK(refused_line_of(own + api +
+                        "taps: {a: {beside: api, to: \"x:1\"}, b: {beside: api, to: \"y:1\"}}\n") ==
+        3);
+}
+
+TEST_CASE("a Compose file is known by a key at its top level") {
+  CHECK(line_of_top_key("\xef\xbb\xbfservices:\r\n\"x-roulette\":\r\n", "services") == 1);
+  CHECK(line_of_top_key("services:\r\n\"x-roulette\":\r\n", "x-roulette") == 2);
+  CHECK_FALSE(experiment_in_compose_file("f", "title: a\n  services: b\n").value().has_value());
+}
+
+TEST_CASE("a client gets one tap for each port, under a name that no part has") {
+  TwoServerStack stack;
+  std::ostringstream notes;
+  const auto taps = engine::taps_for({{"api", "10.0.0.3:5432"},
+                                      {"api", "10.0.0.2:5432"},
+                                      {"api", "10.0.0.2:6432"},
+                                      {"api", "192.0.2.1:443"},
+                                      {"ended", "10.0.0.2:5432"}},
+                                     json::parse(R"({"api": {}, "api-db": {}})"), stack, notes);
+  REQUIRE(taps.size() == 2);
+  CHECK(taps[0].name + " " + taps[0].server.to == "api-db-2 db:5432");
+  CHECK(taps[1].name + " " + taps[1].server.to == "api-db-3 db:6432");
+  CHECK(notes.str().find("192.0.2.1:443") != std::string::npos);
+}
+
+TEST_CASE("no name server is asked for a plain name in a stack that states its names") {
+  Location where{"container api"};
+  where.names = std::make_shared<const KnownNames>(KnownNames{{"db", {"10.89.0.2"}}});
+  CHECK(resolve_at(where, "db").value().addresses == std::vector<std::string>{"10.89.0.2"});
+  CHECK(resolve_at(where, "node").value().addresses.empty());
+  CHECK_FALSE(resolve_at(where, "db.example").ok());  // it has no agent to ask
+}
+
+TEST_CASE("a kept connection is seen, also after its server has reset it") {
+  const auto listeners = tap::listen_on_all({tap::ip_address("127.0.0.1", 0).value()});
+  const std::string address = tap::local_address(listeners.value().front().get());
+  const std::uint16_t port = experiment::split_address(address).value().port;
+  CHECK_FALSE(keeps_connection(::getpid(), {port}));
+  const runtime::Descriptor client(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const tap::SocketAddress server = tap::ip_address("127.0.0.1", port).value();
+  REQUIRE(::connect(client.get(), server.get(), server.size()) == 0);
+  CHECK(keeps_connection(::getpid(), {port}));
+  CHECK_FALSE(keeps_connection(::getpid(), {1}));
+  CHECK(has_ever_connected(::getpid()));
+  tap::abort_connection(client.get());
+  CHECK(keeps_connection(::getpid(), {1}));
+}
+
+}  // namespace
+}  // namespace roulette::chaos::targets::compose
