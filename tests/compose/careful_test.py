@@ -1,0 +1,20 @@
+"""A whole exploration of the careful payout stack, with nothing but its own `x-roulette`."""
+import unittest
+
+import stack
+
+
+class Careful(stack.StackTest):
+    def test_every_cell_holds(self):
+        self.variables["VARIANT"] = "careful"
+        explored = self.explore(0, "--minutes", "75")
+        self.assertEqual({cell["status"] for cell in explored["cells"]}, {"held"})
+        self.assertLessEqual({"api-db", "api-queue", "worker-db", "worker-node"},
+                             {cell["point"].partition(".")[0] for cell in explored["cells"]})
+        self.check_nothing_is_left()
+        (folder,) = self.folder.glob("runs/*-explore-*")
+        self.call(0, "bundle", str(folder))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
