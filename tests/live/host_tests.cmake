@@ -7,3 +7,5 @@ tool_test(NAME "a killed tool or agent leaves nothing on a host, and cannot pass
   COMMAND hosts_test.py Crashes)
 tool_test(NAME "an agent undoes its work on a signal, a bad line or silence" TIMEOUT 60
   COMMAND agent_lease_test.py Lease)
+tool_test(NAME "an agent resolves, watches and taps inside a container, and carries connections"
+  TIMEOUT 60 COMMAND agent_inside_test.py)

@@ -86,6 +86,17 @@ TEST_CASE("an open port meets an objective only together with an accepted order"
   CHECK(verdict.invariants.back().status == chaos::judge::InvariantStatus::Inconclusive);
 }
 
+TEST_CASE("a pod's own probe shows that it has met its objective") {
+  SystemRun run;
+  run.changed_plan().parts[0].returns_within_ms = 2'000;
+  record_terms(run);
+  const std::string faults = run.read("faults.ndjson");
+  json proof = json::parse(faults.substr(faults.find('\n'))).at("proof");
+  proof["seen"]["ready_by"] = "httpGet";
+  run.edit("faults.ndjson", {{"fault_id", 1}}, {{"proof", proof}});
+  CHECK(doubts_of(run).empty());
+}
+
 TEST_CASE("a kill at a message is proven only when it did not miss the sender's instance") {
   const auto proven = [](const json& changed) {
     const SystemRun run;
