@@ -1,4 +1,4 @@
-# The permissions that evict-pod and delete-pod need: see docs/KUBERNETES.md.
+# The permissions that a run and `discover` need for your pods: see docs/KUBERNETES.md.
 #   kubectl --context CONTEXT --namespace NAMESPACE apply -f kubernetes-role.yaml
 #   kubectl --context CONTEXT --namespace NAMESPACE create rolebinding roulette \
 #     --role roulette --user USER
@@ -14,7 +14,10 @@ rules:
   - {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get]}
   # For evict-pod.
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
-  # For delete-pod.
+  # For delete-pod, and for `replaceable: true`.
   - {apiGroups: [""], resources: [pods], verbs: [delete]}
+  # For `discover`, and for a file that names only a namespace or a release.
+  - {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [list]}
+  - {apiGroups: [""], resources: [services], verbs: [list]}
   # Optional: warn of disruption budgets before a run.
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list]}

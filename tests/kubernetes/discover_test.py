@@ -1,5 +1,7 @@
 """`discover` and `import` write files that select the pods of a real cluster."""
 import json
+import os
+from unittest import mock
 
 from cluster import CONTEXT, ClusterTest, main
 
@@ -25,7 +27,9 @@ class Discover(ClusterTest):
         signer = self.wait_ready("signer")
         where = ("--context", CONTEXT, "--namespace", self.namespace)
 
-        done = self.roulette("discover", "found.yaml", *where)
+        with mock.patch.dict(os.environ, KUBECONFIG=self.as_tester()):  # the shipped Role suffices
+            done = self.roulette("discover", "found.yaml", *where)
+        self.assertNotIn("cannot be listed", done.stderr)
         self.assertEqual(done.returncode, 0, done.stderr)
         text = (self.folder / "found.yaml").read_text()
         self.assertNotIn(SECRET, text + done.stdout + done.stderr)

@@ -118,7 +118,7 @@ class PodsTest(ClusterTest):
         self.workload("web", self.idle(), wait=False)
         self.kubectl("apply", "-f", ROOT / "docs/deploy/kubernetes-role.yaml")
         rules, account = self.get("role", "roulette")["rules"], self.account()
-        needed = [(verb, rule["resources"][0]) for rule in rules[:-1] for verb in rule["verbs"]]
+        needed = [(verb, rule["resources"][0]) for rule in rules[:4] for verb in rule["verbs"]]
         self.assertEqual(len(needed), 5)
         for verb, resource in needed:
             fewer = [{**rule, "verbs": [v for v in rule["verbs"] if v != verb] or ["none"]}

@@ -8,82 +8,17 @@
 #include <vector>
 
 #include "chaos/cli/discover/system_draft.h"
-#include "chaos/targets/kubernetes/kubernetes_api.h"
+#include "chaos/targets/kubernetes/pod_facts.h"
+#include "chaos/targets/kubernetes/workloads.h"
+#include "common/base/json_text.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::targets::kubernetes {
 namespace {
 
-constexpr std::int64_t kMostDraftedPods = 100;  // of one part, as the schema has it
 constexpr std::size_t kMostDraftedWorkloads = 32;
-constexpr std::int64_t kMostDraftedMembers = 15;
-
-struct ClusterWorkload {
-  std::string kind, name;
-  std::int64_t replicas = 0, first_ordinal = 0;
-  std::vector<std::string> containers;
-  std::int64_t port = 0;  // the first one of the first container
-  bool has_readiness_probe = false;
-
-  [[nodiscard]] std::string text() const { return kind + "/" + name; }
-};
-
-// Null where the object has no such member.
-json member_at(const json& object, const char* pointer) {
-  const json::json_pointer at(pointer);
-  return object.contains(at) ? object.at(at) : json();
-}
-
-std::int64_t count_at(const json& object, const char* pointer) {
-  const json found = member_at(object, pointer);
-  return found.is_number_integer() ? found.get<std::int64_t>() : 0;
-}
-
-std::string name_at(const json& object, const char* pointer) {
-  const json found = member_at(object, pointer);
-  return found.is_string() && cli::can_be_kubernetes_name(found) ? found.get<std::string>() : "";
-}
-
-ClusterWorkload read_cluster_workload(const std::string& kind, const json& object) {
-  ClusterWorkload out;
-  out.kind = kind;
-  out.name = name_at(object, "/metadata/name");
-  out.replicas =
-      count_at(object, kind == "daemonset" ? "/status/desiredNumberScheduled" : "/spec/replicas");
-  out.first_ordinal = count_at(object, "/spec/ordinals/start");
-  const json containers = member_at(object, "/spec/template/spec/containers");
-  for (const json& container : containers) out.containers.push_back(name_at(container, "/name"));
-  out.port = count_at(containers, "/0/ports/0/containerPort");
-  out.has_readiness_probe = !member_at(containers, "/0/readinessProbe").is_null();
-  return out;
-}
-
-// A kind that the user may not list becomes a warning.
-Result<std::vector<ClusterWorkload>> list_workloads(KubernetesApi& api,
-                                                    const std::string& name_space,
-                                                    std::vector<std::string>& warnings) {
-  std::vector<ClusterWorkload> out;
-  for (const std::string kind : {"deployment", "statefulset", "daemonset"}) {
-    const auto answer =
-        api.request("GET", "/apis/apps/v1/namespaces/" + name_space + "/" + kind + "s", nullptr);
-    if (!answer) return answer.error();
-    if (answer->status != 200) {
-      warnings.push_back("the " + kind + "s cannot be listed (HTTP " +
-                         std::to_string(answer->status) + "): check that you may `list` them");
-      continue;
-    }
-    for (const json& object : member_at(answer->body, "/items")) {
-      ClusterWorkload one = read_cluster_workload(kind, object);
-      if (one.name.empty() || one.containers.empty()) continue;
-      if (one.replicas > 0 && one.replicas <= kMostDraftedPods)
-        out.push_back(std::move(one));
-      else
-        warnings.push_back(one.text() + " is left out: a part has from 1 to 100 pods");
-    }
-  }
-  return out;
-}
+constexpr std::uint64_t kMostDraftedMembers = 15;
 
 // The workloads with one of the words in their name come first, and otherwise the largest.
 void rank_workloads(std::vector<ClusterWorkload>& workloads,
@@ -99,10 +34,14 @@ cli::DraftPart workload_part(const std::string& name, const ClusterWorkload& wor
                              const std::string& name_space, std::string keys) {
   cli::DraftPart part{name, {}, {}};
   if (workload.containers.size() > 1) {
-    keys += ", container: " + cli::yaml_text(workload.containers.front());
+    keys += ", container: " + cli::yaml_text(workload.main_name());
     part.notes.push_back("`container` is a guess among: " + joined(workload.containers, ", "));
   }
-  if (!workload.has_readiness_probe)
+  if (workload.data_in_pod().empty())
+    keys += ", replaceable: true";
+  else
+    part.notes.emplace_back("A volume ends with its pod, so a removal may lose data.");
+  if (!workload.main.contains("readinessProbe"))
     part.notes.emplace_back("It has no readiness probe, so a running pod counts as recovered.");
   part.lines.push_back("pods: {namespace: " + cli::yaml_text(name_space) + ", " + keys + "}");
   return part;
@@ -123,14 +62,15 @@ cli::Discovery payout_workloads(std::vector<ClusterWorkload> workloads, const st
   draft.notes = warnings;
   draft.notes.emplace_back("Discovered. Remove the parts that must not get a fault.");
   for (const ClusterWorkload& one : workloads) {
-    // A rolling update starts pods before it stops others.
-    const std::int64_t at_most = std::min(2 * one.replicas, kMostDraftedPods);
-    draft.parts.push_back(workload_part(
-        cli::unused_part_name(one.name, draft), one, name_space,
-        "workload: " + cli::yaml_text(one.text()) + ", at_most: " + std::to_string(at_most)));
+    const json& ports = api_field(one.main, "/ports");
+    const std::uint64_t port =
+        ports.is_array() && !ports.empty() ? unsigned_member(ports.front(), "containerPort") : 0;
+    draft.parts.push_back(workload_part(cli::unused_part_name(one.name, draft), one, name_space,
+                                        "workload: " + cli::yaml_text(one.text()) +
+                                            ", at_most: " + std::to_string(one.most_pods())));
     draft.parts.back().notes.push_back(
-        counted(static_cast<std::size_t>(one.replicas), "pod") +
-        (one.port > 0 ? ", listening on port " + std::to_string(one.port) : ""));
+        counted(one.replicas, "pod") +
+        (port > 0 ? ", listening on port " + std::to_string(port) : ""));
   }
   draft.faults = {"{target: {part: " + draft.parts.front().name +
                   "}, trigger: {at_ms: 6000}, do: evict-pod}"};
@@ -157,7 +97,7 @@ Result<cli::Discovery> signer_workloads(std::vector<ClusterWorkload> workloads,
   draft.cluster.needs_agent = true;
   draft.notes = warnings;
   draft.notes.push_back("Discovered. That " + group.text() + " is the signer is a guess.");
-  for (std::int64_t i = 0; i < group.replicas; ++i) {
+  for (std::uint64_t i = 0; i < group.replicas; ++i) {
     const std::string suffix = "-" + std::to_string(group.first_ordinal + i);
     draft.members.push_back(workload_part(cli::part_name(group.name.substr(0, 24) + suffix), group,
                                           name_space,

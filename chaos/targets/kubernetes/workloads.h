@@ -1,0 +1,50 @@
+// The Deployments, StatefulSets, DaemonSets and Services of a namespace.
+//
+// Invariant: it only lists them. Missing or mistyped members read as empty.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "chaos/targets/kubernetes/kubernetes_api.h"
+#include "common/json/json.h"
+
+namespace roulette::chaos::targets::kubernetes {
+
+inline constexpr std::uint64_t kMostWorkloadPods = 100;  // of one part, as the schema has it
+
+struct ClusterWorkload {
+  std::string kind, name;
+  std::string release;  // of Helm; empty: none
+  std::uint64_t replicas = 0, first_ordinal = 0;
+  json labels, pod;  // of its template: the labels, and the `spec`
+  std::vector<std::string> containers;
+  json main;  // the container that kubectl would choose, unless that is a service mesh's
+
+  [[nodiscard]] std::string text() const { return kind + "/" + name; }
+  [[nodiscard]] std::string main_name() const;
+  // A rolling update starts pods before it stops others.
+  [[nodiscard]] std::uint64_t most_pods() const;
+  // The first mount of a volume that ends with the pod and may hold data; empty if it has none.
+  [[nodiscard]] std::string data_in_pod() const;
+};
+[[nodiscard]] ClusterWorkload read_cluster_workload(const std::string& kind, const json& object);
+// Those with 1 to kMostWorkloadPods pods. Any other becomes a warning, as does a kind that the user
+// may not list. Blocks.
+[[nodiscard]] Result<std::vector<ClusterWorkload>> list_workloads(
+    KubernetesApi& api, const std::string& name_space, std::vector<std::string>& warnings);
+
+struct ClusterService {
+  std::string name, name_space;
+  std::vector<std::string> addresses;  // empty if it is headless
+  json selector, ports;
+
+  [[nodiscard]] std::string host() const { return name + "." + name_space + ".svc"; }
+  [[nodiscard]] bool selects(const json& labels) const;
+  // The port that its clients call to reach this one of `container`; 0 if there is none.
+  [[nodiscard]] std::uint64_t port_for(const json& container, std::uint64_t port) const;
+};
+[[nodiscard]] ClusterService read_cluster_service(const json& object);
+
+}  // namespace roulette::chaos::targets::kubernetes
