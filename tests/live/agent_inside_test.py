@@ -150,6 +150,18 @@ class Inside(unittest.TestCase):
                          [{"address": SECOND, "port": self.port, "used": True}])
         self.assertEqual(self.tables(), "")
 
+    def check_server_learns_of_a_reset(self):
+        with socket.create_server((FIRST, 0)) as server:
+            address = server.getsockname()
+            print(f"(older := socket.create_connection({address})) and 1", file=self.container.stdin,
+                  flush=True)
+            self.container.stdout.readline()
+            with server.accept()[0] as older:
+                self.assertIn("result", self.ask("tap", "open", id="older", pod_uid=self.where,
+                                                 listen="", to="%s:%d" % address))
+                older.settimeout(20)
+                self.assertRaises(ConnectionResetError, older.recv, 1)
+
     def check_tap_follows_its_name(self):
         self.assertIn("result", self.ask("tap", "open", id="db", pod_uid=self.where, listen="",
                                          to=f"db:{self.port}"))
@@ -175,6 +187,7 @@ class Inside(unittest.TestCase):
     def test_one_agent_resolves_watches_taps_and_carries(self):
         self.check_names()
         self.check_short_connection_is_seen()
+        self.check_server_learns_of_a_reset()
         self.check_tap_follows_its_name()
         self.check_connections_outlive_the_container()
 

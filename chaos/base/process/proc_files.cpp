@@ -54,16 +54,17 @@ std::uint64_t mount_of_sockets() {
 // The folder `fd` has mode 0500, so another user needs CAP_DAC_READ_SEARCH for it, even as root.
 // Since Linux 5.14, `fdinfo` has the inodes too, and needs only the right to trace the process.
 // The owner of a rootless container has that right, and so has CAP_SYS_PTRACE.
-std::set<std::uint64_t> socket_inodes_in_fdinfo(const fs::path& folder) {
-  std::set<std::uint64_t> out;
+std::map<int, std::uint64_t> sockets_in_fdinfo(const fs::path& folder) {
+  std::map<int, std::uint64_t> out;
   std::error_code error;
   fs::directory_iterator file(folder / "fdinfo", error);
   const std::uint64_t sockets = error ? 0 : mount_of_sockets();
   for (; sockets != 0 && !error && file != fs::directory_iterator(); file.increment(error)) {
     const std::vector<std::string> lines = proc_lines(file->path());
-    if (fdinfo_number(lines, "mnt_id:") == sockets) out.insert(fdinfo_number(lines, "ino:"));
+    const auto number = read_whole_number<int>(file->path().filename().string());
+    const std::uint64_t inode = fdinfo_number(lines, "ino:");
+    if (number && inode != 0 && fdinfo_number(lines, "mnt_id:") == sockets) out[*number] = inode;
   }
-  out.erase(0);
   return out;
 }
 
@@ -152,17 +153,25 @@ std::vector<TcpSocket> tcp_sockets(const fs::path& folder) {
 }
 
 std::set<std::uint64_t> socket_inodes(const fs::path& folder) {
-  constexpr std::string_view kPrefix = "socket:[";
   std::set<std::uint64_t> out;
+  for (const auto& [number, inode] : socket_descriptors(folder)) out.insert(inode);
+  return out;
+}
+
+std::map<int, std::uint64_t> socket_descriptors(const fs::path& folder) {
+  constexpr std::string_view kPrefix = "socket:[";
+  std::map<int, std::uint64_t> out;
   std::error_code error;
   for (fs::directory_iterator i(folder / "fd", error), end; !error && i != end;
        i.increment(error)) {
     const std::string link = proc_link(i->path());
     if (!link.starts_with(kPrefix)) continue;
     const std::string number = link.substr(kPrefix.size(), link.size() - kPrefix.size() - 1);
-    if (const auto inode = read_whole_number<std::uint64_t>(number)) out.insert(*inode);
+    const auto inode = read_whole_number<std::uint64_t>(number);
+    const auto descriptor = read_whole_number<int>(i->path().filename().string());
+    if (inode && descriptor) out[*descriptor] = *inode;
   }
-  return error == std::errc::permission_denied ? socket_inodes_in_fdinfo(folder) : out;
+  return error == std::errc::permission_denied ? sockets_in_fdinfo(folder) : out;
 }
 
 }  // namespace roulette::chaos::inline base

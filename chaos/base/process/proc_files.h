@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -49,6 +50,8 @@ struct TcpSocket {
 [[nodiscard]] std::vector<TcpSocket> tcp_sockets(const std::filesystem::path& folder);
 // The inodes of the sockets that the process of this folder has open.
 [[nodiscard]] std::set<std::uint64_t> socket_inodes(const std::filesystem::path& folder);
+// The same, by the number of each descriptor.
+[[nodiscard]] std::map<int, std::uint64_t> socket_descriptors(const std::filesystem::path& folder);
 
 // The length of a container's id, as it appears in the path of its cgroup.
 inline constexpr std::size_t kContainerIdDigits = 64;

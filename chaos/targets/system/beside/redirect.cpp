@@ -22,7 +22,7 @@ std::string unmarked_packets_to(const tap::SocketAddress& server) {
 // The second one sees that address only in packets of connections that were not redirected. It must
 // leave out resets and the last acknowledgement of the tap's own closed sockets, which has no mark.
 std::string redirect_rules(const std::vector<tap::SocketAddress>& servers,
-                           const std::vector<std::string>& listeners) {
+                           const std::vector<std::string>& listeners, bool resets_older) {
   std::string redirects, resets;
   for (const tap::SocketAddress& server : servers) {
     const auto listener = std::ranges::find_if(listeners, [&server](const std::string& one) {
@@ -30,8 +30,9 @@ std::string redirect_rules(const std::vector<tap::SocketAddress>& servers,
     });
     if (listener == listeners.end()) continue;
     const std::string packets = unmarked_packets_to(server);
-    redirects += packets + " redirect to " + listener->substr(listener->rfind(':')) + "; ";
-    resets += packets + " tcp flags & psh == psh reject with tcp reset; ";
+    redirects += packets + " tcp flags & (syn | ack) == syn redirect to " +
+                 listener->substr(listener->rfind(':')) + "; ";
+    if (resets_older) resets += packets + " tcp flags & psh == psh reject with tcp reset; ";
   }
   return "chain to_tap { type nat hook output priority -150; " + redirects +
          "}; chain older { type filter hook output priority -50; " + resets + "}";

@@ -16,8 +16,10 @@ namespace roulette::chaos::targets {
 inline constexpr std::uint32_t kTapMark = 0x71;
 
 // `listeners` are the tap's addresses. A server without one of its family is left out.
-// A connection that is older than the rules is reset when its client next sends on it.
+// With `resets_older`, a connection from before the rules is reset when its client next sends on
+// it.
 [[nodiscard]] std::string redirect_rules(const std::vector<tap::SocketAddress>& servers,
-                                         const std::vector<std::string>& listeners);
+                                         const std::vector<std::string>& listeners,
+                                         bool resets_older = true);
 
 }  // namespace roulette::chaos::targets

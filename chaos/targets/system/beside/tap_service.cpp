@@ -14,6 +14,7 @@
 #include "chaos/tap/tap_channel.h"
 #include "chaos/targets/agent/link.h"
 #include "chaos/targets/system/beside/named_server.h"
+#include "chaos/targets/system/beside/older_connections.h"
 #include "chaos/targets/system/beside/redirect.h"
 #include "chaos/targets/system/beside/socket_owner.h"
 #include "chaos/targets/system/network/network_namespace.h"
@@ -57,20 +58,27 @@ class AgentTap {
                        forward({{"told", "refused"}, {"why", why}});
                      }});
     if (!place.listen.empty()) return {};
-    if (!named_) return redirect(tap::server_addresses(place.to).value());
+    const std::vector<tap::SocketAddress> servers =
+        named_ ? named_->addresses() : tap::server_addresses(place.to).value();
+    if (has_connections_to(thread_id_, servers)) {
+      if (Status led = redirect(servers, false); !led) return led;
+      reset_connections_to(thread_id_, servers);
+    }
+    if (!named_) return redirect(servers);
     named_->on_change([this] {
       if (const Status moved = redirect(named_->addresses()); !moved)
         forward({{"told", "refused"}, {"why", moved.error().message}});
     });
-    return redirect(named_->addresses());
+    return redirect(servers);
   }
 
   std::unique_ptr<tap::TapChannel> channel;  // null after the lease
 
  private:
   // The new rules apply before the old ones end.
-  Status redirect(const std::vector<tap::SocketAddress>& servers) {
-    auto table = NftTable::create(session_, network_.get(), redirect_rules(servers, listeners_));
+  Status redirect(const std::vector<tap::SocketAddress>& servers, bool resets_older = true) {
+    auto table = NftTable::create(session_, network_.get(),
+                                  redirect_rules(servers, listeners_, resets_older));
     if (!table) return table.error();
     redirect_ = std::move(table).value();
     for (const tap::SocketAddress& server : servers) {
