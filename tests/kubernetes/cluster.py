@@ -157,17 +157,18 @@ class ClusterTest(unittest.TestCase):
             **(own if kind == "StatefulSet" else {})}})
         return self.wait_ready(app, replicas) if wait else None
 
-    def service(self, app, port):
+    def service(self, app, port, **more):
         """Applies a Service for the pods with the label app=APP; returns "ADDRESS:PORT"."""
         self.apply({"apiVersion": "v1", "kind": "Service", "metadata": {"name": app},
-                    "spec": {"selector": {"app": app}, "ports": [{"port": port}]}})
+                    "spec": {"selector": {"app": app}, "ports": [{"port": port}], **more}})
         return f"{self.get('service', app)['spec']['clusterIP']}:{port}"
 
-    def load_image(self, name, folder):
+    def load_image(self, name, folder, *stop_signal):
         """Makes an image ("localhost/NAME:TAG") of a folder, on every node."""
         if not shutil.which("load-image"):
             self.skipTest("needs the cluster of tools/kubernetes, to load an image")
-        subprocess.run(["load-image", name, str(folder)], check=True, timeout=120 * PATIENCE)
+        subprocess.run(["load-image", name, str(folder), *stop_signal], check=True,
+                       timeout=120 * PATIENCE)
 
     # ---- the chain ----
     def own_address(self):
@@ -254,9 +255,10 @@ class ClusterTest(unittest.TestCase):
             indent=1))
         return path
 
-    def roulette(self, *words):
+    def roulette(self, *words, seconds=150):
         return subprocess.run([TOOL, *map(str, words)], cwd=self.folder, text=True,
-                              capture_output=True, timeout=150 * PATIENCE, stdin=subprocess.DEVNULL)
+                              capture_output=True, timeout=seconds * PATIENCE,
+                              stdin=subprocess.DEVNULL)
 
     def run_experiment(self, path, *flags):
         """(the finished process, the verdict, the run's folder) of `roulette run`."""

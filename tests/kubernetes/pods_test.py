@@ -6,7 +6,7 @@ import pathlib
 import shutil
 import signal
 
-from cluster import CONTEXT, PYTHON, ClusterTest, main, until
+from cluster import CONTEXT, DISPOSABLE_NODE, PYTHON, ClusterTest, main, until
 from ports import free_ports
 from run_tool import ROOT, children_of, records, wait_gone
 from tested_software_test import recorded
@@ -243,6 +243,16 @@ class PodsTest(ClusterTest):
             [fault("web", "evict-pod"), fault("web", "SIGKILL", 2000)], 25, self.kubernetes()))
         self.assertEqual(verdict["verdict"], "pass", done.stderr)
         self.assertEqual(len({one["node"] for one in self.faults_of(run)}), 2)
+
+    def test_a_replaceable_pod_is_spared_the_back_off_of_its_second_kill(self):
+        (pod,) = self.workload("web", self.idle(node=DISPOSABLE_NODE))
+        done, verdict, run = self.run_experiment(self.beside_signers(
+            {"web": self.part(selector="app=web", replaceable=True)},
+            [fault("web", "SIGKILL", at_ms) for at_ms in (1500, 2000)], 20, self.kubernetes()))
+        self.assertEqual((verdict["verdict"], verdict["faults"]["proven"]), ("pass", 2), done.stderr)
+        (successor,) = self.wait_ready("web")
+        self.assertNotEqual(successor["metadata"]["uid"], pod["metadata"]["uid"])
+        self.assertIn('"back-off"', (run / "events.ndjson").read_text())
 
     def test_a_liveness_probe_that_ends_a_paused_container_prevents_a_pass(self):
         probe = {"livenessProbe": {"httpGet": {"port": 80, "path": "/index"}, "periodSeconds": 1,

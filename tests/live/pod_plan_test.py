@@ -77,6 +77,9 @@ class PodPlan(unittest.TestCase):
             {**rule, "do": "partition", "for_ms": 1000, "from": ["clients", "signer"],
              "trigger": {"at_ms": 1000}}])
 
+    def test_a_pod_that_is_not_replaceable_is_not_evicted(self):
+        self.refused("`replaceable: false`", {"selector": "app=web", "replaceable": False})
+
     def test_the_file_must_name_the_context(self):
         self.refused("name the cluster", {"selector": "app=web"}, kubernetes=False)
 

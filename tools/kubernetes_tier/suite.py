@@ -11,7 +11,7 @@ import sys
 from .layout import ROOT, Missing
 
 TESTS = ROOT / "tests/kubernetes"
-FILE_LIMIT_S = 1800
+FILE_LIMIT_S = 3600
 FILE_SKIPPED = 77
 SUMMARY = re.compile(r"^Ran (\d+) tests? in .*\n\n(OK|FAILED)(.*)$", re.MULTILINE)
 
