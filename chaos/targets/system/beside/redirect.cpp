@@ -21,9 +21,11 @@ std::string unmarked_packets_to(const tap::SocketAddress& server) {
 // leave out resets and the last acknowledgement of the tap's own closed sockets, which has no mark.
 class RedirectChains {
  public:
+  explicit RedirectChains(bool resets_older) : resets_older_(resets_older) {}
   void add(const std::string& packets, const std::string& listener) {
-    redirects_ += packets + " redirect to " + listener.substr(listener.rfind(':')) + "; ";
-    resets_ += packets + " tcp flags & psh == psh reject with tcp reset; ";
+    redirects_ += packets + " tcp flags & (syn | ack) == syn redirect to " +
+                  listener.substr(listener.rfind(':')) + "; ";
+    if (resets_older_) resets_ += packets + " tcp flags & psh == psh reject with tcp reset; ";
   }
   [[nodiscard]] std::string text() const {
     return "chain to_tap { type nat hook output priority -150; " + redirects_ +
@@ -31,14 +33,15 @@ class RedirectChains {
   }
 
  private:
+  bool resets_older_;
   std::string redirects_, resets_;
 };
 
 }  // namespace
 
 std::string redirect_rules(const std::vector<tap::SocketAddress>& servers,
-                           const std::vector<std::string>& listeners) {
-  RedirectChains chains;
+                           const std::vector<std::string>& listeners, bool resets_older) {
+  RedirectChains chains(resets_older);
   for (const tap::SocketAddress& server : servers) {
     const auto listener = std::ranges::find_if(listeners, [&server](const std::string& one) {
       return one.starts_with('[') == (server.storage.ss_family == AF_INET6);
@@ -49,9 +52,9 @@ std::string redirect_rules(const std::vector<tap::SocketAddress>& servers,
 }
 
 // What goes to one of its own addresses leaves through loopback.
-std::string port_redirect_rules(const std::string& port,
-                                const std::vector<std::string>& listeners) {
-  RedirectChains chains;
+std::string port_redirect_rules(const std::string& port, const std::vector<std::string>& listeners,
+                                bool resets_older) {
+  RedirectChains chains(resets_older);
   for (const std::string& listener : listeners) {
     chains.add(std::string("meta nfproto ") + (listener.starts_with('[') ? "ipv6" : "ipv4") +
                    " oif != lo tcp dport " + port.substr(1) +
