@@ -76,6 +76,7 @@ struct ExploreTerms {
   // Objectives that many faults in a row would miss, as JSON pointers from `system`. The runs of an
   // exploration do not have them.
   std::vector<std::string> dropped_keys;
+  std::vector<std::string> copied_folders;  // besides those of `explore.copy`
 };
 
 // The workload's part of `system`. Each workload derives its own plan, and gets it back with
@@ -97,6 +98,8 @@ struct SystemWorkload {
   [[nodiscard]] virtual bool has_numbered_requests() const { return false; }
   // The targets of faults that only this workload has, with their locations (outline.h).
   [[nodiscard]] virtual std::map<std::string, std::string> own_targets() const { return {}; }
+  // Adds the parts and taps of a witness that the run starts.
+  virtual void add_own_parts(SystemPlan& /*system*/) const {}
 
   // ---- defaults and checks ----
   // Before the file's `workload` is read.
@@ -114,6 +117,12 @@ struct SystemWorkload {
   // ---- for records, explorations and comparisons ----
   // A JSON object with its own keys of terms_json().
   [[nodiscard]] virtual std::string own_terms(const SystemPlan& /*system*/) const { return "{}"; }
+  // For a plan with terms that are known only once the system runs: a copy that has those of a
+  // run's environment.json. Null for any other plan.
+  [[nodiscard]] virtual Result<std::shared_ptr<const SystemWorkload>> with_recorded_terms(
+      const json& /*terms*/) const {
+    return std::shared_ptr<const SystemWorkload>();
+  }
   [[nodiscard]] virtual ExploreTerms explore_terms(const Experiment& /*experiment*/) const {
     return {};
   }

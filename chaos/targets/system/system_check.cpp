@@ -56,7 +56,8 @@ Checked check_part(Places& places, const experiment::PartPlan& wanted) {
       found += "; " + *later;
     }
   } else {
-    found = "would be started: " + quoted_command({wanted.target.program});
+    found = "would be started: " + (wanted.is_tools_own ? wanted.target.location
+                                                        : quoted_command({wanted.target.program}));
   }
   return found + (runs_probe ? "; its readiness command was not executed" : "");
 }
@@ -66,6 +67,10 @@ Checked check_tap(const experiment::SystemPlan& plan, const experiment::TapPlan&
     if (const Status usable = tap::Tap::check_beside(tap.listen, tap.to); !usable)
       return usable.error();
     return "would run beside " + tap.beside + " and lead to " + tap.to;
+  }
+  if (tap.redirects) {
+    const Checked usable = tap::describe_tap(tap.listen, tap.to);
+    return usable ? Checked("would get the parts' connections to " + tap.to) : usable;
   }
   for (const experiment::TapPlan& other : plan.taps) {
     if (other.beside.empty() && other.name < tap.name && tap::same_place(other.listen, tap.listen))
