@@ -97,6 +97,14 @@ bool is_quorum_member(const SystemPlan& system, const std::string& part) {
   return quorum != nullptr && std::ranges::count(quorum->parts, part) > 0;
 }
 
+std::vector<std::string> LeaderPlan::urls() const {
+  std::vector<std::string> out;
+  out.reserve(requests.size() + probes.size());
+  for (const RequestTemplate& request : requests) out.push_back(request.url);
+  for (const auto& [part, probe] : probes) out.push_back(probe.url);
+  return out;
+}
+
 std::vector<std::string> called_hosts(const SystemPlan& plan) {
   std::set<std::string> hosts;
   const auto add = [&hosts](const std::string& address) {
@@ -110,7 +118,7 @@ std::vector<std::string> called_hosts(const SystemPlan& plan) {
   for (std::size_t i = 0; i < client.steps(); ++i) add_step(client.step(i));
   if (client.status) add_step(client.status->request);
   add(address_of_url(plan.workload->witness_url()));
-  if (plan.leader) add(address_of_url(plan.leader->request.url));
+  for (const std::string& url : plan.leader.value_or(LeaderPlan{}).urls()) add(address_of_url(url));
   for (const PartPlan& part : plan.parts) {
     if (!part.target.runs_probes) add(part.ready);
   }

@@ -32,6 +32,9 @@ struct LeaderPlan {
   std::size_t ways = 0;                      // the file has so many keys that exclude each other
   std::string field;                         // a JSON pointer; empty: the whole text
   std::map<std::string, std::string> names;  // what it says -> the part; empty: it says the part
+
+  // Those of `requests`, then those of `probes`.
+  [[nodiscard]] std::vector<std::string> urls() const;
 };
 
 // What the judge needs to know of `sequence`.

@@ -56,9 +56,8 @@ std::vector<std::pair<std::string, std::string>> addresses_of(const experiment::
   for (std::size_t i = 0; i < client.steps(); ++i) add_step(client.step(i));
   if (client.status) add_step(client.status->request);
   add_url(system.workload->witness_url(), "the node");
-  const experiment::LeaderPlan leader = system.leader.value_or(experiment::LeaderPlan{});
-  for (const RequestTemplate& request : leader.requests) add_url(request.url, "`leader`");
-  for (const auto& [part, probe] : leader.probes) add_url(probe.url, "`leader`");
+  for (const std::string& url : system.leader.value_or(experiment::LeaderPlan{}).urls())
+    add_url(url, "`leader`");
   for (const experiment::KpiRule& rule : rules.kpis) {
     for (const std::string& url : {rule.prometheus, rule.http}) add_url(url, "a stop rule");
   }

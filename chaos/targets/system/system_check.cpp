@@ -81,7 +81,8 @@ Checked check_tap(const experiment::SystemPlan& plan, const experiment::TapPlan&
 
 Checked check_leader(const experiment::SystemPlan& plan) {
   if (!plan.leader->command.empty()) return std::string("its command was not executed");
-  if (is_beyond_dry_run(plan.leader->request.url)) return std::string("its URL") + kNeedsAgent;
+  if (std::ranges::any_of(plan.leader->urls(), is_beyond_dry_run))
+    return std::string("its URL") + kNeedsAgent;
   const Checked leader = find_leader(plan);
   return leader ? leader : unless_started(plan, {ErrorKind::Preflight, leader.error().message});
 }
