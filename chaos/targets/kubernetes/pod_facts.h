@@ -36,10 +36,15 @@ struct PodFacts {
   std::string container_id;  // empty unless it runs
   std::string image_id;      // "registry/name@sha256:HEX"
   std::string waiting;       // "CrashLoopBackOff"
+  std::string stop_signal;   // "SIGINT"; empty unless the API has it
   std::uint64_t restarts = 0;
   bool ready = false;                        // and so is the pod
   std::map<std::string, ContainerEnd> ends;  // by container id
 };
+
+// "httpGet", "exec" or "grpc", if such a probe must pass before this container is ready; else
+// empty.
+[[nodiscard]] std::string serving_probe(const json& container);
 
 // `container`: its name; empty for the first one. It may be a sidecar among the init containers.
 [[nodiscard]] PodFacts pod_facts(const json& pod, const std::string& container);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@ namespace roulette::chaos::targets::kubernetes {
 struct KubernetesPlan final : experiment::PlacePlan {
   std::string context, kubeconfig;
   std::string agent_image, agent_namespace;   // without an image, no agent is started
+  std::string runtime_socket;                 // on the nodes; empty: agents do not get it
   std::vector<std::string> disposable_nodes;  // the only ones that `lose-node` may cut off
 
   [[nodiscard]] std::vector<std::string> destinations() const override;
@@ -25,6 +27,8 @@ struct PodsPlan {
   std::string container;                // empty: the pod's only one
   std::uint32_t victims = 1;            // pods that one fault hits
   std::uint32_t at_most = 16;           // pods that the part may have
+  // True: a killed pod may be deleted, to spare it a back-off. False: no fault may remove one.
+  std::optional<bool> replaceable;
 };
 
 [[nodiscard]] experiment::PlaceKind kubernetes_kind();

@@ -56,6 +56,14 @@ class ReportsReadiness {
   [[nodiscard]] virtual bool is_steady() { return true; }
 };
 
+// Its connections may be older than the taps beside it, and it can be restarted before the load.
+class Reconnectable {
+ public:
+  virtual ~Reconnectable() = default;
+  // Whether a restart has begun. find() then fails until it is over.
+  [[nodiscard]] virtual Result<bool> begin_reconnecting() = 0;
+};
+
 // ---- faults ----
 
 // The control of a remote part has an agent resume it if the tool dies.
@@ -146,6 +154,8 @@ class Restartable {
   // After each find() of that wait. An error ends it; Refused: its restart policy leaves it down.
   [[nodiscard]] virtual Status follow_return(bool /*found*/, Instant /*now*/) { return {}; }
   [[nodiscard]] virtual Duration find_interval() const { return kUsualFindInterval; }
+  // The longest for which others may put off its restart because of earlier faults.
+  [[nodiscard]] virtual Duration longest_back_off() const { return {}; }
   virtual void returned() {}
 };
 

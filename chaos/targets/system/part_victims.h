@@ -17,6 +17,7 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/record/record_writer.h"
 #include "chaos/targets/subject.h"
+#include "chaos/targets/system/carry/carrier.h"
 #include "chaos/targets/system/fault_observer.h"
 #include "chaos/targets/system/off_loop.h"
 #include "chaos/targets/system/part.h"
@@ -48,6 +49,7 @@ struct SystemState {
   // A held system call, or a change to a part's data.
   void record(record::PartLine line);
   Places places{loop, plan, [this](const std::string& what) { trouble(what); }};
+  std::unique_ptr<Carrier> carrier = {};  // with `via`; it uses the links of `places`
   OffLoop off_loop{loop};
   // Where a part or a tap that the run starts writes its output.
   [[nodiscard]] std::string log_of(const std::string& name) const {
@@ -90,6 +92,7 @@ class PartVictims final : public Victims {
   [[nodiscard]] Result<Victim> leader() override;
   void with_leader(const std::function<void()>& then) override;
   [[nodiscard]] int signal(const Victim& victim, int number) override;
+  [[nodiscard]] std::optional<Duration> grace_period(const Victim& victim) const override;
   [[nodiscard]] Status bring_back(const Victim& victim) override;
   [[nodiscard]] Status resume(const Victim& victim) override;
   void leave_down(const Victim& victim) override;
@@ -106,6 +109,8 @@ class PartVictims final : public Victims {
                                     std::uint32_t fault_id) override;
 
   [[nodiscard]] Status start(const Say& say, const std::function<bool()>& cancelled);
+  // Restarts the parts that would otherwise lose a connection to their new taps. Runs the loop.
+  [[nodiscard]] Status reconnect(const Say& say, const std::function<bool()>& cancelled);
   [[nodiscard]] const std::map<std::string, Member>& members() const { return members_; }
   // It is up or, in a sequence, on its way back: a second fault may wait for its recovery code.
   [[nodiscard]] bool runs(const std::string& name) const;

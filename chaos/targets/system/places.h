@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "chaos/experiment/system_plan.h"
+#include "chaos/record/own_delay.h"
 #include "chaos/targets/agent/link.h"
 
 namespace roulette::chaos::targets {
@@ -18,13 +19,22 @@ namespace roulette::chaos::targets {
 // The service of a host's agent that controls its parts. The name is part of the protocol.
 inline constexpr char kPartService[] = "keeper";
 
+using KnownNames = std::map<std::string, std::vector<std::string>>;  // addresses, by host name
+
 // A network namespace of a part: its host's, or that of one of its pods.
 struct Location {
   std::string name;              // "host a", "pod pay/payout-7d9f-x2x"
   agent::Link* agent = nullptr;  // null: there is none on its node, or not yet
-  std::string pod_uid = {};      // empty: the agent's own namespace
+  std::string pod_uid = {};      // empty: the agent's own namespace; see kNamespaceField
   std::string node = {};         // of a pod
   std::vector<std::string> addresses = {};
+  bool may_lose_node = false;  // a fault of this run may cut off its node, with its agent
+  // Those of its stack, if the engine states them. No name server is then asked for a plain name.
+  std::shared_ptr<const KnownNames> names = {};
+  // Its servers change their addresses, so a tap takes its connections to any server with the port.
+  bool taps_by_port = false;
+  // Optional. A tap beside it has got all its orders, or the run has let go of one.
+  std::function<void(bool is_open)> on_tap = {};
 };
 
 // The connections to one kind of place.
@@ -59,6 +69,9 @@ class Places {
   [[nodiscard]] bool is_dry_run() const { return dry_run_; }
   void trouble(const std::string& what) const { trouble_(what); }
 
+  // Time that a place has taken from the system because of the run.
+  [[nodiscard]] record::OwnDelayLog& stalls() { return stalls_; }
+
   // Other machines, each with an agent that has the service kPartService.
   [[nodiscard]] const Hosts& hosts() const { return hosts_; }
   void add_host(const std::string& name, std::unique_ptr<agent::Link> link) {
@@ -79,6 +92,7 @@ class Places {
   const experiment::SystemPlan& plan_;
   Line trouble_;
   bool dry_run_ = false;
+  record::OwnDelayLog stalls_;
   Hosts hosts_;
   std::vector<std::unique_ptr<PlaceConnection>> places_;
 };

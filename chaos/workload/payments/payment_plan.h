@@ -28,6 +28,8 @@ struct ChainPlan {
   std::uint32_t confirmations = 1;
   std::uint32_t hold_blocks_s = kDefaultHoldBlocksS;  // after recovery from a fault; 0: no holds
   std::optional<OwnNodePlan> node = {};               // `rpc` is then its direct_rpc()
+  bool funds_wallets = false;                         // see funding.h
+  std::vector<std::string> funded_addresses = {};
 };
 
 // At most one of `name`, `descriptors` and `shared` is set.

@@ -16,6 +16,7 @@
 #include "chaos/workload/payments/block_hold.h"
 #include "chaos/workload/payments/broadcast_log.h"
 #include "chaos/workload/payments/chain_fault_queue.h"
+#include "chaos/workload/payments/funding.h"
 #include "chaos/workload/payments/judge/after_faults.h"
 #include "chaos/workload/payments/node_facts.h"
 #include "chaos/workload/payments/open_orders.h"
@@ -179,6 +180,13 @@ Status SystemPayments::start(const targets::Say& say) {
   Result<std::unique_ptr<RegtestChain>> chain =
       RegtestChain::open(plan_.chain, std::max(targets::kSystemStartLimit, longest_start));
   if (!chain) return chain.error();
+  const Result<bool> funded = fund_service(plan_.chain);
+  if (!funded) return funded.error();
+  if (*funded) {
+    say("chain: the service had no coins, so some were mined for it");
+    chain = RegtestChain::open(plan_.chain, std::max(targets::kSystemStartLimit, longest_start));
+    if (!chain) return chain.error();
+  }
   chain_ = std::move(chain).value();
   say("chain: regtest at " + without_secrets(plan_.chain.rpc) + ", block " +
       std::to_string(chain_->start().height));
@@ -536,6 +544,8 @@ targets::Checked check_chain(runtime::EventLoop& /*loop*/, const experiment::Sys
   }
   if (targets::is_started_by_run(system, experiment::address_of_url(plan.chain.rpc)))
     return quoted_command({plan.chain.rpc}) + ", of a part that would be started";
+  if (targets::is_beyond_dry_run(plan.chain.rpc))
+    return quoted_command({plan.chain.rpc}) + targets::kNeedsAgent;
   const auto chain = RegtestChain::open(plan.chain, {});
   if (!chain) return chain.error();
   if (const Status valid = WalletAddresses(plan).check_descriptors(); !valid) return valid.error();

@@ -24,13 +24,15 @@ class NodeAgents {
   // long as this object.
   [[nodiscard]] virtual Result<agent::Link*> on(const std::string& node) = 0;
   [[nodiscard]] virtual bool is_starting(const std::string& node) const = 0;  // as of the last on()
-  virtual void close() = 0;                                                   // deletes their pods
+  virtual void close() = 0;  // deletes their pods, unless they are kept
 };
 
 // The agent's service "container". Every operation has `id`: the container's id as Kubernetes
 // reports it, "containerd://HEX".
 //   signal {id, number}  SIGKILL or SIGSTOP to all of its processes, SIGTERM to its first one.
 //                        Replies {pid} when they have ended or stopped; for SIGTERM, at once.
+//                        In place of SIGTERM: the optional `stop_signal`, or else that of the
+//                        optional `image`, for which the container runtime is asked.
 //   resume {id}          An error if it did not outlive its pause.
 [[nodiscard]] std::unique_ptr<agent::Service> container_service(agent::Session& session);
 

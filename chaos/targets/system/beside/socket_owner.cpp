@@ -31,7 +31,8 @@ SocketOwner find_socket_owner(pid_t thread, const std::string& client,
   const std::vector<TcpSocket> sockets = tcp_sockets(ours);
   const auto socket = std::ranges::find_if(sockets, [&](const TcpSocket& one) {
     return one.inode != 0 && one.local.text() == client &&
-           std::ranges::count(servers, one.remote.text()) > 0;
+           (std::ranges::count(servers, one.remote.text()) > 0 ||
+            std::ranges::count(servers, ":" + std::to_string(one.remote.port)) > 0);
   });
   if (socket == sockets.end()) return {};
   const std::string network = proc_link(ours / "ns/net");
@@ -40,7 +41,12 @@ SocketOwner find_socket_owner(pid_t thread, const std::string& client,
     if (proc_link(folder / "ns/net") == network && socket_inodes(folder).contains(socket->inode))
       return described_owner(pid);
   }
-  return {};
+  const auto is_same = [&](const TcpSocket& one) { return one.inode == socket->inode; };
+  if (std::ranges::none_of(tcp_sockets(ours), is_same)) return {};  // it was closed meanwhile
+  return {{},
+          {},
+          "the agent may not inspect the process that has the connection. Use `sudo` on a host; in "
+          "a container it needs Linux 5.14, and no AppArmor or SELinux rule against ptrace"};
 }
 
 }  // namespace roulette::chaos::targets

@@ -1,6 +1,7 @@
 // See tap_service.h.
 #include "chaos/targets/system/beside/tap_service.h"
 
+#include <algorithm>
 #include <future>
 #include <map>
 #include <thread>
@@ -12,6 +13,8 @@
 #include "chaos/tap/tap.h"
 #include "chaos/tap/tap_channel.h"
 #include "chaos/targets/agent/link.h"
+#include "chaos/targets/system/beside/named_server.h"
+#include "chaos/targets/system/beside/older_connections.h"
 #include "chaos/targets/system/beside/redirect.h"
 #include "chaos/targets/system/beside/socket_owner.h"
 #include "chaos/targets/system/network/network_namespace.h"
@@ -35,11 +38,21 @@ class AgentTap {
   AgentTap(const AgentTap&) = delete;
   AgentTap& operator=(const AgentTap&) = delete;
 
-  Status open(const std::string& pod_uid, const tap::TapPlace& place) {
-    const Result<runtime::Descriptor> network = network_namespace(pod_uid);
+  Status open(const std::string& pod_uid, tap::TapPlace place, bool by_port) {
+    Result<runtime::Descriptor> network = network_namespace(pod_uid);
     if (!network) return network.error();
+    network_ = std::move(network).value();
     if (!stop_) return network_call_error("cannot start a tap");
-    if (Status started = start_thread(network->get(), place); !started) return started;
+    by_port = by_port && place.listen.empty() && tap::has_server_name(place.to);
+    if (by_port) {
+      place.named_servers = [] { return std::vector<tap::SocketAddress>(); };  // clients choose
+    } else if (tap::has_server_name(place.to)) {
+      auto named = NamedServer::open(session_.loop(), pod_uid, place.to, place.listen);
+      if (!named) return named.error();
+      named_ = std::move(named).value();
+      place.named_servers = [this] { return named_->addresses(); };
+    }
+    if (Status started = start_thread(network_.get(), place); !started) return started;
     auto made = tap::local_tap_channel(session_.loop(), place.control);
     if (!made) return made.error();
     channel = std::move(made).value();
@@ -48,17 +61,50 @@ class AgentTap {
                        forward({{"told", "refused"}, {"why", why}});
                      }});
     if (!place.listen.empty()) return {};
-    const std::vector<tap::SocketAddress> servers = tap::server_addresses(place.to).value();
-    auto table = NftTable::create(session_, network->get(), redirect_rules(servers, addresses_));
-    if (!table) return table.error();
-    redirect_ = std::move(table).value();
-    for (const tap::SocketAddress& server : servers) addresses_.push_back(server.text());
-    return {};
+    if (by_port) return redirect_port(place.to.substr(place.to.rfind(':')));
+    const std::vector<tap::SocketAddress> servers =
+        named_ ? named_->addresses() : tap::server_addresses(place.to).value();
+    if (has_connections_to(thread_id_, servers)) {
+      if (Status led = redirect(servers, false); !led) return led;
+      reset_connections_to(thread_id_, servers);
+    }
+    if (!named_) return redirect(servers);
+    named_->on_change([this] {
+      if (const Status moved = redirect(named_->addresses()); !moved)
+        forward({{"told", "refused"}, {"why", moved.error().message}});
+    });
+    return redirect(servers);
   }
 
   std::unique_ptr<tap::TapChannel> channel;  // null after the lease
 
  private:
+  // The new rules apply before the old ones end.
+  Status redirect(const std::vector<tap::SocketAddress>& servers, bool resets_older = true) {
+    auto table = NftTable::create(session_, network_.get(),
+                                  redirect_rules(servers, listeners_, resets_older));
+    if (!table) return table.error();
+    redirect_ = std::move(table).value();
+    for (const tap::SocketAddress& server : servers) {
+      if (std::ranges::count(addresses_, server.text()) == 0) addresses_.push_back(server.text());
+    }
+    return {};
+  }
+
+  Status redirect_port(const std::string& port) {
+    addresses_.push_back(port);
+    const std::vector<tap::SocketAddress> older = servers_with_port(thread_id_, port);
+    for (const bool resets_older : {false, true}) {
+      if (!resets_older && older.empty()) continue;
+      auto table = NftTable::create(session_, network_.get(),
+                                    port_redirect_rules(port, listeners_, resets_older));
+      if (!table) return table.error();
+      redirect_ = std::move(table).value();
+      if (!resets_older) reset_connections_to(thread_id_, older);
+    }
+    return {};
+  }
+
   Status start_thread(int network, const tap::TapPlace& place) {
     std::promise<Status> opened;
     std::future<Status> outcome = opened.get_future();
@@ -67,7 +113,7 @@ class AgentTap {
       const Status status = within_network(network, [&]() -> Status {
         const Result<std::unique_ptr<tap::Tap>> tap = tap::Tap::open(place);
         if (!tap) return tap.error();
-        addresses_ = (*tap)->addresses();
+        addresses_ = listeners_ = (*tap)->addresses();
         thread_id_ = ::gettid();
         runs = true;
         report.set_value({});
@@ -85,6 +131,7 @@ class AgentTap {
       const SocketOwner owner = find_socket_owner(thread_id_, line.at("route").at(0), addresses_);
       line["client_cgroup"] = owner.cgroups;
       line["client_ancestry"] = owner.ancestry;
+      line["client_problem"] = owner.problem;
     }
     session_.emit(topic_, line);
   }
@@ -92,7 +139,10 @@ class AgentTap {
   agent::Session& session_;
   std::string topic_;
   runtime::Descriptor stop_{::eventfd(0, EFD_CLOEXEC)};
-  std::vector<std::string> addresses_;  // at which clients reach it
+  runtime::Descriptor network_;
+  std::unique_ptr<NamedServer> named_;  // null if `to` is an address
+  std::vector<std::string> listeners_;
+  std::vector<std::string> addresses_;  // at which clients reach it, or have reached it
   pid_t thread_id_ = 0;
   std::thread thread_;
   std::unique_ptr<NftTable> redirect_;
@@ -136,7 +186,7 @@ class AgentTaps final : public agent::Service {
     place.mark = place.listen.empty() ? kTapMark : 0;
     place.lease = agent::kLease;
     auto tap = std::make_unique<AgentTap>(session_, id);
-    Status status = tap->open(arguments.at("pod_uid"), place);
+    Status status = tap->open(arguments.at("pod_uid"), place, arguments.value("by_port", false));
     if (status) taps_[id] = std::move(tap);
     return status;
   }

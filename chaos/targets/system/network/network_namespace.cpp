@@ -5,6 +5,8 @@
 #include <cerrno>
 #include <cstring>
 #include <fstream>
+#include <map>
+#include <mutex>
 #include <system_error>
 
 #include <fcntl.h>
@@ -15,6 +17,7 @@
 #include <sched.h>
 #include <sys/stat.h>
 
+#include "chaos/base/process/proc_files.h"
 #include "chaos/experiment/registry.h"
 
 namespace roulette::chaos::targets {
@@ -22,6 +25,26 @@ namespace {
 
 runtime::Descriptor network_of_thread() {
   return runtime::Descriptor(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
+}
+
+struct NamespaceSuccessors {
+  std::mutex mutex;
+  std::map<std::string, std::string> by_name;
+};
+
+NamespaceSuccessors& namespace_successors() {
+  static NamespaceSuccessors successors;
+  return successors;
+}
+
+std::string newest_process_of(const std::string& name) {
+  const std::lock_guard lock(namespace_successors().mutex);
+  const auto found = namespace_successors().by_name.find(name);
+  return found == namespace_successors().by_name.end() ? name : found->second;
+}
+
+Error namespace_has_ended(const std::string& pod_uid) {
+  return {ErrorKind::Preflight, "the pod or container " + pod_uid + " has no process here"};
 }
 
 }  // namespace
@@ -36,9 +59,50 @@ Result<runtime::Descriptor> open_network_file(const std::string& path) {
   return file;
 }
 
+std::string namespace_of_process(const ProcessFacts& process) {
+  return std::to_string(process.pid) + "@" + std::to_string(process.start_ticks);
+}
+
+void continue_namespace(const std::string& name, const std::string& successor) {
+  const std::lock_guard lock(namespace_successors().mutex);
+  namespace_successors().by_name[name] = successor;
+}
+
+Result<std::vector<HeldProcess>> namespace_processes(const std::string& pod_uid) {
+  const std::string process = newest_process_of(pod_uid);
+  const std::size_t at = process.find('@');
+  if (at == std::string::npos) {
+    auto found = experiment::registry().at<NamespaceFinder>(kNamespaceField).processes(pod_uid);
+    if (found && found->empty()) return namespace_has_ended(pod_uid);
+    return found;
+  }
+  const Result<pid_t> pid = parse_pid(process.substr(0, at));
+  Result<HeldProcess> held = pid ? HeldProcess::hold_unread(*pid) : pid.error();
+  if (!held) return held.error();
+  if (namespace_of_process(held->facts()) != process) return namespace_has_ended(pod_uid);
+  std::vector<HeldProcess> out;
+  out.push_back(std::move(held).value());
+  return out;
+}
+
 Result<runtime::Descriptor> network_namespace(const std::string& pod_uid) {
   if (pod_uid.empty()) return open_network_file(kOwnNetworkFile);
-  return experiment::registry().at<NamespaceFinder>(kNamespaceField).open(pod_uid);
+  const auto processes = namespace_processes(pod_uid);
+  if (!processes) return processes.error();
+  const HeldProcess& first = processes->front();
+  auto file = open_network_file(proc_folder(first.facts().pid) / "ns/net");
+  if (first.gone()) return namespace_has_ended(pod_uid);
+  if (!file) return file;
+  // An agent that does network work is in its machine's namespace.
+  struct stat of_part {};
+  struct stat of_agent {};
+  if (::fstat(file->get(), &of_part) != 0 || ::stat(kOwnNetworkFile, &of_agent) != 0)
+    return network_call_error("cannot identify the network namespace");
+  if (of_part.st_ino == of_agent.st_ino)
+    return Error{ErrorKind::Refused,
+                 "it uses its machine's network (hostNetwork), so a network fault or a tap would "
+                 "affect the whole node"};
+  return file;
 }
 
 Status within_network(int network, const std::function<Status()>& work) {
