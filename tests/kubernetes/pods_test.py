@@ -249,7 +249,8 @@ class PodsTest(ClusterTest):
         done, verdict, run = self.run_experiment(self.beside_signers(
             {"web": self.part(selector="app=web", replaceable=True)},
             [fault("web", "SIGKILL", at_ms) for at_ms in (1500, 2000)], 20, self.kubernetes()))
-        self.assertEqual((verdict["verdict"], verdict["faults"]["proven"]), ("pass", 2), done.stderr)
+        self.assertEqual((verdict["verdict"], verdict["faults"]["proven"]), ("pass", 2),
+                         done.stderr)
         (successor,) = self.wait_ready("web")
         self.assertNotEqual(successor["metadata"]["uid"], pod["metadata"]["uid"])
         self.assertIn('"back-off"', (run / "events.ndjson").read_text())

@@ -192,10 +192,13 @@ class Stack(cluster.ClusterTest):
         stop = {"target": {"part": "db"}, "trigger": {"at_ms": 4000}, "signal": "SIGTERM"}
         cut = {"target": {"part": "api"}, "trigger": {"at_ms": 16000}, "do": "partition",
                "for_ms": 3000}
-        path = self.file(faults=[stop, cut], taps={}, workload={"duration_s": 25},
+        path = self.file(faults=[stop, cut], taps={},
+                         workload={"clients": 2, "rate_per_s": 0, "think_ms": 300,
+                                   "undisturbed_s": 2, "duration_s": 25},
                          parts={"db": {"returns_within_ms": 60000}})
         done, verdict, run = self.run_experiment(path)
-        self.assertEqual((verdict["verdict"], verdict["faults"]["proven"]), ("pass", 2), done.stderr)
+        self.assertEqual((verdict["verdict"], verdict["faults"]["proven"]), ("pass", 2),
+                         done.stderr)
         # After SIGTERM it would wait for its clients, and be killed.
         self.assertIn("received fast shutdown request",
                       self.kubectl("logs", "--previous", f"{RELEASE}-db-0"))
@@ -206,6 +209,13 @@ class Stack(cluster.ClusterTest):
         done = self.roulette("run", path, "--dry-run")
         self.assertEqual(done.returncode, 64, done.stderr)
         self.assertIn("replaceable", done.stderr)
+        path.write_text(json.dumps(json.loads(path.read_text()) | {"faults": [stop]}))
+        done = self.roulette("run", path, "--dry-run")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        path.write_text(path.read_text().replace(f"{RELEASE}-api.", "absent."))
+        done = self.roulette("run", path, "--dry-run")
+        self.assertEqual(done.returncode, 2, done.stderr)
+        self.assertIn("has no Service absent", done.stderr)
 
 
 if __name__ == "__main__":

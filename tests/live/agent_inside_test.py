@@ -153,8 +153,8 @@ class Inside(unittest.TestCase):
     def check_server_learns_of_a_reset(self):
         with socket.create_server((FIRST, 0)) as server:
             address = server.getsockname()
-            print(f"(older := socket.create_connection({address})) and 1", file=self.container.stdin,
-                  flush=True)
+            print(f"(older := socket.create_connection({address})) and 1",
+                  file=self.container.stdin, flush=True)
             self.container.stdout.readline()
             with server.accept()[0] as older:
                 self.assertIn("result", self.ask("tap", "open", id="older", pod_uid=self.where,

@@ -4,9 +4,92 @@
 #include <catch2/catch.hpp>
 
 #include "chaos/targets/kubernetes/back_off.h"
+#include "chaos/targets/kubernetes/namespace_parts.h"
 #include "chaos/targets/kubernetes/nodes/stop_signal.h"
 
 namespace roulette::chaos::targets::kubernetes::pods_test {
+namespace {
+
+ClusterWorkload workload_of(const char* kind, const std::string& name, const char* pod,
+                            const char* release = "shop") {
+  json object{
+      {"metadata", {{"name", name}, {"labels", {{"app.kubernetes.io/instance", release}}}}}};
+  object["spec"]["replicas"] = name == "shop-signer" ? 2U : 1U;
+  object["spec"]["template"] = {{"metadata", {{"labels", {{"app", name}}}}},
+                                {"spec", json::parse(pod)}};
+  return read_cluster_workload(kind, object);
+}
+
+NamespaceContents shop_namespace() {
+  const char* plain = R"({"containers": [{"name": "app"}]})";
+  NamespaceContents out{"pay", "shop", {}, {}};
+  out.workloads = {workload_of("deployment", "shop-api", R"({"containers": [{"name": "istio-proxy"},
+        {"name": "app", "volumeMounts": [{"name": "a", "mountPath": "/tmp"}]}],
+        "volumes": [{"name": "a", "emptyDir": {}}]})"),
+                   workload_of("deployment", "shop-node", R"({"containers": [{"name": "app",
+        "args": ["-regtest", "-rpcport=9000"], "ports": [{"name": "rpc", "containerPort": 9000}],
+        "volumeMounts": [{"name": "a", "mountPath": "/tmp/chain"}]}],
+        "volumes": [{"name": "a", "emptyDir": {}}]})"),
+                   workload_of("statefulset", "shop-signer", plain),
+                   workload_of("deployment", "other", plain, "other")};
+  out.services = {{"btc",
+                   "pay",
+                   {"10.96.0.7"},
+                   json::parse(R"({"app": "shop-node"})"),
+                   json::parse(R"([{"port": 80, "targetPort": "rpc"}])")},
+                  {"signers", "pay", {}, json::parse(R"({"app": "shop-signer"})"), {}}};
+  REQUIRE(out.narrow({}).ok());
+  return out;
+}
+
+}  // namespace
+
+TEST_CASE("a release describes its parts and its node, and keeps pods that have data") {
+  CHECK(shop_namespace().system_keys(json::object(), true).value() == json::parse(R"x({
+    "chain": {"rpc": "http://btc.pay.svc:80", "cookie": "(found)"},
+    "via": ["api", "node", "signer"],
+    "parts": {
+      "api": {"pods": {"namespace": "pay", "workload": "deployment/shop-api", "container": "app",
+                       "at_most": 2, "replaceable": true}},
+      "node": {"pods": {"namespace": "pay", "workload": "deployment/shop-node", "at_most": 2,
+                        "replaceable": false, "read_credentials": true},
+               "ready": {"tcp": "btc.pay.svc:80"}},
+      "signer": {"pods": {"namespace": "pay", "workload": "statefulset/shop-signer", "at_most": 4,
+                          "replaceable": true}}}})x"));
+}
+
+TEST_CASE("the file's own keys shape the description of a namespace") {
+  NamespaceContents space = shop_namespace();
+  const json parts = space
+                         .system_keys(json::parse(R"({
+    "chain": {"rpc": "http://btc:80", "cookie": "own"},
+    "parts": {"front": {"pods": {"workload": "deployment/shop-api"}}},
+    "quorum": ["signer-0"], "urls": ["http://shop-signer-1.signers:7/sign"]})"),
+                                      true)
+                         .value()
+                         .at("parts");
+  CHECK_FALSE(parts.contains("api"));
+  CHECK(parts.at("node").at("ready").at("tcp") == "btc:80");
+  CHECK_FALSE(parts.at("node").at("pods").contains("read_credentials"));
+  CHECK(parts.at("signer-0").at("pods").at("pod") == "shop-signer-0");
+  CHECK(parts.at("signer-1").at("ready").at("tcp") == "shop-signer-1.signers:7");
+  CHECK_FALSE(space.narrow({"deployment/none"}).ok());
+  REQUIRE(space.narrow({"deployment/shop-node"}).ok());
+  CHECK_FALSE(space.system_keys(json::object(), true).ok());
+  CHECK(space.system_keys(json::object(), false).ok());
+}
+
+TEST_CASE("an address that a pod calls is named by its Service") {
+  const NamespaceContents space = shop_namespace();
+  const json pods = json::parse(R"([{"metadata": {"labels": {"app": "shop-signer"}},
+    "spec": {"hostname": "shop-signer-1", "subdomain": "signers"},
+    "status": {"podIPs": [{"ip": "10.1.0.4"}]}}])");
+  CHECK(space.server_at("10.96.0.7:80", pods).value().to == "btc.pay.svc:80");
+  CHECK(space.server_at("10.1.0.4:7", pods).value().to == "shop-signer-1.signers.pay.svc:7");
+  CHECK_FALSE(space.server_at("10.1.0.5:7", pods));
+  CHECK(space.full_address("btc.pay.svc.cluster.local:80") == "btc.pay.svc:80");
+  CHECK(space.full_address("btc.other:80").empty());
+}
 
 TEST_CASE("only a probe that the container itself serves proves a pod's return") {
   const auto probe = [](const char* container) { return serving_probe(json::parse(container)); };

@@ -10,6 +10,7 @@
 #include <optional>
 #include <sstream>
 
+#include "chaos/base/process/proc_files.h"
 #include "chaos/cli/discover/running_here.h"
 #include "chaos/experiment/yaml_input.h"
 #include "common/base/whole_number.h"
@@ -251,6 +252,20 @@ std::optional<BitcoinAccess> bitcoin_access(const RunningProcess& process) {
   const Result<BitcoindRpc> rpc = reader.rpc();
   if (!rpc) return BitcoinAccess{false, 0, "", rpc.error().message};
   return BitcoinAccess{rpc->regtest, rpc->port, rpc->regtest ? reader.credentials(*rpc) : "", ""};
+}
+
+std::optional<BitcoinAccess> bitcoin_access_of(pid_t pid) {
+  const fs::path folder = proc_folder(pid);
+  RunningProcess process;
+  process.executable = proc_link(folder / "exe");
+  process.words = proc_lines(folder / "cmdline", '\0');
+  process.folder = proc_link(folder / "cwd");
+  process.root = folder / "root";
+  process.home = "/";
+  for (const std::string& variable : proc_lines(folder / "environ", '\0')) {
+    if (variable.starts_with("HOME=")) process.home = variable.substr(variable.find('=') + 1);
+  }
+  return bitcoin_access(process);
 }
 
 std::vector<BitcoinNode> bitcoin_nodes(const RunningHere& here) {

@@ -56,6 +56,8 @@ struct BitcoinAccess {
 };
 // Nothing unless the process runs bitcoind.
 [[nodiscard]] std::optional<BitcoinAccess> bitcoin_access(const RunningProcess& process);
+// The same for a process of this machine, which may be in a container.
+[[nodiscard]] std::optional<BitcoinAccess> bitcoin_access_of(pid_t pid);
 
 struct SafeCommand {
   std::vector<std::string> words;

@@ -6,6 +6,7 @@
 #include <ctime>
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -411,6 +412,9 @@ Result<int> ExploreStrategy::conclude() {
 }  // namespace
 
 Result<int> explore_command(const ExploreOptions& options) {
+  // The run that describes a stack needs the same agents. Copies are forked, and have their own.
+  std::optional<targets::agent::Keeping> agents;
+  if (!options.copies) agents.emplace();
   engine::RunOptions reading = options;
   reading.stack_use = options.fresh ? experiment::StackUse::Run : experiment::StackUse::Continue;
   Result<experiment::Experiment> explored = engine::experiment_of(options.path, reading);
@@ -441,9 +445,10 @@ Result<int> explore_command(const ExploreOptions& options) {
   runs.runs_dir = strategy.runs_dir();
   runs.series_dir = fs::path(runs.runs_dir).replace_filename("series");
   runs.label = "explore";
-  const targets::agent::Keeping agents;
-  return *copies ? engine::run_series(strategy, runs, **copies)
-                 : engine::run_series(strategy, runs);
+  const int code =
+      *copies ? engine::run_series(strategy, runs, **copies) : engine::run_series(strategy, runs);
+  agents.reset();  // before their stack ends
+  return code;
 }
 
 }  // namespace roulette::chaos::explore

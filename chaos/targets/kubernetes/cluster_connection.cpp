@@ -1,13 +1,37 @@
 // See cluster_connection.h.
 #include "chaos/targets/kubernetes/cluster_connection.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "chaos/base/text/words.h"
 #include "chaos/targets/kubernetes/kubernetes_api.h"
 #include "chaos/targets/kubernetes/nodes/node_agents.h"
+#include "chaos/targets/kubernetes/pod_facts.h"
 
 namespace roulette::chaos::targets::kubernetes {
 namespace {
+
+// A dry run has no agent to resolve [POD.]SERVICE.NAMESPACE.svc[.DOMAIN], so it asks the API
+// server. A user who may not list Services learns of a wrong name only from the run.
+Status check_service_names(KubernetesApi& api, const experiment::SystemPlan& system) {
+  std::vector<std::string> hosts;
+  if (!system.via.empty()) hosts = experiment::called_hosts(system);
+  for (const experiment::TapPlan& tap : system.taps) {
+    if (const auto server = experiment::split_address(tap.to)) hosts.push_back(server->host);
+  }
+  for (const std::string& host : hosts) {
+    const std::vector<std::string> labels = split_at(lower_case(host), '.');
+    const auto mark = std::ranges::find(labels, "svc");
+    if (mark == labels.end() || mark - labels.begin() < 2) continue;
+    const Result<json> found = api.get("/api/v1/namespaces/" + mark[-1] +
+                                       "/services?fieldSelector=metadata.name%3D" + mark[-2]);
+    if (found && api_field(*found, "/items").empty())
+      return Error{ErrorKind::Preflight, host + ": the namespace " + mark[-1] + " has no Service " +
+                                             mark[-2] + ": correct the name"};
+  }
+  return {};
+}
 
 class ClusterConnection final : public PlaceConnection {
  public:
@@ -19,6 +43,9 @@ class ClusterConnection final : public PlaceConnection {
     if (!connected) return connected.error();
     api_ = std::move(connected).value();
     say("Kubernetes: context " + plan_.context + " is " + api_->server());
+    if (Status named = places_.is_dry_run() ? check_service_names(*api_, places_.plan()) : Status{};
+        !named)
+      return named;
     auto started = NodeAgents::open(places_, say);
     if (!started) return started.error();
     agents_ = std::move(started).value();

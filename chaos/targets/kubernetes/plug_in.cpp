@@ -3,6 +3,7 @@
 
 #include "chaos/targets/kubernetes/cluster_connection.h"
 #include "chaos/targets/kubernetes/cluster_draft.h"
+#include "chaos/targets/kubernetes/namespace_stack.h"
 #include "chaos/targets/kubernetes/nodes/container_processes.h"
 #include "chaos/targets/kubernetes/nodes/node_agents.h"
 #include "chaos/targets/kubernetes/pod_control.h"
@@ -14,6 +15,7 @@ namespace roulette::chaos::targets::kubernetes {
 void register_kubernetes(experiment::Registry& registry) {
   registry.add("kubernetes", kubernetes_kind());
   registry.add("kubernetes", PlaceRunner{cluster_connection});
+  registry.add("kubernetes", experiment::StackKind{namespace_stack});
   registry.add("pods", pods_kind());
   registry.add("pods", PartRunner{pod_control});
   registry.add("container", agent::ServiceKind{container_service});

@@ -17,6 +17,7 @@
 #include "chaos/targets/kubernetes/back_off.h"
 #include "chaos/targets/kubernetes/cluster_connection.h"
 #include "chaos/targets/kubernetes/node_checks.h"
+#include "chaos/targets/kubernetes/node_credentials.h"
 #include "chaos/targets/kubernetes/node_loss.h"
 #include "chaos/targets/kubernetes/nodes/node_agents.h"
 #include "chaos/targets/kubernetes/pod_checks.h"
@@ -62,7 +63,10 @@ class PodControl final : public PartControl,
         places_(*context.places),
         client_(places_.loop()),
         retry_(places_.loop(), [this] { retry_evictions(); }),
-        back_off_timer_(places_.loop(), [this] { follow_back_offs(); }) {}
+        back_off_timer_(places_.loop(), [this] { follow_back_offs(); }) {
+    if (plan().reads_credentials)
+      credentials_.emplace(places_.loop(), [this] { return node_container(); });
+  }
 
   Status check_start() const override { return watch_ ? Status{} : start_watch(); }
 
@@ -120,7 +124,7 @@ class PodControl final : public PartControl,
                                              std::to_string(wanted) + unready_pods()};
     if (fresh < ending_.size())
       return Error{ErrorKind::Preflight, "no new container is ready" + unready_pods()};
-    return {};
+    return credentials_ ? credentials_->known() : Status{};
   }
 
   std::vector<Location> locations() override {
@@ -300,6 +304,7 @@ class PodControl final : public PartControl,
     settled_ = false;
     retry_.cancel();
     back_off_timer_.cancel();
+    if (credentials_) credentials_->stop();
     return {};
   }
 
@@ -341,7 +346,8 @@ class PodControl final : public PartControl,
   }
 
   bool needs_agents() const {
-    return gets_signals(part_) || part_.needs.network || part_.needs.taps || part_.needs.resolves;
+    return gets_signals(part_) || part_.needs.network || part_.needs.taps || part_.needs.resolves ||
+           plan().reads_credentials;
   }
 
   // Asking for an agent starts it.
@@ -349,6 +355,13 @@ class PodControl final : public PartControl,
     if (!needs_agents() || node.empty() || agents_of(places_) == nullptr || places_.is_dry_run())
       return Error{ErrorKind::Preflight, "its node has no agent"};
     return agents_of(places_)->on(node);
+  }
+
+  NodeCredentials::Container node_container() const {
+    const std::vector<PodFacts> pods = watch_ ? watch_->pods() : std::vector<PodFacts>{};
+    if (pods.size() != 1 || !runs(pods.front())) return {};
+    const Result<agent::Link*> link = agent_on(pods.front().node);
+    return {link ? *link : nullptr, pods.front().container_id};
   }
 
   void on_change() {
@@ -552,6 +565,7 @@ class PodControl final : public PartControl,
   mutable std::unique_ptr<PodWatch> watch_;  // null until check_start() has succeeded
   CurlClient client_;
   runtime::Timer retry_, back_off_timer_;
+  std::optional<NodeCredentials> credentials_;
   BackOffs back_offs_;
   std::set<std::string> replaced_;  // the uids of pods that were deleted to end a back-off
   bool settled_ = false;            // from the moment when it first served to the end of the run

@@ -85,15 +85,7 @@ std::optional<PlanDefect> pod_part_defect(const experiment::SystemPlan& system,
 }
 
 std::shared_ptr<experiment::PlacePlan> read_kubernetes(const json& object) {
-  KubernetesPlan out;
-  read_key(object, "context", out.context);
-  read_key(object, "kubeconfig", out.kubeconfig);
-  read_key(object, "disposable_nodes", out.disposable_nodes);
-  const json agent = object.value("agent", json::object());
-  read_key(agent, "image", out.agent_image);
-  read_key(agent, "namespace", out.agent_namespace);
-  read_key(agent, "runtime_socket", out.runtime_socket);
-  return std::make_shared<KubernetesPlan>(out);
+  return std::make_shared<KubernetesPlan>(read_kubernetes_plan(object));
 }
 
 PodsPlan read_pods(const json& object) {
@@ -106,6 +98,7 @@ PodsPlan read_pods(const json& object) {
   read_key(object, "victims", out.victims);
   read_key(object, "at_most", out.at_most);
   read_key(object, "replaceable", out.replaceable);
+  read_key(object, "read_credentials", out.reads_credentials);
   return out;
 }
 
@@ -160,6 +153,21 @@ std::string server_of(const KubernetesPlan& plan) {
 
 std::vector<std::string> KubernetesPlan::destinations() const {
   return {"context " + context + " is " + server_of(*this)};
+}
+
+KubernetesPlan read_kubernetes_plan(const json& object) {
+  KubernetesPlan out;
+  read_key(object, "context", out.context);
+  read_key(object, "kubeconfig", out.kubeconfig);
+  read_key(object, "disposable_nodes", out.disposable_nodes);
+  read_key(object, "namespace", out.name_space);
+  read_key(object, "release", out.release);
+  read_key(object, "ignore", out.ignored);
+  const json agent = object.value("agent", json::object());
+  read_key(agent, "image", out.agent_image);
+  read_key(agent, "namespace", out.agent_namespace);
+  read_key(agent, "runtime_socket", out.runtime_socket);
+  return out;
 }
 
 experiment::PlaceKind kubernetes_kind() {

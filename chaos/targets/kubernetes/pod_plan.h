@@ -17,6 +17,8 @@ struct KubernetesPlan final : experiment::PlacePlan {
   std::string agent_image, agent_namespace;   // without an image, no agent is started
   std::string runtime_socket;                 // on the nodes; empty: agents do not get it
   std::vector<std::string> disposable_nodes;  // the only ones that `lose-node` may cut off
+  std::string name_space, release;            // if it describes itself
+  std::vector<std::string> ignored;           // likewise: "daemonset/logs"
 
   [[nodiscard]] std::vector<std::string> destinations() const override;
 };
@@ -29,8 +31,11 @@ struct PodsPlan {
   std::uint32_t at_most = 16;           // pods that the part may have
   // True: a killed pod may be deleted, to spare it a back-off. False: no fault may remove one.
   std::optional<bool> replaceable;
+  bool reads_credentials = false;  // see node_credentials.h
 };
 
+// Of a value that the schema accepted.
+[[nodiscard]] KubernetesPlan read_kubernetes_plan(const json& object);
 [[nodiscard]] experiment::PlaceKind kubernetes_kind();
 [[nodiscard]] experiment::PartKind pods_kind();
 

@@ -110,17 +110,7 @@ bool keeps_connection(pid_t root, const std::set<std::uint16_t>& ports) {
 
 std::optional<cli::BitcoinAccess> node_below(pid_t root) {
   for (const pid_t pid : pids_of_tree(root)) {
-    const std::filesystem::path folder = proc_folder(pid);
-    cli::RunningProcess process;
-    process.executable = proc_link(folder / "exe");
-    process.words = proc_lines(folder / "cmdline", '\0');
-    process.folder = proc_link(folder / "cwd");
-    process.root = folder / "root";
-    process.home = "/";
-    for (const std::string& variable : proc_lines(folder / "environ", '\0')) {
-      if (variable.starts_with("HOME=")) process.home = variable.substr(variable.find('=') + 1);
-    }
-    if (auto node = cli::bitcoin_access(process)) return node;
+    if (auto node = cli::bitcoin_access_of(pid)) return node;
   }
   return std::nullopt;
 }

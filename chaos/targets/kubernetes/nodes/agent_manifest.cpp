@@ -35,6 +35,11 @@ json agent_container(const std::string& image, AgentPowers powers) {
     for (const char* name : {"SYS_PTRACE", "SYS_ADMIN", "NET_ADMIN", "NET_RAW"})
       capabilities.push_back(name);
   }
+  if (powers.credentials) {
+    // The first opens the container's root folder, and the second a file of another user.
+    if (!powers.network) capabilities.push_back("SYS_PTRACE");
+    capabilities.push_back("DAC_READ_SEARCH");
+  }
   return {{"name", "agent"},
           {"image", image},
           {"imagePullPolicy", "IfNotPresent"},

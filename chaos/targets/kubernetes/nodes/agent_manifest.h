@@ -22,7 +22,8 @@ inline constexpr int kAgentStartDeadlineS = 180;
 inline constexpr int kAgentRunDeadlineS = 7 * 24 * 3600;
 
 struct AgentPowers {
-  bool signals = false, network = false;
+  bool signals = false, network = false, credentials = false;
+  [[nodiscard]] bool any() const { return signals || network || credentials; }
 };
 
 [[nodiscard]] json agent_job_manifest(const KubernetesPlan& plan, AgentPowers powers,

@@ -8,6 +8,7 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include <unistd.h>
 
 #include "chaos/base/process/standby.h"
+#include "chaos/cli/discover/running_here.h"
 #include "chaos/targets/kubernetes/nodes/agent_manifest.h"
 #include "chaos/targets/kubernetes/nodes/container_processes.h"
 #include "chaos/targets/kubernetes/nodes/node_agents.h"
@@ -100,6 +102,7 @@ class ContainerService final : public agent::Service {
   void handle(const std::string& operation, const json& arguments, const Reply& reply) override {
     if (operation == "attach") return reply(attach());
     const std::string id = arguments.at("id");
+    if (operation == "credentials") return reply(credentials(id));
     if (operation == "resume") return reply(resume(id));
     const int number = operation == "signal" ? arguments.at("number").get<int>() : 0;
     if (number == SIGTERM) return reply(terminate(id, arguments));
@@ -145,6 +148,25 @@ class ContainerService final : public agent::Service {
     if (processes->empty()) return not_running();
     if (const Status sent = processes->front().signal(*number); !sent) return sent.error();
     return json{{"pid", processes->front().facts().pid}};
+  }
+
+  // The node's process is kept, because finding a container's processes reads all of /proc.
+  Result<json> credentials(const std::string& id) {
+    if (id != node_container_ || !node_ || node_->gone()) {
+      Result<std::vector<HeldProcess>> processes = container_processes(id);
+      if (!processes) return processes.error();
+      node_.reset();
+      node_container_ = id;
+      for (HeldProcess& one : *processes) {
+        if (!node_ && cli::bitcoin_access_of(one.facts().pid)) node_.emplace(std::move(one));
+      }
+    }
+    const auto found = node_ ? cli::bitcoin_access_of(node_->facts().pid) : std::nullopt;
+    if (found && !found->credentials.empty()) return json{{"credentials", found->credentials}};
+    return Error{ErrorKind::Preflight, !found                    ? "the container runs no bitcoind"
+                                       : !found->problem.empty() ? found->problem
+                                       : !found->regtest         ? "it is not on regtest"
+                                                         : "it has no cookie and no rpcpassword"};
   }
 
   // A kill stops them all first, so that none sees another one die.
@@ -201,6 +223,8 @@ class ContainerService final : public agent::Service {
   runtime::Timer timer_;
   std::map<std::string, std::shared_ptr<StoppedContainer>> paused_;  // by id
   std::list<Pending> pending_;
+  std::string node_container_;
+  std::optional<HeldProcess> node_;
 };
 
 }  // namespace

@@ -25,7 +25,8 @@ constexpr std::size_t kMaxAgentStartsPerNode = 3;
 AgentPowers powers_for(const experiment::PartPlan& part) {
   if (pods_of(part) == nullptr) return {};
   return {part.signals.kill || part.signals.term || part.signals.pause,
-          part.needs.network || part.needs.node_loss || part.needs.taps || part.needs.resolves};
+          part.needs.network || part.needs.node_loss || part.needs.taps || part.needs.resolves,
+          pods_of(part)->reads_credentials};
 }
 
 // The other parts are the far side of a network fault, so then their nodes need an agent too.
@@ -36,7 +37,7 @@ Result<std::set<std::string>> nodes_needing_agents(const Places& places) {
   std::set<std::string> nodes;
   for (const experiment::PartPlan& part : places.plan().parts) {
     const AgentPowers powers = powers_for(part);
-    if (pods_of(part) == nullptr || !(cuts || powers.signals || powers.network)) continue;
+    if (pods_of(part) == nullptr || !(cuts || powers.any())) continue;
     const auto pods = api_of(places).pods(*pods_of(part));
     if (!pods) return pods.error().with_context("part " + part.name);
     const bool enters_pods = part.needs.taps || part.needs.resolves || part.needs.network;
@@ -77,8 +78,7 @@ class AgentsInPods final : public NodeAgents {
 
   Result<agent::Link*> on(const std::string& node) override {
     const std::string none = "node " + node + " has no agent";
-    if (!powers_.signals && !powers_.network)
-      return Error{ErrorKind::Refused, none + ": no fault of the file needs one"};
+    if (!powers_.any()) return Error{ErrorKind::Refused, none + ": no fault of the file needs one"};
     if (places_.is_dry_run() || node.empty()) return Error{ErrorKind::Preflight, none + " yet"};
     if (!attempts_.contains(node) && !closed_) start(node);
     if (!attempts_.contains(node)) return Error{ErrorKind::Refused, none + ": the run has ended"};
@@ -123,13 +123,13 @@ class AgentsInPods final : public NodeAgents {
   std::string key_of(const std::string& node, AgentPowers powers) const {
     const KubernetesPlan& plan = kubernetes_of(places_.plan());
     return json::array({plan.context, plan.kubeconfig, plan.agent_namespace, plan.agent_image,
-                        plan.runtime_socket, node, powers.network})
+                        plan.runtime_socket, node, powers.network, powers.credentials})
         .dump();
   }
 
   // One with more powers than this run needs will do.
   bool take_kept(const std::string& node, Attempt& attempt) {
-    for (const AgentPowers powers : {AgentPowers{true, true}, powers_}) {
+    for (const AgentPowers powers : {AgentPowers{true, true, powers_.credentials}, powers_}) {
       attempt.key = key_of(node, powers);
       std::optional<agent::KeptAgent> kept = agent::take_agent(attempt.key, places_.loop());
       if (!kept) continue;
@@ -183,19 +183,20 @@ Result<std::unique_ptr<NodeAgents>> NodeAgents::open(Places& places, const Place
   AgentPowers powers;
   for (const experiment::PartPlan& part : places.plan().parts) {
     const AgentPowers own = powers_for(part);
-    if ((own.signals || own.network) && plan.agent_image.empty())
+    if (own.any() && plan.agent_image.empty())
       return Error{
           ErrorKind::Preflight,
           "part " + part.name +
               ": signals, network faults, taps and `via` in pods need an agent on their nodes: "
               "add `agent: {image: IMAGE, namespace: NAME}` under `kubernetes`, or use "
               "evict-pod or delete-pod (docs/AGENT_PODS.md)"};
-    powers = {powers.signals || own.signals, powers.network || own.network};
+    powers = {powers.signals || own.signals, powers.network || own.network,
+              powers.credentials || own.credentials};
   }
   // A later run of the series may send signals.
-  powers.signals = powers.signals || (powers.network && agent::keeps_agents());
+  powers.signals = powers.signals || (powers.any() && agent::keeps_agents());
   auto agents = std::make_unique<AgentsInPods>(places, powers);
-  if (!powers.signals && !powers.network) return std::unique_ptr<NodeAgents>(std::move(agents));
+  if (!powers.any()) return std::unique_ptr<NodeAgents>(std::move(agents));
 
   const Result<std::set<std::string>> nodes = nodes_needing_agents(places);
   if (!nodes) return nodes.error();

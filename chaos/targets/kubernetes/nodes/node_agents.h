@@ -34,6 +34,7 @@ class NodeAgents {
 //                        In place of SIGTERM: the optional `stop_signal`, or else that of the
 //                        optional `image`, for which the container runtime is asked.
 //   resume {id}          An error if it did not outlive its pause.
+//   credentials {id}     Replies {credentials}: "user:password" of the regtest node in it.
 [[nodiscard]] std::unique_ptr<agent::Service> container_service(agent::Session& session);
 
 }  // namespace roulette::chaos::targets::kubernetes
