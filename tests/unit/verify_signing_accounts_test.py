@@ -304,6 +304,23 @@ class Recovery(Accounts):
         run.stalls = [("cpu", 5000, 11000)]
         self.is_open(run, "success-unclear")
 
+    def test_the_retries_of_one_digest_may_take_all_the_failures(self):
+        run = killed()
+        stuck = run.between(3000, 3400)[0]
+        stuck["result"] = "error"
+        retries = [run.ask(one["at"] + 30, digest=stuck["digest"], result="error")
+                   for one in run.between(3400)]
+        retries[-1]["result"] = "signed"
+        self.is_open(run, "retries-fail-after-recovery")
+        run.signing["success_percent"] = 90
+        self.is_open(run, "retries-fail-after-recovery")
+        run.signing["success_percent"] = 40
+        self.passes(run)
+        del run.signing["success_percent"]
+        for one in retries[:-1]:
+            one["result"] = "refused"
+        self.passes(run)
+
     def test_a_request_that_the_run_kept_back_is_no_failure(self):
         run = killed()
         kept = run.between(7000, 8000)

@@ -76,6 +76,14 @@ bool FirstAttempts::counts_for_rate(const SignRequest& request, std::int64_t unt
          history_.digests[request.digest].purpose != "check";
 }
 
+bool FirstAttempts::is_plain_retry(const SignRequest& request, std::int64_t until_us) const {
+  const Digest& digest = history_.digests[request.digest];
+  return request.intent == "retry" && digest.purpose != "conflict" && digest.purpose != "check" &&
+         (request.answered || request.unanswered) && request.answered_us < until_us &&
+         request.outcome != "refused" && higher_slot_sent_us(request) > request.answered_us &&
+         !was_kept_back(request);
+}
+
 std::vector<const SignRequest*> FirstAttempts::baseline() const {
   const std::int64_t fault_us = first_fault_us(history_);
   std::vector<const SignRequest*> out;

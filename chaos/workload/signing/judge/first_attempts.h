@@ -2,7 +2,7 @@
 //
 // Invariant: they count first attempts, by URL. A client that retries at another URL hides a member
 // that answers everything with an error, and a signer that fails half of its requests has no
-// outage.
+// outage. Retries count in a rule of their own, because they can take all of a signer's failures.
 #pragma once
 
 #include <cstdint>
@@ -39,6 +39,8 @@ class FirstAttempts {
   [[nodiscard]] bool is_overtaken(const SignRequest& request) const;
   // Not a check either: those go where a failure is likely.
   [[nodiscard]] bool counts_for_rate(const SignRequest& request, std::int64_t until_us) const;
+  // A later attempt that ended by then, and that was neither refused nor sent for an old slot.
+  [[nodiscard]] bool is_plain_retry(const SignRequest& request, std::int64_t until_us) const;
   // The requests that ended before the first fault, from the first signature on: until then, the
   // signer may have been starting.
   [[nodiscard]] std::vector<const SignRequest*> baseline() const;

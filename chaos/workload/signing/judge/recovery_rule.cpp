@@ -26,6 +26,9 @@ struct Attempts {
     ++all;
     failed += has_failed ? 1 : 0;
   }
+  [[nodiscard]] Attempts with(const Attempts& more) const {
+    return {all + more.all, failed + more.failed};
+  }
   [[nodiscard]] bool reaches(std::uint64_t percent) const {
     return (all - failed) * 100 >= all * percent;
   }
@@ -53,6 +56,7 @@ class RecoveryCheck {
     check_survivors();
     if (times.empty()) return check_without_fault();
     check_order();
+    check_retries();
     if (const auto percent = history_.plan().objectives.success_percent)
       compare_with_objective(*percent, true);
     else if (falls_short(before_, watched_))
@@ -93,12 +97,25 @@ class RecoveryCheck {
                               {"of_before", in_order_before_.all}}});
   }
 
+  // Where first attempts fall short, their own rule says so.
+  void check_retries() {
+    const auto percent = history_.plan().objectives.success_percent;
+    const Attempts before = before_.with(retries_before_), after = promised_.with(retries_);
+    const bool is_said = percent ? !promised_.reaches(*percent) : falls_short(before_, watched_);
+    if (is_said || retries_.failed < kLeastShortfall || !falls_short(before, after) ||
+        (percent && after.reaches(*percent)))
+      return;
+    doubt_recovery(judged_, {"retries-fail-after-recovery",
+                             {{"failed", retries_.failed}, {"of", retries_.all}}});
+  }
+
   void take_baseline() {
     const std::int64_t fault_us = first_fault_us(history_);
     for (const SignRequest* request : first_.baseline()) {
       Endpoint& endpoint = endpoints_[request->coordinator.str()];
       endpoint.served = endpoint.served || request->valid;
       count_order(*request, fault_us, in_order_before_);
+      if (first_.is_plain_retry(*request, fault_us)) retries_before_.add(!request->valid);
       if (!first_.counts_for_rate(*request, fault_us)) continue;
       before_.add(!request->valid);
       endpoint.before.add(!request->valid);
@@ -144,6 +161,8 @@ class RecoveryCheck {
                  history_.next_signature_us(quiet.time.from).value_or(judge::kForever));
     for (const SignRequest& request : history_.sent_in({from_us, quiet.time.to})) {
       count_order(request, quiet.time.to, in_order_);
+      if (first_.is_plain_retry(request, quiet.time.to) && !went_to_standby(request, quiet.time))
+        retries_.add(!request.valid);
       if (!first_.counts_for_rate(request, quiet.time.to)) continue;
       watched_.add(!request.valid);
       endpoints_[request.coordinator.str()].after.add(!request.valid);
@@ -230,6 +249,7 @@ class RecoveryCheck {
   const FirstAttempts first_{history_};
   std::map<std::string, Endpoint> endpoints_;
   Attempts before_, watched_;
+  Attempts retries_before_, retries_;
   Attempts in_order_before_, in_order_;  // here, `failed` are those that count as overtaken
   Attempts promised_;  // what `success_percent` applies to: `watched_` without the standbys
   Attempts settled_;   // later than `outage_ms`; a failure during a stall counts as a success

@@ -171,6 +171,11 @@ std::span<const judge::Wording> signing_wording() {
        "fault, {failed_before} of {of_before}[: {causes}]",
        "Read the signer's log from its restart on. If so many errors are acceptable, say so with "
        "`objectives.success_percent`."},
+      {"retries-fail-after-recovery",
+       "after the recovery, {failed} of {of#repeated request} got an error, although first "
+       "attempts were signed",
+       "Read the signer's log from its restart on: it may keep a session that it cannot finish. If "
+       "it rejects a repeated digest on purpose, list that response under `refused`."},
       {"signatures-fail-in-series",
        "after the recovery, {failed} of {of#first attempt} got no signature. Some failed before "
        "the first fault too, but an earlier run may have caused that[: {causes}]",
