@@ -67,7 +67,10 @@ def slow_node(setup: Setup) -> None:
     own = "${slow_node_port}"
     add_proxy(setup, "node-link", own, "--to=${node_port}", f"--broadcast-ms={BROADCAST_MS}")
     replace_port(setup.system["taps"], "${node_port}", own)
-    setup.experiment["workload"].update(clients=1, think_ms=BROADCAST_MS + 300)
+    workload = setup.experiment["workload"]
+    workload.update(clients=1, think_ms=BROADCAST_MS + 300)
+    if "sequence" in setup.experiment:  # each of its faults waits for such a slow payment
+        workload["duration_s"] *= 3
 
 
 def second_replica(setup: Setup) -> None:
