@@ -5,7 +5,8 @@ chaos_module(call_watch.cpp connect_redirect.cpp
   part_victims.cpp places.cpp point_recorder.cpp readiness.cpp sender.cpp software_record.cpp
   start_steps.cpp
   system_check.cpp system_points.cpp system_subject.cpp tap_faults.cpp tap_outages.cpp
-  tap_points.cpp beside/named_server.cpp beside/redirect.cpp beside/remote_sender.cpp beside/socket_owner.cpp
+  tap_points.cpp beside/named_server.cpp beside/older_connections.cpp
+  beside/redirect.cpp beside/remote_sender.cpp beside/socket_owner.cpp
   beside/tap_group.cpp beside/tap_service.cpp carry/carried_dials.cpp carry/carrier.cpp
   carry/carry_service.cpp carry/connection_watch.cpp carry/inside.cpp carry/name_book.cpp
   carry/name_rules.cpp carry/name_view.cpp carry/relay.cpp
