@@ -110,7 +110,9 @@ std::vector<std::string> called_hosts(const SystemPlan& plan) {
   for (std::size_t i = 0; i < client.steps(); ++i) add_step(client.step(i));
   if (client.status) add_step(client.status->request);
   add(address_of_url(plan.workload->witness_url()));
-  if (plan.leader) add(address_of_url(plan.leader->request.url));
+  const LeaderPlan leader = plan.leader.value_or(LeaderPlan{});
+  for (const RequestTemplate& request : leader.requests) add(address_of_url(request.url));
+  for (const auto& [part, probe] : leader.probes) add(address_of_url(probe.url));
   for (const PartPlan& part : plan.parts) {
     if (!part.target.runs_probes) add(part.ready);
   }

@@ -81,7 +81,11 @@ Checked check_tap(const experiment::SystemPlan& plan, const experiment::TapPlan&
 
 Checked check_leader(const experiment::SystemPlan& plan) {
   if (!plan.leader->command.empty()) return std::string("its command was not executed");
-  if (is_beyond_dry_run(plan.leader->request.url)) return std::string("its URL") + kNeedsAgent;
+  const auto asks_inside = [](const RequestTemplate& one) { return is_beyond_dry_run(one.url); };
+  const auto probes_inside = [](const auto& one) { return is_beyond_dry_run(one.second.url); };
+  if (std::ranges::any_of(plan.leader->requests, asks_inside) ||
+      std::ranges::any_of(plan.leader->probes, probes_inside))
+    return std::string("its URL") + kNeedsAgent;
   const Checked leader = find_leader(plan);
   return leader ? leader : unless_started(plan, {ErrorKind::Preflight, leader.error().message});
 }
