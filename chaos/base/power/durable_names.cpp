@@ -71,9 +71,13 @@ Status recreate(const DurableNames::Entry& entry, const fs::path& path) {
     fs::create_symlink(target.data(), path, error);
   }
   if (error) return failure_at(path, error.value());
-  // The process may run as another user than we do.
-  if (struct stat was{}; geteuid() == 0 && fstat(entry.file->get(), &was) == 0 &&
-                         lchown(path.c_str(), was.st_uid, was.st_gid) != 0 && errno != ENOENT)
+  // The process may run as another user than we do. A new owner clears set-id bits, and mkdir has
+  // applied our umask, so the mode comes last.
+  struct stat was {};
+  if (fstat(entry.file->get(), &was) != 0) return failure_at(path, errno);
+  if (is_missing(path)) return {};
+  if ((lchown(path.c_str(), was.st_uid, was.st_gid) != 0 && geteuid() == 0) ||
+      (!S_ISLNK(entry.mode) && chmod(path.c_str(), was.st_mode & ALLPERMS) != 0))
     return failure_at(path, errno);
   return {};
 }

@@ -125,18 +125,27 @@ void set_descriptors(ChildPlan& plan) {
   plan.require(syscall(SYS_close_range, first, ~0U, CLOSE_RANGE_CLOEXEC) == 0, "close_range: ");
 }
 
+// The system calls themselves: the C library would try to reach the parent's other threads.
+void set_account(const ChildPlan& plan, const UnixAccount& account) {
+  plan.require(syscall(SYS_setgroups, account.groups.size(), account.groups.data()) == 0,
+               "setgroups: ");
+  plan.require(syscall(SYS_setresgid, account.gid, account.gid, account.gid) == 0, "setresgid: ");
+  plan.require(syscall(SYS_setresuid, account.uid, account.uid, account.uid) == 0, "setresuid: ");
+}
+
 // Only async-signal-safe calls: the tool has threads.
 [[noreturn]] void become(ChildPlan& plan) {
   const SpawnRequest& request = plan.request;
   if (request.isolation == Isolation::Supervised) plan.require(setpgid(0, 0) == 0, "setpgid: ");
   if (request.isolation == Isolation::Session) plan.require(setsid() >= 0, "setsid: ");
   set_signals(plan);
+  if (!request.work_dir.empty()) plan.require(chdir(request.work_dir.c_str()) == 0, "chdir: ");
+  set_descriptors(plan);
+  if (request.account) set_account(plan, *request.account);  // it clears the death signal
   if (request.death_signal != 0) {
     plan.require(prctl(PR_SET_PDEATHSIG, request.death_signal) == 0, "PR_SET_PDEATHSIG: ");
     plan.require(getppid() == plan.parent, "the tool is gone: ");  // between fork and prctl
   }
-  if (!request.work_dir.empty()) plan.require(chdir(request.work_dir.c_str()) == 0, "chdir: ");
-  set_descriptors(plan);
   if (rlimit locks{}; request.file_locks_limit && getrlimit(RLIMIT_LOCKS, &locks) == 0) {
     locks.rlim_cur = *request.file_locks_limit;
     setrlimit(RLIMIT_LOCKS, &locks);  // fails under a hard limit: roots_of() then finds none

@@ -38,6 +38,13 @@ enum class Lookup : std::uint8_t {
   Shell,  // as Path, and a script without "#!" is run by /bin/sh: see execvp(3)
 };
 
+struct UnixAccount {
+  uid_t uid = 0;
+  gid_t gid = 0;
+  std::vector<gid_t> groups = {};  // supplementary
+  bool operator==(const UnixAccount&) const = default;
+};
+
 // The defaults are those of a supervised daemon; like_us() gives the opposite ones.
 struct SpawnRequest {
   std::vector<std::string> argv = {};
@@ -57,6 +64,7 @@ struct SpawnRequest {
   int death_signal = SIGKILL;
   std::optional<std::uint64_t> file_locks_limit = {};  // soft RLIMIT_LOCKS: see start_apart.cpp
   power::WatchedCalls watched_calls = {};  // if `watched`
+  std::optional<UnixAccount> account = {};  // only root can give one; nothing: ours
 };
 
 // A child as a shell would start it: with our environment and streams, and able to outlive us.

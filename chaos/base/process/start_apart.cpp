@@ -43,22 +43,25 @@ Lineage new_lineage() {
 }
 
 Result<pid_t> start_apart(std::vector<std::string> words, const std::string& log, Lineage lineage,
-                          int death_signal) {
+                          int death_signal, const StartSetting& setting) {
   const Result<Spawned> child =
-      start_watched(std::move(words), log, lineage, std::nullopt, death_signal);
+      start_watched(std::move(words), log, lineage, std::nullopt, death_signal, setting);
   if (!child) return child.error();
   return child->pid;
 }
 
 Result<Spawned> start_watched(std::vector<std::string> words, const std::string& log,
                               Lineage lineage, const std::optional<power::WatchedCalls>& calls,
-                              int death_signal) {
+                              int death_signal, const StartSetting& setting) {
   const std::string name = quoted_command({words[0]});
   const runtime::Descriptor out(
       ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
   if (!out) return Error{ErrorKind::Preflight, name + ": " + std::strerror(errno)};
   SpawnRequest request = like_us(std::move(words));
   request.stdout_fd = request.stderr_fd = out.get();
+  request.account = setting.account;
+  request.work_dir = setting.folder;
+  request.environment = setting.environment;
   request.reads_our_stdin = false;
   request.isolation = Isolation::Session;
   request.death_signal = death_signal;

@@ -149,6 +149,12 @@ class Restartable {
   // The longest for which others may put off its restart because of earlier faults.
   [[nodiscard]] virtual Duration longest_back_off() const { return {}; }
   virtual void returned() {}
+  // How it differs from what the run found, after the run has restarted it. Each may be empty.
+  struct Changes {
+    std::string account = {};  // "runs as user 0 and group 0 instead of ..."
+    std::string folder = {};
+  };
+  [[nodiscard]] virtual Changes changes() { return {}; }
 };
 
 // It has something to stop at the end of the run.

@@ -76,7 +76,8 @@ bool create_entry(const fs::path& path, mode_t mode, const Bytes& content) {
 
 bool set_attributes(const fs::path& path, const struct stat& facts) {
   const std::array times{facts.st_atim, facts.st_mtim};
-  return (geteuid() != 0 || lchown(path.c_str(), facts.st_uid, facts.st_gid) == 0) &&
+  // Only root can give a file away, but its owner can give it to another of the owner's groups.
+  return (lchown(path.c_str(), facts.st_uid, facts.st_gid) == 0 || geteuid() != 0) &&
          (S_ISLNK(facts.st_mode) || chmod(path.c_str(), facts.st_mode & ALLPERMS) == 0) &&
          utimensat(AT_FDCWD, path.c_str(), times.data(), AT_SYMLINK_NOFOLLOW) == 0;
 }
@@ -100,6 +101,7 @@ Result<DataCopy> DataCopy::of(const fs::path& dir, const Meanwhile& meanwhile) {
   const Result<Listing> listing = list_entries(dir, meanwhile);
   if (!listing) return listing.error();
   DataCopy out;
+  if (struct stat own{}; stat(dir.c_str(), &own) == 0) out.folder_ = own;
   for (const auto& [name, facts] : *listing) out.entries_[name].facts = facts;
   if (out.extent().bytes > kMaxDataCopyBytes)
     return Error{ErrorKind::Refused,
@@ -142,7 +144,9 @@ Result<DataExtent> DataCopy::changes_in(const fs::path& dir, const Meanwhile& me
 
 Status DataCopy::put_into(const fs::path& dir, const Meanwhile& meanwhile) const {
   std::error_code error;
-  if (fs::create_directory(dir, error); error) return failure_at(dir, error.value());
+  const bool was_missing = fs::create_directory(dir, error);
+  if (error) return failure_at(dir, error.value());
+  if (was_missing && folder_ && !set_attributes(dir, *folder_)) return failure_at(dir, errno);
   if (Status emptied = remove_contents(dir, meanwhile); !emptied) return emptied;
   for (const auto& [name, entry] : entries_) {
     meanwhile();

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 
 #include <sys/stat.h>
@@ -45,6 +46,7 @@ class DataCopy {
     Bytes content;  // of a link, its target
   };
   std::map<std::filesystem::path, Entry> entries_;  // relative paths; a folder precedes its files
+  std::optional<struct stat> folder_;  // of the directory itself, in case the part removes it
 };
 
 }  // namespace roulette::chaos::targets

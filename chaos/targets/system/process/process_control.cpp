@@ -66,10 +66,27 @@ Status ProcessControl::check_start() const {
 Result<HeldProcess> ProcessControl::hold_checked(const experiment::PartSignals& signals) {
   reap();
   Result<HeldProcess> root = hold();
-  if (!root || (!signals.kill && !signals.term && !signals.pause)) return root;
+  if (!root) return root;
+  if (const Status kept = remember_setting(*root, signals.kill || signals.term); !kept)
+    return kept.error();
+  if (!signals.kill && !signals.term && !signals.pause) return root;
   const Status safe = refuse_hazards(hazards(root->facts().pid), signals, plan_.disposable);
   if (!safe) return safe.error();
   return root;
+}
+
+// Of the first process only, so that nothing drifts from one restart to the next.
+Status ProcessControl::remember_setting(const HeldProcess& root, bool may_end) {
+  if (words_.empty() || plan_.is_started_by_run()) return {};
+  if (!found_as_) {
+    found_as_ = setting_of(root);
+    if (!found_as_) return Error{ErrorKind::Preflight, "its process has just ended"};
+    start_setting_ = start_setting(*found_as_, words_);
+  }
+  if (!may_end || may_execute_) return {};
+  Status allowed = check_may_execute(start_setting_, words_);
+  may_execute_ = allowed.ok();
+  return allowed;
 }
 
 Status ProcessControl::check_signals() {
@@ -169,8 +186,9 @@ Status ProcessControl::launch() {
   auto* intercepted = as<Interceptable>();
   CallWatch* watch = intercepted == nullptr ? nullptr : intercepted->call_watch();
   const int death_signal = plan_.temporary ? SIGTERM : 0;
-  const Result<pid_t> pid = watch != nullptr ? watch->start(words_, log_, lineage_, death_signal)
-                                             : start_apart(words_, log_, lineage_, death_signal);
+  const Result<pid_t> pid = watch != nullptr
+                                ? watch->start(words_, log_, lineage_, death_signal)
+                                : start_apart(words_, log_, lineage_, death_signal, start_setting_);
   if (!pid) return pid.error().with_context(plan_.name);
   children_.push_back(*pid);
   latest_ = *pid;
@@ -204,7 +222,26 @@ std::string ProcessControl::launch_report() const {
 }
 
 std::string ProcessControl::start_by_hand() const {
-  return quoted_command(words_);
+  const std::optional<UnixAccount>& account = start_setting_.account;
+  return (account ? "sudo -u '#" + std::to_string(account->uid) + "' " : "") +
+         quoted_command(words_);
+}
+
+Restartable::Changes ProcessControl::changes() {
+  if (!found_as_ || latest_ < 0) return {};
+  const Result<HeldProcess> root = hold();
+  const std::optional<ProcessSetting> now = root ? setting_of(*root) : std::nullopt;
+  if (!now) return {};
+  const auto ids = [](const UnixAccount& one) {
+    return "user " + std::to_string(one.uid) + " and group " + std::to_string(one.gid);
+  };
+  Restartable::Changes out;
+  if (ids(now->account) != ids(found_as_->account))
+    out.account = "runs as " + ids(now->account) + " instead of " + ids(found_as_->account);
+  if (!found_as_->folder.empty() && !now->folder.empty() && now->folder != found_as_->folder)
+    out.folder = "works in " + quoted_command({now->folder}) + " instead of " +
+                 quoted_command({found_as_->folder});
+  return out;
 }
 
 // ---- pauses ----

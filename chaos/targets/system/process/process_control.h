@@ -2,7 +2,8 @@
 // of each exit, and the program that starts the part.
 //
 // Invariant: a part is noted (left_parts.h) and checked for hazards before it is signalled. SIGKILL
-// and SIGSTOP go to its whole process tree.
+// and SIGSTOP go to its whole process tree. A part that ran before the run is restarted with the
+// account, working folder and environment that it had then.
 #pragma once
 
 #include <cstdint>
@@ -37,6 +38,7 @@ class ProcessControl : public PartControl,
   void returned() final;
   [[nodiscard]] std::string launch_report() const final;
   [[nodiscard]] std::string start_by_hand() const override;
+  [[nodiscard]] Restartable::Changes changes() final;
 
  protected:
   using Processes = std::vector<HeldProcess>;
@@ -68,13 +70,17 @@ class ProcessControl : public PartControl,
   [[nodiscard]] Hazards start_hazards() const;
   [[nodiscard]] Incarnation incarnation_of(const ProcessFacts& process) const;
   [[nodiscard]] Result<HeldProcess> hold_checked(const experiment::PartSignals& signals);
+  [[nodiscard]] Status remember_setting(const HeldProcess& root, bool may_end);
   [[nodiscard]] Status signal_first(int number);
   [[nodiscard]] Status signal_survivors(int number);
 
   const std::vector<std::string> words_;
   const std::string log_;
-  std::uintmax_t log_from_ = 0;  // where the output of `latest_` begins
-  std::vector<pid_t> children_;  // not reaped yet
+  std::uintmax_t log_from_ = 0;             // where the output of `latest_` begins
+  std::vector<pid_t> children_;             // not reaped yet
+  std::optional<ProcessSetting> found_as_;  // only if it has a `start`
+  StartSetting start_setting_;
+  bool may_execute_ = false;  // its `start`, with that setting
   Processes dying_;
   Incarnation signalled_;
 };
