@@ -33,6 +33,18 @@ bool has_connections_to(pid_t thread, const std::vector<tap::SocketAddress>& ser
   return !sockets_connected_to(thread, servers).empty();
 }
 
+std::vector<tap::SocketAddress> servers_with_port(pid_t thread, const std::string& port) {
+  std::vector<tap::SocketAddress> out;
+  for (const TcpSocket& one : tcp_sockets("/proc/self/task/" + std::to_string(thread))) {
+    const std::string server = one.remote.text();
+    if (one.state != TCP_ESTABLISHED || !server.ends_with(port) ||
+        one.remote.host == one.local.host)
+      continue;
+    if (const auto address = tap::server_addresses(server)) out.push_back(address->front());
+  }
+  return out;
+}
+
 // Closing a copy of any other descriptor could have an effect, so only these sockets are copied.
 void reset_connections_to(pid_t thread, const std::vector<tap::SocketAddress>& servers) {
   const std::set<std::uint64_t> older = sockets_connected_to(thread, servers);

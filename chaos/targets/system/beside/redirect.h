@@ -21,5 +21,9 @@ inline constexpr std::uint32_t kTapMark = 0x71;
 [[nodiscard]] std::string redirect_rules(const std::vector<tap::SocketAddress>& servers,
                                          const std::vector<std::string>& listeners,
                                          bool resets_older = true);
+// The same for every server outside the namespace that has this port, such as ":5432".
+[[nodiscard]] std::string port_redirect_rules(const std::string& port,
+                                              const std::vector<std::string>& listeners,
+                                              bool resets_older);
 
 }  // namespace roulette::chaos::targets

@@ -38,12 +38,15 @@ class AgentTap {
   AgentTap(const AgentTap&) = delete;
   AgentTap& operator=(const AgentTap&) = delete;
 
-  Status open(const std::string& pod_uid, tap::TapPlace place) {
+  Status open(const std::string& pod_uid, tap::TapPlace place, bool by_port) {
     Result<runtime::Descriptor> network = network_namespace(pod_uid);
     if (!network) return network.error();
     network_ = std::move(network).value();
     if (!stop_) return network_call_error("cannot start a tap");
-    if (tap::has_server_name(place.to)) {
+    by_port = by_port && place.listen.empty() && tap::has_server_name(place.to);
+    if (by_port) {
+      place.named_servers = [] { return std::vector<tap::SocketAddress>(); };  // clients choose
+    } else if (tap::has_server_name(place.to)) {
       auto named = NamedServer::open(session_.loop(), pod_uid, place.to, place.listen);
       if (!named) return named.error();
       named_ = std::move(named).value();
@@ -58,6 +61,7 @@ class AgentTap {
                        forward({{"told", "refused"}, {"why", why}});
                      }});
     if (!place.listen.empty()) return {};
+    if (by_port) return redirect_port(place.to.substr(place.to.rfind(':')));
     const std::vector<tap::SocketAddress> servers =
         named_ ? named_->addresses() : tap::server_addresses(place.to).value();
     if (has_connections_to(thread_id_, servers)) {
@@ -83,6 +87,20 @@ class AgentTap {
     redirect_ = std::move(table).value();
     for (const tap::SocketAddress& server : servers) {
       if (std::ranges::count(addresses_, server.text()) == 0) addresses_.push_back(server.text());
+    }
+    return {};
+  }
+
+  Status redirect_port(const std::string& port) {
+    addresses_.push_back(port);
+    const std::vector<tap::SocketAddress> older = servers_with_port(thread_id_, port);
+    for (const bool resets_older : {false, true}) {
+      if (!resets_older && older.empty()) continue;
+      auto table = NftTable::create(session_, network_.get(),
+                                    port_redirect_rules(port, listeners_, resets_older));
+      if (!table) return table.error();
+      redirect_ = std::move(table).value();
+      if (!resets_older) reset_connections_to(thread_id_, older);
     }
     return {};
   }
@@ -168,7 +186,7 @@ class AgentTaps final : public agent::Service {
     place.mark = place.listen.empty() ? kTapMark : 0;
     place.lease = agent::kLease;
     auto tap = std::make_unique<AgentTap>(session_, id);
-    Status status = tap->open(arguments.at("pod_uid"), place);
+    Status status = tap->open(arguments.at("pod_uid"), place, arguments.value("by_port", false));
     if (status) taps_[id] = std::move(tap);
     return status;
   }
