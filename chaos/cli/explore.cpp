@@ -29,6 +29,7 @@ const Registration kExploreCommand(Task::Run, "explore", [](Command& c) {
   c.number("--copies N", o.copies, "Explore this many private copies of the system at once", 1,
            engine::kMostSystemCopies)
       .by_default("the system itself");
+  c.toggle("--dry-run", o.dry_run, "Check the setup for every kind of fault; inject none");
   c.toggle("--observe", o.observe, "Draw the sequence diagram and plan the cells; inject no fault");
   c.toggle("--keep-going", o.keep_going, "Continue after a finding");
   c.toggle("--fresh", o.fresh, "Start a new exploration, even if the last one is not complete");

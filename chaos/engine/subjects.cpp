@@ -26,6 +26,11 @@ targets::Checked check_plan_client(runtime::EventLoop& /*loop*/,
   return open.error();
 }
 
+std::vector<targets::StartCheck> client_checks(const experiment::SystemPlan& plan) {
+  return {{plan.workload->client_plan().driver ? "driver" : "request",
+           [plan] { return workload::check_client_at_start(plan); }}};
+}
+
 Result<MakeUnderTest> find_own_system(const experiment::Experiment& experiment,
                                       const FlagValues& flags, bool /*keep*/) {
   for (const auto& [name, flag] : experiment::registry().all<SubjectFlag>()) {
@@ -69,8 +74,8 @@ Result<workload::UnderTest> make_own_system(runtime::EventLoop& loop,
   if (error) return Error{ErrorKind::Preflight, "/proc/self/exe: " + error.message()};
   Result<experiment::SystemPlan> plan = targets::with_redirects(with_part_signals(experiment));
   if (!plan) return plan.error();
-  auto system =
-      std::make_unique<targets::SystemSubject>(loop, std::move(plan).value(), run_dir, program);
+  auto system = std::make_unique<targets::SystemSubject>(
+      loop, std::move(plan).value(), run_dir, program, client_checks(*experiment.system));
   auto made = runner_of(*experiment.system).make({loop, *system, experiment, run_dir});
   if (!made) return made.error();
   return workload::UnderTest{std::move(system), std::move(made).value()};
@@ -83,11 +88,15 @@ Result<MakeUnderTest> find_subject(const experiment::Experiment& experiment,
 
 Status describe_subject(const experiment::Experiment& experiment, const targets::Say& say) {
   if (!experiment.system) return {};  // the run creates every process of the built-in one
-  const auto plan = targets::with_redirects(experiment::with_part_signals(experiment));
+  return describe_system(experiment::with_part_signals(experiment), say);
+}
+
+Status describe_system(const experiment::SystemPlan& system, const targets::Say& say) {
+  const auto plan = targets::with_redirects(system);
   if (!plan) return plan.error();
   std::vector<targets::WorkloadCheck> checks = runner_of(*plan).checks;
   if (checks.empty()) checks.push_back({plan->workload->key.c_str(), check_plan_client});
-  return targets::check_system(*plan, checks, say);
+  return targets::check_system(*plan, client_checks(*plan), checks, say);
 }
 
 const char* first_operation_of(const experiment::Experiment& experiment) {

@@ -30,6 +30,8 @@ using MakeUnderTest = std::function<Result<workload::UnderTest>(RunFolder&)>;
 // signals nothing.
 [[nodiscard]] Status describe_subject(const experiment::Experiment& experiment,
                                       const targets::Say& say);
+// The same for a system whose parts have their signals and needs (with_part_signals()).
+[[nodiscard]] Status describe_system(const experiment::SystemPlan& system, const targets::Say& say);
 // What the workload's first operation is called, if a dry run should carry it out; otherwise null.
 [[nodiscard]] const char* first_operation_of(const experiment::Experiment& experiment);
 // find_subject() and describe_subject(), and the versions of the programs: for a dry run.

@@ -58,11 +58,12 @@ class Stack {
   [[nodiscard]] virtual Result<std::string> data_identity() { return std::string(); }
   // The destructor leaves it, for StackUse::Continue.
   virtual void keep() {}
-  // Starts copies until there are `count`, with this one as the first. Usage if they would share
-  // data.
-  [[nodiscard]] virtual Status make_copies(std::uint32_t /*count*/) {
+  // Usage if so many copies would share data. Starts none but this one.
+  [[nodiscard]] virtual Status check_copies(std::uint32_t /*count*/) {
     return Error{ErrorKind::Usage, "the tool does not start this stack, so it cannot copy it"};
   }
+  // Then starts copies until there are `count`, with this one as the first.
+  [[nodiscard]] virtual Status make_copies(std::uint32_t count) { return check_copies(count); }
   // In a fork of this process: its runs use this copy. The first has the number 1.
   virtual void use_copy(std::uint32_t /*number*/) {}
 };

@@ -22,6 +22,9 @@ struct StartStep {
 };
 
 struct StartPlan {
+  // Whether something runs first that may make the files of the part's commands.
+  [[nodiscard]] bool is_prepared() const { return !before_start.empty() || !after.empty(); }
+
   std::vector<std::string> after;  // parts that are ready before it first starts
   std::vector<StartStep> before_start, after_start;
   std::uint32_t within_s = 0;  // 0: the default

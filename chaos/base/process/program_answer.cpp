@@ -73,9 +73,11 @@ Result<std::string> with_interpreter(const std::string& path) {
   line = line.substr(2, line.find('\n') - 2);
   if (line.ends_with('\r'))
     return Error{ErrorKind::Preflight, path + " has CRLF line endings: save it with LF"};
-  std::string interpreter;
-  std::istringstream(line) >> interpreter;
-  if (is_executable(interpreter)) return path;
+  std::string interpreter, argument;
+  std::istringstream(line) >> interpreter >> argument;
+  const bool searches = interpreter.ends_with("/env") && is_word_of(argument, "._");
+  if (is_executable(interpreter) && (!searches || program_on_path(argument))) return path;
+  if (is_executable(interpreter)) interpreter = argument;
   return Error{ErrorKind::Preflight,
                path + ": its interpreter " + quoted_command({interpreter}) + " was not found"};
 }

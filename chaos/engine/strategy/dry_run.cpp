@@ -13,7 +13,7 @@
 
 #include <unistd.h>
 
-#include "chaos/base/process/program_answer.h"
+#include "chaos/base/process/command_check.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/engine/kpi_watch.h"
 #include "chaos/engine/preflight.h"
@@ -57,25 +57,25 @@ void print_line(const std::string& line) {
   std::cout << line << "\n";
 }
 
-// The runs folder if it exists, else the folder in which it would be made.
-Result<std::string> existing_runs_folder(const std::string& runs_dir) {
+// That folder if it exists, else the one in which it would be made. `flag` names it.
+Result<std::string> existing_folder(const std::string& name, const std::string& flag) {
   std::error_code error;
-  fs::path folder = fs::absolute(runs_dir, error);
+  fs::path folder = fs::absolute(name, error);
   // runs_folder() refuses these before it creates anything.
-  if (runs_dir.empty() || error || first_not_utf8(folder.string()) != folder.string().size())
-    return runs_folder(runs_dir);
+  if (name.empty() || error || first_not_utf8(folder.string()) != folder.string().size())
+    return runs_folder(name);
   while (!fs::exists(folder, error) && folder.has_relative_path()) folder = folder.parent_path();
   const bool is_folder = fs::is_directory(folder, error);
   if (is_folder && ::access(folder.c_str(), W_OK | X_OK) == 0) return runs_folder(folder.string());
   const std::string why = std::strerror(is_folder ? errno : ENOTDIR);
   return Error{ErrorKind::Preflight, "the run folder cannot be made: " + folder.string() + ": " +
-                                         why + "; name another folder with --runs"};
+                                         why + "; name another folder with " + flag};
 }
 
 Status check_command(const std::string& name, const std::vector<std::string>& command) {
-  const Result<std::string> program = find_program(command.front());
-  if (!program) return program.error().with_context(name);
-  print_line(name + ": " + *program + " was not executed");
+  if (const Status startable = check_command_line(command); !startable)
+    return startable.error().with_context(name);
+  print_line(name + ": " + quoted_command({command.front()}) + " was not executed");
   return {};
 }
 
@@ -141,12 +141,16 @@ Status check_stop_rules(const experiment::Experiment& experiment,
   return problems.status();
 }
 
-// The lever and the approvals. Who may run it is checked by the run, which signs as that person.
+// The lever, the approvals, and a key that is named. Only the run signs as that person.
 Status check_governance(const experiment::Experiment& experiment, const RunOptions& options) {
   const auto obeyed = evidence::govern::folder_to_obey(options.govern, &experiment);
   if (!obeyed) return obeyed.error();
   const std::optional<std::string>& folder = *obeyed;
   if (!folder) return {};
+  if (!options.key.empty()) {
+    const auto actor = evidence::govern::governed_actor(options.govern, options.key, &experiment);
+    if (!actor) return actor.error();
+  }
   const Result<std::string> text = evidence::govern::log_text(*folder);
   if (!text) return text.error();
   const evidence::govern::Reading log = evidence::govern::read_log(*text);
@@ -158,6 +162,19 @@ Status check_governance(const experiment::Experiment& experiment, const RunOptio
   if (lever) why = "the lever is engaged: " + *lever;
   if (why.empty()) return {};
   return Error{ErrorKind::Preflight, "it would be refused by " + *folder + ": " + why};
+}
+
+// What a run needs besides its system.
+Status check_surroundings(const experiment::Experiment& experiment, const std::string& runs_dir,
+                          const std::string& runs_flag) {
+  const Result<experiment::RunRules> rules = experiment::run_rules(experiment);
+  if (!rules) return rules.error();
+  Problems problems;
+  const Result<std::string> runs = existing_folder(runs_dir, runs_flag);
+  if (!runs) problems.add(runs.error());
+  problems.add(check_preflight(experiment, rules->preflight, runs));
+  problems.add(check_stop_rules(experiment, rules->kpis));
+  return problems.status();
 }
 
 class LinePrinter final : public RunWatcher {
@@ -216,16 +233,24 @@ void print_schedule(const experiment::Experiment& experiment) {
 Status dry_run(const experiment::Experiment& experiment, const RunOptions& options) {
   const Result<experiment::Experiment> complete = experiment::with_defaults(experiment);
   if (!complete) return complete.error();
-  const Result<experiment::RunRules> rules = experiment::run_rules(*complete);
-  if (!rules) return rules.error();
   Problems problems;
   problems.add(dry_check_subject(*complete, options.subject_flags, print_line));
-  const Result<std::string> runs = existing_runs_folder(options.runs_dir);
-  if (!runs) problems.add(runs.error());
-  problems.add(check_preflight(*complete, rules->preflight, runs));
-  problems.add(check_stop_rules(*complete, rules->kpis));
+  problems.add(check_surroundings(*complete, options.runs_dir, "--runs"));
+  if (!options.series_dir.empty()) {
+    if (const auto series = existing_folder(options.series_dir, "--series"); !series)
+      problems.add(series.error());
+  }
   problems.add(check_governance(*complete, options));
   if (problems.status()) problems.add(try_first_operation(*complete, options));
+  return problems.status();
+}
+
+Status dry_run_with_needs(const experiment::Experiment& experiment,
+                          const experiment::SystemPlan& system, const std::string& runs_dir,
+                          const std::string& runs_flag) {
+  Problems problems;
+  problems.add(describe_system(system, print_line));
+  problems.add(check_surroundings(experiment, runs_dir, runs_flag));
   return problems.status();
 }
 
@@ -233,7 +258,7 @@ Status dry_run_subject(const experiment::Experiment& experiment, const FlagValue
                        const std::string& runs_dir) {
   Problems problems;
   problems.add(dry_check_subject(experiment, flags, [](const std::string&) {}));
-  if (const auto runs = existing_runs_folder(runs_dir); !runs) problems.add(runs.error());
+  if (const auto runs = existing_folder(runs_dir, "--runs"); !runs) problems.add(runs.error());
   return problems.status();
 }
 

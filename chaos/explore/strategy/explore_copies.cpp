@@ -7,6 +7,8 @@
 #include <string>
 #include <utility>
 
+#include <unistd.h>
+
 #include "chaos/evidence/govern/governed.h"
 #include "chaos/experiment/run_rules.h"
 #include "chaos/experiment/system_plan.h"
@@ -83,6 +85,23 @@ Status check_self_contained(const experiment::Experiment& explored) {
   return {};
 }
 
+bool can_become_folder(fs::path path) {
+  std::error_code error;
+  if (fs::is_directory(path, error)) return true;
+  while (!fs::exists(path, error) && path.has_relative_path()) path = path.parent_path();
+  return fs::is_directory(path, error) && ::access(path.c_str(), W_OK | X_OK) == 0;
+}
+
+Status check_stack_is_whole(const experiment::SystemPlan& system) {
+  for (const experiment::PartPlan& part : system.parts) {
+    if (!part.target.own_network || system.places.size() > 1)
+      return not_copied("part " + part.name + " may be outside the stack, so it cannot be copied");
+  }
+  if (std::ranges::count(system.taps, "", &experiment::TapPlan::beside) > 0)
+    return not_copied("all copies would share a tap without `beside`");
+  return {};
+}
+
 // In a set, a folder is followed by all that lie in it.
 std::vector<fs::path> outermost(const std::set<fs::path>& folders) {
   std::vector<fs::path> out;
@@ -95,7 +114,8 @@ std::vector<fs::path> outermost(const std::set<fs::path>& folders) {
 }  // namespace
 
 Result<std::vector<fs::path>> folders_to_copy(const experiment::Experiment& explored,
-                                              const experiment::ExploreScope& scope) {
+                                              const experiment::ExploreScope& scope,
+                                              bool makes_missing) {
   if (const Status possible = check_self_contained(explored); !possible) return possible.error();
   std::set<fs::path> folders;
   std::error_code error;
@@ -103,7 +123,8 @@ Result<std::vector<fs::path>> folders_to_copy(const experiment::Experiment& expl
     const fs::path folder = targets::resolved_path(name);
     if (!folder.has_relative_path())
       return not_copied("`explore.copy` cannot have the root folder");
-    if (!fs::is_directory(folder, error) && !fs::create_directories(folder, error))
+    if (!can_become_folder(folder) || (makes_missing && !fs::is_directory(folder, error) &&
+                                       !fs::create_directories(folder, error)))
       return not_copied("'" + name + "' of `explore.copy` is not a folder, and cannot be made one");
     // It may be no more than the working folder of a shell.
     if (const std::string user = targets::other_user_of(folder); !user.empty())
@@ -122,11 +143,25 @@ Result<std::vector<fs::path>> folders_to_copy(const experiment::Experiment& expl
   }
   std::vector<fs::path> out = outermost(folders);
   for (const fs::path& folder : out) {
-    if (!fs::is_directory(folder, error))
+    const auto is_made_with = [&folder](const std::string& name) {
+      return lies_in(targets::resolved_path(name), folder);
+    };
+    if (!fs::is_directory(folder, error) && std::ranges::none_of(scope.copied, is_made_with))
       return not_copied("the data directory " + folder.string() +
                         " does not exist: list it, or a folder above it, under `explore.copy`");
   }
   return out;
+}
+
+Status check_copies(const experiment::Experiment& explored, const experiment::ExploreScope& scope,
+                    std::uint32_t count) {
+  if (!explored.stack) {
+    const Result<std::vector<fs::path>> written = folders_to_copy(explored, scope, false);
+    return written ? engine::check_namespaces() : written.error();
+  }
+  if (Status whole = check_stack_is_whole(*explored.system); !whole) return whole;
+  const Status copyable = explored.stack->check_copies(count);
+  return copyable ? copyable : copyable.error().with_context("--copies");
 }
 
 Result<std::vector<fs::path>> prepare_copies(const experiment::Experiment& explored,
@@ -137,13 +172,7 @@ Result<std::vector<fs::path>> prepare_copies(const experiment::Experiment& explo
     const Status possible = written ? engine::check_namespaces() : written.error();
     return possible ? written : possible.error();
   }
-  const experiment::SystemPlan& system = *explored.system;
-  for (const experiment::PartPlan& part : system.parts) {
-    if (!part.target.own_network || system.places.size() > 1)
-      return not_copied("part " + part.name + " may be outside the stack, so it cannot be copied");
-  }
-  if (std::ranges::count(system.taps, "", &experiment::TapPlan::beside) > 0)
-    return not_copied("all copies would share a tap without `beside`");
+  if (const Status whole = check_stack_is_whole(*explored.system); !whole) return whole.error();
   if (const Status made = explored.stack->make_copies(count); !made)
     return made.error().with_context("--copies");
   return std::vector<fs::path>();

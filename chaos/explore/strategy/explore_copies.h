@@ -17,9 +17,14 @@ namespace roulette::chaos::explore {
 // The folders that the system writes. Usage, with the name of the part, address or folder, if the
 // system cannot be copied.
 [[nodiscard]] Result<std::vector<std::filesystem::path>> folders_to_copy(
-    const experiment::Experiment& explored, const experiment::ExploreScope& scope);
+    const experiment::Experiment& explored, const experiment::ExploreScope& scope,
+    bool makes_missing = true);
 
-// The same, once the system is found fit for copies. A stack makes `count` of itself instead.
+// The checks of prepare_copies(), without making a folder or a copy.
+[[nodiscard]] Status check_copies(const experiment::Experiment& explored,
+                                  const experiment::ExploreScope& scope, std::uint32_t count);
+
+// Those folders, once the system is found fit for copies. A stack makes `count` of itself instead.
 [[nodiscard]] Result<std::vector<std::filesystem::path>> prepare_copies(
     const experiment::Experiment& explored, const experiment::ExploreScope& scope,
     std::uint32_t count);

@@ -21,6 +21,7 @@
 #include "chaos/explore/run_costs.h"
 #include "chaos/explore/search.h"
 #include "chaos/explore/strategy/explore_copies.h"
+#include "chaos/explore/strategy/explore_dry_run.h"
 #include "chaos/explore/strategy/explore_folder.h"
 #include "chaos/explore/strategy/observing_script.h"
 #include "chaos/explore/strategy/trials_in_flight.h"
@@ -413,6 +414,7 @@ Result<int> ExploreStrategy::conclude() {
 Result<int> explore_command(const ExploreOptions& options) {
   engine::RunOptions reading = options;
   reading.stack_use = options.fresh ? experiment::StackUse::Run : experiment::StackUse::Continue;
+  if (options.dry_run) reading.stack_use = experiment::StackUse::Check;
   Result<experiment::Experiment> explored = engine::experiment_of(options.path, reading);
   if (!explored) return explored.error();
   Result<experiment::ExploreScope> scope = experiment::explore_scope(*explored);
@@ -425,6 +427,10 @@ Result<int> explore_command(const ExploreOptions& options) {
     return Error{ErrorKind::Usage, "--junit: the folder of " + options.junit + " does not exist"};
   if (!explored->faults.empty())
     std::cerr << "note: the `faults` of the file are not used; `explore` plans its own\n";
+  if (options.dry_run) {
+    const Status ready = explore_dry_run(*explored, *scope, options);
+    return ready ? Result<int>(kExitPass) : ready.error();
+  }
   Result<std::vector<fs::path>> written = std::vector<fs::path>();
   if (options.copies) written = prepare_copies(*explored, *scope, *options.copies);
   if (!written) return written.error();

@@ -210,11 +210,15 @@ void Project::keep() {
   for (const std::unique_ptr<OwnProject>& one : copies_) one->keep();
 }
 
-Status Project::make_copies(std::uint32_t count) {
-  if (!plan_.is_own()) return Stack::make_copies(count);
+Status Project::check_copies(std::uint32_t count) {
+  if (!plan_.is_own()) return Stack::check_copies(count);
   if (const Result<Containers> first = containers(); !first) return first.error();
   const std::string why = count > 1 ? why_not_copied(copies_.front()->model(), name()) : "";
-  if (!why.empty()) return Error{ErrorKind::Usage, why};
+  return why.empty() ? Status{} : Error{ErrorKind::Usage, why};
+}
+
+Status Project::make_copies(std::uint32_t count) {
+  if (Status possible = check_copies(count); !possible) return possible;
   while (copies_.size() < count) {
     if (Status started = start_copy(); !started) return started;
   }

@@ -36,6 +36,7 @@ class Project final : public experiment::Stack {
   [[nodiscard]] bool taps_by_port() const override { return true; }
   [[nodiscard]] Result<std::string> data_identity() override;
   void keep() override;
+  [[nodiscard]] Status check_copies(std::uint32_t count) override;
   [[nodiscard]] Status make_copies(std::uint32_t count) override;
   void use_copy(std::uint32_t number) override { copy_ = number - 1; }
 

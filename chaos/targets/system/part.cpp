@@ -6,7 +6,7 @@
 #include <future>
 #include <utility>
 
-#include "chaos/base/process/program_answer.h"
+#include "chaos/base/process/command_check.h"
 #include "chaos/targets/system/call_watch.h"
 
 namespace roulette::chaos::targets {
@@ -99,10 +99,12 @@ Status Part::check_start(bool may_execute) {
   if (const auto* checks = control_->as<Checkable>()) {
     if (const Status startable = checks->check_start(); !startable) return named(startable);
   }
+  bool may_be_built = !plan_.start.after.empty();
   for (const auto* steps : {&plan_.start.before_start, &plan_.start.after_start}) {
     for (const experiment::StartStep& step : *steps) {
-      if (const auto found = find_program(step.command.front()); !found)
-        return named(found.error());
+      if (const Status found = check_command_line(step.command, may_be_built); !found)
+        return named(found);
+      may_be_built = may_be_built || steps == &plan_.start.before_start;
     }
   }
   checked_ = plan_.target.runs_probes;
@@ -110,7 +112,7 @@ Status Part::check_start(bool may_execute) {
   const std::vector<std::string>& probe = plan_.probe.command;
   for (const std::vector<std::string>& command : {probe, plan_.version.probe.command}) {
     if (command.empty()) continue;
-    if (const auto found = find_program(command.front()); !found) return named(found.error());
+    if (const Status found = check_command_line(command, may_be_built); !found) return named(found);
   }
   checked_ = true;
   const bool has_probe = probe.empty() ? !plan_.ready.empty() : may_execute;
@@ -307,7 +309,8 @@ Status Part::end(Duration limit) {
 Status start_all(runtime::EventLoop& loop, const std::vector<Part*>& parts, Duration limit,
                  const std::function<bool()>& cancelled) {
   for (Part* part : parts) {
-    if (Status startable = part->check_start(true); !startable) return startable;
+    if (Status startable = part->checked_ ? Status{} : part->check_start(true); !startable)
+      return startable;
   }
   const auto may_start = [&parts](const Part& part) {
     return std::ranges::all_of(parts, [&part](const Part* other) {

@@ -50,6 +50,8 @@ Result<std::string> probed_version(const experiment::VersionPlan& plan) {
   return quoted_line(line);
 }
 
+}  // namespace
+
 Software version_of(const experiment::VersionPlan& plan) {
   if (!plan.stated.empty()) return {{"version", "the experiment file", plan.stated}};
   if (!plan.probe.declared) return {};
@@ -58,7 +60,15 @@ Software version_of(const experiment::VersionPlan& plan) {
   return {{"version", "a probe", "", safe_message(version.error().message)}};
 }
 
-}  // namespace
+Status check_version(const std::string& part, const Software& items) {
+  for (const SoftwareItem& item : items) {
+    if (item.kind == "version" && item.value.empty())
+      return Error{ErrorKind::Preflight,
+                   "part " + part + ": its version probe failed: " + item.problem +
+                       "; correct `version`, which must work as soon as `ready` passes"};
+  }
+  return {};
+}
 
 PendingSoftware software_of(const Part& part) {
   auto* identifiable = part.control().as<Identifiable>();

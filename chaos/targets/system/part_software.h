@@ -13,6 +13,11 @@ namespace roulette::chaos::targets {
 // What its control finds, and its version.
 [[nodiscard]] PendingSoftware software_of(const Part& part);
 
+// Blocks while its probe runs.
+[[nodiscard]] Software version_of(const experiment::VersionPlan& plan);
+// Preflight if the version probe among `items` has failed.
+[[nodiscard]] Status check_version(const std::string& part, const Software& items);
+
 // ---- for controls ----
 [[nodiscard]] std::future<Software> known_software(Software items);
 

@@ -60,13 +60,14 @@ PartVictims::PartVictims(SystemState& system, TapPoints& taps) : system_(system)
   }
 }
 
+std::vector<Part*> PartVictims::parts() {
+  std::vector<Part*> out;
+  for (auto& [name, member] : members_) out.push_back(&member.part);
+  return out;
+}
+
 Status PartVictims::start(const Say& say, const std::function<bool()>& cancelled) {
-  std::vector<Part*> parts;
-  for (auto& [name, member] : members_) {
-    if (Status safe = member.disk ? member.disk->check() : Status{}; !safe) return safe;
-    parts.push_back(&member.part);
-  }
-  if (Status up = start_all(system_.loop, parts, kSystemStartLimit, cancelled); !up) return up;
+  if (Status up = start_all(system_.loop, parts(), kSystemStartLimit, cancelled); !up) return up;
   for (auto& [name, member] : members_) {
     member.up = true;
     if (member.part.plan().needs.power_loss)

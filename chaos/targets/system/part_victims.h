@@ -108,6 +108,8 @@ class PartVictims final : public Victims {
   [[nodiscard]] Status take_records(const Victim& victim, RecoverHow how,
                                     std::uint32_t fault_id) override;
 
+  [[nodiscard]] std::vector<Part*> parts();
+  // Once start_checks() has found nothing.
   [[nodiscard]] Status start(const Say& say, const std::function<bool()>& cancelled);
   // Restarts the parts that would otherwise lose a connection to their new taps. Runs the loop.
   [[nodiscard]] Status reconnect(const Say& say, const std::function<bool()>& cancelled);

@@ -44,12 +44,7 @@ Status SoftwareRecord::survey_start() {
   at_start_ = survey();
   if (cancelled_) return Error{ErrorKind::Preflight, "interrupted"};
   for (const auto& [name, items] : at_start_) {
-    for (const SoftwareItem& item : items) {
-      if (item.kind == "version" && item.value.empty())
-        return Error{ErrorKind::Preflight,
-                     "part " + name + ": its version probe failed: " + item.problem +
-                         "; correct `version`, which must work as soon as `ready` passes"};
-    }
+    if (Status known = check_version(name, items); !known) return known;
   }
   return {};
 }

@@ -2,16 +2,16 @@
 #include "chaos/targets/system/system_check.h"
 
 #include <algorithm>
+#include <list>
 #include <optional>
+#include <set>
 
 #include "chaos/base/http/carried_route.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/tap/running_taps.h"
-#include "chaos/tap/tap.h"
-#include "chaos/tap/tap_address.h"
-#include "chaos/targets/system/data_directory.h"
 #include "chaos/targets/system/leader.h"
 #include "chaos/targets/system/part.h"
+#include "chaos/targets/system/part_software.h"
 #include "chaos/targets/system/readiness.h"
 
 namespace roulette::chaos::targets {
@@ -23,59 +23,43 @@ experiment::PartPlan without_command_probe(experiment::PartPlan part) {
   return part;
 }
 
-Checked check_part(Places& places, const experiment::PartPlan& wanted) {
-  const experiment::SystemPlan& plan = places.plan();
-  Part part(places.loop(), wanted, "/dev/null", &places);
-  const bool runs_probe = !wanted.probe.command.empty();
-  const Status startable = part.check_start(false);
-  if (part.belongs_to_run() && !startable) return startable.error();
-  if (wanted.needs.changes_data()) {
-    if (const Status safe = check_data_directory(plan, wanted, ""); !safe) return safe.error();
+// The start of a run waits for the same, and then makes the same checks.
+Checked check_running_part(const experiment::SystemPlan& plan, const Part& part) {
+  const experiment::PartPlan& wanted = part.plan();
+  const Result<std::string> running = part.description();
+  if (!running) return running;
+  if (const Status safe = part.check_signals(); !safe) return safe.error();
+  std::string found = *running;
+  for (const std::string& warning : part.warnings()) found += "; warning: " + warning;
+  if (wanted.target.runs_probes) return found;
+  if (is_beyond_dry_run("http://" + wanted.ready) || is_beyond_dry_run(wanted.probe.url))
+    return found + "; " + wanted.ready + kNeedsAgent;
+  if (!wanted.start.after_start.empty()) return found;  // it may be ready only after its steps
+  if (const Status ready = probe_part(without_command_probe(wanted)); !ready) {
+    const Checked later = unless_started(plan, ready.error().with_context("not ready"));
+    return later ? Checked(found + "; " + *later) : later;
   }
-  std::string found;
-  if (!part.belongs_to_run()) {
-    const Result<std::string> running = part.description();
-    if (!running && !startable)
-      return Error{ErrorKind::Preflight,
-                   running.error().message + "; " + startable.error().message};
-    if (!running) return running.error();
-    if (!startable) return startable.error();
-    if (const Status safe = part.check_signals(); !safe) return safe.error();
-    found = *running;
-    for (const std::string& warning : part.warnings()) found += "; warning: " + warning;
-    const bool is_carried =
-        is_beyond_dry_run("http://" + wanted.ready) || is_beyond_dry_run(wanted.probe.url);
-    // It may be ready only after its steps.
-    const bool probed_here =
-        !wanted.target.runs_probes && !is_carried && wanted.start.after_start.empty();
-    if (is_carried && !wanted.target.runs_probes) found += "; " + wanted.ready + kNeedsAgent;
-    if (const Status ready = probed_here ? probe_part(without_command_probe(wanted)) : Status{};
-        !ready) {
-      const Checked later = unless_started(plan, ready.error().with_context("not ready"));
-      if (!later) return later;
-      found += "; " + *later;
-    }
-  } else {
-    found = "would be started: " + (wanted.is_tools_own ? wanted.target.location
-                                                        : quoted_command({wanted.target.program}));
-  }
-  return found + (runs_probe ? "; its readiness command was not executed" : "");
+  const experiment::ProbePlan& version = wanted.version.probe;
+  if (version.url.empty() || is_beyond_dry_run(version.url)) return found;
+  const Status known = check_version(wanted.name, version_of(wanted.version));
+  return known ? Checked(found) : known.error();
 }
 
-Checked check_tap(const experiment::SystemPlan& plan, const experiment::TapPlan& tap) {
-  if (!tap.beside.empty()) {
-    if (const Status usable = tap::Tap::check_beside(tap.listen, tap.to); !usable)
-      return usable.error();
-    return "would run beside " + tap.beside + " and lead to " + tap.to;
-  }
-  if (tap.redirects) {
-    const Checked usable = tap::describe_tap(tap.listen, tap.to);
-    return usable ? Checked("would get the parts' connections to " + tap.to) : usable;
-  }
-  for (const experiment::TapPlan& other : plan.taps) {
-    if (other.beside.empty() && other.name < tap.name && tap::same_place(other.listen, tap.listen))
-      return Error{ErrorKind::Preflight, tap.listen + " is taken by the tap " + other.name};
-  }
+Checked check_part(const experiment::SystemPlan& plan, const Part& part) {
+  const experiment::PartPlan& wanted = part.plan();
+  const Checked found =
+      part.belongs_to_run()
+          ? Checked("would be started: " + (wanted.is_tools_own
+                                                ? wanted.target.location
+                                                : quoted_command({wanted.target.program})))
+          : check_running_part(plan, part);
+  if (!found || wanted.probe.command.empty()) return found;
+  return *found + "; its readiness command was not executed";
+}
+
+Checked describe_planned_tap(const experiment::TapPlan& tap) {
+  if (!tap.beside.empty()) return "would run beside " + tap.beside + " and lead to " + tap.to;
+  if (tap.redirects) return "would get the parts' connections to " + tap.to;
   return tap::describe_tap(tap.listen, tap.to);
 }
 
@@ -110,27 +94,42 @@ bool is_started_by_run(const experiment::SystemPlan& plan, const std::string& ad
   });
 }
 
-Status check_system(const experiment::SystemPlan& plan, const std::vector<WorkloadCheck>& workload,
-                    const Say& say) {
+Status check_system(const experiment::SystemPlan& plan, const std::vector<StartCheck>& at_start,
+                    const std::vector<WorkloadCheck>& workload, const Say& say) {
   runtime::EventLoop loop;
   std::string missing;
-  const auto report = [&](const std::string& name, const Checked& finding) {
-    const std::string& what = finding ? *finding : finding.error().message;
-    const std::string line = what.starts_with(name + ": ") ? what : name + ": " + what;
+  std::set<std::string> failed;
+  const auto refuse = [&](const std::string& name, const std::string& line) {
     say(line);
-    if (!finding) missing += (missing.empty() ? "" : "; ") + line;
+    failed.insert(name);
+    missing += (missing.empty() ? "" : "; ") + line;
+  };
+  const auto report = [&](const std::string& name, const Checked& finding) {
+    finding ? say(check_line(name, *finding))
+            : refuse(name, check_line(name, finding.error().message));
   };
   std::optional<CarriedRoute::InUse> closed_route;
   if (!plan.via.empty()) closed_route.emplace(CarriedRoute{});
   Places places(loop, plan, say);
   const Status reached = places.open(say, true);
   if (!reached) report("hosts and cluster", reached.error());
+  std::list<Part> parts;
+  StartCheckContext context{places, {}, "", say, at_start};
   for (const experiment::PartPlan& part : plan.parts) {
-    if (reached || !part.is_remote()) report("part " + part.name, check_part(places, part));
+    if (reached || !part.is_remote())
+      context.parts.push_back(&parts.emplace_back(loop, part, "/dev/null", &places));
+  }
+  static_cast<void>(make_start_checks(start_checks(context), refuse));  // `missing` has it all
+  for (const Part& part : parts) {
+    const std::string name = "part " + part.plan().name;
+    if (!failed.contains(name) || (!part.belongs_to_run() && !part.find()))
+      report(name, check_part(plan, part));
   }
   for (const std::string& sentence : experiment::start_sentences(plan.parts)) say(sentence);
-  for (const experiment::TapPlan& tap : plan.taps) report("tap " + tap.name, check_tap(plan, tap));
-  if (plan.leader) report("leader", check_leader(plan));
+  for (const experiment::TapPlan& tap : plan.taps) {
+    if (!failed.contains("tap " + tap.name)) report("tap " + tap.name, describe_planned_tap(tap));
+  }
+  if (plan.leader && !failed.contains("leader")) report("leader", check_leader(plan));
   for (const WorkloadCheck& one : workload) report(one.name, one.check(loop, plan));
   if (missing.empty()) return {};
   return Error{ErrorKind::Preflight, "the system is not ready for a run: " + missing};

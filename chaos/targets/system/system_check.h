@@ -1,7 +1,7 @@
 // What would stop a run on a user's system from starting, for `--dry-run` and `preflight`.
 //
-// Invariant: it makes the checks of the real start, with the same functions, as far as they can be
-// made without starting or signalling anything. It executes no command of the experiment file.
+// Invariant: it makes the run's own list of checks (start_checks.h), and then looks once at what a
+// run would wait for. It executes no command of the experiment file.
 #pragma once
 
 #include <string>
@@ -9,6 +9,7 @@
 
 #include "chaos/experiment/system_plan.h"
 #include "chaos/targets/subject.h"
+#include "chaos/targets/system/start_checks.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::targets {
@@ -21,8 +22,9 @@ struct WorkloadCheck {
 };
 
 // Each part and tap as it is found now, then what the workload needs, a line each. Preflight where
-// something is missing, after all lines.
+// something is missing, after all lines. `at_start`: the workload's share of start_checks().
 [[nodiscard]] Status check_system(const experiment::SystemPlan& plan,
+                                  const std::vector<StartCheck>& at_start,
                                   const std::vector<WorkloadCheck>& workload, const Say& say);
 
 // Whether only an agent reaches this URL, while the system is checked without one.

@@ -18,8 +18,11 @@
 namespace roulette::chaos::targets {
 
 SystemSubject::SystemSubject(runtime::EventLoop& loop, experiment::SystemPlan plan,
-                             std::string run_dir, std::string program)
-    : system_{loop, std::move(plan), std::move(run_dir)}, program_(std::move(program)) {}
+                             std::string run_dir, std::string program,
+                             std::vector<StartCheck> workload_checks)
+    : system_{loop, std::move(plan), std::move(run_dir)},
+      program_(std::move(program)),
+      workload_checks_(std::move(workload_checks)) {}
 
 void SystemSubject::watch(VictimWatcher* victims, PointWatcher* points) {
   system_.ends = victims;
@@ -31,6 +34,9 @@ Status SystemSubject::start(const Say& say) {
   tool_ = executable_of(::getpid());
   if (Status open = system_.places.open(say, false); !open) return open;
   if (Status open = open_carrier(); !open) return open;
+  const StartCheckContext context{system_.places, parts_.parts(), system_.run_dir, say,
+                                  workload_checks_};
+  if (Status checked = make_start_checks(start_checks(context)); !checked) return checked;
   if (Status taps = taps_.start(program_, say); !taps) return taps;
   if (Status parts = parts_.start(say, [this] { return cancelled_; }); !parts) return parts;
   if (Status carried = check_carrier(say); !carried) return carried;

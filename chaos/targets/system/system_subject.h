@@ -13,6 +13,7 @@
 #include "chaos/targets/system/network/part_network.h"
 #include "chaos/targets/system/point_recorder.h"
 #include "chaos/targets/system/software_record.h"
+#include "chaos/targets/system/start_checks.h"
 #include "chaos/targets/system/system_points.h"
 
 namespace roulette::chaos::targets {
@@ -21,7 +22,7 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
  public:
   // Starts nothing. `program`: this tool; taps are processes of it.
   SystemSubject(runtime::EventLoop& loop, experiment::SystemPlan plan, std::string run_dir,
-                std::string program);
+                std::string program, std::vector<StartCheck> workload_checks);
 
   [[nodiscard]] const char* name() const override { return "the system"; }
   void watch(VictimWatcher* victims, PointWatcher* points) override;
@@ -72,6 +73,7 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
 
   SystemState system_;
   std::string program_;
+  std::vector<StartCheck> workload_checks_;
   SoftwareItem tool_;
   PartVictims parts_{system_, taps_};
   TapPoints taps_{system_, parts_};

@@ -4,10 +4,8 @@
 #include <filesystem>
 #include <utility>
 
-#include <netdb.h>
-
-#include "chaos/base/http/carried_route.h"
 #include "chaos/base/http/filled_request.h"
+#include "chaos/base/process/command_check.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/request/web_address.h"
 #include "chaos/experiment/part_plan.h"
@@ -20,26 +18,30 @@ namespace {
 
 constexpr Duration kConnectLimit = seconds(2);
 
-Status check_host(const std::string& host) {
-  if (host.ends_with(".localhost")) return {};  // libcurl knows these itself (RFC 6761, 6.3)
-  if (route_to(host)) return {};                // the carrier has checked it
-  addrinfo* found = nullptr;
-  const int failed = ::getaddrinfo(host.c_str(), nullptr, nullptr, &found);
-  if (failed != 0)
-    return Error{ErrorKind::Preflight,
-                 host + ": the name has no address (" + ::gai_strerror(failed) +
-                     "): correct the URL, or add `via` if the name exists only in containers"};
-  ::freeaddrinfo(found);
+Status check_variable(const HeaderValue& source) {
+  if (source.from != HeaderValue::From::Environment) return {};
+  const Result<std::string> value = read_secret(source);
+  return value ? Status{} : value.error();
+}
+
+Status check_variables(const experiment::RequestStep& step) {
+  std::string texts = step.url + step.body;
+  for (const auto& [name, source] : step.headers) {
+    if (source.from == HeaderValue::From::Text) texts += source.value;
+    if (const Status set = check_variable(source); !set)
+      return set.error().with_context("header " + name);
+  }
+  for (std::size_t at = 0; (at = texts.find("{env:", at)) != std::string::npos; ++at) {
+    const auto source = secret_placeholder(texts.substr(at, texts.find('}', at) - at + 1));
+    if (Status set = source ? check_variable(*source) : Status{}; !set) return set;
+  }
   return {};
 }
 
-// Its hosts and the sources of its secrets must exist before anything begins.
+// The sources of its secrets must exist before the first request.
 Status check_step(const experiment::RequestStep& step) {
   for (const std::string& url : step.urls) {
-    const Result<WebAddress> address = parse_web_address(url);
-    if (!address) return address.error();
-    if (!step.unix_socket.empty()) continue;
-    if (const Status known = check_host(address->host); !known) return known;
+    if (const Result<WebAddress> address = parse_web_address(url); !address) return address.error();
   }
   const Result<FilledRequest> filled = render(step, {});
   return filled ? Status{} : filled.error();
@@ -61,6 +63,16 @@ void NotSent::report(const std::string& why, std::function<void(const Error&)> d
   loop_.post([weak = std::weak_ptr(alive_), why, done = std::move(done)] {
     if (!weak.expired()) done(not_sent_error(why));
   });
+}
+
+Status check_client_at_start(const experiment::SystemPlan& system) {
+  const experiment::ClientPlan& plan = system.workload->client_plan();
+  if (plan.driver)
+    return check_command_line(plan.driver->command, targets::has_steps_before_start(system));
+  for (std::size_t i = 0; i < plan.steps(); ++i) {
+    if (Status set = check_variables(plan.step(i)); !set) return set;
+  }
+  return plan.status ? check_variables(plan.status->request) : Status{};
 }
 
 Status check_client(const experiment::ClientPlan& plan) {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "chaos/experiment/client_plan.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/workload/operation.h"
 #include "common/base/result.h"
 #include "common/json/json.h"
@@ -86,7 +87,9 @@ struct ClientOptions {
 [[nodiscard]] Result<std::unique_ptr<ServiceClient>> open_client(runtime::EventLoop& loop,
                                                                  const experiment::ClientPlan& plan,
                                                                  ClientOptions options = {});
-// The same checks, but starts and sends nothing.
+// What no part of the run can supply later: the driver's command, and environment variables.
+[[nodiscard]] Status check_client_at_start(const experiment::SystemPlan& system);
+// The checks of open_client(), but starts and sends nothing.
 [[nodiscard]] Status check_client(const experiment::ClientPlan& plan);
 // Whether any endpoint accepts a connection; sends nothing. True of every driver.
 [[nodiscard]] Status probe_client(const experiment::ClientPlan& plan);

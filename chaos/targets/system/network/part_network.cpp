@@ -60,7 +60,6 @@ class AgentNetwork final : public PartNetwork {
   Status start(const Say& say) override {
     const auto needs_network = [](const experiment::PartPlan& part) { return part.needs.network; };
     if (std::ranges::none_of(system_.plan.parts, needs_network)) return {};
-    if (Status apart = check_hosts(say); !apart) return apart;
     if (Status prepared = prepare_ends(); !prepared) return prepared;
     for (const experiment::PartPlan& part : system_.plan.parts) {
       if (!part.needs.node_loss) continue;
@@ -122,32 +121,6 @@ class AgentNetwork final : public PartNetwork {
   using Step = void (AgentNetwork::*)(const Lasting&, const NetworkAnswers&);
 
   // ---- at the start ----
-  Status check_hosts(const Say& say) {
-    const Result<std::string> own = own_network_identity();
-    if (!own) return own.error();
-    std::map<std::string, std::string> owners{{*own, "this machine"}};
-    std::vector<std::string> local;
-    for (const InterfaceAddress& one : interface_addresses()) local.push_back(one.address);
-    for (const auto& [host, link] : system_.places.hosts()) {
-      const std::string name = "host " + host, &ssh = link->greeting().ssh_connection;
-      const auto found = link->ask(kNetworkService, "identify", {}, agent::kLease);
-      if (!found) return found.error().with_context(name);
-      const auto [owner, is_new] = owners.emplace(found->value("identity", ""), name);
-      if (!is_new)
-        return Error{ErrorKind::Refused,
-                     name + " and " + owner->second + " are one network namespace, so no rule " +
-                         "can separate them: list a machine once, or use `target: {tap: NAME}`"};
-      if (ssh.empty())
-        return Error{ErrorKind::Refused, name + " does not set SSH_CONNECTION, so its agent's " +
-                                             "connection cannot be spared: use OpenSSH there"};
-      const std::string seen_as = canonical_ip(ssh.substr(0, ssh.find(' ')));
-      if (!canonical_ips(local).contains(seen_as))
-        say("warning: " + name + " sees this machine as " + seen_as + ", which is not one of its " +
-            "addresses. Network faults do not affect clients that arrive from there");
-    }
-    return {};
-  }
-
   Status prepare_ends() {
     for (const NetworkEnd& end : map_.ends()) {
       const bool is_needed = std::ranges::any_of(end.parts, [&](const std::string& part) {
@@ -351,6 +324,52 @@ class AgentNetwork final : public PartNetwork {
 };
 
 }  // namespace
+
+Status check_hosts_are_apart(const Places& places, const Say& say) {
+  const auto needs_network = [](const experiment::PartPlan& part) { return part.needs.network; };
+  if (places.hosts().empty() || std::ranges::none_of(places.plan().parts, needs_network)) return {};
+  const Result<std::string> own = own_network_identity();
+  if (!own) return own.error();
+  std::map<std::string, std::string> owners{{*own, "this machine"}};
+  std::vector<std::string> local;
+  for (const InterfaceAddress& one : interface_addresses()) local.push_back(one.address);
+  for (const auto& [host, link] : places.hosts()) {
+    const std::string name = "host " + host, &ssh = link->greeting().ssh_connection;
+    const auto found = link->ask(kNetworkService, "identify", {}, agent::kLease);
+    if (!found) return found.error().with_context(name);
+    const auto [owner, is_new] = owners.emplace(found->value("identity", ""), name);
+    if (!is_new)
+      return Error{ErrorKind::Refused,
+                   name + " and " + owner->second + " are one network namespace, so no rule " +
+                       "can separate them: list a machine once, or use `target: {tap: NAME}`"};
+    if (ssh.empty())
+      return Error{ErrorKind::Refused, name + " does not set SSH_CONNECTION, so its agent's " +
+                                           "connection cannot be spared: use OpenSSH there"};
+    const std::string seen_as = canonical_ip(ssh.substr(0, ssh.find(' ')));
+    if (!canonical_ips(local).contains(seen_as))
+      say("warning: " + name + " sees this machine as " + seen_as + ", which is not one of its " +
+          "addresses. Network faults do not affect clients that arrive from there");
+  }
+  return {};
+}
+
+// A run checks a pod's or a container's namespace only when its part serves: see prepare_ends().
+Status check_network_rights(const Places& places, const Part& part) {
+  const auto redirects = [&part](const experiment::TapPlan& tap) {
+    return tap.beside == part.plan().name && tap.listen.empty();
+  };
+  if (!part.plan().needs.network && std::ranges::none_of(places.plan().taps, redirects)) return {};
+  for (const Location& one : part.locations()) {
+    if (one.agent == nullptr || (!one.pod_uid.empty() && !places.is_dry_run())) continue;
+    const Result<json> tried =
+        one.agent->ask(kNetworkService, "prepare", {{"pod_uid", one.pod_uid}}, agent::kLease);
+    if (tried) continue;
+    return Error{ErrorKind::Preflight,
+                 "cannot add network rules on " + one.name + ": " + tried.error().message +
+                     (one.pod_uid.empty() ? "; nftables needs `sudo: true` or CAP_NET_ADMIN" : "")};
+  }
+  return {};
+}
 
 std::unique_ptr<PartNetwork> PartNetwork::create(SystemState& system, PartVictims& parts) {
   return std::make_unique<AgentNetwork>(system, parts);

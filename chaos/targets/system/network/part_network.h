@@ -22,6 +22,10 @@ class PartNetwork : public fault::NetworkControl {
   [[nodiscard]] virtual json environment() const = 0;
 };
 
+// Two of start_checks(). The second adds a table that matches no packet, and removes it at once.
+[[nodiscard]] Status check_hosts_are_apart(const Places& places, const Say& say);
+[[nodiscard]] Status check_network_rights(const Places& places, const Part& part);
+
 // The agent's side of it.
 [[nodiscard]] std::unique_ptr<agent::Service> network_service(agent::Session& session);
 

@@ -9,6 +9,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
+#include "chaos/base/process/command_check.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/targets/system/call_watch.h"
@@ -59,8 +60,7 @@ Hazards ProcessControl::hazards(pid_t root) const {
 Status ProcessControl::check_start() const {
   Status safe = refuse_hazards(start_hazards(), plan_.signals, plan_.disposable);
   if (!safe || words_.empty()) return safe;
-  const Result<std::string> program = find_program(words_.front());
-  return program ? Status{} : program.error();
+  return check_command_line(words_, plan_.start.is_prepared());
 }
 
 Result<HeldProcess> ProcessControl::hold_checked(const experiment::PartSignals& signals) {

@@ -1,0 +1,140 @@
+// See start_checks.h.
+#include "chaos/targets/system/start_checks.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include <netdb.h>
+#include <unistd.h>
+
+#include "chaos/base/http/carried_route.h"
+#include "chaos/base/process/command_check.h"
+#include "chaos/tap/running_taps.h"
+#include "chaos/tap/tap.h"
+#include "chaos/tap/tap_address.h"
+#include "chaos/targets/system/data_directory.h"
+#include "chaos/targets/system/network/part_network.h"
+
+namespace roulette::chaos::targets {
+namespace {
+
+using experiment::PartPlan;
+using experiment::SystemPlan;
+using experiment::TapPlan;
+
+// A part that the run starts may write them.
+Status check_probe_files(const SystemPlan& plan, const PartPlan& part) {
+  const auto makes_files = [](const PartPlan& one) {
+    return (one.is_started_by_run() && !one.is_tools_own) || !one.start.before_start.empty();
+  };
+  if (part.target.runs_probes || std::ranges::any_of(plan.parts, makes_files)) return {};
+  for (const TlsFiles& tls : {part.probe.tls, part.version.probe.tls}) {
+    for (const std::string& path : {tls.ca, tls.cert, tls.key}) {
+      if (path.empty() || path.starts_with("-----BEGIN") || ::access(path.c_str(), R_OK) == 0)
+        continue;
+      return Error{ErrorKind::Preflight,
+                   "tls: " + path + " cannot be read: " + std::strerror(errno)};
+    }
+  }
+  return {};
+}
+
+// A tap's open port says nothing about the part behind it.
+Status check_probe_is_not_a_tap(const SystemPlan& plan, const PartPlan& part) {
+  if (!part.is_started_by_run() || part.is_remote() || part.proves_readiness()) return {};
+  for (const TapPlan& tap : plan.taps) {
+    if (tap.beside.empty() && !part.ready.empty() &&
+        experiment::same_address(tap.listen, part.ready))
+      return Error{ErrorKind::Preflight, "the tap " + tap.name + " listens at " + part.ready +
+                                             ": give `ready` the part's own address"};
+  }
+  return {};
+}
+
+Status check_tap_place(const SystemPlan& plan, const TapPlan& tap) {
+  if (!tap.beside.empty()) return tap::Tap::check_beside(tap.listen, tap.to);
+  for (const TapPlan& other : plan.taps) {
+    if (other.beside.empty() && other.name < tap.name && tap::same_place(other.listen, tap.listen))
+      return Error{ErrorKind::Preflight, tap.listen + " is taken by the tap " + other.name};
+  }
+  if (const auto usable = tap::describe_tap(tap.listen, tap.to); !usable) return usable.error();
+  const Result<std::string> control = tap::tap_control(tap.listen);
+  if (!plan.cuts_taps || !control || !tap::connect_tap(*control)) return {};
+  return tap::check_network_faults(*control);
+}
+
+Status check_name(const std::string& host) {
+  if (host.ends_with(".localhost")) return {};  // libcurl knows these itself (RFC 6761, 6.3)
+  if (route_to(host)) return {};                // only the carrier can resolve it
+  addrinfo* found = nullptr;
+  if (const int failed = ::getaddrinfo(host.c_str(), nullptr, nullptr, &found); failed != 0)
+    return Error{ErrorKind::Preflight,
+                 host + ": the name has no address (" + ::gai_strerror(failed) +
+                     "): correct the URL, or add `via` if the name exists only in containers"};
+  ::freeaddrinfo(found);
+  return {};
+}
+
+void add_part_checks(const StartCheckContext& context, Part& part, std::vector<StartCheck>& out) {
+  const SystemPlan& plan = context.places.plan();
+  const std::string name = "part " + part.plan().name;
+  const bool may_execute = !context.places.is_dry_run();
+  if (part.plan().needs.changes_data()) {
+    out.push_back({name, [&plan, &part, run_dir = context.run_dir] {
+                     return check_data_directory(plan, part.plan(), run_dir);
+                   }});
+  }
+  out.push_back({name, [&part, may_execute] { return part.check_start(may_execute); }});
+  out.push_back({name, [&plan, &part] { return check_probe_files(plan, part.plan()); }});
+  out.push_back({name, [&plan, &part] { return check_probe_is_not_a_tap(plan, part.plan()); }});
+  out.push_back(
+      {name, [&places = context.places, &part] { return check_network_rights(places, part); }});
+}
+
+}  // namespace
+
+std::vector<StartCheck> start_checks(const StartCheckContext& context) {
+  const SystemPlan& plan = context.places.plan();
+  std::vector<StartCheck> out;
+  out.push_back({"hosts", [&places = context.places, warn = context.warn] {
+                   return check_hosts_are_apart(places, warn);
+                 }});
+  for (Part* part : context.parts) add_part_checks(context, *part, out);
+  for (const TapPlan& tap : plan.taps)
+    out.push_back({"tap " + tap.name, [&plan, &tap] { return check_tap_place(plan, tap); }});
+  for (const std::string& host : experiment::called_hosts(plan))
+    out.push_back({host, [host] { return check_name(host); }});
+  if (plan.leader && !plan.leader->command.empty()) {
+    out.push_back({"leader", [&plan] {
+                     return check_command_line(plan.leader->command, has_steps_before_start(plan));
+                   }});
+  }
+  out.insert(out.end(), context.of_workload.begin(), context.of_workload.end());
+  return out;
+}
+
+bool has_steps_before_start(const SystemPlan& plan) {
+  return std::ranges::any_of(plan.parts,
+                             [](const PartPlan& part) { return !part.start.before_start.empty(); });
+}
+
+std::string check_line(const std::string& name, const std::string& what) {
+  return what.starts_with(name + ": ") ? what : name + ": " + what;
+}
+
+Status make_start_checks(
+    const std::vector<StartCheck>& checks,
+    const std::function<void(const std::string& name, const std::string& line)>& failed) {
+  Status all;
+  for (const StartCheck& check : checks) {
+    const Status found = check.make();
+    if (found) continue;
+    const std::string line = check_line(check.name, found.error().message);
+    if (failed) failed(check.name, line);
+    all = both(all, Error{found.error().kind, line});
+  }
+  return all;
+}
+
+}  // namespace roulette::chaos::targets
