@@ -10,6 +10,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "chaos/base/text/cleanup.h"
 #include "chaos/base/text/nearest.h"
 #include "chaos/base/text/terminal_text.h"
 #include "chaos/cli/command.h"
@@ -135,7 +136,9 @@ int dispatch(int argc, char** argv) {
   const Command& command = chosen(manual, parsers);
   const Status bug = command.reads_planted_bug ? runtime::choose_planted_bug() : Status();
   const Result<int> code = bug ? command.action() : bug.error();
-  return code ? *code : report_error(code.error());
+  const int exit_status = code ? *code : report_error(code.error());
+  print_noted_cleanup();
+  return exit_status;
 }
 
 }  // namespace

@@ -16,6 +16,7 @@ namespace roulette::chaos::engine {
 namespace {
 
 constexpr Duration kTick = milliseconds(200);
+constexpr Duration kLookAtHealth = milliseconds(200);
 constexpr Duration kSequenceStep = milliseconds(20);
 constexpr Duration kFirstMetricsTimeout = seconds(10);
 constexpr Duration kLookAtRules = milliseconds(100);  // a lever stops a run within a second
@@ -103,6 +104,7 @@ Status Run::try_first_operation() {
   if (!make) return make.error();
   if (Status ready = set_up(*make); !ready) return ready;
   load_->close();
+  health_look_->cancel();
   subject_->abandon();
   return {};
 }
@@ -120,7 +122,11 @@ Result<RunEnd> Run::carry_out(const MakeUnderTest& make) {
                                 logged.error().message);
   const bool load_was_cut_short =
       facts_.interrupted && record::is_operators_stop(facts_.stopped_by);
+  const bool script_was_cut_short = settings_.script != nullptr && is_ended_by_death();
   heal();
+  // What a script has seen so far must not be taken for all that there is.
+  if (script_was_cut_short && !stopped_)
+    interrupt({record::Stopper::Workload, health_.fatal_death});
   alarms.finish();
   alarms_ = alarms.raised();
   finish(load_was_cut_short);
@@ -139,6 +145,39 @@ void Run::watch_rules() {
     rules_->arm(folder_->loop().now() + kLookAtRules);
   });
   rules_->arm(folder_->loop().now());
+}
+
+void Run::watch_health() {
+  health_look_ = std::make_unique<runtime::Timer>(folder_->loop(), [this] {
+    health_look_->arm(folder_->loop().now() + kLookAtHealth);
+    report_deaths();
+    if (!stopped_) act_on_health();
+  });
+  health_look_->arm(folder_->loop().now() + kLookAtHealth);
+}
+
+void Run::report_deaths() {
+  const std::size_t reported = health_.deaths.size();
+  health_ = subject_->health();
+  for (std::size_t i = reported; i < health_.deaths.size(); ++i) watcher_.say(health_.deaths[i]);
+}
+
+// After a death the load goes on only for as long as that can show a violation: an outage, or a
+// late return. What was accepted before is still waited for.
+void Run::act_on_health() {
+  if (!health_.loss.empty()) return interrupt({record::Stopper::Workload, health_.loss});
+  if (health_.fatal_death.empty()) return;
+  if (!began_load_) return interrupt({record::Stopper::Workload, health_.fatal_death});
+  subject_->revive();
+  if (load_ends_at_) return;
+  const bool measures_outage = workload_->lifetime() == workload::Lifetime::Immediate;
+  load_ends_at_ =
+      folder_->loop().now() + (measures_outage ? workload_->answer_limit() : Duration{});
+  watcher_.say("the run cannot pass any more, so it ends early");
+}
+
+bool Run::is_ended_by_death() const {
+  return load_ends_at_ && folder_->loop().now() >= std::max(*load_ends_at_, health_.overdue_at);
 }
 
 void Run::phase(const std::string& name, record::PhaseEvent event) {
@@ -170,6 +209,8 @@ Status Run::start() {
   faults_ = std::make_unique<FaultEngine>(folder_->loop(), folder_->log(), subject_->victims(),
                                           subject_->points(), e_, schedule_);
   subject_->watch(faults_.get(), faults_.get());
+  was_started_ = true;
+  watch_health();
   if (Status up = subject_->start(say_); !up) return up;
   if (Status up = workload_->start(say_); !up) return up;
   if (Status written = folder_->write("environment.json", subject_->environment_json()); !written)
@@ -210,6 +251,13 @@ Error Run::not_started(const Error& error) {
 
 Error Run::abandoned(const Error& error, const std::string& context) {
   if (load_) load_->close();  // stopping the subject runs the loop, and nothing more may be sent
+  health_look_->cancel();
+  report_deaths();
+  // It is the likely cause of the error.
+  if (!health_.fatal_death.empty() && !facts_.interrupted) {
+    facts_.interrupted = true;
+    facts_.interruption = health_.fatal_death;
+  }
   subject_->abandon();
   // No verdict will say it.
   const std::string& why = facts_.interrupted ? facts_.interruption : error.message;
@@ -228,7 +276,7 @@ Status Run::drive() {
     load_phase();
   else
     driven = settings_.script->drive(
-        {*folder_, *faults_, *load_, [this] { return stopped_; },
+        {*folder_, *faults_, *load_, [this] { return stopped_ || is_ended_by_death(); },
          [this](const std::string& problem) { facts_.problems.push_back(problem); }});
   load_->stop();
   faults_->end();
@@ -298,6 +346,7 @@ void Run::tick() {
     interrupt({record::Stopper::Rule, *why});
   if (!load_->broken().empty()) interrupt({record::Stopper::Workload, load_->broken()});
   stop_if_hopeless();
+  if (is_ended_by_death()) return folder_->loop().stop();
   if (workload_->is_settled()) faults_->count_successes(load_->counts().acknowledged);
   if (sequence_ && !stopped_) return tick_->arm(now + kTick);  // it ends the load itself
   if (!faults_->settled()) faults_pending_at_ = now;

@@ -107,12 +107,19 @@ class Run {
   // How far it came, likewise.
   [[nodiscard]] bool logged() const { return governed_ != nullptr; }
   [[nodiscard]] bool began_load() const { return began_load_; }
+  // When it is over: the parts that died by themselves, and what was undone and is left.
+  [[nodiscard]] const std::vector<std::string>& deaths() const { return health_.deaths; }
+  [[nodiscard]] Cleanup cleanup() const { return was_started_ ? subject_->cleanup() : Cleanup{}; }
 
  private:
   [[nodiscard]] Status prepare();
   [[nodiscard]] Result<RunEnd> carry_out(const MakeUnderTest& make);
   [[nodiscard]] Status set_up(const MakeUnderTest& make);
   void watch_rules();
+  void watch_health();
+  void report_deaths();
+  void act_on_health();
+  [[nodiscard]] bool is_ended_by_death() const;
   void phase(const std::string& name, record::PhaseEvent event = {});
   void interrupt(const record::Interruption& stop);
   [[nodiscard]] Status start();
@@ -158,7 +165,9 @@ class Run {
   std::unique_ptr<Load> load_;
   std::unique_ptr<FaultyClient> faulty_client_;  // where the file has a fault of the client
   std::unique_ptr<RunOperations> operations_;
-  std::unique_ptr<runtime::Timer> tick_, rules_, sequence_step_;
+  std::unique_ptr<runtime::Timer> tick_, rules_, sequence_step_, health_look_;
+  targets::Health health_;               // as last seen
+  std::optional<Instant> load_ends_at_;  // after a death that keeps the run from passing
   StopRules stop_rules_;
   std::vector<experiment::KpiRule> kpi_rules_;
   std::unique_ptr<KpiWatch> kpis_;  // where there are such rules, once all has started
@@ -167,6 +176,7 @@ class Run {
   std::string journal_;  // the text of journal.json, if the run has one
   Instant began_{}, faults_pending_at_{};
   std::int64_t started_s_ = std::time(nullptr);
+  bool was_started_ = false;  // the subject, perhaps in vain
   bool began_load_ = false, disturbed_ = false, load_over_ = false;
   bool stopped_ = false;
   bool signalled_ = false, emergency_stopped_ = false;

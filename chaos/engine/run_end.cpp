@@ -24,6 +24,7 @@ void Run::heal() {
   // A sequence that has stopped has already given the system its time.
   const bool gave_up = sequence_ && !sequence_->problem().empty();
   const auto over = [this, gave_up] {
+    if (health_.stays_down && is_ended_by_death()) return true;
     return stopped_ || (faults_->settled() && (gave_up || load_->drained() || quorum_is_gone()));
   };
   const Duration limit = subject_->return_limit();
@@ -35,8 +36,8 @@ void Run::heal() {
   const bool drained = folder_->run_until(over, limit);
   tick_->cancel();
   if (stopped_) return;
+  if (!drained || health_.stays_down) faults_->withdraw_waiting();  // nothing below would wait
   if (!drained) {
-    faults_->withdraw_waiting();  // nothing below would wait for its end
     facts_.problems.push_back("after " + std::to_string(limit.us / 1000000) +
                               " s a target had not recovered or a request had no response");
   }
@@ -111,6 +112,7 @@ void Run::finish(bool load_was_cut_short) {
   // result would look as if it had been made without them.
   if (workload_->lifetime() == workload::Lifetime::Immediate) load_->close();
   phase("settle");
+  health_look_->cancel();
   faults_->undo_all();  // of a run that was stopped: the steps below would wait for them
   const auto last_questions = [this] {
     const Status resolved = resolve();
@@ -120,6 +122,9 @@ void Run::finish(bool load_was_cut_short) {
   const targets::LastSteps steps{last_questions, export_records, load_was_cut_short};
   if (const Status finished = subject_->finish(steps, say_); !finished)
     facts_.problems.push_back("end of run: " + finished.error().message);
+  report_deaths();
+  if (!health_.fatal_death.empty())
+    facts_.problems.insert(facts_.problems.begin(), health_.fatal_death);
   load_->close();
   std::string text;
   for (const std::string& line : faults_->records()) text += line + "\n";
@@ -141,7 +146,8 @@ void Run::close_log() {
 Status Run::resolve() {
   const auto done = std::make_shared<bool>(false);  // as above
   load_->resolve([done] { *done = true; });
-  if (folder_->loop().run_until([done] { return *done; }, kResolveLimit)) return {};
+  const Duration limit = health_.stays_down ? kLastRefusals : kResolveLimit;
+  if (folder_->loop().run_until([done] { return *done; }, limit)) return {};
   return Error{ErrorKind::Network, "timed out while asking for the outcome of unanswered requests"};
 }
 

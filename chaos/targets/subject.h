@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/base/text/cleanup.h"
 #include "chaos/record/own_delay.h"
 #include "chaos/targets/points.h"
 #include "chaos/targets/victims.h"
@@ -36,6 +37,16 @@ struct QuorumStatus {
 struct SubjectFacts {
   std::vector<std::string> unasked_exits;   // nobody asked for them, no fault explains them
   std::map<std::string, double> memory_mb;  // the most that one process of a group held
+};
+
+// What has gone wrong by itself so far. Each text is safe to show.
+struct Health {
+  // The run has lost an agent, a tap or its cluster, so it cannot test anything any more.
+  std::string loss = {};
+  std::vector<std::string> deaths = {};  // of parts that no fault ended, with the end of their logs
+  std::string fatal_death = {};          // the first of those that keeps the run from passing
+  Instant overdue_at = {};               // when a part that will not come back misses its objective
+  bool stays_down = false;               // there is such a part, so nothing should wait for it
 };
 
 // Fails if either does, with the messages of both.
@@ -70,6 +81,13 @@ class Subject {
   [[nodiscard]] virtual Points& points() = 0;
   [[nodiscard]] virtual fault::NetworkControl* network() { return nullptr; }
   [[nodiscard]] virtual QuorumStatus quorum_status() const = 0;
+
+  // Looks, without waiting for anything. Call it several times a second after start().
+  [[nodiscard]] virtual Health health() { return {}; }
+  // The load has ended early. Starts again what has died, where that may show a violation.
+  virtual void revive() {}
+  // After finish() or abandon().
+  [[nodiscard]] virtual Cleanup cleanup() const { return {{std::string("stopped ") + name()}}; }
 
   // Longest that anybody who was struck may take to be back.
   [[nodiscard]] virtual Duration return_limit() const { return seconds(30); }

@@ -21,3 +21,5 @@ rules:
   - {apiGroups: [""], resources: [services], verbs: [list]}
   # Optional: warn of disruption budgets before a run.
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list]}
+  # Optional: quote the end of the log of a container that dies by itself.
+  - {apiGroups: [""], resources: [pods/log], verbs: [get]}

@@ -43,6 +43,8 @@ bool has_begun_load(const ContainedProcess& run) {
 
 void report_result(const RunResult& run) {
   json out{{"stopped", run.stopped}, {"logged", run.logged}, {"began_load", run.began_load}};
+  out["undone"] = run.cleanup.undone;
+  out["left"] = run.cleanup.left;
   if (run.end) {
     out["run_dir"] = run.end->run_dir;
   } else {
@@ -66,13 +68,17 @@ Result<RunEnd> reported_end(const json& report) {
 RunResult reported_result(const std::string& reports) {
   const json report = json::parse(reports, nullptr, false);
   if (!report.is_object())
-    return {.end = Error{ErrorKind::Preflight, "the process of the run ended without a result"},
-            .logged = true,
-            .began_load = true};
+    return {
+        .end = Error{ErrorKind::Preflight, "the process of the run ended without a result"},
+        .logged = true,
+        .began_load = true,
+        .cleanup = {.left = {{"run", "the state of a copy is unknown, because its run has died"}}}};
   return {.end = reported_end(report),
           .stopped = report.value("stopped", true),
           .logged = report.value("logged", true),
-          .began_load = report.value("began_load", true)};
+          .began_load = report.value("began_load", true),
+          .cleanup = {report.value("undone", std::vector<std::string>{}),
+                      report.value("left", std::map<std::string, std::string>{})}};
 }
 
 }  // namespace

@@ -203,7 +203,12 @@ Status try_first_operation(const experiment::Experiment& experiment, const RunOp
                                            std::strerror(errno) + "; set TMPDIR to another folder"};
   set_environment();
   LinePrinter printer;
-  Status tried = Run(experiment, settings, printer).try_first_operation();
+  Status tried;
+  {
+    Run run(experiment, settings, printer);
+    tried = run.try_first_operation();
+    note_cleanup(run.cleanup());
+  }
   std::error_code ignored;
   if (tried) fs::remove_all(settings.runs_dir, ignored);
   return tried;

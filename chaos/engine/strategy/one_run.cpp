@@ -7,6 +7,7 @@
 
 #include "chaos/base/attestation/operator_key.h"
 #include "chaos/base/process/own_files.h"
+#include "chaos/base/text/secret_text.h"
 #include "chaos/engine/strategy/described_stack.h"
 #include "chaos/engine/strategy/progress.h"
 #include "chaos/evidence/govern/governed.h"
@@ -14,6 +15,8 @@
 #include "chaos/experiment/request_checks.h"
 #include "chaos/experiment/subject_plan.h"
 #include "chaos/experiment/variables.h"
+#include "common/base/json_text.h"
+#include "common/json/json.h"
 #include "common/runtime/clock.h"
 
 namespace roulette::chaos::engine {
@@ -90,17 +93,38 @@ RunResult run_once(const experiment::Experiment& experiment, const RunOptions& o
   Progress progress(options.on_phase);
   Run run(std::move(complete).value(), settings, progress);
   Result<RunEnd> end = run.execute();
-  return {std::move(end), run.signalled() || run.emergency_stopped(),
-          runtime::monotonic_s() - began_s, run.logged(), run.began_load()};
+  return {std::move(end),
+          run.signalled() || run.emergency_stopped(),
+          runtime::monotonic_s() - began_s,
+          run.logged(),
+          run.began_load(),
+          0,
+          run.deaths(),
+          run.cleanup()};
 }
 
 Result<RunEnd> run_experiment(const experiment::Experiment& experiment, const RunOptions& options) {
   return run_once(experiment, options).end;
 }
 
-int report_run(const RunEnd& end, const RunOptions& options) {
-  if (options.json) std::cout << judge::verdict_json(end.verdict) << std::endl;
+std::string with_cleanup(std::string object, const Cleanup& cleanup) {
+  const json added{{"undone", cleanup.undone}, {"left", cleanup.left_texts()}};
+  object.erase(object.find_last_not_of(" \n", object.rfind('}') - 1) + 1);
+  return object + ",\n  \"cleanup\": " + json_line(added) + "\n}\n";
+}
+
+int report_run(const RunResult& run, const RunOptions& options) {
+  if (!run.end) {
+    const json failure{{"verdict", nullptr},
+                       {"error", without_url_secrets(run.end.error().message)}};
+    if (options.json) std::cout << with_cleanup(json_document(failure), run.cleanup) << std::endl;
+    return exit_code(run.end.error().kind);
+  }
+  const RunEnd& end = *run.end;
+  if (options.json)
+    std::cout << with_cleanup(judge::verdict_json(end.verdict), run.cleanup) << std::endl;
   print_operator_key();
+  for (const std::string& death : run.deaths) std::cerr << "\n" << death << "\n";
   print_verdict(end.verdict, end.run_dir, options.program);
   return judge::verdict_exit_code(end.verdict.verdict);
 }

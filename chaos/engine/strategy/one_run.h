@@ -48,9 +48,11 @@ struct RunResult {
   Result<RunEnd> end;    // an error: there is no verdict
   bool stopped = false;  // by a signal or by the emergency stop: no further run may start
   double took_s = 0;
-  bool logged = false;      // the audit log has it
-  bool began_load = false;  // false: it has injected no fault
-  std::uint32_t copy = 0;   // of the system (copy_runner.h); 0: the original
+  bool logged = false;                   // the audit log has it
+  bool began_load = false;               // false: it has injected no fault
+  std::uint32_t copy = 0;                // of the system (copy_runner.h); 0: the original
+  std::vector<std::string> deaths = {};  // of parts that no fault ended
+  Cleanup cleanup = {};
 };
 // The verdict is written, not printed. `experiment.path` names the run folder. The seed and the
 // duration of `options` are not used.
@@ -59,7 +61,10 @@ struct RunResult {
 [[nodiscard]] Result<RunEnd> run_experiment(const experiment::Experiment& experiment,
                                             const RunOptions& options);
 
-// Prints the verdict as `roulette run` does, and returns its exit code.
-[[nodiscard]] int report_run(const RunEnd& end, const RunOptions& options);
+// Prints the result as `roulette run` does, apart from an error's text, and returns its exit code.
+[[nodiscard]] int report_run(const RunResult& run, const RunOptions& options);
+
+// For --json: the text of a JSON object that has members, with `cleanup` added.
+[[nodiscard]] std::string with_cleanup(std::string object, const Cleanup& cleanup);
 
 }  // namespace roulette::chaos::engine

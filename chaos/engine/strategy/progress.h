@@ -2,7 +2,8 @@
 // elsewhere; all on stderr.
 //
 // Invariant: `roulette serve` reads record::kRunFolderLine, and no program reads any other line. A
-// run ends with its verdict, the reasons, its folder and the next command.
+// run ends with its verdict, the reasons, its folder and the next command. The command's last
+// line is that of chaos/base/text/cleanup.h.
 #pragma once
 
 #include <cstdint>

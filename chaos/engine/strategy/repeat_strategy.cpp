@@ -220,7 +220,7 @@ class Repeat final : public Strategy {
   Status record(const RunResult& run) override {
     runs_.push_back(run);
     code_ =
-        gravest(code_, run.end ? report_run(*run.end, options_) : exit_code(run.end.error().kind));
+        gravest(code_, report_run(run, options_));
     if (run.end) finished_.push_back(run.end->run_dir);
     const bool last_repeat = runs_.size() % options_.repeat == 0;
     if (last_repeat && !run.stopped && !options_.baselines.empty())

@@ -58,6 +58,7 @@ bool start_next_run(Strategy& strategy, RunOptions settings, Runner& runner,
 
 void record_run(Strategy& strategy, const RunResult& result, SeriesProgress& series) {
   --series.in_progress;
+  note_cleanup(result.cleanup);
   if (!result.end) static_cast<void>(report_error(result.end.error()));
   const Status recorded = strategy.record(result);
   if (!recorded) static_cast<void>(report_error(recorded.error()));
@@ -69,6 +70,7 @@ void record_run(Strategy& strategy, const RunResult& result, SeriesProgress& ser
 
 int run_series(Strategy& strategy, const RunOptions& options, Runner& runner) {
   SeriesProgress series;
+  note_cleanup({});  // also a series without a run ends with that line
   while (start_next_run(strategy, options, runner, series) || series.in_progress > 0) {
     if (const std::optional<RunResult> result = runner.wait())
       record_run(strategy, *result, series);

@@ -209,8 +209,9 @@ void leave_copies(const ExploreOptions& options, const ExploreFolder& folder) {
   std::error_code error;
   if (!options.keep && verdict_of(folder.exploration) == judge::VerdictKind::Pass)
     fs::remove_all(home, error);
-  if (fs::exists(home, error))
-    std::cerr << "copies:   " << home.string() << " has their data; a later call needs it\n";
+  if (!fs::exists(home, error)) return;
+  std::cerr << "copies:   " << home.string() << " has their data; a later call needs it\n";
+  note_cleanup({.left = {{"copies", "the data of the copies in " + home.string()}}});
 }
 
 }  // namespace roulette::chaos::explore

@@ -16,7 +16,6 @@
 namespace roulette::chaos::targets::compose {
 namespace {
 
-constexpr std::size_t kFrameHeaderBytes = 8, kFrameSizeAt = 4;
 constexpr std::size_t kQuotedLogLines = 5;
 constexpr int kHttpNotFound = 404;
 
@@ -30,19 +29,6 @@ Error engine_refusal(const std::string& what, const runtime::HttpResponse& respo
 }  // namespace
 
 // A container with a terminal sends no frames.
-std::string without_stream_frames(const std::string& body) {
-  std::string out;
-  std::size_t at = 0;
-  while (body.size() - at >= kFrameHeaderBytes && body.compare(at + 1, 3, "\0\0\0", 3) == 0) {
-    std::size_t size = 0;
-    for (std::size_t i = kFrameSizeAt; i < kFrameHeaderBytes; ++i)
-      size = size << 8U | static_cast<unsigned char>(body[at + i]);
-    out += body.substr(at + kFrameHeaderBytes, size);
-    at = std::min(body.size(), at + kFrameHeaderBytes + size);
-  }
-  return out + body.substr(at);
-}
-
 Result<runtime::HttpResponse> EngineApi::send(const char* method, const std::string& path,
                                               const json& body, Duration limit) const {
   const std::string silent = "no container engine answers at " + socket_ + ": ";

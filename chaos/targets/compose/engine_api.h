@@ -8,6 +8,7 @@
 
 #include "chaos/targets/compose/container_facts.h"
 #include "chaos/targets/compose/limits.h"
+#include "chaos/targets/system/process/restarter.h"
 #include "common/runtime/http_message.h"
 
 namespace roulette::chaos::targets::compose {
@@ -46,7 +47,6 @@ class EngineApi {
   std::string socket_;
 };
 
-// The text of a response that interleaves standard output and error in frames.
-[[nodiscard]] std::string without_stream_frames(const std::string& body);
+using targets::without_stream_frames;
 
 }  // namespace roulette::chaos::targets::compose

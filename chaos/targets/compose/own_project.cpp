@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "chaos/base/process/own_files.h"
+#include "chaos/base/text/cleanup.h"
 #include "chaos/targets/compose/compose_model.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
@@ -160,14 +161,15 @@ OwnProject::~OwnProject() {
   if (!is_ours_) return;
   const bool was_made = json_in(folder_ / kNoteFile).is_object();
   const Status left = is_kept_ ? write_note(true) : remove_project(folder_);
+  const std::string project = "Compose project " + name();
+  const std::string remedy = " (`roulette clean --yes` removes it)";
   if (!left)
-    std::cerr << "warning: Compose project " << name() << " is left: " << left.error().message
-              << "; `roulette clean --yes` tries again to remove it\n";
+    note_cleanup(
+        {.left = {{project, project + " was not removed: " + left.error().message + remedy}}});
   else if (is_kept_)
-    std::cerr << "stack:    Compose project " << name()
-              << " keeps running for the next call; `roulette clean --yes` removes it\n";
+    note_cleanup({.left = {{project, project + " keeps running for the next call" + remedy}}});
   else if (was_made)
-    std::cerr << "stack:    Compose project " << name() << " was removed\n";
+    note_cleanup({.undone = {"removed " + project}});
 }
 
 Status OwnProject::read_model() {

@@ -41,7 +41,7 @@ Status ProjectConnection::open(const Line& say) {
   if (!opened) return opened.error();
   link_ = std::move(opened).value();
   link_->on_lost([this](const std::string& why) {
-    places_.trouble("the agent of " + plan_.text() + " was lost: " + why);
+    places_.lose("the agent of " + plan_.text() + " was lost: " + why);
   });
   const auto witness =
       experiment::split_address(experiment::address_of_url(places_.plan().workload->witness_url()));

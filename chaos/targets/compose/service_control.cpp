@@ -63,6 +63,7 @@ class ServiceControl final : public PartControl,
                              public Located,
                              public ChoosesVictims,
                              public Reconnectable,
+                             public Logged,
                              public Restartable {
  public:
   explicit ServiceControl(const PartContext& context)
@@ -82,6 +83,25 @@ class ServiceControl final : public PartControl,
     }
     return Incarnation{joined(found, " ", [](const auto* one) { return one->state.process; }),
                        joined(found, ", ", name_of)};
+  }
+
+  std::string why_unknown() const override {
+    if (replicas().empty()) return "its project cannot be used";
+    return project().link()->is_lost() ? "its agent was lost" : "";
+  }
+
+  // Of the first container that does not run.
+  std::string log_end() override {
+    const Replicas all = replicas();
+    const auto down = std::ranges::find_if_not(all, &ProjectContainer::runs);
+    if (down == all.end()) return "";
+    return engine_container((*down)->facts.id, project().engine().socket())->log_end();
+  }
+
+  bool is_left_down() override {
+    return std::ranges::any_of(replicas(), [](const ProjectContainer* one) {
+      return !one->runs() && one->state.left_down;
+    });
   }
 
   std::string terms() const override {

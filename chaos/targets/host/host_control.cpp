@@ -9,6 +9,7 @@
 
 #include <fcntl.h>
 
+#include "chaos/base/text/terminal_text.h"
 #include "chaos/targets/host/part_messages.h"
 #include "chaos/targets/host/ssh_host.h"
 #include "chaos/targets/system/part_software.h"
@@ -18,7 +19,8 @@
 namespace roulette::chaos::targets::host {
 namespace {
 
-constexpr Duration kHostCheckLimit = seconds(60);  // a check may run every probe once
+constexpr Duration kHostCheckLimit = seconds(60);        // a check may run every probe once
+constexpr Duration kHostTextLimit = milliseconds(1500);  // blocks the loop: below a tap's lease
 constexpr Duration kAskForProbes = milliseconds(250);
 
 // What the link's callbacks write; they may outlive the control.
@@ -54,6 +56,7 @@ class HostControl final : public PartControl,
                           public Pausable,
                           public Located,
                           public Launchable,
+                          public Logged,
                           public Restartable,
                           public Stoppable {
  public:
@@ -67,7 +70,14 @@ class HostControl final : public PartControl,
       return Error{ErrorKind::Preflight, "on " + place() + ": " + state().why_down};
     return incarnation_of(state().running);
   }
+  std::string why_unknown() const override {
+    if (const Status opened = open(); !opened) return opened.error().message;
+    return view_->lost ? view_->lost->message : state().why_unknown;
+  }
   std::string terms() const override { return state().terms; }
+  bool is_left_down() override { return state().left_down; }
+  std::string log_end() override { return visible_line(ask_text("log_end")); }
+  Changes changes() override { return {ask_text("changed_account"), ask_text("changed_folder")}; }
 
   PendingSoftware software() override {
     PendingSoftware out;
@@ -199,6 +209,13 @@ class HostControl final : public PartControl,
       return Error{ErrorKind::Corrupt, "the agent on " + place() + " sent a malformed reply"};
     }
     return {};
+  }
+
+  // Empty without an answer.
+  std::string ask_text(const std::string& operation) const {
+    if (!open()) return "";
+    const auto reply = link_->ask(kPartService, operation, {{"part", plan_.name}}, kHostTextLimit);
+    return reply && reply->is_string() ? reply->get<std::string>() : "";
   }
 
   // Our caller names the part.

@@ -37,7 +37,7 @@ json blank_plan_fields() {
 ROULETTE_JSON_MEMBERS(RemoteProcess, id, description, start, pid)
 ROULETTE_JSON_MEMBERS(RemotePartState, sequence, running, why_down, terms, launch_report, exited,
                       paused, signalled, survivors, ready, why_not_ready, probe_asked_us, wait,
-                      return_error, return_refused)
+                      return_error, return_refused, why_unknown, left_down)
 
 json part_state_message(const RemotePartState& state) {
   return state;

@@ -30,7 +30,8 @@ struct RemotePartState {
   std::uint64_t sequence = 0;
   RemoteProcess running;  // without an id: none, because of `why_down`
   std::string why_down, terms, launch_report;
-  bool exited = false, paused = false;
+  std::string why_unknown;  // see PartControl
+  bool exited = false, paused = false, left_down = false;
   RemoteProcess signalled;  // by the latest SIGKILL or SIGTERM
   std::string survivors;    // of that signal
   // Of `running`. `probe_asked_us` repeats the run's own clock from its latest "probe" request.

@@ -42,6 +42,9 @@ class ServedPart {
 
   Result<json> handle(const std::string& operation, const json& arguments) {
     if (operation == "software") return software();
+    if (operation == "log_end") return json(control_.log_end());
+    if (operation == "changed_account") return json(control_.changes().account);
+    if (operation == "changed_folder") return json(control_.changes().folder);
     const Status done = act(operation, arguments);
     look();
     if (!done) return done.error();
@@ -162,6 +165,8 @@ class ServedPart {
     const Result<Incarnation> found = control_.find();
     if (found) now.running = remote_process(*found);
     if (!found) now.why_down = found.error().message;
+    if (!found) now.why_unknown = control_.why_unknown();
+    now.left_down = !found && control_.is_left_down();
     now.terms = control_.terms();
     now.exited = control_.has_exited();
     now.paused = pausing_ && pausable_->is_paused();

@@ -74,7 +74,7 @@ class SshHosts final : public PlaceConnection {
       auto link = open_host(places_.loop(), host, needs_nft);
       if (!link) return link.error();
       (*link)->on_lost([&places = places_, name = host.name](const std::string& why) {
-        places.trouble("the agent on host " + name + " was lost: " + why);
+        places.lose("the agent on host " + name + " was lost: " + why);
       });
       say("host " + host.name + ": " + host.ssh + " is " + (*link)->greeting().host_name);
       places_.add_host(host.name, std::move(link).value());

@@ -7,11 +7,13 @@
 
 #include <algorithm>
 #include <csignal>
+#include <deque>
 #include <functional>
 #include <set>
 #include <tuple>
 #include <utility>
 
+#include "chaos/base/text/quoted_output.h"
 #include "chaos/base/text/shell_word.h"
 #include "chaos/record/fault_line.h"
 #include "chaos/targets/kubernetes/back_off.h"
@@ -34,6 +36,7 @@ constexpr Duration kBackOffInterval = milliseconds(250);
 constexpr Duration kPodEndReportLimit = seconds(30);  // beyond the pod's grace period
 constexpr std::uint64_t kMaxPodGraceSeconds = 900;
 constexpr int kHttpTooManyRequests = 429;
+constexpr std::size_t kPodLogLines = 5;
 
 // A container that a fault was sent to.
 struct PodHit {
@@ -45,6 +48,11 @@ struct PodHit {
 };
 using PodHits = std::vector<std::shared_ptr<PodHit>>;
 
+// A container that has ended without a fault.
+struct PodDeath {
+  std::string pod, container_id, what;
+};
+
 class PodControl final : public PartControl,
                          public Checkable,
                          public Identifiable,
@@ -54,6 +62,7 @@ class PodControl final : public PartControl,
                          public Located,
                          public ChoosesVictims,
                          public OnNodes,
+                         public ReportsDeaths,
                          public Restartable,
                          public Stoppable {
  public:
@@ -80,6 +89,18 @@ class PodControl final : public PartControl,
     });
     if (now.id.empty()) return Error{ErrorKind::Preflight, "no container runs" + unready_pods()};
     return now;
+  }
+
+  std::string why_unknown() const override {
+    return watch_ ? watch_->failure() : "its pods cannot be used";
+  }
+
+  // One at a time, because each log blocks the loop.
+  std::vector<std::string> take_deaths() override {
+    if (deaths_.empty()) return {};
+    const PodDeath death = deaths_.front();
+    deaths_.pop_front();
+    return {death.what + with_log_end(log_end(death))};
   }
 
   std::string terms() const override {
@@ -297,6 +318,8 @@ class PodControl final : public PartControl,
 
   Status end(runtime::EventLoop& /*loop*/, Duration /*limit*/) override {
     if (settled_) report_unexplained_ends();
+    for (const PodDeath& death : std::exchange(deaths_, {}))
+      places_.trouble("part " + part_.name + ": " + death.what);
     settled_ = false;
     retry_.cancel();
     back_off_timer_.cancel();
@@ -367,13 +390,14 @@ class PodControl final : public PartControl,
   }
 
   void report_unexplained_ends() {
-    const auto report = [this](const std::string& id, const std::string& what) {
+    const auto report = [this](const std::string& id, const std::string& pod,
+                               const std::string& what) {
       if (!explained_.insert(id).second) return;
-      places_.trouble("part " + part_.name + ": " + what +
-                      (once_paused_.contains(id)
-                           ? " during or after a pause: if its liveness probe did that, shorten "
-                             "the pause or relax the probe"
-                           : " although no fault hit it: read its events and its log"));
+      deaths_.push_back({pod, id,
+                         what + (once_paused_.contains(id)
+                                     ? " during or after a pause: if its liveness probe did that, "
+                                       "shorten the pause or relax the probe"
+                                     : " although no fault hit it")});
     };
     for (const auto& [id, node] : watch_->evicted()) {
       if (lost_until_.contains(node)) explained_.insert(id);
@@ -381,13 +405,31 @@ class PodControl final : public PartControl,
     for (const auto& [id, end] : watch_->ends()) {
       if (!last_hit_.contains(end.pod_uid)) continue;  // it was being deleted before the run
       if (replaced_.contains(end.pod_uid)) continue;
-      report(id, "the container of pod " + end.pod + " exited with status " + end.exit_code);
+      report(id, end.pod,
+             "the container of pod " + end.pod + " exited with status " + end.exit_code);
     }
     const std::vector<PodFacts> pods = watch_->pods();
     for (const auto& [id, pod] : seen_running_) {
       if (std::ranges::count(pods, id, &PodFacts::container_id) == 0)
-        report(id, "pod " + pod + " was removed or restarted");
+        report(id, pod, "pod " + pod + " was removed or restarted");
     }
+  }
+
+  // Once the kubelet has started another container, the dead one's log is the previous one.
+  std::string log_end(const PodDeath& death) const {
+    const std::vector<PodFacts> pods = watch_->pods();
+    const auto pod = std::ranges::find(pods, death.pod, &PodFacts::name);
+    if (pod == pods.end()) return "";
+    const bool is_previous = !pod->container_id.empty() && pod->container_id != death.container_id;
+    CurlRequest request = api().prepared(
+        "GET",
+        "/api/v1/namespaces/" + plan().name_space + "/pods/" + pod->name +
+            "/log?container=" + string_member(pod->spec, "name") +
+            "&tailLines=" + std::to_string(kPodLogLines) + (is_previous ? "&previous=true" : ""),
+        nullptr);
+    request.timeout = kPodCallLimit;
+    const Result<runtime::HttpResponse> log = curl_fetch(std::move(request));
+    return log && log->status == 200 ? quoted_output(log->body, kPodLogLines, {}) : "";
   }
 
   // The pod that was aimed at, then those that run, the one that has waited longest first.
@@ -565,6 +607,7 @@ class PodControl final : public PartControl,
   PodHits ending_, paused_;                        // of the last fault of each kind
   Incarnation signalled_;
   bool end_is_awaited_ = false;  // until survivors() has reported the proof
+  std::deque<PodDeath> deaths_;  // not yet taken
   // Container ids:
   std::set<std::string> before_fault_, killed_, once_paused_;
   std::set<std::string> explained_;                  // their end is not reported, or not again

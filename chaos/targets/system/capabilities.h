@@ -126,6 +126,30 @@ class OnNodes {
   virtual void prefer_disposable_nodes(bool on) = 0;
 };
 
+// ---- when it dies by itself ----
+
+// It has a log besides what the error of find() quotes.
+class Logged {
+ public:
+  virtual ~Logged() = default;
+  // The last lines, through quoted_output(); empty if there are none. Blocks for about a second.
+  [[nodiscard]] virtual std::string log_end() = 0;
+};
+
+// It sees the ends of its instances itself, and each one keeps the run from passing. Without this,
+// the run looks with find().
+class ReportsDeaths {
+ public:
+  virtual ~ReportsDeaths() = default;
+  // Since the last call, each with the end of its log: "pod a exited with status 1; its log ...".
+  [[nodiscard]] virtual std::vector<std::string> take_deaths() = 0;
+};
+
+// "; its log ends: ...", or nothing.
+[[nodiscard]] inline std::string with_log_end(const std::string& lines) {
+  return lines.empty() ? "" : "; its log ends: " + lines;
+}
+
 // ---- after a fault ----
 
 // The run starts it with a command.
@@ -157,6 +181,8 @@ class Restartable {
   // The longest for which others may put off its restart because of earlier faults.
   [[nodiscard]] virtual Duration longest_back_off() const { return {}; }
   virtual void returned() {}
+  // After find() has failed: nothing will start it unless the run does.
+  [[nodiscard]] virtual bool is_left_down() { return false; }
   // How it differs from what the run found, after the run has restarted it. Each may be empty.
   struct Changes {
     std::string account = {};  // "runs as user 0 and group 0 instead of ..."

@@ -83,6 +83,20 @@ Result<Incarnation> Part::find() const {
   return now;
 }
 
+std::string Part::why_unknown() const {
+  return control_->find() ? "" : control_->why_unknown();
+}
+
+std::string Part::log_end() const {
+  auto* logged = control_->as<Logged>();
+  return logged == nullptr ? "" : with_log_end(logged->log_end());
+}
+
+std::string Part::start_hint() const {
+  const std::string command = restart_ == nullptr ? "" : restart_->start_by_hand();
+  return "; start it by hand" + (command.empty() ? "" : ": " + command);
+}
+
 std::optional<ProcessFacts> Part::local_process() const {
   const Result<Incarnation> now = control_->find();
   return now ? now->process : std::nullopt;
@@ -164,9 +178,9 @@ Result<bool> Part::has_started(Duration limit) {
   has_served_ = has_served_ || (now && is_ready(*now));
   if (now && has_served_) return !belongs_to_run() || waited >= kStaysUp;
   if (waited < limit) return false;
-  return Error{ErrorKind::Preflight, why_not_serving(now) + " (waited " +
-                                         std::to_string(limit.us / 1'000'000) +
-                                         " s; `start_within_s` sets that)"};
+  return Error{ErrorKind::Preflight,
+               why_not_serving(now) + " (waited " + std::to_string(limit.us / 1'000'000) +
+                   " s; `start_within_s` sets that)" + (now ? "" : log_end())};
 }
 
 // A later fault may have removed what a step `creates`, and that must not be repaired.
@@ -272,6 +286,19 @@ Status Part::bring_back(Duration limit, const Back& back, bool force) {
   return {};
 }
 
+// Only a part that is seen to be down has to be started.
+Error Part::not_back(const Result<Incarnation>& now, bool restarted) const {
+  if (const std::string why = now ? "" : control_->why_unknown(); !why.empty())
+    return {ErrorKind::Preflight, "it is unknown whether " + plan_.name + " has come back: " + why};
+  const std::string head = plan_.name + " has not come back: ";
+  if (now && !restarted) return {ErrorKind::Preflight, head + "it runs, but was not started again"};
+  const std::string why = why_not_serving(now);
+  if (now) return {ErrorKind::Preflight, head + "it runs, but is not ready: " + why};
+  const auto* launcher = control_->as<Launchable>();
+  const bool quotes_log = launcher != nullptr && !launcher->launch_report().empty();
+  return {ErrorKind::Preflight, head + why + (quotes_log ? "" : log_end()) + start_hint()};
+}
+
 void Part::await_return(Instant limit, const Back& back) {
   const auto report = [&](Result<Incarnation> outcome) {
     returning_ = false;
@@ -288,13 +315,7 @@ void Part::await_return(Instant limit, const Back& back) {
     if (const Status coming = restart_->follow_return(now.ok(), loop_.now()); !coming)
       return report(coming.error());
   }
-  if (loop_.now() >= limit || (!now && has_exited())) {
-    const std::string why = now && !restarted ? "it was not started again" : why_not_serving(now);
-    const std::string command = restart_ == nullptr ? "" : restart_->start_by_hand();
-    return report(Error{ErrorKind::Preflight, plan_.name + " has not come back: " + why +
-                                                  "; start it by hand" +
-                                                  (command.empty() ? "" : ": " + command)});
-  }
+  if (loop_.now() >= limit || (!now && has_exited())) return report(not_back(now, restarted));
   const Duration interval = restart_ == nullptr ? kUsualFindInterval : restart_->find_interval();
   again(now ? kLookForReady : interval, [this, limit, back] { await_return(limit, back); });
 }

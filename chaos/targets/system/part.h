@@ -31,6 +31,7 @@ class Part {
 
   [[nodiscard]] const experiment::PartPlan& plan() const { return plan_; }
   [[nodiscard]] bool belongs_to_run() const { return plan_.is_started_by_run(); }
+  [[nodiscard]] bool was_launched() const { return first_start_.has_value(); }
   [[nodiscard]] PartControl& control() const { return *control_; }
   // The next five ask a capability, and have a neutral result for a control without it.
   [[nodiscard]] CallWatch* call_watch() const;
@@ -40,6 +41,14 @@ class Part {
   [[nodiscard]] bool has_exited() const;
   // What a signal would reach now.
   [[nodiscard]] Result<Incarnation> find() const;
+  // Why it cannot be seen now whether it runs; empty if that can be seen.
+  [[nodiscard]] std::string why_unknown() const;
+  // "; its log ends: ...", or nothing. Blocks for about a second.
+  [[nodiscard]] std::string log_end() const;
+  // "; start it by hand: COMMAND"
+  [[nodiscard]] std::string start_hint() const;
+  // Why serves() has just said no, although it runs.
+  [[nodiscard]] std::string why_not_ready() const { return why_not_serving(control_->find()); }
   // Nothing where it does not run, or not on this machine.
   [[nodiscard]] std::optional<ProcessFacts> local_process() const;
   // "process 4711 of user 0, /usr/bin/payout; " and who restarts it.
@@ -87,6 +96,7 @@ class Part {
   [[nodiscard]] Status own_readiness(const Incarnation& now) const;
   [[nodiscard]] bool is_ready(const Incarnation& now);
   [[nodiscard]] std::string why_not_serving(const Result<Incarnation>& now) const;
+  [[nodiscard]] Error not_back(const Result<Incarnation>& now, bool restarted) const;
   void again(Duration after, std::function<void()> look);
   [[nodiscard]] Status follow_death(const Result<Incarnation>& signalled, const Done& gone);
   void await_death(Instant limit, const Done& gone);

@@ -36,6 +36,8 @@ class PartControl {
 
   // The incarnation that runs now, or why there is none.
   [[nodiscard]] virtual Result<Incarnation> find() = 0;
+  // After find() has failed: why it cannot be seen whether the part runs. Empty: it is down.
+  [[nodiscard]] virtual std::string why_unknown() const { return ""; }
   // Refused, with the remedy, where one of the plan's signals would do harm.
   [[nodiscard]] virtual Status check_signals() = 0;
   // SIGKILL or SIGTERM; returns who got it. A second one goes to what has survived the first.

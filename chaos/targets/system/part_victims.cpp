@@ -18,18 +18,8 @@ constexpr Duration kReturnLimit = seconds(60);      // for a part without an obj
 constexpr Duration kBeyondObjective = seconds(10);  // with one to say how late it was,
 constexpr Duration kMaxReturnLimit = seconds(900);  // but not for ever
 constexpr Duration kLastProbeLimit = seconds(5);    // for a part that is on its way back by itself
+constexpr Duration kWaitAfterLoss = seconds(3);
 constexpr Duration kLastProbeInterval = milliseconds(100);
-
-Duration return_limit_of(const Part& running) {
-  const experiment::PartPlan& part = running.plan();
-  const auto* restart = running.control().as<Restartable>();
-  const Duration back_off = restart == nullptr ? Duration{} : restart->longest_back_off();
-  const Duration least = std::max(kReturnLimit, seconds(part.start.within_s));
-  if (!part.returns_within_ms) return least + back_off;
-  return back_off +
-         std::max(least, std::min(milliseconds(*part.returns_within_ms) + kBeyondObjective,
-                                  kMaxReturnLimit));
-}
 
 // A restart breaks the connections of a part's clients, so they come after it.
 void list_after_servers(const experiment::SystemPlan& plan, const std::string& part,
@@ -44,6 +34,17 @@ void list_after_servers(const experiment::SystemPlan& plan, const std::string& p
 }
 
 }  // namespace
+
+Duration PartVictims::return_limit_of(const Part& running) {
+  const experiment::PartPlan& part = running.plan();
+  const auto* restart = running.control().as<Restartable>();
+  const Duration back_off = restart == nullptr ? Duration{} : restart->longest_back_off();
+  const Duration least = std::max(kReturnLimit, seconds(part.start.within_s));
+  if (!part.returns_within_ms) return least + back_off;
+  return back_off +
+         std::max(least, std::min(milliseconds(*part.returns_within_ms) + kBeyondObjective,
+                                  kMaxReturnLimit));
+}
 
 void SystemState::record(record::PartLine line) {
   if (!part_records) check(part_records.emplace().create(run_dir, record::kPartsRecord));
@@ -68,12 +69,14 @@ std::vector<Part*> PartVictims::parts() {
 
 Status PartVictims::start(const Say& say, const std::function<bool()>& cancelled) {
   if (Status up = start_all(system_.loop, parts(), kSystemStartLimit, cancelled); !up) return up;
+  has_started_ = true;
+  for (auto& [name, member] : members_) member.up = true;
   for (auto& [name, member] : members_) {
-    member.up = true;
     if (member.part.plan().needs.power_loss)
       member.is_witness = system_.observer->is_witness(member.part);
     const Result<std::string> found = member.part.description();
     if (!found) return found.error();
+    if (const Result<Incarnation> now = member.part.find()) expect(member, *now);
     say("part " + name + ": " + *found);
     for (const std::string& warning : member.part.warnings()) say("warning: " + warning);
     if (Status kept = member.part.plan().needs.rollback ? member.disk->keep_copy() : Status{};
@@ -104,14 +107,17 @@ Status PartVictims::reconnect(const Say& say, const std::function<bool()>& cance
                                              return_limit_of(part) + kPartEndLimit));
     if (Status served = outcome->value_or(Error{ErrorKind::Preflight, "interrupted"}); !served)
       return served;
+    members_.at(name).was_restarted = true;
+    if (const Result<Incarnation> now = part.find()) expect(members_.at(name), *now);
   }
   return {};
 }
 
 bool PartVictims::is_recovering() const {
   if (workload_faults_ > 0) return true;
-  return std::ranges::any_of(
-      members_, [](const auto& one) { return !one.second.up && !one.second.left_down; });
+  return std::ranges::any_of(members_, [](const auto& one) {
+    return !one.second.up && !one.second.left_down && !one.second.given_up;
+  });
 }
 
 bool PartVictims::runs(const std::string& name) const {
@@ -220,7 +226,7 @@ int PartVictims::cut_power(const Victim& victim) {
     return killed;
   });
   if (sent != 0) return sent;
-  member.without_power = true;
+  member.without_power = member.has_lost_data = true;
   member.part.call_watch()->sync_gate().close();
   return 0;
 }
@@ -281,7 +287,9 @@ Status PartVictims::take_records(const Victim& victim, RecoverHow how, std::uint
     return Error{ErrorKind::Refused, victim.name + " has no disposable data directory"};
   if (member.part.find())
     return Error{ErrorKind::Refused, victim.name + " was restarted before its data was changed"};
-  return member.disk->take_data(how, fault_id);
+  Status taken = member.disk->take_data(how, fault_id);
+  member.has_lost_data = member.has_lost_data || taken.ok();
+  return taken;
 }
 
 void PartVictims::leave_down(const Victim& victim) {
@@ -305,7 +313,7 @@ int PartVictims::pause(const std::string& name) {
     return -ESRCH;
   }
   member.up = false;
-  member.dying = member.killed = true;
+  member.dying = member.killed = member.was_paused = true;
   member.awaited = false;  // Part waits for one thing at a time; resume() asks again
   member.paused = remote ? kRemotePid : found->pid;
   if (!remote) own ? on_guarded(found->pid) : taps_.guard(*found);
@@ -337,6 +345,7 @@ Status PartVictims::resume(const Victim& victim) {
   Status resumed = member.part.go_on();
   const pid_t paused = std::exchange(member.paused, 0);
   if (!member.part.belongs_to_run() && paused != kRemotePid) taps_.unguard(paused);
+  member.may_be_paused = !resumed && member.part.plan().is_remote();
   const bool was_starting = member.faulted;
   member.up = resumed.ok() && !was_starting;
   if (resumed && was_starting) system_.check(wait_for(victim.name, false));
@@ -389,6 +398,7 @@ Status PartVictims::wait_for(const std::string& name, bool start) {
   // Not only when it is ready: it may need a lock that its old connection still holds.
   taps_.outages().end(name);
   const auto back = [this, name](const Result<Incarnation>& now) {
+    if (now) expect(members_.at(name), *now);
     on_back(name, now ? Status{} : now.error());
   };
   Status waits = member.part.bring_back(return_limit_of(member.part), back, start);
@@ -403,10 +413,15 @@ void PartVictims::on_back(const std::string& name, const Status& back) {
   member.awaited = false;
   if (back) {
     member.up = true;
-    member.faulted = false;
+    member.faulted = member.given_up = false;
+    member.was_restarted = true;
     changed_();
     system_.observer->recovered();
     return system_.ends->serves(victim_named(name));
+  }
+  if (member.part.has_exited() && member.part.why_unknown().empty() && !member.given_up) {
+    give_up(member);
+    return note_death("part " + back.error().message, true);
   }
   if (back.error().kind != ErrorKind::Refused || member.started) return system_.check(back);
   // Its supervisor has failed. The run starts it, so that the remaining faults still test
@@ -416,16 +431,33 @@ void PartVictims::on_back(const std::string& name, const Status& back) {
 }
 
 void PartVictims::restore(const std::string& name) {
-  runtime::EventLoop& loop = system_.loop;
   Member& member = members_.at(name);
   if (member.paused != 0) static_cast<void>(resume(victim_named(name)));
   const auto has_ended = [&] { return !member.dying && !member.without_power; };
-  const bool tried = member.started && !member.awaited;
-  if (!member.faulted || tried || !loop.run_until(has_ended, kPartEndLimit)) return;
+  const bool tried = member.given_up || (member.started && !member.awaited);
+  if (!member.faulted || tried || member.may_be_paused) return;
+  if (!await_part(member, has_ended, kPartEndLimit)) return;
   if (!member.awaited) system_.check(wait_for(name, true));
-  // on_back() reports the outcome.
-  static_cast<void>(loop.run_until([&] { return !member.awaited; },
-                                   return_limit_of(member.part) + kPartEndLimit));
+  await_back(member);
+}
+
+// After a loss, a signal to a remote part may never have been sent, and its return may go unseen.
+bool PartVictims::await_part(const Member& member, const std::function<bool()>& done,
+                             Duration limit) {
+  const Instant began = system_.loop.now();
+  const auto is_pointless = [&] {
+    if (system_.health.loss.empty() || !member.part.plan().is_remote()) return false;
+    return system_.loop.now() - began >= kWaitAfterLoss || !member.part.why_unknown().empty();
+  };
+  while (!done() && !is_pointless() && system_.loop.now() - began < limit)
+    static_cast<void>(system_.loop.run_until(done, kLastProbeInterval));
+  return done();
+}
+
+// The callback of the wait reports the outcome.
+void PartVictims::await_back(const Member& member) {
+  static_cast<void>(await_part(
+      member, [&member] { return !member.awaited; }, return_limit_of(member.part) + kPartEndLimit));
 }
 
 void PartVictims::restore_all() {
@@ -435,27 +467,46 @@ void PartVictims::restore_all() {
   }
 }
 
+// After a loss no probe is asked, because the way to the part may be what was lost.
 void PartVictims::check_all_serve() {
   runtime::EventLoop& loop = system_.loop;
+  const bool probes = system_.health.loss.empty();
   for (auto& [name, member] : members_) {
     if (member.left_down) continue;
-    const Instant until = loop.now() + kLastProbeLimit + member.part.probe_time();
-    while (member.up && !member.part.serves() && !member.part.has_exited() && loop.now() < until)
+    Part& part = member.part;
+    const Instant until = loop.now() + kLastProbeLimit + part.probe_time();
+    while (probes && member.up && !part.serves() && !part.has_exited() && loop.now() < until)
       static_cast<void>(loop.run_until([] { return false; }, kLastProbeInterval));
-    if (!member.up || !member.part.serves())
-      system_.trouble("part " + name + " is down: " +
-                      (member.part.belongs_to_run()
-                           ? "run again with --keep, and read work/" + name + ".log"
-                           : "start it again"));
+    if (probes && member.up && part.serves()) continue;
+    const Result<Incarnation> now = part.control().find();
+    if (now && probes)
+      system_.trouble(
+          "part " + name + " runs, but " +
+          (member.up ? "is not ready: " + part.why_not_ready() : "was not seen to recover"));
+    if (now) continue;
+    if (const std::string why = part.control().why_unknown(); !why.empty())
+      system_.trouble("the state of part " + name + " is unknown: " + why);
+    else if (member.given_up || member.dead)
+      system_.trouble("part " + name + " is down");
+    else
+      system_.trouble("part " + name + " is down: " + now.error().message + part.log_end());
   }
 }
 
 void PartVictims::end_all() {
   for (const auto& [name, member] : members_) {
     if (member.left_down && (member.paused != 0 || !member.part.belongs_to_run())) restore(name);
+    // It ran when the run began. Only now, because a witness must not be asked after a restart.
+    if (!member.dead || member.part.belongs_to_run()) continue;
+    start_dead(name);
+    await_back(member);
   }
-  for (const std::string& name : experiment::stopping_order(system_.plan.parts))
-    system_.check(members_.at(name).part.end(kPartEndLimit));
+  for (const std::string& name : experiment::stopping_order(system_.plan.parts)) {
+    Member& member = members_.at(name);
+    const Status ended = member.part.end(kPartEndLimit);
+    member.has_survivors = !ended;
+    system_.check(ended);
+  }
   if (auto records = std::exchange(system_.part_records, std::nullopt))
     system_.check(records->end(system_.loop.now().us));
 }

@@ -41,14 +41,21 @@ struct SystemState {
   std::string troubles = {};  // in order; any of them keeps the run from passing
   std::optional<record::RecordWriter> part_records = {};  // from the first of them on
   record::OwnDelayLog holds = {};
+  Health health = {};
 
   void trouble(const std::string& what) { troubles += (troubles.empty() ? "" : "; ") + what; }
   void check(const Status& status) {
     if (!status) trouble(status.error().message);
   }
+  // See Health::loss. The first one is the reason for which the run stops.
+  void lose(const std::string& what) {
+    if (health.loss.empty()) health.loss = what;
+    trouble(what);
+  }
   // A held system call, or a change to a part's data.
   void record(record::PartLine line);
-  Places places{loop, plan, [this](const std::string& what) { trouble(what); }};
+  Places places{loop, plan, [this](const std::string& what) { trouble(what); },
+                [this](const std::string& what) { lose(what); }};
   std::unique_ptr<Carrier> carrier = {};  // with `via`; it uses the links of `places`
   OffLoop off_loop{loop};
   // Where a part or a tap that the run starts writes its output.
@@ -80,6 +87,16 @@ class PartVictims final : public Victims {
     bool left_down = false;              // by `recover: {how: none}`
     bool without_power = false;          // until its end is reported
     std::unique_ptr<PartDisk> disk;      // if a fault may change its data
+    bool was_restarted = false, was_paused = false, has_lost_data = false;  // by this run
+    bool may_be_paused = false;  // its last resumption has failed
+    bool has_survivors = false;  // the end of the run could not stop it
+    bool was_revived = false;    // once is enough to see what its death has caused
+    // For part_deaths.cpp:
+    std::optional<Incarnation> seen;     // the one that is expected to run
+    std::optional<HeldProcess> process;  // its process, if that is on this machine
+    std::optional<Instant> down_since, unknown_since;
+    std::string death;                    // its latest
+    bool dead = false, given_up = false;  // by itself, until it is back; it will not come back
   };
 
   // `taps` is not used before start().
@@ -136,7 +153,29 @@ class PartVictims final : public Victims {
   // Stops the parts that the run started, and restores others that were left down. Runs the loop.
   void end_all();
 
+  // ---- parts that die by themselves (part_deaths.cpp), after start()
+  // Updates SystemState::health. It does nothing before all parts have served.
+  void look_for_deaths();
+  // Starts each dead part once, unless it is the witness or the workload measures its outage.
+  void revive();
+  // Whether the workload's witness may not answer any more.
+  [[nodiscard]] bool may_lack_witness() const;
+
+  // After end_all(), while the places are open: adds what was done to the parts, and their state.
+  void account(Cleanup& out);
+
  private:
+  static void expect(Member& member, const Incarnation& now);
+  void follow(const std::string& name, Member& member);
+  void follow_reach(const std::string& name, Member& member);
+  void note_death(const std::string& text, bool is_fatal);
+  void give_up(Member& member);
+  void account_for_running(const std::string& name, Member& member, Cleanup& out);
+  void start_dead(const std::string& name);
+  [[nodiscard]] static Duration return_limit_of(const Part& running);
+  [[nodiscard]] bool await_part(const Member& member, const std::function<bool()>& done,
+                                Duration limit);
+  void await_back(const Member& member);
   [[nodiscard]] static power::SyncGate* gate_at_points(const Member& member);
   void restore(const std::string& name);
   // `send` ends the part, and calls its argument when it is gone.
@@ -153,6 +192,8 @@ class PartVictims final : public Victims {
   std::map<std::string, Member> members_;
   std::set<power::SyncGate*> stalled_;  // by stall_syncs(), at some time
   std::function<void()> changed_ = [] {};
+  bool has_started_ = false;                         // all parts have served
+  Instant next_slow_look_;                           // at parts that are down, which may block
   std::uint32_t workload_faults_ = 0;                // in progress
   std::optional<Result<std::string>> found_leader_;  // within the `then` of with_leader()
 };

@@ -1,7 +1,7 @@
 // The connections of a run to the places (experiment::PlaceKind) where a user's parts run.
 //
 // Invariant: they are opened before any part is used, and only for what the file's faults need. An
-// agent that is lost keeps the run from passing.
+// agent that is lost stops the run.
 #pragma once
 
 #include <functional>
@@ -55,8 +55,12 @@ class Places {
   using Line = PlaceConnection::Line;
   using Hosts = std::map<std::string, std::unique_ptr<agent::Link>>;  // by name
   // Opens nothing. `plan` is that of with_part_signals(), and outlives this object.
-  Places(runtime::EventLoop& loop, const experiment::SystemPlan& plan, Line trouble)
-      : loop_(loop), plan_(plan), trouble_(std::move(trouble)) {}
+  Places(runtime::EventLoop& loop, const experiment::SystemPlan& plan, Line trouble,
+         Line lose = nullptr)
+      : loop_(loop),
+        plan_(plan),
+        trouble_(std::move(trouble)),
+        lose_(lose ? std::move(lose) : trouble_) {}
 
   // Blocks. It stops at the first place that fails.
   [[nodiscard]] Status open(const Line& say, bool dry_run);
@@ -68,6 +72,8 @@ class Places {
   [[nodiscard]] const experiment::SystemPlan& plan() const { return plan_; }
   [[nodiscard]] bool is_dry_run() const { return dry_run_; }
   void trouble(const std::string& what) const { trouble_(what); }
+  // Of an agent. The run stops at once.
+  void lose(const std::string& what) const { lose_(what); }
 
   // Time that a place has taken from the system because of the run.
   [[nodiscard]] record::OwnDelayLog& stalls() { return stalls_; }
@@ -90,7 +96,7 @@ class Places {
  private:
   runtime::EventLoop& loop_;
   const experiment::SystemPlan& plan_;
-  Line trouble_;
+  Line trouble_, lose_;
   bool dry_run_ = false;
   record::OwnDelayLog stalls_;
   Hosts hosts_;

@@ -43,7 +43,14 @@ Status SystemSubject::start(const Say& say) {
   if (Status surveyed = software_.survey_start(); !surveyed) return surveyed;
   if (Status taps = taps_.start_beside(say); !taps) return taps;
   if (Status parts = parts_.reconnect(say, [this] { return cancelled_; }); !parts) return parts;
-  return part_network_->start(say);
+  Status started = part_network_->start(say);
+  has_served_ = started.ok();
+  return started;
+}
+
+Health SystemSubject::health() {
+  if (has_served_ && !has_ended_) parts_.look_for_deaths();
+  return system_.health;
 }
 
 std::map<std::string, std::vector<Location>> SystemSubject::locations() const {
@@ -85,6 +92,7 @@ Status SystemSubject::begin(const fault::NetworkFault& fault) {
   fault::NetworkControl* network = at_parts ? part_network_.get() : taps_.network();
   Status begun = network->begin(fault);
   if (begun) network_faults_[fault.id] = network;
+  has_cut_network_ = has_cut_network_ || begun.ok();
   return begun;
 }
 
@@ -166,13 +174,26 @@ std::string SystemSubject::environment_json() const {
   return json_document(out);
 }
 
+void SystemSubject::account() {
+  parts_.account(cleanup_);
+  taps_.account(cleanup_);
+  if (!has_cut_network_) return;
+  if (system_.health.loss.empty())
+    cleanup_.undone.emplace_back("ended the network faults");
+  else
+    cleanup_.left["network"] =
+        "it is unknown whether every network fault has ended (each ends with its lease)";
+}
+
 // A run that ends early is no reason to leave a part down.
 void SystemSubject::abandon() {
   part_network_->stop();
   parts_.restore_all();
   taps_.end_leases();
+  has_ended_ = true;
   parts_.end_all();
   taps_.stop_own();
+  account();
   // It stays: without it, a late request would go to whatever its name means on this machine.
   if (system_.carrier) system_.check(system_.carrier->health());
   system_.places.close();
@@ -186,8 +207,11 @@ Status SystemSubject::finish(const LastSteps& steps, const Say& say) {
   while (!network_faults_.empty()) end(network_faults_.begin()->first, [](const auto&) {});
   if (recorder_) recorder_->end();
   taps_.report_blind_spots(say);
+  parts_.look_for_deaths();
   parts_.restore_all();
-  system_.check(steps.last_questions());
+  // The way to the service may be what was lost, and every question would then time out.
+  if (system_.health.loss.empty()) system_.check(steps.last_questions());
+  parts_.look_for_deaths();
   parts_.check_all_serve();
   taps_.end_leases();  // nothing is waited for any more, and this loop stands still now
   // The run's own log is all that there is of events.

@@ -36,6 +36,9 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   // A part is down and expected back, or a fault holds a message.
   [[nodiscard]] bool is_disturbed() const;
   [[nodiscard]] Duration return_limit() const override { return parts_.return_limit(); }
+  [[nodiscard]] Health health() override;
+  void revive() override { parts_.revive(); }
+  [[nodiscard]] Cleanup cleanup() const override { return cleanup_; }
   [[nodiscard]] Status finish(const LastSteps& steps, const Say& say) override;
   void abandon() override;
   [[nodiscard]] std::vector<record::OwnDelay> take_holds() override;
@@ -61,10 +64,13 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
       const record::TapMessage& request) const {
     return taps_.answers_until_fault(request);
   }
+  // It has died, or the way to it may be lost, so it is not worth a long wait.
+  [[nodiscard]] bool may_lack_witness() const { return parts_.may_lack_witness(); }
   // The run cannot pass any more.
   void trouble(const std::string& what) { system_.trouble(what); }
 
  private:
+  void account();
   [[nodiscard]] Status open_carrier();
   [[nodiscard]] Status check_carrier(const Say& say);
   // A network fault goes to the taps or to the parts, by its victim.
@@ -81,6 +87,9 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   std::unique_ptr<PartNetwork> part_network_ = PartNetwork::create(system_, parts_);
   std::map<std::uint32_t, fault::NetworkControl*> network_faults_;
   std::unique_ptr<PointRecorder> recorder_;
+  Cleanup cleanup_;
+  bool has_served_ = false, has_ended_ = false;  // after start(); once its parts are being stopped
+  bool has_cut_network_ = false;
   bool cancelled_ = false;
   SoftwareRecord software_{system_, parts_, cancelled_};
 };

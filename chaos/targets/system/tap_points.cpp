@@ -91,7 +91,7 @@ tap::TapHolder::Hooks TapPoints::hooks() {
         if (!message.error.empty()) end.proof[kSeenError] = message.error;
         system_.ends->ended(victim_named(message.tap), end);
       },
-      trouble,
+      [this](const std::string& why) { system_.lose(why); },
       [this](pid_t pid) { parts_.on_guarded(pid); },
       trouble};
 }
@@ -117,6 +117,7 @@ Status TapPoints::start_tap(const std::string& program, const experiment::TapPla
                                                           system_.log_of(tap.name), tap.temporary);
   if (!started) return started.error().with_context("tap " + tap.name);
   if (*started) started_.insert(tap.listen);
+  used_.insert(tap.name);
   if (const Status able = system_.plan.cuts_taps ? tap::check_network_faults(*control) : Status{};
       !able)
     return able.error().with_context("tap " + tap.name);
@@ -148,6 +149,7 @@ Status TapPoints::start_remote(const experiment::TapPlan& tap, const Say& say) {
   if (const Status started = group.start(); !started)
     return started.error().with_context("tap " + tap.name);
   taps_[tap.name] = std::move(holder);
+  used_.insert(tap.name);
   say("tap " + tap.name + ": beside " + tap.beside + ", " +
       (tap.listen.empty() ? "on its connections" : tap.listen) + " to " + tap.to);
   return {};
@@ -443,6 +445,26 @@ void TapPoints::stop_own() {
     if (tap.beside.empty() && (tap.temporary || is_started_by_run(system_.plan, tap.to)) &&
         started_.erase(tap.listen) != 0)
       system_.check(tap::stop_tap(tap.listen));
+  }
+}
+
+void TapPoints::account(Cleanup& out) const {
+  for (const experiment::TapPlan& tap : system_.plan.taps) {
+    if (!used_.contains(tap.name)) continue;
+    const std::string name = "tap " + tap.name;
+    if (!tap.beside.empty()) {  // it ends with its agent, or when that undoes the run
+      if (system_.health.loss.empty()) out.undone.push_back("removed " + name);
+      continue;
+    }
+    const Result<std::string> control = tap::tap_control(tap.listen);
+    std::string& left = out.left[name];
+    if (control && tap::connect_tap(*control))
+      left = name + " passes " + tap.listen + " on to " + tap.to + " (`roulette tap stop` ends it)";
+    else if (tap.temporary || is_started_by_run(system_.plan, tap.to))
+      out.undone.push_back("removed " + name);
+    else
+      left = name + " has ended, so nothing passes " + tap.listen + " on to " + tap.to +
+             " (the next run starts it)";
   }
 }
 

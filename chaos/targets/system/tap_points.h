@@ -79,6 +79,8 @@ class TapPoints final : public Points, public Senders {
   void end_leases();
   // Stops the taps that this run started in front of parts that it started, and temporary ones.
   void stop_own();
+  // After that: adds the taps that were stopped, and those that stay or are missing.
+  void account(Cleanup& out) const;
 
  private:
   // The engine arms a point again while its message is still held, so each arming has a number.
@@ -128,6 +130,7 @@ class TapPoints final : public Points, public Senders {
   std::map<std::int64_t, tap::TapRoute> taken_;        // held messages that a fault acts on
   std::set<std::string> untraceable_;                  // parts without a local process
   std::set<std::string> started_;                      // addresses of taps that no earlier run left
+  std::set<std::string> used_;                         // names of the taps that the run has held
   std::string guard_;     // address of a tap that only guards paused parts
   std::string guarding_;  // name of the local tap that guards them
   std::map<std::int64_t, Armed> armed_;

@@ -470,7 +470,8 @@ Status SystemPayments::last_questions(const targets::Say& say) {
 Status SystemPayments::export_records(const targets::Say& say) {
   say("exporting the chain");
   std::vector<MiningHold> holds = hold_->finish();
-  Result<RecordedChain> chain = chain_->finish(plan_.chain.confirmations, kChainLimit);
+  Result<RecordedChain> chain = chain_->finish(
+      plan_.chain.confirmations, system_.may_lack_witness() ? kSeenLimit : kChainLimit);
   recorded_ = true;
   gate_.cancel();
   recent_.cancel();

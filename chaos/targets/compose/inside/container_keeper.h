@@ -29,6 +29,7 @@ struct ContainerState {
   bool held = false;  // it has a new network, and is stopped until `release`
   bool paused = false;
   bool backed_off = false;  // the engine has put off its last restart
+  bool left_down = false;   // the engine will not restart it
   std::string terms, why_down;
   std::string hazard;    // why a kill would destroy data
   std::string untapped;  // why some of its messages may have missed its taps
@@ -36,7 +37,7 @@ struct ContainerState {
   bool operator==(const ContainerState&) const = default;
 };
 ROULETTE_JSON_MEMBERS(ContainerState, sequence, process, network, addresses, held, paused,
-                      backed_off, terms, why_down, hazard, untapped, credentials)
+                      backed_off, left_down, terms, why_down, hazard, untapped, credentials)
 
 // Every operation has the container's `id`, which is also the topic of its ContainerState.
 //   find_node {id, engine}        replies {found, regtest, port, problem}, and needs no `watch`

@@ -228,6 +228,7 @@ void KeptContainer::on_end(Instant now) {
   was_ended_by_run_ = std::exchange(was_signalled_, false);
   state_.process.clear();
   state_.why_down = "it has no process now";
+  state_.left_down = false;
   start_.emplace(watched_.id);
   down_since_ = now;
   next_question_ = {};
@@ -240,6 +241,7 @@ void KeptContainer::ask_engine(Instant now) {
     Result<Kept> kept = asking_.get();
     if (process_) return;
     is_gone_ = is_restoring_ && !kept && now - down_since_ > kRestartOverdue * 2;
+    state_.left_down = kept && !kept->coming && !kept->why_down.empty();
     if (!kept) state_.why_down = kept.error().message;
     if (kept && !kept->why_down.empty()) state_.why_down = kept->why_down;
     std::optional<HeldProcess> found = kept ? std::move(kept->process) : std::nullopt;

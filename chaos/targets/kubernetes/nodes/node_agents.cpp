@@ -166,7 +166,7 @@ class AgentsInPods final : public NodeAgents {
     attempt.link->on_lost([this, node, &attempt](const std::string& why) {
       attempt.failure =
           Error{ErrorKind::Network, "the agent on node " + node + " was lost: " + why};
-      places_.trouble(attempt.failure->message);
+      places_.lose(attempt.failure->message);
     });
   }
 

@@ -21,6 +21,8 @@
 namespace roulette::chaos::targets {
 namespace {
 
+// Docker Engine API, "Attach to a container": the stream, three zeros, and the size.
+constexpr std::size_t kFrameHeaderBytes = 8, kFrameSizeAt = 4;
 constexpr Duration kLateRead = milliseconds(20);
 constexpr Duration kRequestLimit = seconds(3600);  // beyond every wait for a part
 
@@ -154,6 +156,14 @@ class EngineContainer final : public Restarter {
     return (podman ? "podman start " : "docker start ") + name_;
   }
 
+  std::string log_end() const override {
+    const auto sent = EngineRequest().send(
+        engine_, "GET", name_ + "/logs?stdout=1&stderr=1&tail=" + std::to_string(kLogEndLines));
+    const EngineRequest::Response answer = sent ? *sent : std::nullopt;
+    if (!answer || answer->status != 200) return "";
+    return quoted_output(without_stream_frames(answer->body), kLogEndLines, {});
+  }
+
  private:
   Result<json> ask() const {
     const auto sent = EngineRequest().send(engine_, "GET", name_ + "/json");
@@ -189,6 +199,19 @@ class EngineContainer final : public Restarter {
 };
 
 }  // namespace
+
+std::string without_stream_frames(const std::string& body) {
+  std::string out;
+  std::size_t at = 0;
+  while (body.size() - at >= kFrameHeaderBytes && body.compare(at + 1, 3, "\0\0\0", 3) == 0) {
+    std::size_t size = 0;
+    for (std::size_t i = kFrameSizeAt; i < kFrameHeaderBytes; ++i)
+      size = size << 8U | static_cast<unsigned char>(body[at + i]);
+    out += body.substr(at + kFrameHeaderBytes, size);
+    at = std::min(body.size(), at + kFrameHeaderBytes + size);
+  }
+  return out + body.substr(at);
+}
 
 // DOCKER_HOST and CONTAINER_HOST hold URLs: unix:///run/podman/podman.sock.
 std::string engine_socket(const json& part) {

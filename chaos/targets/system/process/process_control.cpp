@@ -6,10 +6,13 @@
 #include <iterator>
 #include <utility>
 
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include "chaos/base/process/command_check.h"
+#include "chaos/base/process/proc_files.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/targets/system/call_watch.h"
@@ -67,12 +70,28 @@ Result<HeldProcess> ProcessControl::hold_checked(const experiment::PartSignals& 
   reap();
   Result<HeldProcess> root = hold();
   if (!root) return root;
+  remember_log(*root);
   if (const Status kept = remember_setting(*root, signals.kill || signals.term); !kept)
     return kept.error();
   if (!signals.kill && !signals.term && !signals.pause) return root;
   const Status safe = refuse_hazards(hazards(root->facts().pid), signals, plan_.disposable);
   if (!safe) return safe.error();
   return root;
+}
+
+// The name of the file is gone with the process. O_PATH does not open a pipe or a terminal.
+void ProcessControl::remember_log(const HeldProcess& root) {
+  if (plan_.is_started_by_run()) return;
+  runtime::Descriptor file(
+      ::open((proc_folder(root.facts().pid) / "fd/2").c_str(), O_PATH | O_CLOEXEC));
+  struct stat facts {};
+  if (file && ::fstat(file.get(), &facts) == 0 && S_ISREG(facts.st_mode) && !root.gone())
+    own_log_ = std::move(file);
+}
+
+std::string ProcessControl::log_end() {
+  if (!own_log_) return "";
+  return quoted_log("/proc/self/fd/" + std::to_string(own_log_.get()), 0, words_);
 }
 
 // Of the first process only, so that nothing drifts from one restart to the next.
@@ -207,7 +226,9 @@ void ProcessControl::reap() {
 }
 
 void ProcessControl::returned() {
-  if (!plan_.is_started_by_run()) forget_part(plan_);
+  if (plan_.is_started_by_run()) return;
+  forget_part(plan_);
+  if (const Result<HeldProcess> root = hold()) remember_log(*root);
 }
 
 std::string ProcessControl::log_report() const {

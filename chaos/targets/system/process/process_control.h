@@ -22,6 +22,7 @@ class ProcessControl : public PartControl,
                        public Checkable,
                        public Identifiable,
                        public Launchable,
+                       public Logged,
                        public Restartable {
  public:
   explicit ProcessControl(const PartContext& context, Lineage lineage = Lineage::None);
@@ -39,6 +40,9 @@ class ProcessControl : public PartControl,
   [[nodiscard]] std::string launch_report() const final;
   [[nodiscard]] std::string start_by_hand() const override;
   [[nodiscard]] Restartable::Changes changes() final;
+  [[nodiscard]] bool is_left_down() override { return !words_.empty(); }
+  // Of the file that is its standard error, unless the run has started it.
+  [[nodiscard]] std::string log_end() override;
 
  protected:
   using Processes = std::vector<HeldProcess>;
@@ -70,6 +74,7 @@ class ProcessControl : public PartControl,
   [[nodiscard]] Hazards start_hazards() const;
   [[nodiscard]] Incarnation incarnation_of(const ProcessFacts& process) const;
   [[nodiscard]] Result<HeldProcess> hold_checked(const experiment::PartSignals& signals);
+  void remember_log(const HeldProcess& root);
   [[nodiscard]] Status remember_setting(const HeldProcess& root, bool may_end);
   [[nodiscard]] Status signal_first(int number);
   [[nodiscard]] Status signal_survivors(int number);
@@ -80,6 +85,7 @@ class ProcessControl : public PartControl,
   std::vector<pid_t> children_;             // not reaped yet
   std::optional<ProcessSetting> found_as_;  // only if it has a `start`
   StartSetting start_setting_;
+  runtime::Descriptor own_log_;
   bool may_execute_ = false;  // its `start`, with that setting
   Processes dying_;
   Incarnation signalled_;

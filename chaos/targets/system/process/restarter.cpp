@@ -22,6 +22,9 @@ class RestartedControl final : public PausableProcessControl {
 
   std::string terms() const override { return kept_.terms; }
   std::string start_by_hand() const override { return restarter_->start_by_hand(); }
+  std::string log_end() override { return restarter_->log_end(); }
+  std::string why_unknown() const override { return is_answered_ ? "" : why_missing_.message; }
+  bool is_left_down() override { return is_answered_ && !kept_.coming && !kept_.why_down.empty(); }
   Duration find_interval() const override {
     return asking_.valid() ? kAwaitRestarter : kAskRestarter;
   }
@@ -67,6 +70,7 @@ class RestartedControl final : public PausableProcessControl {
   }
 
   void take_answer(Result<Kept> now) {
+    is_answered_ = now.ok();
     if (!now) {
       why_missing_ = now.error();
       return;
@@ -107,6 +111,7 @@ class RestartedControl final : public PausableProcessControl {
   bool ours_ = false;                 // to start, in place of its restarter
   std::optional<Instant> left_down_;  // since when, or when a start was requested
   Error why_missing_{ErrorKind::Preflight, "it does not run"};  // by the restarter's last answer
+  bool is_answered_ = true;                                     // the last question
   bool awaited_ = false;                                        // since a fault, until it is found
   std::future<Result<Kept>> asking_;                            // last: it uses `restarter_`
 };

@@ -41,7 +41,13 @@ class Restarter {
   // Asks for a start, also of one that was given up; does not wait for it.
   [[nodiscard]] virtual Status start() = 0;
   [[nodiscard]] virtual std::string start_by_hand() const = 0;  // the command
+  // See Logged.
+  [[nodiscard]] virtual std::string log_end() const = 0;
 };
+
+inline constexpr std::size_t kLogEndLines = 5;
+// The text of an engine's response that interleaves standard output and error in frames.
+[[nodiscard]] std::string without_stream_frames(const std::string& body);
 
 inline constexpr char kDefaultEngine[] = "/var/run/docker.sock";
 // The path of the engine's socket, by the key `engine` of a part.

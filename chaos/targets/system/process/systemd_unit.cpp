@@ -7,6 +7,7 @@
 
 #include "chaos/base/process/proc_files.h"
 #include "chaos/base/process/program_answer.h"
+#include "chaos/base/text/quoted_output.h"
 #include "chaos/targets/system/process/restarter.h"
 #include "common/base/whole_number.h"
 
@@ -107,6 +108,15 @@ class SystemdUnit final : public Restarter {
   std::string start_by_hand() const override {
     return (transient_ ? "" : "systemctl reset-failed " + unit_ + "; ") + "systemctl start " +
            unit_;
+  }
+
+  // Twice as many lines, because the last ones are systemd's own about the exit.
+  std::string log_end() const override {
+    const ProgramOutput log =
+        program_output({"journalctl", "--quiet", "--no-pager", "--output=cat",
+                        "--lines=" + std::to_string(2 * kLogEndLines), "--unit=" + unit_},
+                       kRestarterTimeout, Stderr::Discard);
+    return log.succeeded() ? quoted_output(log.text, 2 * kLogEndLines, {}) : "";
   }
 
  private:

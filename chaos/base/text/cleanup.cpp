@@ -1,0 +1,57 @@
+// See cleanup.h.
+#include "chaos/base/text/cleanup.h"
+
+#include <algorithm>
+#include <iostream>
+#include <optional>
+
+#include "chaos/base/text/terminal_text.h"
+#include "common/base/strings.h"
+
+namespace roulette::chaos::inline base {
+namespace {
+
+std::optional<Cleanup>& cleanup_of_process() {
+  static std::optional<Cleanup> noted;
+  return noted;
+}
+
+}  // namespace
+
+void Cleanup::add(const Cleanup& later) {
+  for (const std::string& step : later.undone) {
+    if (std::ranges::count(undone, step) == 0) undone.push_back(step);
+  }
+  for (const auto& [thing, text] : later.left) left[thing] = text;
+}
+
+std::vector<std::string> Cleanup::left_texts() const {
+  std::vector<std::string> out;
+  for (const auto& [thing, text] : left) {
+    if (!text.empty()) out.push_back(text);
+  }
+  return out;
+}
+
+std::string Cleanup::line() const {
+  const auto listed = [](const std::vector<std::string>& items) {
+    return items.empty() ? std::string("nothing") : joined(items, ", ");
+  };
+  return visible_line("cleanup: undone: " + listed(undone) + "; left: " + listed(left_texts()));
+}
+
+void note_cleanup(const Cleanup& cleanup) {
+  Cleanup all = noted_cleanup();
+  all.add(cleanup);
+  cleanup_of_process() = all;
+}
+
+Cleanup noted_cleanup() {
+  return cleanup_of_process().value_or(Cleanup{});
+}
+
+void print_noted_cleanup() {
+  if (cleanup_of_process()) std::cerr << noted_cleanup().line() << std::endl;
+}
+
+}  // namespace roulette::chaos::inline base
