@@ -2,16 +2,17 @@
 #include "chaos/cli/discover/discovered_draft.h"
 
 #include <algorithm>
-#include <array>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <sstream>
 
 #include "chaos/base/http/curl_client.h"
 #include "chaos/base/process/program_answer.h"
-#include "chaos/base/process/program_identity.h"
 #include "chaos/cli/discover/running_here.h"
+#include "chaos/cli/discover/service_guess.h"
 #include "chaos/cli/discover/system_draft.h"
+#include "chaos/experiment/part_plan.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 #include "common/runtime/environment.h"
@@ -95,8 +96,9 @@ std::string program_of(const RunningProcess& process) {
 }
 
 std::string described(const RunningProcess& process, const std::string& container) {
-  std::string out = joined(process.listens, ", ") + "  " + program_of(process) + ", process " +
-                    std::to_string(process.pid) + " of user " + std::to_string(process.uid);
+  std::string out = joined(process.listens, ", ") + (process.listens.empty() ? "" : "  ") +
+                    program_of(process) + ", process " + std::to_string(process.pid) + " of user " +
+                    std::to_string(process.uid);
   if (!container.empty())
     out += ", container " + container;
   else if (!process.unit.empty())
@@ -128,7 +130,8 @@ DraftPart part_of(const RunningProcess& process, const std::string& container,
     if (!start.empty())
       out.lines.push_back((command.complete ? "start: [" : "# start: [") + start + "]");
   }
-  out.lines.push_back("ready: {tcp: " + yaml_text(process.listens.front()) + "}");
+  if (!process.listens.empty())
+    out.lines.push_back("ready: {tcp: " + yaml_text(process.listens.front()) + "}");
   return out;
 }
 
@@ -172,55 +175,42 @@ void add_node(const std::vector<BitcoinNode>& nodes, SystemDraft& draft,
   draft.chain_notes.push_back(remarks.back());
 }
 
-// The listeners that can be the user's own service: neither a Bitcoin node nor one of our taps.
-std::vector<const RunningProcess*> services(const RunningHere& here,
-                                            const std::vector<BitcoinNode>& nodes) {
-  std::vector<const RunningProcess*> out;
-  for (const RunningProcess& process : here.listeners)
-    if (std::ranges::count(nodes, process.pid, &BitcoinNode::pid) == 0 &&
-        fs::path(program_of(process)).filename() != "roulette")
-      out.push_back(&process);
-  return out;
+// States the guess above the part, and on the screen.
+void note_guess(DraftPart& part, const char* role, const ServiceGuess& guess,
+                std::vector<std::string>& warnings) {
+  warnings.push_back("guess: " + part.name + " is " + role + ", because " + guess.reason);
+  part.notes.push_back(warnings.back());
 }
 
-// A process that is connected to the node is probably the one that pays.
-std::vector<const RunningProcess*> likeliest(const RunningHere& here, const SystemDraft& draft,
-                                             const std::vector<BitcoinNode>& nodes) {
-  std::vector<const RunningProcess*> others = services(here, nodes), talking;
-  const std::string port = draft.rpc.substr(draft.rpc.rfind(':') + 1);
-  for (const RunningProcess* process : others) {
-    if (std::any_of(process->talks_to.begin(), process->talks_to.end(),
-                    [&](std::uint16_t one) { return std::to_string(one) == port; }))
-      talking.push_back(process);
+void add_payout_parts(const RunningHere& here, const std::map<std::string, std::string>& names,
+                      SystemDraft& draft, std::vector<std::string>& warnings) {
+  const std::uint16_t node_port =
+      experiment::split_address(draft.rpc).value_or(experiment::HostPort{}).port;
+  bool has_address = false;
+  std::set<std::vector<std::string>> commands;
+  for (const ServiceGuess& guess : guess_payout_service(here, node_port)) {
+    const RunningProcess& process = *guess.process;
+    DraftPart part = part_of(process, container_of(process, names),
+                             fs::path(program_of(process)).filename().string());
+    // A second process of one unit, container or command is the same part.
+    const bool is_kept = !process.unit.empty() || !process.container.empty();
+    if (is_kept ? std::ranges::count(draft.parts, part.name, &DraftPart::name) > 0
+                : !commands.insert(process.words).second)
+      continue;
+    if (!is_kept) part = part_of(process, "", unused_part_name(part.name, draft));
+    const bool takes_requests = !has_address && !process.listens.empty();
+    note_guess(part, takes_requests ? "the payout service" : "a part of the payout service", guess,
+               warnings);
+    if (takes_requests) draft.service = process.listens.front();
+    has_address = has_address || takes_requests;
+    draft.parts.push_back(std::move(part));
   }
-  if (!talking.empty()) return talking;
-  if (others.size() > 1) others.resize(1);
-  return others;
-}
-
-// The members of a signer run one program at different addresses. Prefers a program whose name
-// suggests signing, and then the one with the most instances.
-std::vector<const RunningProcess*> likeliest_members(const RunningHere& here) {
-  std::map<std::string, std::map<std::string, const RunningProcess*>> by_program_and_address;
-  for (const RunningProcess* process : services(here, bitcoin_nodes(here))) {
-    const std::string program = identify_program(process->executable, process->words).name;
-    by_program_and_address[program].emplace(process->listens.front(), process);
-  }
-  std::vector<const RunningProcess*> best;
-  std::pair<bool, std::size_t> best_rank;
-  for (const auto& [name, instances] : by_program_and_address) {
-    const bool signs =
-        std::ranges::any_of(std::array{"sign", "frost", "musig", "mpc", "tss", "hsm", "horcrux"},
-                            [folded = lower_case(name)](const char* word) {
-                              return folded.find(word) != std::string::npos;
-                            });
-    const std::pair rank{signs, instances.size()};
-    if (rank <= best_rank) continue;
-    best_rank = rank;
-    best.clear();
-    for (const auto& instance : instances) best.push_back(instance.second);
-  }
-  return best;
+  warnings.emplace_back(has_address
+                            ? "guess: the payment request has that service's first port; its "
+                              "path, its body and the fault are examples"
+                            : "no program was seen that may take payment requests: the file "
+                              "has an example. Run this again while the service pays");
+  draft.notes.push_back(warnings.back());
 }
 
 // The comments that list everything that was found, so that the user can choose other parts.
@@ -228,8 +218,11 @@ std::vector<std::string> inventory(const RunningHere& here,
                                    const std::map<std::string, std::string>& names,
                                    const std::vector<std::string>& warnings) {
   std::vector<std::string> out{"", "What listens here, as `roulette discover` found it:"};
-  for (const RunningProcess& process : here.listeners)
-    out.push_back("  " + described(process, container_of(process, names)));
+  for (const RunningProcess& process : here.listeners) {
+    const std::string known = infrastructure_of(process);
+    out.push_back("  " + described(process, container_of(process, names)) +
+                  (known.empty() ? "" : ": " + known));
+  }
   if (!here.nobodys.empty())
     out.push_back("  " + joined(here.nobodys, ", ") +
                   "  belong to other users' processes: run as root to identify them");
@@ -254,14 +247,7 @@ Result<Discovery> discover_payouts(const std::string& proc, const std::string& e
   draft.notes = inventory(*here, names, warnings);
   const std::vector<BitcoinNode> nodes = bitcoin_nodes(*here);
   add_node(nodes, draft, warnings);
-  for (const RunningProcess* process : likeliest(*here, draft, nodes)) {
-    DraftPart part = part_of(*process, container_of(*process, names),
-                             fs::path(program_of(*process)).filename().string());
-    // A second process of one unit or container is the same part.
-    if (std::ranges::count(draft.parts, part.name, &DraftPart::name) > 0) continue;
-    if (draft.parts.empty()) draft.service = process->listens.front();
-    draft.parts.push_back(std::move(part));
-  }
+  add_payout_parts(*here, names, draft, warnings);
   if (nodes.empty())
     warnings.emplace_back("no Bitcoin node was found; to test a signer instead, add --signing");
   return Discovery{system_file(draft), std::move(warnings),
@@ -278,7 +264,8 @@ Result<Discovery> discover_signers(const std::string& proc, const std::string& e
   const auto names = containers(engine, warnings);
   SigningDraft draft;
   draft.notes = inventory(*here, names, warnings);
-  for (const RunningProcess* process : likeliest_members(*here)) {
+  for (const ServiceGuess& guess : guess_signers(*here)) {
+    const RunningProcess* process = guess.process;
     const std::string name = "signer-" + std::to_string(draft.members.size() + 1);
     DraftPart part = part_of(*process, container_of(*process, names), name);
     if (std::ranges::count(draft.members, part.name, &DraftPart::name) > 0) continue;
@@ -286,6 +273,7 @@ Result<Discovery> discover_signers(const std::string& proc, const std::string& e
       warnings.push_back("only the first " + counted(kMostMembers, "member") + " are listed");
       break;
     }
+    note_guess(part, "a signer", guess, warnings);
     draft.members.push_back(std::move(part));
     draft.addresses.push_back(process->listens.front());
   }

@@ -37,7 +37,7 @@ std::string shown_place(const TcpEnd& end) {
   return TcpEnd{any ? "127.0.0.1" : end.host == "[::1]" ? "localhost" : end.host, end.port}.text();
 }
 
-// Nothing for a process that listens to nobody.
+// Nothing for a process that neither listens nor is connected to this machine.
 std::optional<RunningProcess> read_process(const fs::path& folder,
                                            const std::vector<TcpSocket>& sockets,
                                            std::set<std::uint64_t>& owned) {
@@ -52,9 +52,11 @@ std::optional<RunningProcess> read_process(const fs::path& folder,
       if (!place.starts_with("127.")) place = shown_place(socket.local);
     } else if (socket.state == TCP_ESTABLISHED && socket.local.host == socket.remote.host) {
       out.talks_to.push_back(socket.remote.port);
+    } else if (socket.state == TCP_ESTABLISHED) {
+      out.calls_elsewhere.push_back(socket.remote.port);
     }
   }
-  if (places.empty()) return std::nullopt;
+  if (places.empty() && out.talks_to.empty()) return std::nullopt;
   for (const auto& [port, place] : places) out.listens.push_back(place);
   struct stat owner {};
   if (::stat(folder.c_str(), &owner) == 0) out.uid = owner.st_uid;
@@ -88,7 +90,7 @@ Result<RunningHere> look_around(const fs::path& proc) {
         read_process(proc / std::to_string(pid), sockets, owned);
     if (!process) continue;
     process->pid = pid;
-    out.listeners.push_back(std::move(*process));
+    (process->listens.empty() ? out.clients : out.listeners).push_back(std::move(*process));
   }
   std::set<std::string> places;
   for (const TcpSocket& socket : sockets) {

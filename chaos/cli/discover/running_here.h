@@ -28,11 +28,13 @@ struct RunningProcess {
   std::string container;                // 64 hex digits; empty: none
   std::vector<std::string> listens;     // "127.0.0.1:8080", in the order of the ports
   std::vector<std::uint16_t> talks_to;  // ports of this machine that it is connected to
+  std::vector<std::uint16_t> calls_elsewhere = {};  // the same, of other machines and containers
 };
 
 struct RunningHere {
-  std::vector<RunningProcess> listeners;  // by pid
-  std::vector<std::string> nobodys;       // places whose process may not be seen: ask as root
+  std::vector<RunningProcess> listeners;     // by pid
+  std::vector<std::string> nobodys;          // places whose process may not be seen: ask as root
+  std::vector<RunningProcess> clients = {};  // connected to this machine, and listen nowhere
 };
 
 // `proc`: "/proc", or where the host's is mounted.

@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <cstdint>
 #include <initializer_list>
+#include <tuple>
 #include <utility>
 #include <vector>
 
+#include "chaos/cli/discover/known_programs.h"
 #include "chaos/cli/discover/system_draft.h"
 #include "chaos/targets/kubernetes/pod_facts.h"
 #include "chaos/targets/kubernetes/workloads.h"
@@ -20,13 +22,35 @@ namespace {
 constexpr std::size_t kMostDraftedWorkloads = 32;
 constexpr std::uint64_t kMostDraftedMembers = 15;
 
-// The workloads with one of the words in their name come first, and otherwise the largest.
-void rank_workloads(std::vector<ClusterWorkload>& workloads,
-                    std::initializer_list<const char*> words) {
-  std::ranges::stable_sort(workloads, std::ranges::greater{}, [&](const ClusterWorkload& one) {
+// "a database"; empty if it may be the user's own program.
+std::string infrastructure_in(const ClusterWorkload& workload) {
+  std::string known = cli::infrastructure_named(string_member(workload.main, "image"));
+  if (known.empty()) known = cli::infrastructure_named(workload.main_name());
+  for (const json& port : api_field(workload.main, "/ports")) {
+    if (known.empty()) known = cli::infrastructure_at(unsigned_member(port, "containerPort"));
+  }
+  return known;
+}
+
+// Infrastructure comes last. Of the others, those with one of the words in their name come first,
+// and otherwise the largest. Returns the reason for the first; empty if all are infrastructure.
+std::string rank_workloads(std::vector<ClusterWorkload>& workloads,
+                           std::initializer_list<const char*> words) {
+  const auto rank = [&](const ClusterWorkload& one) {
     const auto has = [&](const char* word) { return one.name.find(word) != std::string::npos; };
-    return std::pair(std::ranges::any_of(words, has), one.replicas);
-  });
+    return std::tuple(infrastructure_in(one).empty(), std::ranges::any_of(words, has),
+                      one.replicas);
+  };
+  std::ranges::stable_sort(workloads, std::ranges::greater{}, rank);
+  const auto [may_be_own, is_named_so, replicas] = rank(workloads.front());
+  if (!may_be_own) return "";
+  return is_named_so ? "its name suggests that" : "no other unknown workload has more pods";
+}
+
+Error only_infrastructure(const std::string& name_space) {
+  return {ErrorKind::Preflight, "the namespace " + name_space +
+                                    " has only databases, queues, proxies or nodes to choose from: "
+                                    "name the namespace of your own service"};
 }
 
 // `keys` select the pods.
@@ -47,9 +71,13 @@ cli::DraftPart workload_part(const std::string& name, const ClusterWorkload& wor
   return part;
 }
 
-cli::Discovery payout_workloads(std::vector<ClusterWorkload> workloads, const std::string& context,
-                                const std::string& name_space, std::vector<std::string> warnings) {
-  rank_workloads(workloads, {"pay", "withdraw", "wallet"});
+Result<cli::Discovery> payout_workloads(std::vector<ClusterWorkload> workloads,
+                                        const std::string& context, const std::string& name_space,
+                                        std::vector<std::string> warnings) {
+  const std::string reason = rank_workloads(workloads, {"pay", "withdraw", "wallet"});
+  if (reason.empty()) return only_infrastructure(name_space);
+  warnings.push_back("guess: " + workloads.front().text() + " is the payout service, because " +
+                     reason);
   if (workloads.size() > kMostDraftedWorkloads) {
     warnings.push_back(counted(workloads.size() - kMostDraftedWorkloads, "more workload") +
                        " did not fit: add those that matter by hand");
@@ -74,8 +102,9 @@ cli::Discovery payout_workloads(std::vector<ClusterWorkload> workloads, const st
   }
   draft.faults = {"{target: {part: " + draft.parts.front().name +
                   "}, trigger: {at_ms: 6000}, do: evict-pod}"};
-  return {cli::system_file(draft), std::move(warnings),
-          counted(draft.parts.size(), "part") + "; edit the chain and the payment request"};
+  return cli::Discovery{
+      cli::system_file(draft), std::move(warnings),
+      counted(draft.parts.size(), "part") + "; edit the chain and the payment request"};
 }
 
 // Each member needs a name of its own, which only the pods of a StatefulSet keep.
@@ -90,13 +119,14 @@ Result<cli::Discovery> signer_workloads(std::vector<ClusterWorkload> workloads,
                  "the namespace " + name_space +
                      " has no StatefulSet of up to 15 pods: run `discover` without --signing, and "
                      "copy its parts into the file of `roulette init --signing`"};
-  rank_workloads(workloads, {"sign", "frost", "mpc", "hsm"});
+  const std::string reason = rank_workloads(workloads, {"sign", "frost", "mpc", "hsm"});
+  if (reason.empty()) return only_infrastructure(name_space);
   const ClusterWorkload& group = workloads.front();
+  warnings.push_back("guess: " + group.text() + " is the signer, because " + reason);
   cli::SigningDraft draft;
   draft.cluster.context = context;
   draft.cluster.needs_agent = true;
   draft.notes = warnings;
-  draft.notes.push_back("Discovered. That " + group.text() + " is the signer is a guess.");
   for (std::uint64_t i = 0; i < group.replicas; ++i) {
     const std::string suffix = "-" + std::to_string(group.first_ordinal + i);
     draft.members.push_back(workload_part(cli::part_name(group.name.substr(0, 24) + suffix), group,
