@@ -13,6 +13,7 @@
 
 #include <unistd.h>
 
+#include "chaos/base/attestation/operator_key.h"
 #include "chaos/base/process/command_check.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/engine/kpi_watch.h"
@@ -148,8 +149,7 @@ Status check_governance(const experiment::Experiment& experiment, const RunOptio
   const std::optional<std::string>& folder = *obeyed;
   if (!folder) return {};
   if (!options.key.empty()) {
-    const auto actor = evidence::govern::governed_actor(options.govern, options.key, &experiment);
-    if (!actor) return actor.error();
+    if (const auto key = read_operator_key(options.key); !key) return key.error();
   }
   const Result<std::string> text = evidence::govern::log_text(*folder);
   if (!text) return text.error();
