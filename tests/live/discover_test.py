@@ -102,6 +102,49 @@ class Discover(unittest.TestCase):
                              files if isinstance(files, dict) else {"d/bitcoin.conf": files})
 
 
+class Guesses(unittest.TestCase):
+    def discover(self, *processes):
+        """(parts, request's port) for processes that are each a command, a port and its servers."""
+        folder = fresh_runs("guesses-" + self.id().rsplit(".", 1)[-1])
+        (folder / "proc/net").mkdir(parents=True)
+        (folder / "systemctl").write_text("#!/bin/sh\nexit 1\n")
+        (folder / "systemctl").chmod(0o755)
+        rows = ["names"]
+        for pid, (command, port, *servers) in enumerate(processes, 40):
+            own = folder / f"proc/{pid}"
+            (own / "fd").mkdir(parents=True)
+            (own / "exe").symlink_to(command.split()[0])
+            (own / "cmdline").write_text(command.replace(" ", "\0") + "\0")
+            ends = [f"0100007F:{port:04X} 00000000:0000 0A"] if port else []
+            for end in ends + [f"0100007F:9C40 0100007F:{one:04X} 01" for one in servers]:
+                (own / f"fd/{len(rows)}").symlink_to(f"socket:[{len(rows)}]")
+                rows.append(f"0: {end} 0 0 0 0 0 {len(rows)}")
+        (folder / "proc/net/tcp").write_text("\n".join(rows) + "\n")
+        done = subprocess.run(
+            [TOOL, "discover", "ours.yaml", "--proc", "proc", "--engine", "none"], cwd=folder,
+            env=dict(os.environ, PATH=f"{folder}:{os.environ['PATH']}"), text=True,
+            capture_output=True, timeout=30 * PATIENCE)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        text = (folder / "ours.yaml").read_text()
+        guessed = re.findall(r"(?m)^guess: (\S+) is .*, because ", done.stderr)
+        self.assertEqual(re.findall(r"(?m)^  # guess: (\S+) is .*, because ", text), guessed)
+        return guessed, int(re.search(r'url: "http://127.0.0.1:(\d+)/payouts"', text)[1])
+
+    def test_infrastructure_is_never_the_service(self):
+        known = [("/usr/sbin/mariadbd", 3307), ("/usr/bin/redis-server", 7000),
+                 ("/usr/bin/java kafka.Kafka", 9092), ("/usr/sbin/haproxy", 9000, 18443)]
+        self.assertEqual(self.discover(*known), ([], 8080))
+        self.assertEqual(self.discover(*known, ("/srv/shop", 8001)), (["shop"], 8001))
+        self.assertEqual(self.discover(("/srv/blog", 8001), ("/srv/shop", 8002))[0], [])
+
+    def test_connections_decide(self):
+        others = [("/usr/sbin/mariadbd", 3307), ("/usr/sbin/haproxy", 9000, 18443),
+                  ("/srv/blog", 8001)]
+        self.assertEqual(self.discover(*others, ("/srv/shop", 8002, 9000)), (["shop"], 8002))
+        self.assertEqual(self.discover(*others, ("/srv/api", 8002, 3307),
+                                       ("/srv/sender", 0, 3307, 18443)), (["api", "sender"], 8002))
+
+
 class Signers(unittest.TestCase):
     """`discover --signing` and `init --signing`."""
 

@@ -145,6 +145,16 @@ class Refusals(Signers):
         self.assertIn(f"-n env SSH_CONNECTION={ssh_hosts.GATEWAY}", called.read_text())
         self.assertFalse((self.folder / "started").exists())
 
+    def test_a_dry_run_refuses_a_partition_without_the_right_to_use_nftables(self):
+        self.start_hosts(["a", "b", "c"])
+        self.program("nft", "echo 'Operation not permitted' >&2; exit 1")
+        cut = {"target": {"host": "a"}, "trigger": {"at_ms": 1500}, "do": "partition",
+               "for_ms": 500}
+        path = self.experiment(system=self.signer_group("abc"), workload=LONG_LOAD, faults=[cut])
+        done = self.call(TOOL, "run", path, "--runs", self.runs, "--dry-run")
+        self.assertEqual(done.returncode, 2, done.stdout + done.stderr)
+        self.assertIn("cannot add network rules on host a", done.stdout)
+
 
 class Crashes(Signers):
     def test_a_killed_tool_leaves_nothing(self):
@@ -170,7 +180,7 @@ class Crashes(Signers):
         system = self.signer_group("aab")
         paused = self.start_by_pid_file(system["parts"]["signer-1"])
         faults = [fault("signer-1", "SIGSTOP", 1500, how="continue", after_ms=3000)]
-        load = {"rate_per_s": 3, "duration_s": 5, "undisturbed_s": 1}
+        load = {"rate_per_s": 3, "duration_s": 3000, "undisturbed_s": 1}  # the run stops at once
         with self.start_run(self.experiment(system=system, workload=load, faults=faults)) as tool:
             wait_for(lambda: tool.ended() or state_of(paused()) == "T", "the pause")
             self.assertFalse(tool.ended(), tool.errors())
@@ -180,6 +190,9 @@ class Crashes(Signers):
             wait_for(lambda: state_of(paused()) in "RS", "the paused part to continue")
             self.assertNotEqual(tool.wait(), 0, tool.errors())
         self.assertIn("the agent on host a was lost", tool.out_path.read_text() + tool.errors())
+        left = json.loads(tool.out_path.read_text())["cleanup"]["left"]
+        self.assertEqual(["unknown" in one for one in left], [True, True], left)
+        self.assertNotIn("by hand", tool.errors())
         self.check_nothing_is_left()
 
 

@@ -11,6 +11,8 @@ tool_test(NAME "import neither prints nor writes a secret" TIMEOUT 60
   COMMAND import_test.py Import.test_secrets)
 tool_test(NAME "discover neither prints nor writes a secret" TIMEOUT 60
   COMMAND discover_test.py Discover.test_secrets)
+tool_test(NAME "discover explains its guesses, and takes no database for the service" TIMEOUT 60
+  COMMAND discover_test.py Guesses)
 tool_test(NAME "discover reads bitcoin.conf as bitcoind does" TIMEOUT 60
   COMMAND discover_test.py Discover.test_bitcoin_conf)
 tool_test(NAME "a variable is filled in or refused, and never sent as it is" TIMEOUT 60

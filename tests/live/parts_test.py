@@ -169,6 +169,11 @@ class Commands(Stage):
         done = self.tool("run", self.write(None, system={"parts": {"a": waits, "web": exits}}))
         self.check(done, 2, "part web: its command exited with status 3; its log ends: no login "
                    "as u with *** | at pg://***@db")
+        self.assertTrue(done.stdout.splitlines()[-1].startswith("cleanup: "), done.stdout)
+        done = self.tool("run", "e.json", "--json")
+        printed, _ = json.JSONDecoder().raw_decode(done.stdout, done.stdout.index("{\n"))
+        self.assertEqual((printed["verdict"], printed["cleanup"]["left"]), (None, []))
+        self.assertIn("stopped a", printed["cleanup"]["undone"])
 
 
 class Input(Stage):
@@ -250,6 +255,34 @@ class DryRun(Stage):
         self.dry(started, 2, "stop rule: absent", stop=[{"command": ["absent"], "for_ms": 0}])
         self.dry(started, 2, "x: absent", preflight=[{"check": "x", "command": ["absent"]}])
         self.dry(started, 2, "MiB free", preflight=[{"check": "disk", "least_mb": 1 << 40}])
+
+    def test_same_refusals_as_the_run(self):
+        """A part that the run starts excuses none of these."""
+        self.refused({"command": [sys.executable, "-B", "absent.py"]}, "absent.py")
+        self.refused({"command": ["sh", "-c", "cd absent && exec ./serve"]}, "working folder")
+        started = {"command": ["touch", "executed"]}
+        url = f"http://127.0.0.1:{self.port}/{{address}}"
+        token = {"url": url, "headers": {"X-Token": {"env": "PARTS_TEST_UNSET"}}}
+        too_long = {"url": f"http://{'a' * 64}.invalid/{{address}}"}  # no resolver sends it
+        for payment, said in (({"request": token, "accepted": [200]}, "PARTS_TEST_UNSET"),
+                              ({"request": too_long, "accepted": [200]}, "has no address"),
+                              ({"driver": {"command": ["sh", "absent.sh"]}}, "absent.sh")):
+            file = self.write(started, system={"payment": payment})
+            for words in (("run", file, "--dry-run"), ("explore", file, "--dry-run"),
+                          ("run", file)):
+                with self.subTest(words=words, said=said):
+                    self.check(self.tool(*words), 2, said)
+        self.assertFalse((self.folder / "executed").exists())
+
+    def test_exploration(self):
+        """The file has no fault, but the cells of an exploration kill the part."""
+        removed = self.write({"command": ["docker", "run", "--rm", "image"]}, signal=None)
+        self.check(self.tool("run", removed, "--dry-run"), 0)
+        self.check(self.tool("explore", removed, "--dry-run"), 2, "`docker run --rm`")
+        kept = self.write(self.by_pid, signal=None)
+        self.check(self.tool("explore", kept, "--dry-run"), 0)
+        self.check(self.tool("explore", kept, "--dry-run", "--copies", 2), 64, "cannot be copied")
+        self.assertFalse((self.folder / "runs").exists())
 
     def test_executes_nothing(self):
         touch = ["touch", "executed"]

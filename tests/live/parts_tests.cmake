@@ -25,3 +25,5 @@ tool_test(NAME "a quick service behind an open port passes with its readiness pr
   SLOW COMMAND parts_ready_test.py HeldPort.test_quick_twin)
 tool_test(NAME "a run records the files and versions of its parts, or why it cannot" TIMEOUT 150
   COMMAND tested_software_test.py)
+tool_test(NAME "a service that dies by itself ends the run early, and is started again" TIMEOUT 200
+  SLOW COMMAND system_test.py Payout.test_dies_by_itself)

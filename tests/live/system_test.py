@@ -148,6 +148,7 @@ class Payout(unittest.TestCase):
         self.assertEqual(len(alive(self.service())), 1, "the service is left running")
         run = run_folder(self.folder / "runs")
         again = self.tool("judge", run, "--json")
+        del verdict["cleanup"]
         self.assertEqual(json.loads(again.stdout), verdict, again.stderr)
         self.assertEqual(again.returncode, done.returncode)
         return done, verdict
@@ -225,6 +226,30 @@ class Payout(unittest.TestCase):
         place = f"127.0.0.1:{self.tap_port}"
         self.assertIn(f"tap: {place} forwards to 127.0.0.1:{self.rpc_port}; stop it when "
                       f"unused: roulette tap stop {place}\n", self.tool("doctor").stdout)
+
+    def test_dies_by_itself(self):
+        """The run ends long before its load would, and starts the service again."""
+        path = self.experiment("careful")
+        path.write_text(path.read_text().replace("duration_s: 20", "duration_s: 3000")
+                        .replace("undisturbed_s: 5", "undisturbed_s: 2000"))
+        self.start_service("careful")
+        (pid,) = self.service()
+        with open(self.folder / "tool.out", "w") as out, open(self.folder / "tool.log", "w") as log:
+            run = subprocess.Popen([TOOL, "run", path, "--runs", "runs", "--json"], cwd=self.folder,
+                                   stdout=out, stderr=log, stdin=subprocess.DEVNULL)
+        self.addCleanup(run.wait)
+        self.addCleanup(run.kill)
+        wait_for(lambda: [r for file in self.folder.glob("runs/*/history.ndjson")
+                          for r in records(file) if r["type"] == "answer"], 60, "an answer")
+        with open(self.folder / "service.log", "a") as log:
+            log.write("out of memory\n")
+        os.kill(pid, 9)
+        self.assertIn(run.wait(120 * PATIENCE), (1, 2), (self.folder / "tool.log").read_text())
+        journal = json.loads((run_folder(self.folder / "runs") / "journal.json").read_text())
+        self.assertIn("out of memory", journal["problems"][0])
+        self.assertIn("restarted payout",
+                      json.loads((self.folder / "tool.out").read_text())["cleanup"]["undone"])
+        self.assertEqual(len(alive(self.service())), 1)
 
     def test_dry_run(self):
         path = self.experiment("careful")

@@ -16,6 +16,7 @@
 
 #include "chaos/base/process/held_process.h"
 #include "chaos/base/process/program_answer.h"
+#include "chaos/base/process/start_apart.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/targets/system/part.h"
 #include "tests/unit/part_targets.h"
@@ -327,6 +328,38 @@ TEST_CASE("a part that nobody brings back is said with what to do") {
   REQUIRE(loop.run_until([&] { return !why.empty(); }, kPartTimeout));
   CHECK(why.starts_with("payout has not come back: "));
   CHECK(why.ends_with("; start it by hand"));
+}
+
+TEST_CASE("a part is restarted with the account, folder and environment that it had") {
+  runtime::test::TemporaryFolder folder;
+  runtime::EventLoop loop;
+  const std::string home = folder.path().string();
+  std::filesystem::permissions(home, std::filesystem::perms::all);
+  const std::vector<std::string> start{"/bin/sh", "-c", "echo $$ >part.pid; exec sleep 600"};
+  chaos::StartSetting first{.folder = home, .environment = {"MODE=staging", "PATH=/usr/bin:/bin"}};
+  if (::geteuid() == 0) first.account = chaos::UnixAccount{65534, 65534, {1}};
+  const auto pid = chaos::start_apart(start, home + "/log", chaos::Lineage::None, 0, first);
+  REQUIRE(pid.ok());
+  chaos::experiment::PartPlan plan;
+  plan.name = "payout";
+  plan.target = chaos::test::pid_file_target(home + "/part.pid", program("sleep"), start);
+  Part part(loop, plan, home + "/log");
+  REQUIRE(start_all(loop, {&part}, kPartTimeout, [] { return false; }).ok());
+  const auto held = [&] { return chaos::HeldProcess::hold(part.local_process()->pid).value(); };
+  const chaos::ProcessSetting before = chaos::setting_of(held()).value();
+  bool done = false;
+  const auto note = [&done](const auto& outcome) { done = outcome.ok(); };
+  REQUIRE(part.kill(SIGKILL, note).ok());
+  REQUIRE(loop.run_until([&] { return done; }, kPartTimeout));
+  done = false;
+  REQUIRE(part.bring_back(kPartTimeout, note).ok());
+  REQUIRE(loop.run_until([&] { return done; }, kPartTimeout));
+  const chaos::ProcessSetting after = chaos::setting_of(held()).value();
+  CHECK(part.control().as<Restartable>()->changes().account.empty());
+  CHECK(held().signal(SIGKILL).ok());
+  CHECK((after.account == before.account));
+  CHECK(after.folder == before.folder);
+  CHECK(std::ranges::count(after.environment.value(), "MODE=staging") == 1);
 }
 
 TEST_CASE("a signal to a command reaches what has detached from it") {

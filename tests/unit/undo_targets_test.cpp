@@ -210,6 +210,36 @@ TEST_CASE("a part that exits again after its restart keeps the run from passing"
   CHECK(run.state.troubles.find("part sleeper is down") != std::string::npos);
 }
 
+TEST_CASE("a part that dies without a fault is reported with its log, and one that is hit is not") {
+  OneCommand run("printf 'password=Sesame99 disk full\\033[2J\\n'");
+  const bool is_hit = GENERATE(false, true);
+  if (is_hit) {
+    run.inject(SIGKILL);
+    run.parts.look_for_deaths();
+    run.parts.restore_all();
+  } else {
+    REQUIRE(run.first->signal(SIGKILL).ok());
+    run.await([&] { return !run.part().find(); });
+  }
+  run.parts.look_for_deaths();
+  const Health& health = run.state.health;
+  CHECK(health.deaths.size() == (is_hit ? 0U : 1U));
+  CHECK(health.fatal_death.empty() == is_hit);
+  CHECK((health.fatal_death.find("disk full") == std::string::npos) == is_hit);
+  CHECK(health.fatal_death.find("Sesame99") == std::string::npos);
+  CHECK(health.fatal_death.find('\x1b') == std::string::npos);
+}
+
+TEST_CASE("a part that the run has started is accounted for as running until it is stopped") {
+  OneCommand run;
+  chaos::Cleanup before, after;
+  run.parts.account(before);
+  run.parts.end_all();
+  run.parts.account(after);
+  CHECK((before.undone.empty() && before.left_texts().size() == 1));
+  CHECK((after.undone.size() == 1 && after.left_texts().empty()));
+}
+
 TEST_CASE("a part that ignores SIGTERM is not reported as stopped") {
   OneCommand run("trap '' TERM");
   CHECK_FALSE(run.part().control().as<Stoppable>()->end(run.loop, milliseconds(50)).ok());

@@ -44,7 +44,8 @@ Status SoftwareRecord::survey_start() {
   at_start_ = survey();
   if (cancelled_) return Error{ErrorKind::Preflight, "interrupted"};
   for (const auto& [name, items] : at_start_) {
-    if (Status known = check_version(name, Software(items.begin(), items.end())); !known) return known;
+    if (Status known = check_version(name, Software(items.begin(), items.end())); !known)
+      return known;
   }
   return {};
 }

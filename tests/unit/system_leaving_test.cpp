@@ -1,0 +1,102 @@
+// What is checked of a command before it runs, how a part is restarted, and the last line of a run.
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+
+#include <unistd.h>
+
+#include <catch2/catch.hpp>
+
+#include "chaos/base/process/command_check.h"
+#include "chaos/base/process/process_setting.h"
+#include "chaos/base/text/cleanup.h"
+#include "chaos/engine/strategy/one_run.h"
+#include "common/json/json.h"
+#include "tests/unit/runtime_fixture.h"
+
+namespace roulette::chaos {
+namespace {
+
+constexpr uid_t kServiceUser = 4242;
+
+ProcessSetting setting_for(uid_t uid, const std::string& folder) {
+  return {{uid, kServiceUser, {kServiceUser + 1}},
+          folder,
+          std::vector<std::string>{"MODE=staging", "LISTEN_FDS=1"}};
+}
+
+}  // namespace
+
+TEST_CASE("a command is refused until its script or its folder exists") {
+  const runtime::test::TemporaryFolder folder;
+  const std::string app = folder / "app", script = app + "/run.sh";
+  const std::vector<std::vector<std::string>> commands{
+      {"sh", script},
+      {"sh", "-e", script, "argument"},
+      {"env", "MODE=staging", "sh", script},
+      {"env", "-C", app, "sh", "run.sh"},
+      {"sh", "-c", "cd " + app + " && exec sh run.sh >log"},
+      {"sh", "-c", script + " --port 1"}};
+  for (const auto& command : commands) {
+    INFO(command.back());
+    CHECK_FALSE(check_command_line(command).ok());
+    CHECK(check_command_line(command, true).ok());
+  }
+  std::filesystem::create_directory(app);
+  std::ofstream(script).flush();
+  for (const auto& command : commands) CHECK(check_command_line(command).ok());
+}
+
+TEST_CASE("a command that may work is not refused") {
+  for (const char* text :
+       {"sh \"$DIR/absent.sh\"", "./absent || true", "touch a.sh; sh a.sh", "echo absent.sh",
+        "MODE=a/b true", "mkdir absent && cd absent && true"}) {
+    INFO(text);
+    CHECK(check_command_line({"sh", "-c", text}).ok());
+  }
+}
+
+TEST_CASE("a start gets the part's folder and environment, and only named variables of ours") {
+  const runtime::test::TemporaryFolder folder;
+  ::setenv("LEAVING_NAMED", "1", 1);
+  ::setenv("LEAVING_OTHER", "1", 1);
+  const ProcessSetting was = setting_for(::geteuid(), folder.path());
+  const StartSetting start = start_setting(was, {"/bin/sh", "-c", "exec \"$LEAVING_NAMED/serve\""});
+  CHECK(start.folder == folder.path().string());
+  const auto has = [&](const char* entry) { return std::ranges::count(start.environment, entry); };
+  CHECK(has("MODE=staging") == 1);
+  CHECK(has("LEAVING_NAMED=1") == 1);
+  CHECK(has("LEAVING_OTHER=1") == 0);
+  CHECK(has("LISTEN_FDS=1") == 0);
+  CHECK(start_setting(was, {"/bin/ls", "."}).folder.empty());  // that path is relative to ours
+}
+
+TEST_CASE("only root starts a part as another user, unless the command chooses the user") {
+  const runtime::test::TemporaryFolder folder;
+  const ProcessSetting was = setting_for(::geteuid() + 1, folder.path());
+  const std::string plain = folder / "plain", chooses = folder / "chooses";
+  std::ofstream(plain) << "#!/bin/sh\n# not with systemctl\nexec /srv/serve\n";
+  std::ofstream(chooses) << "#!/bin/sh\nexec runuser -u pay -- /srv/serve\n";
+  CHECK((start_setting(was, {plain}).account == was.account) == (::geteuid() == 0));
+  for (const auto& command : std::vector<std::vector<std::string>>{
+           {chooses}, {"sudo", plain}, {"pg_ctlcluster", "15", "main", "start"}}) {
+    const StartSetting start = start_setting(was, command);
+    CHECK_FALSE(start.account.has_value());
+    CHECK(start.folder.empty());
+    CHECK(start.environment == own_environment());
+  }
+}
+
+TEST_CASE("a series lists each step once, and only what its last run has left") {
+  Cleanup series{{"restarted db"}, {{"part db", "db is down"}, {"data db", "its data is changed"}}};
+  series.add({{"restarted db", "stopped api"}, {{"part db", ""}, {"part api", ""}}});
+  const json printed = json::parse(engine::with_cleanup("{\n  \"verdict\": \"pass\"\n}\n", series));
+  CHECK(printed.at("verdict") == "pass");
+  CHECK(printed.at("cleanup").at("undone") == json::array({"restarted db", "stopped api"}));
+  CHECK(printed.at("cleanup").at("left") == json::array({"its data is changed"}));
+  series.left["part db"] = "two\nlines\x1b[2J";
+  CHECK(series.line().find_first_of("\n\x1b") == std::string::npos);
+}
+
+}  // namespace roulette::chaos
