@@ -65,10 +65,7 @@ Checked describe_planned_tap(const experiment::TapPlan& tap) {
 
 Checked check_leader(const experiment::SystemPlan& plan) {
   if (!plan.leader->command.empty()) return std::string("its command was not executed");
-  const auto asks_inside = [](const RequestTemplate& one) { return is_beyond_dry_run(one.url); };
-  const auto probes_inside = [](const auto& one) { return is_beyond_dry_run(one.second.url); };
-  if (std::ranges::any_of(plan.leader->requests, asks_inside) ||
-      std::ranges::any_of(plan.leader->probes, probes_inside))
+  if (std::ranges::any_of(plan.leader->urls(), is_beyond_dry_run))
     return std::string("its URL") + kNeedsAgent;
   const Checked leader = find_leader(plan);
   return leader ? leader : unless_started(plan, {ErrorKind::Preflight, leader.error().message});
