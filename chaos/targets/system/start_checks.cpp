@@ -103,8 +103,10 @@ std::vector<StartCheck> start_checks(const StartCheckContext& context) {
   for (Part* part : context.parts) add_part_checks(context, *part, out);
   for (const TapPlan& tap : plan.taps)
     out.push_back({"tap " + tap.name, [&plan, &tap] { return check_tap_place(plan, tap); }});
-  for (const std::string& host : experiment::called_hosts(plan))
-    out.push_back({host, [host] { return check_name(host); }});
+  if (plan.workload) {
+    for (const std::string& host : experiment::called_hosts(plan))
+      out.push_back({host, [host] { return check_name(host); }});
+  }
   if (plan.leader && !plan.leader->command.empty()) {
     out.push_back({"leader", [&plan] {
                      return check_command_line(plan.leader->command, has_steps_before_start(plan));

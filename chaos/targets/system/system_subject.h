@@ -22,7 +22,7 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
  public:
   // Starts nothing. `program`: this tool; taps are processes of it.
   SystemSubject(runtime::EventLoop& loop, experiment::SystemPlan plan, std::string run_dir,
-                std::string program, std::vector<StartCheck> workload_checks);
+                std::string program, std::vector<StartCheck> workload_checks = {});
 
   [[nodiscard]] const char* name() const override { return "the system"; }
   void watch(VictimWatcher* victims, PointWatcher* points) override;
