@@ -29,13 +29,14 @@ const Registration kExploreCommand(Task::Run, "explore", [](Command& c) {
   c.number("--copies N", o.copies, "Explore this many private copies of the system at once", 1,
            engine::kMostSystemCopies)
       .by_default("the system itself");
+  c.toggle("--dry-run", o.dry_run, "Check the setup for every kind of fault; inject none");
   c.toggle("--observe", o.observe, "Draw the sequence diagram and plan the cells; inject no fault");
   c.toggle("--keep-going", o.keep_going, "Continue after a finding");
   c.toggle("--fresh", o.fresh, "Start a new exploration, even if the last one is not complete");
   c.text("--out FOLDER", o.out_dir, "Keep the exploration in this folder")
       .by_default("a new one under --runs");
   c.text("--junit FILE", o.junit, "Write the JUnit XML to this file too");
-  c.toggle("--json", o.json, "Print explore.json");
+  c.toggle("--json", o.json, "Print explore.json, with what was undone and is left");
   c.toggle("--keep", o.keep, "Keep work/, the processes' logs, after each run");
   add_runs_folder(c, o.runs_dir, "Create and look for explorations here");
   add_actor_flags(c, o.govern, o.key);

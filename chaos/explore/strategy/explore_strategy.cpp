@@ -22,6 +22,7 @@
 #include "chaos/explore/run_costs.h"
 #include "chaos/explore/search.h"
 #include "chaos/explore/strategy/explore_copies.h"
+#include "chaos/explore/strategy/explore_dry_run.h"
 #include "chaos/explore/strategy/explore_folder.h"
 #include "chaos/explore/strategy/observing_script.h"
 #include "chaos/explore/strategy/trials_in_flight.h"
@@ -400,11 +401,12 @@ Result<int> ExploreStrategy::conclude() {
     if (const Status kept = runtime::write_file_durably(options_.junit, as_bytes(xml), 0644); !kept)
       return Error{ErrorKind::Preflight, "--junit: " + kept.error().message};
   }
-  if (options_.json) std::cout << exploration_json(state_) << std::flush;
   std::ostream& screen = options_.json ? std::cerr : std::cout;
   screen << "\n" << view::grid_text(state_, folder_.path) << std::flush;
   print_next_steps();
   leave_copies(options_, folder_);
+  if (options_.json)
+    std::cout << engine::with_cleanup(exploration_json(state_), noted_cleanup()) << std::flush;
   if (explored_.stack && can_be_continued(state_, options_)) explored_.stack->keep();
   return judge::verdict_exit_code(verdict_of(state_));
 }
@@ -417,6 +419,7 @@ Result<int> explore_command(const ExploreOptions& options) {
   if (!options.copies) agents.emplace();
   engine::RunOptions reading = options;
   reading.stack_use = options.fresh ? experiment::StackUse::Run : experiment::StackUse::Continue;
+  if (options.dry_run) reading.stack_use = experiment::StackUse::Check;
   Result<experiment::Experiment> explored = engine::experiment_of(options.path, reading);
   if (!explored) return explored.error();
   Result<experiment::ExploreScope> scope = experiment::explore_scope(*explored);
@@ -429,6 +432,10 @@ Result<int> explore_command(const ExploreOptions& options) {
     return Error{ErrorKind::Usage, "--junit: the folder of " + options.junit + " does not exist"};
   if (!explored->faults.empty())
     std::cerr << "note: the `faults` of the file are not used; `explore` plans its own\n";
+  if (options.dry_run) {
+    const Status ready = explore_dry_run(*explored, *scope, options);
+    return ready ? Result<int>(kExitPass) : ready.error();
+  }
   Result<std::vector<fs::path>> written = std::vector<fs::path>();
   if (options.copies) written = prepare_copies(*explored, *scope, *options.copies);
   if (!written) return written.error();

@@ -13,6 +13,7 @@
 #include "chaos/targets/system/network/part_network.h"
 #include "chaos/targets/system/point_recorder.h"
 #include "chaos/targets/system/software_record.h"
+#include "chaos/targets/system/start_checks.h"
 #include "chaos/targets/system/system_points.h"
 
 namespace roulette::chaos::targets {
@@ -21,7 +22,7 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
  public:
   // Starts nothing. `program`: this tool; taps are processes of it.
   SystemSubject(runtime::EventLoop& loop, experiment::SystemPlan plan, std::string run_dir,
-                std::string program);
+                std::string program, std::vector<StartCheck> workload_checks = {});
 
   [[nodiscard]] const char* name() const override { return "the system"; }
   void watch(VictimWatcher* victims, PointWatcher* points) override;
@@ -35,6 +36,9 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   // A part is down and expected back, or a fault holds a message.
   [[nodiscard]] bool is_disturbed() const;
   [[nodiscard]] Duration return_limit() const override { return parts_.return_limit(); }
+  [[nodiscard]] Health health() override;
+  void revive() override { parts_.revive(); }
+  [[nodiscard]] Cleanup cleanup() const override { return cleanup_; }
   [[nodiscard]] Status finish(const LastSteps& steps, const Say& say) override;
   void abandon() override;
   [[nodiscard]] std::vector<record::OwnDelay> take_holds() override;
@@ -60,10 +64,13 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
       const record::TapMessage& request) const {
     return taps_.answers_until_fault(request);
   }
+  // It has died, or the way to it may be lost, so it is not worth a long wait.
+  [[nodiscard]] bool may_lack_witness() const { return parts_.may_lack_witness(); }
   // The run cannot pass any more.
   void trouble(const std::string& what) { system_.trouble(what); }
 
  private:
+  void account();
   [[nodiscard]] Status open_carrier();
   [[nodiscard]] Status check_carrier(const Say& say);
   // A network fault goes to the taps or to the parts, by its victim.
@@ -72,6 +79,7 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
 
   SystemState system_;
   std::string program_;
+  std::vector<StartCheck> workload_checks_;
   SoftwareItem tool_;
   PartVictims parts_{system_, taps_};
   TapPoints taps_{system_, parts_};
@@ -79,6 +87,9 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   std::unique_ptr<PartNetwork> part_network_ = PartNetwork::create(system_, parts_);
   std::map<std::uint32_t, fault::NetworkControl*> network_faults_;
   std::unique_ptr<PointRecorder> recorder_;
+  Cleanup cleanup_;
+  bool has_served_ = false, has_ended_ = false;  // after start(); once its parts are being stopped
+  bool has_cut_network_ = false;
   bool cancelled_ = false;
   SoftwareRecord software_{system_, parts_, cancelled_};
 };
