@@ -7,7 +7,7 @@
 
 #include "chaos/record/payment_lines.h"
 #include "common/base/assert.h"
-#include "common/bitcoin/address.h"
+#include "common/bitcoin/order_address.h"
 #include "common/bitcoin/script.h"
 #include "common/crypto/hash.h"
 #include "common/crypto/schnorr.h"
@@ -21,6 +21,19 @@ constexpr std::array<std::string_view, 6> kPaymentStates{"requested", "planned",
 
 RecordFields payload_of(const PayerOrder& order) {
   return record::flatten(record::PaymentPayload{order.account, order.address, order.amount_sat});
+}
+
+Bytes script_of_type(bitcoin::ScriptType type, Hash32 digest) {
+  using enum bitcoin::ScriptType;
+  ByteArray<20> half{};
+  std::copy_n(digest.begin(), half.size(), half.begin());
+  if (type == P2pkh) return bitcoin::p2pkh_script(half);
+  if (type == P2sh) return bitcoin::p2sh_script(half);
+  if (type == P2wpkh) return bitcoin::p2wpkh_script(half);
+  if (type == P2wsh) return bitcoin::p2wsh_script(digest);
+  // Half of all digests are not keys, and stricter wallets than a node refuse their addresses.
+  while (!crypto::is_xonly_point(digest)) digest = crypto::sha256(digest);
+  return bitcoin::p2tr_script(digest);
 }
 
 }  // namespace
@@ -43,7 +56,7 @@ PaymentGenerator::PaymentGenerator(const experiment::WorkloadPlan& plan, std::ui
 // A transaction has the script in place of the address. An amount is too short to be a mark.
 std::vector<std::string> PaymentGenerator::marks(const RecordFields& payload) const {
   std::vector<std::string> out{order_of({"", payload}).address};
-  if (const Result<Bytes> script = bitcoin::script_from_address(out.front()))
+  if (const Result<Bytes> script = bitcoin::order_script(out.front()))
     out.push_back(to_hex(*script));
   return out;
 }
@@ -52,20 +65,12 @@ std::vector<std::string> PaymentGenerator::marks(const RecordFields& payload) co
 std::string PaymentGenerator::fresh_address(std::uint64_t number) const {
   const std::string text =
       "roulette/address/" + std::to_string(seed_) + "/" + std::to_string(number);
-  Hash32 digest = crypto::sha256(as_bytes(text));
-  while (address_type_ == bitcoin::ScriptType::P2tr && !crypto::is_xonly_point(digest))
-    digest = crypto::sha256(digest);
-  Bytes script;
-  if (address_type_ ? address_type_ == bitcoin::ScriptType::P2wpkh : number % 3 == 0) {
-    ByteArray<20> half{};
-    std::copy_n(digest.begin(), half.size(), half.begin());
-    script = bitcoin::p2wpkh_script(half);
-  } else if (address_type_ != bitcoin::ScriptType::P2wsh && crypto::is_xonly_point(digest)) {
-    script = bitcoin::p2tr_script(digest);
-  } else {  // half of all digests: no key, and stricter wallets than a node refuse its address
-    script = bitcoin::p2wsh_script(digest);
-  }
-  const Result<std::string> address = bitcoin::address_from_script(script);
+  const Hash32 digest = crypto::sha256(as_bytes(text));
+  using enum bitcoin::ScriptType;
+  const bitcoin::ScriptType mixed =
+      number % 3 == 0 ? P2wpkh : (crypto::is_xonly_point(digest) ? P2tr : P2wsh);
+  const Bytes script = script_of_type(address_type_.value_or(mixed), digest);
+  const Result<std::string> address = bitcoin::order_address(script);
   ROULETTE_ASSERT(address.ok());
   return *address;
 }

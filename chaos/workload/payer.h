@@ -32,8 +32,8 @@ struct PayerOrder {
 
 class PaymentGenerator final : public Generator {
  public:
-  // `accounts`: whom payments can be charged to; at least one. `address_type`: P2wpkh, P2wsh or
-  // P2tr; without it, addresses are of all three.
+  // `accounts`: whom payments can be charged to; at least one. `address_type`: one that has an
+  // address; without it, P2wpkh, P2wsh and P2tr are mixed.
   PaymentGenerator(const experiment::WorkloadPlan& plan, std::uint64_t seed,
                    std::vector<std::string> accounts,
                    std::optional<bitcoin::ScriptType> address_type = std::nullopt);

@@ -1,7 +1,9 @@
 add_library(roulette_bitcoin STATIC
   address.cpp
+  base58.cpp
   chain_facts.cpp
   fees.cpp
+  order_address.cpp
   payment_uri.cpp
   script.cpp
   sighash.cpp

@@ -37,7 +37,7 @@ class OwnNode(unittest.TestCase):
                 "request": {"url": url,
                             "body": {"id": "{id}", "to": "{address}", "btc": "{amount_btc}"}},
                 "status": {"url": "/payouts/{id}", "paid": {"/state": "done"}},
-                "paid_within_s": 20, "address_type": "p2wpkh"},
+                "paid_within_s": 20, "address_type": "p2sh"},
             "workload": {"clients": 2, "rate_per_s": 0, "duration_s": 15, "undisturbed_s": 4,
                          "think_ms": 300},
             "faults": [{"target": {"part": "payout"}, "signal": "SIGKILL", "trigger": {

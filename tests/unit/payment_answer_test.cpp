@@ -11,7 +11,7 @@
 #include "chaos/workload/payer.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "common/base/utf8.h"
-#include "common/bitcoin/address.h"
+#include "common/bitcoin/order_address.h"
 #include "common/json/json.h"
 
 using namespace roulette;
@@ -179,7 +179,9 @@ TEST_CASE("a state is read from a text, unless that fits both states") {
 }
 
 TEST_CASE("orders pay only to the type of address that the file names") {
-  for (const auto& [name, type] : {std::pair{"p2wpkh", bitcoin::ScriptType::P2wpkh},
+  for (const auto& [name, type] : {std::pair{"p2pkh", bitcoin::ScriptType::P2pkh},
+                                   std::pair{"p2sh", bitcoin::ScriptType::P2sh},
+                                   std::pair{"p2wpkh", bitcoin::ScriptType::P2wpkh},
                                    std::pair{"p2wsh", bitcoin::ScriptType::P2wsh},
                                    std::pair{"p2tr", bitcoin::ScriptType::P2tr}}) {
     const auto system = plan_with(R"("address_type": ")" + std::string(name) + "\"");
@@ -188,9 +190,23 @@ TEST_CASE("orders pay only to the type of address that the file names") {
     chaos::experiment::Prng prng(1);
     for (std::uint64_t number = 0; number < 12; ++number) {
       const std::string to = chaos::workload::order_of({"", orders.next(number, prng)}).address;
-      CHECK(bitcoin::classify(bitcoin::script_from_address(to).value()) == type);
+      CHECK(bitcoin::classify(bitcoin::order_script(to).value()) == type);
     }
   }
+}
+
+TEST_CASE("an order's base58 address is of regtest, and has its checksum") {
+  for (const auto& [address, script] :
+       {std::pair{"mipcBbFg9gMiCh81Kj8tqqdgoZub1ZJRfn",
+                  "76a914243f1394f44554f4ce3fd68649c19adc483ce92488ac"},
+        std::pair{"2MzQwSSnBHWHqSAqtTVQ6v47XtaisrJa1Vc",
+                  "a9144e9f39ca4688ff102128ea4ccda34105324305b087"}}) {
+    CHECK(to_hex(bitcoin::order_script(address).value()) == script);
+    CHECK(bitcoin::order_address(from_hex(script).value()).value() == address);
+  }
+  for (const char* address :
+       {"mipcBbFg9gMiCh81Kj8tqqdgoZub1ZJRfo", "1BvBMSEYstWetqTFn5Au4m4GFg7xJaNVN2", "m", ""})
+    CHECK_FALSE(bitcoin::order_script(address).ok());
 }
 
 TEST_CASE("the error text is the service's own message") {

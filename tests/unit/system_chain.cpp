@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "common/bitcoin/address.h"
 #include "common/bitcoin/encoding.h"
+#include "common/bitcoin/order_address.h"
 #include "common/crypto/hash.h"
 
 namespace roulette::test {
@@ -51,14 +51,14 @@ void commit_to_witnesses(bitcoin::Transaction& coinbase,
 }  // namespace
 
 std::string test_address(std::uint64_t number) {
-  return bitcoin::address_from_script(bitcoin::p2tr_script(numbered('a', number))).value();
+  return bitcoin::order_address(bitcoin::p2tr_script(numbered('a', number))).value();
 }
 
 bitcoin::Transaction TestChain::pay(const std::vector<chaos::workload::payments::Order>& outputs) {
   bitcoin::Transaction tx;
   tx.inputs.push_back({{numbered('i', ++drawn_), 0}, {}, bitcoin::kSequenceFinal, {}});
   for (const chaos::workload::payments::Order& output : outputs) {
-    tx.outputs.push_back({output.amount_sat, bitcoin::script_from_address(output.address).value()});
+    tx.outputs.push_back({output.amount_sat, bitcoin::order_script(output.address).value()});
   }
   tx.outputs.push_back({1'000 + static_cast<std::int64_t>(drawn_), Bytes{0x51}});  // change
   return tx;

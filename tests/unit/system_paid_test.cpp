@@ -66,6 +66,17 @@ struct Case {
 
 }  // namespace
 
+TEST_CASE("payments to a base58 address are counted like any others") {
+  for (const char* address :
+       {"mipcBbFg9gMiCh81Kj8tqqdgoZub1ZJRfn", "2MzQwSSnBHWHqSAqtTVQ6v47XtaisrJa1Vc"}) {
+    Case legacy;
+    legacy.payments.orders[0].address = legacy.order.address = address;
+    CHECK(legacy.pay().judge().ruling == Ruling::Pass);
+    CHECK(legacy.pay().found() == Case().pay().pay().found());
+    CHECK(legacy.judge().ruling == Ruling::Fail);
+  }
+}
+
 TEST_CASE("an order that was accepted and paid once passes") {
   const Judgement judged = Case().pay().judge();
   CHECK(judged.ruling == Ruling::Pass);

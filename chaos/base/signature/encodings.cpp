@@ -14,6 +14,7 @@
 #include "common/base/freed_by.h"
 #include "common/base/strings.h"
 #include "common/base/whole_number.h"
+#include "common/bitcoin/base58.h"
 
 namespace roulette::chaos::inline base::signature {
 namespace {
@@ -52,24 +53,10 @@ std::optional<Bytes> from_decimal_list(std::string text) {
 }
 
 std::optional<Bytes> from_base58(std::string_view text) {
-  constexpr std::string_view kDigits = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
   for (const std::string_view curve : {"ed25519:", "secp256k1:"}) {
     if (text.starts_with(curve)) text.remove_prefix(curve.size());
   }
-  if (!consists_of(text, kDigits)) return std::nullopt;
-  Bytes out;  // least significant first
-  for (const char digit : text) {
-    std::size_t carry = kDigits.find(digit);
-    for (std::uint8_t& byte : out) {
-      carry += byte * kDigits.size();
-      byte = static_cast<std::uint8_t>(carry);
-      carry >>= 8;
-    }
-    if (carry > 0) out.push_back(static_cast<std::uint8_t>(carry));
-  }
-  out.resize(out.size() + std::min(text.find_first_not_of('1'), text.size()));
-  std::ranges::reverse(out);
-  return out;
+  return text.empty() ? std::nullopt : bitcoin::decode_base58(text);
 }
 
 std::optional<Bytes> from_decimal(const std::string& text) {

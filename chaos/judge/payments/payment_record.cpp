@@ -5,7 +5,7 @@
 #include "chaos/judge/record_reader.h"
 #include "chaos/record/history_lines.h"
 #include "chaos/record/payment_lines.h"
-#include "common/bitcoin/address.h"
+#include "common/bitcoin/order_address.h"
 
 namespace roulette::chaos::judge {
 namespace {
@@ -54,7 +54,7 @@ class PaymentReader final : public ClientReader {
     key.account = scratch::Text(payload.account);
     key.address = scratch::Text(payload.address);
     key.amount_sat = *payload.amount_sat;
-    const Result<Bytes> script = bitcoin::script_from_address(key.address);
+    const Result<Bytes> script = bitcoin::order_script(key.address);
     if (!script)
       return fields.fail("address '" + key.address.str() + "': " + script.error().message);
     key.script = to_hex(*script);

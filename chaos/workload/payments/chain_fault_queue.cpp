@@ -7,7 +7,7 @@
 
 #include "chaos/fault/injection.h"
 #include "chaos/workload/payments/node_fault.h"
-#include "common/bitcoin/address.h"
+#include "common/bitcoin/order_address.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -60,7 +60,7 @@ void ChainFaultQueue::look() {
   }
   for (const std::vector<Order>& asked = view_.asked(); turn.orders < asked.size(); ++turn.orders) {
     const Order& order = asked[turn.orders];
-    if (const Result<Bytes> script = bitcoin::script_from_address(order.address))
+    if (const Result<Bytes> script = bitcoin::order_script(order.address))
       turn.at_node->add_order(*script, order.id);
   }
   switch (turn.at_node->stage()) {

@@ -10,8 +10,8 @@
 #include "chaos/record/system_files.h"
 #include "chaos/record/tolerant_reader.h"
 #include "chaos/workload/payments/judge/payment_files.h"
-#include "common/bitcoin/address.h"
 #include "common/bitcoin/chain_facts.h"
+#include "common/bitcoin/order_address.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::workload::payments {
@@ -38,7 +38,7 @@ Status read_payees(const fs::path& blocks, std::map<std::string, Hash32>& txids)
     if (!block) return block.error();
     for (std::size_t i = 0; i < block->txids.size(); ++i) {
       for (const bitcoin::TxOut& output : block->transactions[i].outputs)
-        if (const auto address = bitcoin::address_from_script(output.script))
+        if (const auto address = bitcoin::order_address(output.script))
           txids.emplace(*address, block->txids[i]);
     }
     return {};

@@ -9,8 +9,8 @@
 
 #include "chaos/workload/payments/wallet_addresses.h"
 #include "common/base/json_text.h"
-#include "common/bitcoin/address.h"
 #include "common/bitcoin/chain_facts.h"
+#include "common/bitcoin/order_address.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::workload::payments {
@@ -89,7 +89,7 @@ void note_arrivals(const std::vector<Order>& orders, std::int64_t fee_sat,
                    const Sightings& sightings, NodeFacts& facts) {
   const auto is_mined = [&](const std::string& txid) { return facts.transactions.contains(txid); };
   for (const Order& order : orders) {
-    const Bytes script = bitcoin::script_from_address(order.address).value();
+    const Bytes script = bitcoin::order_script(order.address).value();
     if (const auto seen = sightings.payment_of(script, order.amount_sat - fee_sat))
       facts.arrivals.emplace(order.id, *seen);
     if (std::vector<Lapse> lapses = sightings.lapses_of(script, is_mined); !lapses.empty())

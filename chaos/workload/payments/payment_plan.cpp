@@ -196,8 +196,10 @@ PaymentPlan read_payment(const json& object) {
   experiment::read_key(object, "max_fee_sat", out.max_fee_sat);
   if (object.contains("wallet")) out.wallet = read_wallet_plan(object.at("wallet"));
   using enum bitcoin::ScriptType;
-  if (const std::string type = object.value("address_type", ""); !type.empty())
-    out.address_type = type == "p2wpkh" ? P2wpkh : type == "p2wsh" ? P2wsh : P2tr;
+  for (const bitcoin::ScriptType type : {P2pkh, P2sh, P2wpkh, P2wsh, P2tr}) {
+    if (object.value("address_type", "") == bitcoin::script_type_name(type))
+      out.address_type = type;
+  }
   return out;
 }
 

@@ -16,7 +16,7 @@
 #include "chaos/workload/payments/node_controls.h"
 #include "chaos/workload/payments/node_fault.h"
 #include "chaos/workload/payments/node_rpc.h"
-#include "common/bitcoin/address.h"
+#include "common/bitcoin/order_address.h"
 #include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 
@@ -258,12 +258,12 @@ void RegtestChain::mine_steadily(Duration look) {
 }
 
 std::int64_t RegtestChain::arrived(const std::string& address) const {
-  const Result<Bytes> script = bitcoin::script_from_address(address);
+  const Result<Bytes> script = bitcoin::order_script(address);
   return script ? state_->kept->arrived(*script) : 0;
 }
 
 std::int64_t RegtestChain::offered(const std::string& address) const {
-  const Result<Bytes> script = bitcoin::script_from_address(address);
+  const Result<Bytes> script = bitcoin::order_script(address);
   return script ? state_->kept->offered(*script) : 0;
 }
 

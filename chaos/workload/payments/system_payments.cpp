@@ -29,7 +29,7 @@
 #include "chaos/workload/payments/service_payer.h"
 #include "chaos/workload/payments/wallet_addresses.h"
 #include "chaos/workload/payments/which_node.h"
-#include "common/bitcoin/address.h"
+#include "common/bitcoin/order_address.h"
 #include "common/bitcoin/transaction.h"
 
 namespace roulette::chaos::workload::payments {
@@ -413,7 +413,7 @@ std::string SystemPayments::why_no_rejection_of(const record::TapMessage& broadc
 bool SystemPayments::pays_order(const std::vector<Bytes>& scripts) const {
   const std::vector<Order>& orders = payer_->asked();
   return std::any_of(orders.rbegin(), orders.rend(), [&](const Order& order) {
-    const Result<Bytes> script = bitcoin::script_from_address(order.address);
+    const Result<Bytes> script = bitcoin::order_script(order.address);
     return script && std::ranges::find(scripts, *script) != scripts.end();
   });
 }

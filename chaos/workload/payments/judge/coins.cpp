@@ -11,6 +11,7 @@
 
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/chain_facts.h"
+#include "common/bitcoin/order_address.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -49,9 +50,9 @@ class SpendFinder {
  public:
   explicit SpendFinder(const Payments& payments) : payments_(payments) {
     for (const Order& order : payments.orders)
-      ordered_.insert(*bitcoin::script_from_address(order.address));
+      ordered_.insert(*bitcoin::order_script(order.address));
     for (std::size_t i = 0; payments.node && i < payments.node->earlier.size(); ++i)
-      earlier_.insert(*bitcoin::script_from_address(payments.node->earlier[i].address));
+      earlier_.insert(*bitcoin::order_script(payments.node->earlier[i].address));
     std::int64_t height = payments.chain.start.height;
     for (const Bytes& raw : payments.chain.blocks) {
       const bitcoin::Block block = bitcoin::parse_block(raw).value();
@@ -154,6 +155,7 @@ void check_wallet_outputs(const std::vector<Spend>& spends, CoinAccount& out) {
     }
     out.stray_sat += spend.others_sat;
     for (const auto& [vout, output] : spend.others) {
+      // Stored verdicts name a P2PKH or P2SH output by its script.
       const Result<std::string> address = bitcoin::address_from_script(output.script);
       const std::string to = address ? *address : "script " + to_hex(output.script);
       out.outputs.add(Claim::violated(

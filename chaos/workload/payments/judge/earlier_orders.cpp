@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "chaos/workload/payments/judge/system_records.h"
-#include "common/bitcoin/address.h"
 #include "common/bitcoin/chain_facts.h"
+#include "common/bitcoin/order_address.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -56,7 +56,7 @@ std::vector<Payee> payees_of(const RecordedChain& chain) {
     for (std::size_t i = 1; block && i < block->txids.size(); ++i) {
       std::map<std::string, std::int64_t> sums;
       for (const bitcoin::TxOut& output : block->transactions[i].outputs) {
-        if (const Result<std::string> address = bitcoin::address_from_script(output.script))
+        if (const Result<std::string> address = bitcoin::order_address(output.script))
           sums[*address] += output.amount_sat;
       }
       for (const auto& [address, sat] : sums)

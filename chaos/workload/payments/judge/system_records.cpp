@@ -9,7 +9,7 @@
 #include "chaos/judge/record_reader.h"
 #include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/judge/payment_files.h"
-#include "common/bitcoin/address.h"
+#include "common/bitcoin/order_address.h"
 #include "common/bitcoin/transaction.h"
 
 namespace roulette::chaos::workload::payments {
@@ -104,7 +104,7 @@ void read_transaction(judge::Fields& fields, NodeFacts& out) {
 
 void read_earlier_order(judge::Fields& fields, NodeFacts& out) {
   out.earlier.push_back(fields.read<EarlierOrder>());
-  if (out.earlier.back().run.empty() || !bitcoin::script_from_address(out.earlier.back().address))
+  if (out.earlier.back().run.empty() || !bitcoin::order_script(out.earlier.back().address))
     fields.fail("an earlier order without its run or address");
 }
 

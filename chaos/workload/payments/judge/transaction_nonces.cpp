@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "chaos/workload/payments/judge/system_records.h"
-#include "common/bitcoin/address.h"
 #include "common/bitcoin/chain_facts.h"
+#include "common/bitcoin/order_address.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -106,7 +106,7 @@ class NonceCheck {
  public:
   NonceCheck(const SystemHistory& history, judge::Findings& out) : history_(history), out_(out) {
     for (const Order& order : history.payments.orders) {
-      if (const Result<Bytes> script = bitcoin::script_from_address(order.address))
+      if (const Result<Bytes> script = bitcoin::order_script(order.address))
         ordered_.insert(*script);
     }
     if (!history.payments.node || history.rules < judge::kClaimRules) return;

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "chaos/workload/payments/judge/payment_clock.h"
-#include "common/bitcoin/address.h"
 #include "common/bitcoin/chain_facts.h"
+#include "common/bitcoin/order_address.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -108,7 +108,7 @@ class Judge {
   void collect_orders() {
     std::set<std::string> ids;
     for (const Order& order : payments_.orders) {
-      const Result<Bytes> script = bitcoin::script_from_address(order.address);
+      const Result<Bytes> script = bitcoin::order_script(order.address);
       if (!script) {
         out_.doubts.push_back(Doubt("order-address-invalid", {{"order", order.id}})
                                   .with_detail(script.error().message));
@@ -171,7 +171,7 @@ class Judge {
     weigh_faults();
     weigh_absences();
     for (const Order& order : payments_.orders) {
-      const auto found = blocks.by_script.find(*bitcoin::script_from_address(order.address));
+      const auto found = blocks.by_script.find(*bitcoin::order_script(order.address));
       const Word& word = words_[order.id];
       const std::size_t doubts_before = out_.doubts.size();
       const OrderState state = found == blocks.by_script.end()
