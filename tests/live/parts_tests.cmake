@@ -11,6 +11,8 @@ tool_test(NAME "a dry run finds what would stop a run from starting, and execute
   TIMEOUT 90 COMMAND parts_test.py DryRun)
 tool_test(NAME "a short file gets its node and tap, which end with the tool" TIMEOUT 150
   COMMAND short_file_test.py OwnNode.test_life_of_node)
+tool_test(NAME "the node of a run takes no folder or cookie of another program" TIMEOUT 90
+  COMMAND short_file_test.py OwnNode.test_data_of_others)
 tool_test(NAME "a short file fails the careless service and passes the careful one" TIMEOUT 300
   SLOW COMMAND short_file_test.py OwnNode.test_twins)
 tool_test(NAME "a short file has steps, a key from a file and a tap without an address" TIMEOUT 120

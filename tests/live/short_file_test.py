@@ -2,6 +2,7 @@
 
 Invariant: no test starts a node or a tap itself, and no part is given another address.
 """
+import fcntl
 import json
 import sys
 import unittest
@@ -46,10 +47,33 @@ class OwnNode(unittest.TestCase):
     def listening(self):
         return [port for port in (self.api, self.rpc, self.node) if connects(int(port))]
 
+    def dry_run(self):
+        return self.copy.call(TOOL, "run", self.file, "--dry-run").returncode
+
+    def test_data_of_others(self):
+        chain = self.folder / "chain"
+        chain.mkdir()
+        (chain / "bitcoin.conf").write_text("txindex=1\n")
+        self.assertEqual(self.dry_run(), 0)
+        (chain / "regtest/wallets/hot").mkdir(parents=True)
+        self.assertEqual(self.dry_run(), 2)
+        refused = self.copy.call(TOOL, "run", self.file, "--runs", self.folder / "results")
+        self.assertEqual(refused.returncode, 2, refused.stderr)
+        self.assertEqual({path.name for path in chain.iterdir()}, {"bitcoin.conf", "regtest"})
+
+        (chain / "funded").touch()
+        with open(chain / "regtest/.lock", "w") as lock:
+            fcntl.lockf(lock, fcntl.LOCK_EX)
+            self.assertEqual(self.dry_run(), 2)
+        file = json.loads(self.file.read_text())
+        file["chain"]["cookie"] = str(self.folder / "their.cookie")
+        self.file.write_text(json.dumps(file))
+        self.assertEqual(self.dry_run(), 0)
+        (self.folder / "their.cookie").symlink_to("of-a-stopped-node")
+        self.assertEqual(self.dry_run(), 2)
+
     def test_life_of_node(self):
-        def dry_run():
-            return self.copy.call(TOOL, "run", self.file, "--dry-run").returncode
-        self.assertEqual(dry_run(), 0)
+        self.assertEqual(self.dry_run(), 0)
         self.assertFalse((self.folder / "chain").exists())
         mark = self.folder / "chain.used"
         with Tool(self.folder, "run", self.file, "--runs", self.folder / "results") as tool:
@@ -57,15 +81,15 @@ class OwnNode(unittest.TestCase):
             wait_for(lambda: mark.exists() or tool.ended(), 30, "the system is up")
             self.assertEqual(len(self.listening()), 3, tool.errors())
         wait_for(lambda: not self.listening(), 10, "all has ended with the killed tool")
-        self.assertEqual(dry_run(), 0)
+        wait_for(lambda: self.dry_run() == 0, 10, "the node has released its folder")
 
         (self.folder / "chain/funded").unlink()
-        self.assertEqual(dry_run(), 2)
+        self.assertEqual(self.dry_run(), 2)
         refused = self.copy.call(TOOL, "run", self.file, "--runs", self.folder / "results")
         self.assertEqual(refused.returncode, 2, refused.stderr)
         self.assertIn(str(mark), refused.stderr)
         mark.unlink()
-        self.assertEqual(dry_run(), 0)
+        self.assertEqual(self.dry_run(), 0)
 
     def test_twins(self):
         self.copy.run("short.yaml", "--var", "variant=careless").expect("no-duplicate-payment")

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include <fcntl.h>
 #include <openssl/hmac.h>
 
 #include "chaos/base/http/filled_request.h"
@@ -21,6 +22,7 @@
 #include "chaos/base/text/terminal_text.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
+#include "common/runtime/descriptor.h"
 #include "common/runtime/ports.h"
 #include "common/runtime/process.h"
 
@@ -30,6 +32,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* kFundedMark = "funded";
+constexpr const char* kBegunMark =
+    "made-by-roulette";            // before the funding, which may be cut short
 constexpr int kBlocks = 200;       // a coin can be spent 100 blocks later: half of them at once
 constexpr int kBlocksAtOnce = 10;  // an answer has to come in time on a busy machine, too
 constexpr Duration kStartLimit = seconds(120);
@@ -169,6 +173,23 @@ bool is_funded(const std::string& folder) {
   return fs::exists(fs::path(folder) / kFundedMark, missing);
 }
 
+bool has_foreign_data(const std::string& folder) {
+  std::error_code error;
+  if (is_funded(folder) || fs::exists(fs::path(folder) / kBegunMark, error)) return false;
+  for (fs::directory_iterator i(folder, error), end; !error && i != end; i.increment(error)) {
+    if (i->path().filename() != "bitcoin.conf") return true;
+  }
+  return error && error != std::errc::no_such_file_or_directory;
+}
+
+// bitcoind holds a record lock on this file.
+bool has_running_node(const std::string& folder) {
+  const runtime::Descriptor file(::open((folder + "/regtest/.lock").c_str(), O_RDONLY | O_CLOEXEC));
+  struct flock lock {};
+  lock.l_type = F_WRLCK;
+  return file && ::fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+}
+
 // bitcoind uses `wallets` only if it has made the network's folder itself.
 bool has_wallet(const std::string& folder, const std::string& wallet) {
   std::error_code missing;
@@ -187,6 +208,8 @@ Result<int> node_command(const NodeOptions& options) {
   if (error) return Error{ErrorKind::Preflight, folder.string() + ": " + error.message()};
   const fs::path funded = folder / kFundedMark;
   if (!fs::exists(funded, error)) {
+    if (!(std::ofstream(folder / kBegunMark) << "a regtest node for tests\n"))
+      return Error{ErrorKind::Preflight, folder.string() + " cannot be written"};
     if (const Status done = fund_first(*found, folder, options.wallet); !done)
       return done.error().with_context("funding the node's wallet");
     if (!(std::ofstream(funded) << "its wallet has coins\n"))

@@ -22,6 +22,9 @@ struct NodeOptions {
 
 // Of a folder that node_command() may have used.
 [[nodiscard]] bool is_funded(const std::string& folder);
+// Anything but a bitcoin.conf, if node_command() has never used it. True if it cannot be read.
+[[nodiscard]] bool has_foreign_data(const std::string& folder);
+[[nodiscard]] bool has_running_node(const std::string& folder);
 [[nodiscard]] bool has_wallet(const std::string& folder, const std::string& wallet);
 
 // Returns only if no node could be started.

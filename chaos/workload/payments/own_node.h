@@ -2,7 +2,7 @@
 // tap has the address that the service is configured with.
 //
 // Invariant: the chain is kept from run to run, because the service's data remembers it. A run is
-// refused, before anything starts, if an earlier run's chain is gone.
+// refused, before anything starts, if an earlier run's chain is gone or the folder has other data.
 #pragma once
 
 #include <cstdint>

@@ -22,6 +22,19 @@ fs::path mark_of_use(const OwnNodePlan& node) {
   return folder += ".used";
 }
 
+// The run would mine into another node's chain, and a bitcoind that finds its folder locked may
+// delete the cookie of the one that runs.
+Status check_folder_is_ours(const OwnNodePlan& node) {
+  const std::string remedy =
+      ": name a new `folder`. For a node of your own, write `rpc` and `cookie` under `chain`, "
+      "without `node`";
+  if (regtest::has_running_node(node.folder))
+    return Error{ErrorKind::Preflight, "a node already runs in " + node.folder + remedy};
+  if (!regtest::has_foreign_data(node.folder)) return {};
+  return Error{ErrorKind::Preflight,
+               node.folder + " is neither an empty folder nor one that the tool has made" + remedy};
+}
+
 // A service that has coins, transactions or a height from another chain loses orders or stalls.
 Status check_kept_chain(const OwnNodePlan& node) {
   std::error_code missing;
@@ -42,10 +55,12 @@ Status check_kept_chain(const OwnNodePlan& node) {
 
 // bitcoind replaces that file at its start, and deletes it at its end.
 Status check_cookie_is_free(const OwnNodePlan& node) {
-  const fs::path cookie = targets::resolved_path(with_home(node.cookie));
   std::error_code missing;
-  if (cookie == targets::resolved_path(node.folder + "/regtest/.cookie") ||
-      !fs::exists(cookie, missing))
+  const fs::path written = fs::absolute(with_home(node.cookie), missing);
+  // A symbolic link would be replaced, wherever it leads.
+  const fs::path cookie = targets::resolved_path(written.parent_path()) / written.filename();
+  if (cookie == targets::resolved_path(node.folder + "/regtest") / ".cookie" ||
+      !fs::exists(fs::symlink_status(cookie, missing)))
     return {};
   return Error{ErrorKind::Preflight,
                "the node would overwrite " + cookie.string() +
@@ -56,7 +71,7 @@ Status check_cookie_is_free(const OwnNodePlan& node) {
 }  // namespace
 
 Status check_own_node(const OwnNodePlan& node) {
-  if (const auto found = regtest::find_bitcoind(""); !found) return found.error();
+  if (Status ours = check_folder_is_ours(node); !ours) return ours;
   if (Status kept = check_kept_chain(node); !kept) return kept;
   const std::string address = experiment::address_of_url(node.rpc);
   if (const auto place = tap::describe_tap(address, experiment::address_of_url(node.direct_rpc()));
@@ -65,6 +80,7 @@ Status check_own_node(const OwnNodePlan& node) {
                                       " (for a node that already runs, write `rpc` and `cookie` "
                                       "under `chain`, without `node`)");
   if (Status unused = check_cookie_is_free(node); !unused) return unused;
+  if (const auto found = regtest::find_bitcoind(""); !found) return found.error();
   if (node.user.empty()) return {};
   const Result<std::string> password = read_secret(node.password);
   return password ? Status{} : password.error().with_context("the node's `password`");
