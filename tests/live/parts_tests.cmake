@@ -15,8 +15,10 @@ tool_test(NAME "the node of a run takes no folder or cookie of another program" 
   COMMAND short_file_test.py OwnNode.test_data_of_others)
 tool_test(NAME "a short file fails the careless service and passes the careful one" TIMEOUT 300
   SLOW COMMAND short_file_test.py OwnNode.test_twins)
-tool_test(NAME "a short file has steps, a key from a file and a tap without an address" TIMEOUT 120
-  COMMAND short_file_test.py Signer)
+tool_test(NAME "a short file has steps, a key from a URL and a tap without an address" TIMEOUT 120
+  COMMAND short_file_test.py Signer.test_at_tap)
+tool_test(NAME "a send through a tap without an address has its server's port" TIMEOUT 120
+  SLOW COMMAND short_file_test.py Signer.test_at_send)
 tool_test(NAME "the bitcoin-cli that setup fetches talks to the node of roulette node" TIMEOUT 90
   COMMAND parts_test.py Setup)
 tool_test(NAME "a service behind an open port is late by its HTTP probe" TIMEOUT 150

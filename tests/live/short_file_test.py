@@ -99,8 +99,14 @@ class OwnNode(unittest.TestCase):
 
 
 class Signer(unittest.TestCase):
-    def test_group(self):
-        copy = Copy(self, "short")
+    def test_at_tap(self):
+        self.kill_at("peer.post.answer.before")
+
+    def test_at_send(self):
+        self.kill_at("signer-1.send(PORT).before")
+
+    def kill_at(self, point):
+        copy = Copy(self, "short-" + self._testMethodName)
         ports = [copy.ports[f"2810{n}"] for n in (1, 2, 3)]
         parts = {f"signer-{n}": {
             "command": [sys.executable, "-B", str(SHIPPED / "toy_signer.py"), "--member", str(n),
@@ -118,7 +124,7 @@ class Signer(unittest.TestCase):
                             "body": {"digest": "{digest_hex}"}}},
             "workload": {"rate_per_s": 10, "duration_s": 4, "undisturbed_s": 1},
             "faults": [{"target": "sender", "signal": "SIGKILL",
-                        "trigger": {"point": "peer.post.answer.before"}}]}, indent=1))
+                        "trigger": {"point": point.replace("PORT", ports[1])}}]}, indent=1))
         copy.run("short.yaml").expect()
         fault = json.loads((copy.results / "faults.ndjson").read_text().splitlines()[1])
         self.assertEqual(fault["victim"], "signer-1")

@@ -18,7 +18,8 @@ constexpr std::int64_t kRestartCall = -513;
 
 }  // namespace
 
-CallTraps::CallTraps() : announced_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+CallTraps::CallTraps(DialledPorts dialled)
+    : dialled_(std::move(dialled)), announced_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
   ROULETTE_ASSERT(announced_.get() >= 0);
 }
 
@@ -152,11 +153,13 @@ bool CallTraps::hold(SystemCall& call, const HeldCall& held) {
 CallAnswer CallTraps::answer(SystemCall& call, const CallListener::Handler& next) {
   const auto proceed = [&] { return next ? next(call) : std::nullopt; };
   bool repeats = false;
-  const auto named = is_watching(call.thread(), repeats) ? name_call(call, callers_) : std::nullopt;
+  auto named = is_watching(call.thread(), repeats) ? name_call(call, callers_) : std::nullopt;
   if (!named) {
     note_write(call);
     return proceed();
   }
+  if (const auto led = dialled_.find(port_of(named->peer)); led != dialled_.end())
+    named->dialled_port = led->second;
   if (!repeats) note(call, *named);
   if (const auto trap = repeats ? std::nullopt : count(*named, false)) {
     if (hold(call, {*trap, *named})) return kRestartCall;

@@ -41,7 +41,9 @@ struct NotedCall {
 
 class CallTraps {
  public:
-  CallTraps();
+  // By the port to which connections are redirected: the one that the program has asked for.
+  using DialledPorts = std::map<std::uint16_t, std::uint16_t>;
+  explicit CallTraps(DialledPorts dialled = {});
 
   // A trap is used up when it holds a call.
   void arm(std::uint32_t id, CallTrap trap);
@@ -81,6 +83,7 @@ class CallTraps {
   bool hold(SystemCall& call, const HeldCall& held);
   void end_hold(Stage how);
 
+  const DialledPorts dialled_;
   Callers callers_;
   runtime::Descriptor announced_;
   std::mutex mutex_;  // of everything below

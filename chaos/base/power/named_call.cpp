@@ -222,10 +222,14 @@ std::uint16_t port_of(const sockaddr_storage& address) {
   return ntohs(start.sin_port);
 }
 
+std::uint16_t NamedCall::peer_port() const {
+  return dialled_port != 0 ? dialled_port : port_of(peer);
+}
+
 bool NamedCall::matches(const std::string& filter) const {
   if (filter.empty()) return true;
   if (name == "send")
-    return filter == std::to_string(port_of(peer)) || filter == std::to_string(port_of(local));
+    return filter == std::to_string(peer_port()) || filter == std::to_string(port_of(local));
   const std::string pattern = filter.starts_with("./") ? filter.substr(2) : filter;
   return std::ranges::any_of(paths, [&](const auto& path) { return ends_like(path, pattern); });
 }

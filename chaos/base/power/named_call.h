@@ -23,7 +23,10 @@ struct NamedCall {
   // Of a send over TCP: what its socket had received by then. If that has not changed since the
   // send before it, the peer has not responded in between.
   std::optional<std::uint64_t> bytes_received = {};
+  std::uint16_t dialled_port = 0;  // if the connection was led from there to `peer`
 
+  // As the program knows it.
+  [[nodiscard]] std::uint16_t peer_port() const;
   // `filter`: for a send, the port of either end; else a pattern for the end of a path, as in
   // fnmatch(3). An empty one matches every call.
   [[nodiscard]] bool matches(const std::string& filter) const;

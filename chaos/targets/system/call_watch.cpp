@@ -58,7 +58,7 @@ std::string why_calls_are_hidden(const power::WatchedCalls& calls) {
 }  // namespace
 
 CallWatch::CallWatch(const experiment::PartPlan& part)
-    : needs_(part.needs), data_dir_(part.data.dir) {
+    : needs_(part.needs), data_dir_(part.data.dir), traps_(dialled_ports(needs_.redirects)) {
   if (needs_.observed) traps_.note_calls(kMostCallsAtStart);
 }
 

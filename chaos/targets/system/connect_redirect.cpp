@@ -44,13 +44,20 @@ Result<experiment::SystemPlan> with_redirects(experiment::SystemPlan plan) {
     taken.push_back(tap::bound_socket(tap::free_loopback_ports(*server).front()));
     const auto bound = experiment::split_address(tap::local_address(taken.back().get()));
     if (!bound) return Error{ErrorKind::Preflight, "tap " + tap.name + ": no port is free"};
-    tap.listen = redirect_listener(tap.to, bound->port);
+    const std::string to = server->front().text();  // a name has several spellings
+    tap.listen = redirect_listener(to, bound->port);
     for (experiment::PartPlan& part : plan.parts) {
-      if (experiment::is_redirected(part, tap))
-        part.needs.redirects.push_back({tap.to, bound->port});
+      if (experiment::is_redirected(part, tap)) part.needs.redirects.push_back({to, bound->port});
     }
   }
   return plan;
+}
+
+power::CallTraps::DialledPorts dialled_ports(const std::vector<experiment::Redirect>& redirects) {
+  power::CallTraps::DialledPorts out;
+  for (const experiment::Redirect& one : redirects)
+    out[one.port] = experiment::split_address(one.to).value_or(experiment::HostPort{}).port;
+  return out;
 }
 
 power::CallAnswer ConnectRedirect::answer(power::SystemCall& call) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "chaos/base/power/call_listener.h"
+#include "chaos/base/power/call_traps.h"
 #include "chaos/base/power/caller.h"
 #include "chaos/experiment/system_plan.h"
 #include "common/base/result.h"
@@ -17,6 +18,10 @@ namespace roulette::chaos::targets {
 
 // Gives each such tap a free address as its `listen`, and its clients PartNeeds::redirects.
 [[nodiscard]] Result<experiment::SystemPlan> with_redirects(experiment::SystemPlan plan);
+
+// A point at a send names the port of `to`, because the tap's differs from run to run.
+[[nodiscard]] power::CallTraps::DialledPorts dialled_ports(
+    const std::vector<experiment::Redirect>& redirects);
 
 // Thread-safe.
 class ConnectRedirect {

@@ -209,7 +209,7 @@ void PointRecorder::describe_send(const power::NamedCall& call, record::Observed
   const std::string local = address_text(call.local);
   const std::string peer = address_text(call.peer);
   const std::uint16_t local_port = power::port_of(call.local);
-  const std::uint16_t peer_port = power::port_of(call.peer);
+  const std::uint16_t peer_port = call.peer_port();
   const bool serves = is_stable(local_port) && !is_stable(peer_port);
   const std::uint16_t port = serves ? local_port : is_stable(peer_port) ? peer_port : 0;
   const auto has_tap = [&](std::string experiment::TapPlan::*end, const std::string& address) {
