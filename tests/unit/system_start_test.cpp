@@ -1,5 +1,6 @@
 // The order in which parts start, and the steps around a start, with shells as parts.
 #include <csignal>
+#include <filesystem>
 #include <fstream>
 #include <list>
 #include <sstream>
@@ -97,6 +98,11 @@ TEST_CASE_METHOD(StartedParts, "a start that cannot succeed ends the run's setup
   SECTION("a step before it takes too long") {
     slow["timeout_ms"] = 1;
     part["before_start"].push_back(slow);
+  }
+  SECTION("it cannot be seen whether a step has been done") {
+    std::filesystem::create_symlink("loop", path("loop"));
+    part["before_start"].push_back(shell("true"));
+    part["before_start"][0]["creates"] = path("loop/data");
   }
   SECTION("it is not ready within its own limit") {
     part["after_start"].push_back(slow);

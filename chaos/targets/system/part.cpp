@@ -101,8 +101,7 @@ Status Part::check_start(bool may_execute) {
   }
   for (const auto* steps : {&plan_.start.before_start, &plan_.start.after_start}) {
     for (const experiment::StartStep& step : *steps) {
-      if (const auto found = find_program(step.command.front()); !found)
-        return named(found.error());
+      if (const Status usable = check_start_step(step); !usable) return named(usable);
     }
   }
   checked_ = plan_.target.runs_probes;

@@ -6,6 +6,7 @@
 
 #include <sys/wait.h>
 
+#include "chaos/base/http/filled_request.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/spawner.h"
 #include "chaos/base/text/quoted_output.h"
@@ -16,11 +17,21 @@ namespace {
 constexpr Duration kStartStepPause = milliseconds(100);  // after a failed attempt
 
 bool is_created(const experiment::StartStep& step) {
-  std::error_code missing;
-  return !step.creates.empty() && std::filesystem::exists(step.creates, missing);
+  std::error_code unreadable;  // see check_start_step()
+  return !step.creates.empty() && std::filesystem::exists(with_home(step.creates), unreadable);
 }
 
 }  // namespace
+
+Status check_start_step(const experiment::StartStep& step) {
+  if (const auto found = find_program(step.command.front()); !found) return found.error();
+  std::error_code error;
+  if (step.creates.empty() || std::filesystem::exists(with_home(step.creates), error) || !error)
+    return {};
+  return Error{ErrorKind::Preflight, "cannot see whether " + quoted_command({step.creates}) +
+                                         " exists (" + error.message() +
+                                         "): name a path under `creates` that this user can see"};
+}
 
 void StartSteps::begin(const std::vector<experiment::StartStep>& steps) {
   kill_command();

@@ -18,6 +18,9 @@
 
 namespace roulette::chaos::targets {
 
+// A step that initialises data must not run again only because its `creates` cannot be seen.
+[[nodiscard]] Status check_start_step(const experiment::StartStep& step);
+
 class StartSteps {
  public:
   // `log` takes their output.
