@@ -113,11 +113,13 @@ std::vector<std::string> called_hosts(const SystemPlan& plan) {
   const auto add_step = [&add](const RequestStep& step) {
     if (!step.unix_socket.empty()) return;
     for (const std::string& url : step.urls) add(address_of_url(url));
+    for (const std::string& url : step.redirects) add(address_of_url(url));
   };
   const ClientPlan& client = plan.workload->client_plan();
   for (std::size_t i = 0; i < client.steps(); ++i) add_step(client.step(i));
   if (client.status) add_step(client.status->request);
   add(address_of_url(plan.workload->witness_url()));
+  add(address_of_url(plan.workload->terms_url()));
   for (const std::string& url : plan.leader.value_or(LeaderPlan{}).urls()) add(address_of_url(url));
   for (const PartPlan& part : plan.parts) {
     if (!part.target.runs_probes) add(part.ready);

@@ -92,6 +92,8 @@ struct SystemWorkload {
   // The witness is a service that is not under test, and from which the workload reads what really
   // happened. Empty: there is none.
   [[nodiscard]] virtual std::string witness_url() const { return {}; }
+  // The URL from which it reads terms of with_recorded_terms(). May be empty.
+  [[nodiscard]] virtual std::string terms_url() const { return {}; }
   // Of a part that the run starts.
   [[nodiscard]] virtual bool is_witness(const PartPlan& /*part*/) const { return false; }
   // Whether a request uses up a number that no later one can have, such as a slot.

@@ -54,6 +54,14 @@ TEST_CASE("a series does not go on under another key") {
   CHECK(reads(kReplacedKey, "two"));
 }
 
+TEST_CASE("the servers of the key and of redirects are among those that a run calls") {
+  const json system = json::parse(R"({"parts": {}, "signing": {"scheme": "bip340",
+    "test_key": {"url": "http://keys/"}, "quorum": {"parts": ["a"], "threshold": 1},
+    "request": {"url": "http://a/{digest_hex}", "redirects": ["http://b"]}}})");
+  CHECK(experiment::called_hosts(experiment::read_system(system)) ==
+        std::vector<std::string>{"a", "b", "keys"});
+}
+
 TEST_CASE("a signer that the run does not start gives its own key only if that is declared") {
   json source{{"url", "http://a/key"}};
   CHECK(experiment::defect_of(signer_with_key(source, "systemd")).value_or(PlanDefect{}).pointer ==

@@ -56,6 +56,7 @@ std::vector<std::pair<std::string, std::string>> addresses_of(const experiment::
   for (std::size_t i = 0; i < client.steps(); ++i) add_step(client.step(i));
   if (client.status) add_step(client.status->request);
   add_url(system.workload->witness_url(), "the node");
+  add_url(system.workload->terms_url(), "a request at the start");
   for (const std::string& url : system.leader.value_or(experiment::LeaderPlan{}).urls())
     add_url(url, "`leader`");
   for (const experiment::KpiRule& rule : rules.kpis) {

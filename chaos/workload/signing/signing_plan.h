@@ -66,6 +66,7 @@ struct SigningPlan final : experiment::SystemWorkload {
 
   const experiment::ClientPlan& client_plan() const override { return client; }
   const QuorumPlan* quorum_plan() const override { return &quorum; }
+  std::string terms_url() const override { return key_source ? key_source->request.url : ""; }
   bool has_numbered_requests() const override { return uses_slots(); }
   void set_load_defaults(experiment::WorkloadPlan& load) const override;
   std::optional<PlanDefect> plan_defect(const experiment::SystemPlan& system) const override;
