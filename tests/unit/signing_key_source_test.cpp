@@ -63,7 +63,8 @@ TEST_CASE("the servers of the key and of redirects are among those that a run ca
 }
 
 TEST_CASE("a signer that the run does not start gives its own key only if that is declared") {
-  json source{{"url", "http://a/key"}};
+  json source;
+  source[GENERATE(as<std::string>{}, "url", "file")] = "http://a/key";
   CHECK(experiment::defect_of(signer_with_key(source, "systemd")).value_or(PlanDefect{}).pointer ==
         "/signing/test_key");
   source["worthless"] = true;

@@ -120,7 +120,7 @@ KeySource read_key_source(const json& object) {
   return out;
 }
 
-// A production signer would answer with its own key, which then protects nothing.
+// A production signer would supply its own key, and comparing with that protects nothing.
 std::optional<PlanDefect> key_source_defect(const KeySource& source,
                                             const experiment::SystemPlan& system) {
   const std::string at = "/signing/test_key";
@@ -128,15 +128,15 @@ std::optional<PlanDefect> key_source_defect(const KeySource& source,
     return PlanDefect{at, "write the key itself, or exactly one of `file` and `url`"};
   if (!is_json_pointer(source.field))
     return PlanDefect{at + "/field", "write a JSON pointer such as /public_key"};
-  if (!source.file.empty()) return std::nullopt;
-  if (auto defect = request_defect(source.request, at)) return defect;
+  if (auto defect = source.file.empty() ? request_defect(source.request, at) : std::nullopt)
+    return defect;
   if (source.worthless ||
       std::ranges::all_of(system.parts, &experiment::PartPlan::is_started_by_run))
     return std::nullopt;
   return PlanDefect{at,
-                    "the run does not start this signer, and a key from a URL cannot show that it "
-                    "is not in production: write the key itself, or add `worthless: true` to "
-                    "declare that any key at this URL guards nothing of value"};
+                    "the run does not start this signer, and a key from a file or a URL cannot "
+                    "show that it is not in production: write the key itself, or add "
+                    "`worthless: true` to declare that any key there guards nothing of value"};
 }
 
 NeededForm read_form(const json& object) {

@@ -41,7 +41,7 @@ struct KeySource {
   std::string file;
   RequestTemplate request;
   std::string field;       // a JSON pointer; empty: the whole text
-  bool worthless = false;  // the file declares that of any key at the URL
+  bool worthless = false;  // the file declares that of any key that is read
 };
 
 struct SigningPlan final : experiment::SystemWorkload {
