@@ -20,7 +20,7 @@ namespace {
 
 struct InitOptions {
   std::string file = "experiment.yaml";
-  bool system = false, signing = false;
+  bool system = false, signing = false, brief = false;
 };
 
 int init_command(const InitOptions& options) {
@@ -28,11 +28,15 @@ int init_command(const InitOptions& options) {
     return report_error({ErrorKind::Usage,
                          "--system and --signing cannot be combined: use --system for a payout "
                          "service, or --signing for a signer"});
+  if (options.brief && !options.system && !options.signing)
+    return report_error(
+        {ErrorKind::Usage, "the built-in cluster has no short form: add --system or --signing"});
+  const DraftForm form = options.brief ? DraftForm::Short : DraftForm::Long;
   if (options.signing)
-    return write_draft(options.file, signing_file({}),
+    return write_draft(options.file, signing_file({}, form),
                        "a starter experiment; " + std::string(kSigningEdits));
   const std::string_view built_in = experiment::built_in_kind().starter_file;
-  return write_draft(options.file, options.system ? system_file({}) : std::string(built_in),
+  return write_draft(options.file, options.system ? system_file({}, form) : std::string(built_in),
                      "a starter experiment; its comments explain every key",
                      options.system ? NextStep::Explore : NextStep::DryRun);
 }
@@ -44,6 +48,7 @@ const Registration kInitCommand(Task::Write, "init", [](Command& c) {
   c.text("FILE", o.file, "Experiment file to create; it must not exist");
   c.toggle("--system", o.system, "Target your own payout service, not the built-in cluster");
   c.toggle("--signing", o.signing, "Target your own signer, not the built-in cluster");
+  c.toggle("--short", o.brief, "With --system or --signing: write the short form");
 });
 
 }  // namespace

@@ -93,6 +93,11 @@ class Begin(unittest.TestCase):
         for start in ("part payout: /run/payout.pid: ", "chain: the node at http://127.0.0.1:"):
             self.assertEqual(len([line for line in lines if line.startswith(start)]), 1, lines)
         self.call("init", "--system", "mine.yaml", folder=folder, status=64)
+        self.call("init", "--short", "short.yaml", folder=folder, status=64)
+        self.call("init", "--system", "--short", "short.yaml", folder=folder)
+        self.assertIn("\nextensions:\n", (folder / "mine.yaml").read_text())
+        self.assertIn("\nparts:\n", (folder / "short.yaml").read_text())
+        self.assertEqual(len(self.missing_of(folder, "short.yaml")), len(lines))
 
     # ---- import ----
 
@@ -235,7 +240,7 @@ class Begin(unittest.TestCase):
         self.assertIn("3 listening programs, 1 Bitcoin node, 1 container;", done.stdout)
         text = (folder / "mine.yaml").read_text()
         for said in ('rpc: "http://127.0.0.1:18443"', f'cookie: "{folder}/node/regtest/.cookie"',
-                     "\n  payout:\n    systemd: \"payout.service\"\n",
+                     "        payout:\n          systemd: \"payout.service\"\n",
                      'url: "http://127.0.0.1:8080/payouts"', "container payout-db",
                      "127.0.0.1:22  belong to other users", "#   payout.service\n"):
             self.assertIn(said, text)

@@ -162,7 +162,7 @@ class Signers(unittest.TestCase):
         text = self.discover(*((8000 + i, "/usr/bin/python3 web.py") for i in range(4)),
                              *((7001 + i, f"/usr/bin/python3 cosigner.py --pin {SECRET}")
                                for i in range(3)))
-        self.assertIn("parts: [signer-1, signer-2, signer-3]\n    threshold: 2 ", text)
+        self.assertIn("parts: [signer-1, signer-2, signer-3]\n          threshold: 2 ", text)
         self.assertEqual(re.findall(r'- "http://127.0.0.1:(\d+)/sign"', text),
                          ["7001", "7002", "7003"])
         self.assertNotIn(SECRET, text)
@@ -170,7 +170,7 @@ class Signers(unittest.TestCase):
 
     def test_single_signer(self):
         text = self.discover((7001, "/usr/bin/keyd"))
-        self.assertIn("parts: [signer-1]\n    threshold: 1 ", text)
+        self.assertIn("parts: [signer-1]\n          threshold: 1 ", text)
         self.assertIn("part signer-1: /run/signer-1.pid", self.dry_run_with_key())
 
 

@@ -60,7 +60,7 @@ class ImportPods(unittest.TestCase):
         self.imported(mesh(selector={"pods": {"pay": ["db-0"]}}, action="container-kill",
                            containerNames=["db"]),
                       ['namespace: "pay", pod: "db-0", container: "db"'], ["signal: SIGKILL"],
-                      says="\n  agent:")
+                      says="\n        agent:")
         self.imported(mesh(selector=PAYOUT, action="pod-failure", duration="9s"), [SELECTED],
                       ["signal: SIGSTOP, recover: {how: continue, after_ms: 9000}"],
                       says="paused for that long, not stopped")

@@ -138,6 +138,22 @@ std::string opening(const std::string& title) {
          "\ndescription: >-\n  Say here what you expect, in words that an auditor understands.\n";
 }
 
+std::string with_indent(std::string_view lines, std::size_t spaces) {
+  std::string out;
+  for (const char c : lines) {
+    if (out.empty() || out.back() == '\n') out.append(spaces, ' ');
+    out += c;
+  }
+  return out;
+}
+
+// `system` has the keys of the system, and `rest` the other keys of the extension.
+std::string in_form(DraftForm form, const std::string& system, const std::string& rest) {
+  if (form == DraftForm::Short) return system + rest;
+  return "extensions:\n  - name: quorum-roulette\n    version: 1\n    seed: 1\n    system:\n" +
+         with_indent(system, 6) + with_indent(rest, 4);
+}
+
 std::string with_part(std::string_view text, const std::string& part) {
   std::string out(text);
   for (std::size_t at = 0; (at = out.find("PART", at)) != std::string::npos; at += part.size())
@@ -203,13 +219,9 @@ std::string signing_faults_text(const std::vector<DraftPart>& members, std::size
 
 }  // namespace
 
-std::string system_file(const SystemDraft& draft) {
+std::string system_file(const SystemDraft& draft, DraftForm form) {
   const std::string service = "http://" + draft.service;
-  std::string out = std::string(kHead) + comments(draft.notes, "");
-  out += opening(draft.title);
-  out +=
-      "# A node on regtest; any other is refused. Blocks are mined by the run.\n"
-      "# To have the run start it, add `node: {}` under `chain` and remove the tap node-rpc.\n";
+  std::string out = "# A node on regtest; any other is refused. Blocks are mined by the run.\n";
   out += comments(draft.chain_notes, "");
   out += "chain:\n  rpc: " + yaml_text("http://" + draft.rpc) +
          "\n  cookie: " + yaml_text(draft.cookie) + "\n  mine_every_ms: 500\n  confirmations: 1\n";
@@ -220,34 +232,38 @@ std::string system_file(const SystemDraft& draft) {
   out += std::string(kPaymentRest);
   out += "  # status: {url: " + yaml_text(service + "/payouts/{id}") +
          ", paid: {/state: done}, failed: {/state: failed}}\n";
-  out += "workload: {clients: 2, rate_per_s: 0, duration_s: " + std::to_string(draft.duration_s) +
-         ", undisturbed_s: 5, think_ms: 300}\n";
+  std::string rest =
+      "workload: {clients: 2, rate_per_s: 0, duration_s: " + std::to_string(draft.duration_s) +
+      ", undisturbed_s: 5, think_ms: 300}\n";
   if (draft.cluster.most_victims > 1)
-    out += "blast_radius: {pods: " + std::to_string(draft.cluster.most_victims) + "}\n";
-  out += faults_text(draft);
-  return out +
-         "# With fewer payments or kills than this, the verdict is inconclusive.\n"
-         "floor: {settled: 5, kills: 1}\n";
+    rest += "blast_radius: {pods: " + std::to_string(draft.cluster.most_victims) + "}\n";
+  rest += faults_text(draft) +
+          "# With fewer payments or kills than this, the verdict is inconclusive.\n"
+          "floor: {settled: 5, kills: 1}\n";
+  return std::string(kHead) + comments(draft.notes, "") + opening(draft.title) +
+         in_form(form, out, rest);
 }
 
-std::string signing_file(SigningDraft draft) {
+std::string signing_file(SigningDraft draft, DraftForm form) {
   if (draft.members.empty()) add_example_members(draft);
   const bool group = draft.members.size() > 1;
   const std::size_t threshold = draft.members.size() / 2 + 1;
-  std::string out = std::string(kSigningHead) + comments(draft.notes, "");
-  out += opening("Signing continues while a signer is killed and restarted");
-  out += cluster_text(draft.cluster) + parts_text(draft.members) + std::string(kSigningKey);
+  std::string out =
+      cluster_text(draft.cluster) + parts_text(draft.members) + std::string(kSigningKey);
   out += group ? "  protocol: frost             # or musig2, threshold-ecdsa, single\n"
                : "  protocol: single            # or frost, musig2, threshold-ecdsa\n";
   out += "  quorum:\n    parts: [" +
          joined(draft.members, ", ", [](const DraftPart& part) { return part.name; }) + "]\n";
   out += "    threshold: " + std::to_string(threshold) +
-         "        # a guess: set the number of members that a signature needs\n";
+         "              # a guess: set the number of members that a signature needs\n";
   out += "  # Secrets are named, never written: headers: {Authorization: {env: TOKEN}}.\n";
   out += "  request:\n    urls:                     # a retry goes to the next one\n";
   for (const std::string& address : draft.addresses)
     out += "      - " + yaml_text("http://" + address + "/sign") + "\n";
-  return out + std::string(kSigningRest) + signing_faults_text(draft.members, threshold);
+  return std::string(kSigningHead) + comments(draft.notes, "") +
+         opening("Signing continues while a signer is killed and restarted") +
+         in_form(form, out + std::string(kSigningRest),
+                 signing_faults_text(draft.members, threshold));
 }
 
 std::string part_name(std::string_view text) {

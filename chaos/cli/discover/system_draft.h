@@ -12,6 +12,9 @@
 
 namespace roulette::chaos::cli {
 
+// Scripts edit a draft by its keys under `extensions`, so the short form must be asked for.
+enum class DraftForm : std::uint8_t { Long, Short };
+
 struct DraftPart {
   std::string name;                // part_name() of anything
   std::vector<std::string> notes;  // comments above it
@@ -37,7 +40,7 @@ struct SystemDraft {
   DraftCluster cluster;
 };
 
-[[nodiscard]] std::string system_file(const SystemDraft& draft);
+[[nodiscard]] std::string system_file(const SystemDraft& draft, DraftForm form = DraftForm::Long);
 
 struct SigningDraft {
   std::vector<std::string> notes;      // comments at the head of the file
@@ -46,7 +49,7 @@ struct SigningDraft {
   DraftCluster cluster = {};
 };
 
-[[nodiscard]] std::string signing_file(SigningDraft draft);
+[[nodiscard]] std::string signing_file(SigningDraft draft, DraftForm form = DraftForm::Long);
 
 // What the user must edit in that file before it can run.
 inline constexpr std::string_view kSigningEdits =
