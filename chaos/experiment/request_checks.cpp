@@ -54,7 +54,8 @@ std::string joined_words(const json& words) {
 Found secret_under(const std::string& key, const json& value, const std::string& at) {
   const std::size_t request = at.find("/request/");  // its body, or that of a later step
   const bool in_body =
-      request != std::string::npos && at.find("/body", request) != std::string::npos;
+      (request != std::string::npos && at.find("/body", request) != std::string::npos) ||
+      at.find("/status/body") != std::string::npos;
   if (!in_body && key == "save" && request != std::string::npos) return std::nullopt;  // pointers
   if (!in_body && key == "headers" && value.is_object() && !at.ends_with("/parts/headers") &&
       !at.ends_with("/taps/headers")) {
