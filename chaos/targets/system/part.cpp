@@ -118,6 +118,7 @@ Status Part::check_start(bool may_execute) {
     for (const experiment::StartStep& step : *steps) {
       if (const Status found = check_command_line(step.command, may_be_built); !found)
         return named(found);
+      if (const Status usable = check_creates(step); !usable) return named(usable);
       may_be_built = may_be_built || steps == &plan_.start.before_start;
     }
   }
