@@ -64,9 +64,10 @@ power::CallAnswer ConnectRedirect::answer(power::SystemCall& call) {
   const auto& arguments = call.data().args;
   const auto size = static_cast<socklen_t>(arguments[2]);
   tap::SocketAddress address;
-  if (size > sizeof address.storage ||
-      !power::read_memory(call.thread(), arguments[1], &address.storage, size) ||
-      (address.storage.ss_family != AF_INET && address.storage.ss_family != AF_INET6))
+  if (size > sizeof address.storage) return std::nullopt;
+  // A connection that went around the tap would go unnoticed, so such a call fails instead.
+  if (!power::read_memory(call.thread(), arguments[1], &address.storage, size)) return -errno;
+  if (address.storage.ss_family != AF_INET && address.storage.ss_family != AF_INET6)
     return std::nullopt;
   const auto redirect = std::ranges::find_if(redirects_, [&](const experiment::Redirect& one) {
     return experiment::same_address(one.to, address.text());
@@ -74,7 +75,6 @@ power::CallAnswer ConnectRedirect::answer(power::SystemCall& call) {
   if (redirect == redirects_.end()) return std::nullopt;
   const runtime::Descriptor socket =
       callers_.copy_of(call.thread(), static_cast<int>(arguments[0]));
-  // A connection that went around the tap would go unnoticed, so the call fails instead.
   if (!socket) return -errno;
   if (!call.is_waiting() || !is_stream_socket(socket.get())) return std::nullopt;
   set_socket_port(address, redirect->port);
