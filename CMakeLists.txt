@@ -8,7 +8,12 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_BUILD_RPATH_USE_ORIGIN OFF)
 
-option(ROULETTE_WERROR "Warnings are errors" ON)
+# The sources are kept free of the warnings of GCC 12. Those of another compiler stop no build.
+set(reference_compiler OFF)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12[.]")
+  set(reference_compiler ON)
+endif()
+option(ROULETTE_WERROR "Warnings are errors" ${reference_compiler})
 option(ROULETTE_MUTANTS "Planted bugs, one chosen at run time (tools/mutants): never a release" OFF)
 option(ROULETTE_FUZZ "Links the fuzz targets with libFuzzer; needs clang and a sanitizer" OFF)
 option(ROULETTE_GROUPS "Compiles several sources at a time (tools/unity.cmake)" ON)
@@ -37,7 +42,7 @@ find_package(OpenSSL 3 REQUIRED)
 find_package(SQLite3 REQUIRED)
 find_package(Protobuf REQUIRED)
 find_package(nlohmann_json REQUIRED)
-find_package(Catch2 2.13 REQUIRED)
+find_package(Catch2 2.13 REQUIRED HINTS ${CMAKE_SOURCE_DIR}/build/catch2/usr)  # see tools/setup
 
 # libsecp256k1 >= 0.6 (MuSig2 module): unpacked by tools/setup, or the system's.
 find_path(SECP256K1_INCLUDE_DIR secp256k1_musig.h

@@ -160,7 +160,11 @@ class Host:
     def start_sshd(self, authorized_keys, path):
         libraries = os.environ.get("LD_LIBRARY_PATH", "")
         config = self.folder / "sshd_config"
+        # OpenSSH 9.8 and later start further programs, which are unpacked beside the server.
+        programs = {"SshdSessionPath": SSHD.parents[1] / "lib/openssh/sshd-session",
+                    "SshdAuthPath": SSHD.parents[1] / "lib/openssh/sshd-auth"}
         config.write_text(
+            "".join(f"{key} {file}\n" for key, file in programs.items() if file.exists()) +
             f"ListenAddress {self.address}:22\nHostKey {self.folder}/host_key\nPidFile none\n"
             f"AuthorizedKeysFile {authorized_keys}\nStrictModes no\nUsePAM no\n"
             "PasswordAuthentication no\nKbdInteractiveAuthentication no\n"

@@ -48,7 +48,7 @@ class Protocols(unittest.TestCase):
         self.addCleanup(process.send_signal, stop)
 
     def start_postgres(self, port):
-        programs = ROOT / "build/postgresql/usr/lib/postgresql/15/bin"
+        programs = ROOT / "build/postgresql/bin"
         data = self.enterContext(kept_folder())
         owner = {"cwd": data}
         if os.geteuid() == 0:  # PostgreSQL refuses to run as root

@@ -69,7 +69,8 @@ class TlsEtcd:
         ports = free_ports(2 * MEMBERS)
         self.ports, self.peer_ports = ports[:MEMBERS], ports[MEMBERS:]
         self.processes = [None] * MEMBERS
-        self.context = ssl.create_default_context(cafile=self.authority.ca)
+        self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        self.context.load_verify_locations(self.authority.ca)
         self.context.load_cert_chain(*self.client)
 
     @property

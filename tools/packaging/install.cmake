@@ -25,6 +25,7 @@ endif()
 
 install(PROGRAMS tools/fetch-deps tools/deps_manifest.py tools/verify_bundle.py
   DESTINATION ${shipped})
+install(FILES tools/debian_suite.sh DESTINATION ${shipped})
 install(DIRECTORY chaos/experiments docs/schemas DESTINATION ${shipped}
   PATTERN __pycache__ EXCLUDE PATTERN node_modules EXCLUDE PATTERN runs EXCLUDE)
 install(FILES chaos/evidence/web/charts.js chaos/evidence/web/live.js

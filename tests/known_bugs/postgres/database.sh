@@ -5,7 +5,7 @@
 # who must be able to read build/postgresql.
 set -euo pipefail
 data=$1 port=$2
-programs=$(realpath build/postgresql/usr/lib/postgresql/15/bin)
+programs=$(realpath build/postgresql/bin)
 mkdir -p "$data"
 set -- env
 if [ "$(id -u)" = 0 ]; then
