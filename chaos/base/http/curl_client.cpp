@@ -148,11 +148,27 @@ void set_authorities(Options& options, const std::string& path) {
   options.set(CURLOPT_CAINFO_BLOB, &blob);
 }
 
+// libcurl knows only where Debian keeps the machine's authorities, and the archive runs anywhere.
+void set_machine_authorities(Options& options) {
+  const char* built_in = curl_version_info(CURLVERSION_NOW)->cainfo;
+  if (built_in == nullptr || ::access(built_in, F_OK) == 0) return;
+  for (const char* path :
+       {"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "/etc/pki/tls/certs/ca-bundle.crt",
+        "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
+    if (::access(path, R_OK) != 0) continue;
+    options.set(CURLOPT_CAINFO, path);
+    return;
+  }
+}
+
 void set_tls(Options& options, const TlsFiles& tls) {
   options.set(CURLOPT_SSL_VERIFYPEER, 1L);
   options.set(CURLOPT_SSL_VERIFYHOST, 2L);
   options.set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
-  if (!tls.ca.empty()) set_authorities(options, tls.ca);
+  if (tls.ca.empty())
+    set_machine_authorities(options);
+  else
+    set_authorities(options, tls.ca);
   if (tls.cert.empty()) return;
   options.set(CURLOPT_SSLCERT, tls.cert.c_str());
   options.set(CURLOPT_SSLKEY, (tls.key.empty() ? tls.cert : tls.key).c_str());

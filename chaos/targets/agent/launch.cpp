@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cerrno>
+#include <climits>
 #include <csignal>
 #include <cstring>
 #include <filesystem>
@@ -33,26 +34,41 @@ constexpr std::string_view kRequestMark = "@roulette ";
 // By the name of the copy in the agent's folder: the local file.
 using Payload = std::map<std::string, std::string>;
 
-// The dynamic loader of this program; empty if it is linked statically.
-std::string own_loader() {
-  std::string loader;
-  ::dl_iterate_phdr(
-      [](dl_phdr_info* program, std::size_t, void* out) {
-        for (int i = 0; i < program->dlpi_phnum; ++i) {
-          if (program->dlpi_phdr[i].p_type != PT_INTERP) continue;
-          *static_cast<std::string*>(out) =
-              reinterpret_cast<const char*>(program->dlpi_addr + program->dlpi_phdr[i].p_vaddr);
-        }
-        return 1;  // the first object is the program
-      },
-      &loader);
-  return loader;
+// The dynamic loader that `program` names. Empty if it names none.
+std::string named_loader(const std::string& program) {
+  std::ifstream file(program, std::ios::binary);
+  const auto read_at = [&file](std::uint64_t offset, void* into, std::size_t size) {
+    file.seekg(static_cast<std::streamoff>(offset));
+    return file.read(static_cast<char*>(into), static_cast<std::streamsize>(size)).good();
+  };
+  ElfW(Ehdr) header{};
+  if (!read_at(0, &header, sizeof header) || std::memcmp(header.e_ident, ELFMAG, SELFMAG) != 0)
+    return "";
+  for (std::size_t i = 0; i < header.e_phnum; ++i) {
+    ElfW(Phdr) segment{};
+    if (!read_at(header.e_phoff + i * sizeof segment, &segment, sizeof segment)) break;
+    if (segment.p_type != PT_INTERP || segment.p_filesz == 0 || segment.p_filesz > PATH_MAX)
+      continue;
+    std::string path(segment.p_filesz - 1, '\0');
+    return read_at(segment.p_offset, path.data(), path.size()) ? path : "";
+  }
+  return "";
+}
+
+// The loader of `program` with its flags. A program of the archive names none, and finds its own
+// among its libraries (tools/packaging/own_loader.c).
+std::vector<std::string> loader_words(const std::string& program) {
+  if (const std::string named = named_loader(program); !named.empty()) return {named};
+  return {std::filesystem::path(program).replace_filename("lib/ld-linux-x86-64.so.2").string(),
+          "--library-path", "$ORIGIN/lib"};
 }
 
 // `program` as NAME/NAME, with its loader and libraries beside it.
 Result<Payload> payload_of(const std::string& name, const std::string& program) {
-  const std::string loader = own_loader();
-  const Result<std::string> listed = program_answer({loader, "--list", program}, kLaunchStepLimit);
+  std::vector<std::string> words = loader_words(program);
+  const std::string loader = words.front();
+  words.insert(words.end(), {"--list", program});
+  const Result<std::string> listed = program_answer(words, kLaunchStepLimit);
   if (!listed) return listed.error().with_context("cannot list the libraries of " + program);
   Payload files{{name + "/" + name, program}, {name + "/loader", loader}};
   for (const std::string& line : split_at(*listed, '\n')) {
