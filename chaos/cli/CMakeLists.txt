@@ -1,6 +1,7 @@
 # The commands of `roulette`.
 chaos_module(COMMANDS agent.cpp bundle.cpp canary.cpp clean.cpp command.cpp compare.cpp
   completion.cpp compress.cpp discover.cpp doctor.cpp escalate.cpp explain.cpp explore.cpp
+  demo.cpp examples.cpp kernel_features.cpp
   govern.cpp help.cpp import.cpp init.cpp judge.cpp key.cpp lever.cpp main.cpp man.cpp node.cpp
   postmortem.cpp programme.cpp report.cpp run.cpp serve.cpp setup.cpp tap.cpp verify.cpp
   version.cpp)

@@ -11,6 +11,7 @@
 #include "chaos/base/process/program_answer.h"
 #include "chaos/cli/command.h"
 #include "chaos/cli/installation.h"
+#include "chaos/cli/kernel_features.h"
 #include "chaos/engine/folder/run_folder.h"
 #include "chaos/evidence/govern/governed.h"
 #include "chaos/experiment/registry.h"
@@ -104,6 +105,7 @@ int doctor_command(const DoctorOptions& options) {
   const auto add = [&](const std::vector<DoctorFinding>& more) {
     findings.insert(findings.end(), more.begin(), more.end());
   };
+  add(kernel_features());
   for (const auto& [name, plug_in] : plug_ins) add(plug_in->check_kernel());
   add({ports(), disk(options.runs_dir), commit(options.runs_dir), signing_library()});
   for (const auto& [name, plug_in] : plug_ins) add(plug_in->check_programs(options.subject_flags));

@@ -1,6 +1,8 @@
 // `roulette setup`: etcd and bitcoind for a machine that has none.
 //
 // What is fetched, from where and how it is checked stands in tools/fetch-deps, which this becomes.
+#include "chaos/cli/setup.h"
+
 #include <iostream>
 
 #include <unistd.h>
@@ -27,21 +29,12 @@ std::string programs_of_the_machine(const std::filesystem::path& fetched) {
 
 Result<int> setup_command() {
   const auto folder = fetched_folder();
-  if (!folder)
-    return Error{ErrorKind::Preflight, "no folder to download into: set HOME or XDG_DATA_HOME"};
-  if (const std::string words = programs_of_the_machine(*folder); !words.empty()) {
+  if (const std::string words = folder ? programs_of_the_machine(*folder) : ""; !words.empty()) {
     std::cout << "nothing to fetch, this machine has what a run needs:\n" << words;
     return kExitPass;
   }
-  const auto fetch = shipped(Shipped::FetchDeps);
-  if (!fetch)
-    return Error{
-        ErrorKind::Preflight,
-        "cannot find the download script, because this program was copied out of its installation "
-        "or checkout: put etcd and bitcoind on PATH, or name them with --etcd and --bitcoind"};
-  std::cerr << "setup: " << folder->string()
-            << (geteuid() == 0 ? ", for all users" : ", for this user") << std::endl;
-  return become_program({fetch->string(), folder->string()});
+  const Result<std::vector<std::string>> fetch = announce_fetch();
+  return fetch ? become_program(*fetch) : fetch.error();
 }
 
 const Registration kSetupCommand(Task::Install, "setup", [](Command& c) {
@@ -53,4 +46,20 @@ const Registration kSetupCommand(Task::Install, "setup", [](Command& c) {
 });
 
 }  // namespace
+
+Result<std::vector<std::string>> announce_fetch() {
+  const auto folder = fetched_folder();
+  if (!folder)
+    return Error{ErrorKind::Preflight, "no folder to download into: set HOME or XDG_DATA_HOME"};
+  const auto fetch = shipped(Shipped::FetchDeps);
+  if (!fetch)
+    return Error{
+        ErrorKind::Preflight,
+        "cannot find the download script, because this program was copied out of its installation "
+        "or checkout: put etcd and bitcoind on PATH, or name them with --etcd and --bitcoind"};
+  std::cerr << "setup: " << folder->string()
+            << (geteuid() == 0 ? ", for all users" : ", for this user") << std::endl;
+  return std::vector<std::string>{fetch->string(), folder->string()};
+}
+
 }  // namespace roulette::chaos::cli

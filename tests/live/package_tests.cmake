@@ -8,3 +8,11 @@ tool_test(NAME "under systemd a port in use is tried for ever, a wrong file once
   NEEDS package SLOW COMMAND units_test.py Units.test_systemd)
 tool_test(NAME "under systemd a signer that was killed comes back and signs" TIMEOUT 150
   NEEDS package COMMAND units_test.py Units.test_killed_signer_signs)
+tool_test(NAME "the demo shows the double payment and its fix, and leaves only its runs" TIMEOUT 150
+  COMMAND demo_test.py Demo.test_demo)
+tool_test(NAME "the demo starts nothing if bitcoind cannot be fetched" TIMEOUT 30
+  COMMAND demo_test.py Demo.test_failed_download)
+tool_test(NAME "examples copies into a new folder only" TIMEOUT 30
+  COMMAND demo_test.py Demo.test_examples)
+tool_test(NAME "doctor names the kernel that each feature needs" TIMEOUT 30
+  COMMAND demo_test.py Demo.test_kernel)
