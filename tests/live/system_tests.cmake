@@ -79,13 +79,13 @@ tool_test(NAME "no level of a search is entered without a verified run of the on
 tool_test(NAME "a search raises what strikes a payout service to the end of its budget" TIMEOUT 250
   COMMAND escalate_test.py $<TARGET_FILE:small_bundle> Ladder.test_search)
 tool_test(NAME "the tutorial on the built-in cluster works as written" TIMEOUT 200
-  SLOW COMMAND tutorial_test.py Tutorial.test_cluster)
+  NEEDS package SLOW COMMAND tutorial_test.py Tutorial.test_cluster)
 tool_test(NAME "the tutorial on a payout service works as written" TIMEOUT 300
-  SLOW COMMAND tutorial_test.py Tutorial.test_service)
+  NEEDS package SLOW COMMAND tutorial_test.py Tutorial.test_service)
 tool_test(NAME "the tutorial on a signer works as written" TIMEOUT 200
-  SLOW COMMAND tutorial_test.py Tutorial.test_signer)
+  NEEDS package SLOW COMMAND tutorial_test.py Tutorial.test_signer)
 tool_test(NAME "the worked example of a failure works as written" TIMEOUT 300
-  SLOW COMMAND tutorial_test.py Tutorial.test_failure)
+  NEEDS package SLOW COMMAND tutorial_test.py Tutorial.test_failure)
 tool_test(NAME "a tutorial's sample output must match the real one" TIMEOUT 20
   COMMAND tutorial_test.py Tutorial.test_samples)
 tool_test(NAME "a canary alarms at once, resumes after kill -9 and keeps what did not pass"
