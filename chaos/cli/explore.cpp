@@ -36,7 +36,7 @@ const Registration kExploreCommand(Task::Run, "explore", [](Command& c) {
   c.text("--out FOLDER", o.out_dir, "Keep the exploration in this folder")
       .by_default("a new one under --runs");
   c.text("--junit FILE", o.junit, "Write the JUnit XML to this file too");
-  c.toggle("--json", o.json, "Print explore.json, with what was undone and is left");
+  c.toggle("--json", o.json, "Print explore.json");
   c.toggle("--keep", o.keep, "Keep work/, the processes' logs, after each run");
   add_runs_folder(c, o.runs_dir, "Create and look for explorations here");
   add_actor_flags(c, o.govern, o.key);

@@ -26,7 +26,7 @@ const Registration kRunCommand(Task::Run, "run", [](Command& c) {
   c.toggle("--dry-run", o.dry_run,
            "Print the fault schedule and check the setup, without injecting a fault. A signer is "
            "also asked for one signature");
-  c.toggle("--json", o.json, "Print verdict.json, with what was undone and is left");
+  c.toggle("--json", o.json, "Print verdict.json");
   c.toggle("--keep", o.keep, "Keep work/, the processes' folders and logs, after the run");
   c.text("--baseline PATH", o.baselines,
          "Fail if slower or less resilient than this bundle, run or folder of them")

@@ -5,6 +5,7 @@ Invariant: the state of a process is read from /proc, not taken from the tool.
 import json
 import os
 import pathlib
+import re
 import signal
 
 import ssh_hosts
@@ -190,8 +191,9 @@ class Crashes(Signers):
             wait_for(lambda: state_of(paused()) in "RS", "the paused part to continue")
             self.assertNotEqual(tool.wait(), 0, tool.errors())
         self.assertIn("the agent on host a was lost", tool.out_path.read_text() + tool.errors())
-        left = json.loads(tool.out_path.read_text())["cleanup"]["left"]
-        self.assertEqual(["unknown" in one for one in left], [True, True], left)
+        left = tool.errors().splitlines()[-1].partition("; left: ")[2]
+        self.assertEqual(re.findall(r"the state of (\S+) is unknown", left),
+                         ["signer-1", "signer-2"], left)
         self.assertNotIn("by hand", tool.errors())
         self.check_nothing_is_left()
 

@@ -169,11 +169,7 @@ class Commands(Stage):
         done = self.tool("run", self.write(None, system={"parts": {"a": waits, "web": exits}}))
         self.check(done, 2, "part web: its command exited with status 3; its log ends: no login "
                    "as u with *** | at pg://***@db")
-        self.assertTrue(done.stdout.splitlines()[-1].startswith("cleanup: "), done.stdout)
-        done = self.tool("run", "e.json", "--json")
-        printed, _ = json.JSONDecoder().raw_decode(done.stdout, done.stdout.index("{\n"))
-        self.assertEqual((printed["verdict"], printed["cleanup"]["left"]), (None, []))
-        self.assertIn("stopped a", printed["cleanup"]["undone"])
+        self.assertRegex(done.stdout, r"\ncleanup: .*stopped a.*; left: nothing\n\Z")
 
 
 class Input(Stage):

@@ -92,7 +92,6 @@ class Replicas(unittest.TestCase):
         self.done = self.tool("run", "e.yaml", "--runs", "runs", "--json")
         self.assertTrue(self.done.stdout, self.done.stderr)
         self.verdict = json.loads(self.done.stdout)
-        del self.verdict["cleanup"]
         self.run_dir = run_folder(self.folder / "runs")
         self.faults = records(self.run_dir / "faults.ndjson")
         self.senders = [line.get("sender") for line in records(self.run_dir / "state/taps.ndjson")

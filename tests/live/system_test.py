@@ -148,7 +148,6 @@ class Payout(unittest.TestCase):
         self.assertEqual(len(alive(self.service())), 1, "the service is left running")
         run = run_folder(self.folder / "runs")
         again = self.tool("judge", run, "--json")
-        del verdict["cleanup"]
         self.assertEqual(json.loads(again.stdout), verdict, again.stderr)
         self.assertEqual(again.returncode, done.returncode)
         return done, verdict
@@ -247,8 +246,7 @@ class Payout(unittest.TestCase):
         self.assertIn(run.wait(120 * PATIENCE), (1, 2), (self.folder / "tool.log").read_text())
         journal = json.loads((run_folder(self.folder / "runs") / "journal.json").read_text())
         self.assertIn("out of memory", journal["problems"][0])
-        self.assertIn("restarted payout",
-                      json.loads((self.folder / "tool.out").read_text())["cleanup"]["undone"])
+        self.assertRegex((self.folder / "tool.log").read_text(), r"\ncleanup: .*restarted payout")
         self.assertEqual(len(alive(self.service())), 1)
 
     def test_dry_run(self):

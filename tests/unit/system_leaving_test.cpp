@@ -11,8 +11,6 @@
 #include "chaos/base/process/command_check.h"
 #include "chaos/base/process/process_setting.h"
 #include "chaos/base/text/cleanup.h"
-#include "chaos/engine/strategy/one_run.h"
-#include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 
 namespace roulette::chaos {
@@ -91,10 +89,8 @@ TEST_CASE("only root starts a part as another user, unless the command chooses t
 TEST_CASE("a series lists each step once, and only what its last run has left") {
   Cleanup series{{"restarted db"}, {{"part db", "db is down"}, {"data db", "its data is changed"}}};
   series.add({{"restarted db", "stopped api"}, {{"part db", ""}, {"part api", ""}}});
-  const json printed = json::parse(engine::with_cleanup("{\n  \"verdict\": \"pass\"\n}\n", series));
-  CHECK(printed.at("verdict") == "pass");
-  CHECK(printed.at("cleanup").at("undone") == json::array({"restarted db", "stopped api"}));
-  CHECK(printed.at("cleanup").at("left") == json::array({"its data is changed"}));
+  CHECK(series.undone == std::vector<std::string>{"restarted db", "stopped api"});
+  CHECK(series.left_texts() == std::vector<std::string>{"its data is changed"});
   series.left["part db"] = "two\nlines\x1b[2J";
   CHECK(series.line().find_first_of("\n\x1b") == std::string::npos);
 }

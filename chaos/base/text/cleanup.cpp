@@ -41,17 +41,13 @@ std::string Cleanup::line() const {
 }
 
 void note_cleanup(const Cleanup& cleanup) {
-  Cleanup all = noted_cleanup();
-  all.add(cleanup);
-  cleanup_of_process() = all;
-}
-
-Cleanup noted_cleanup() {
-  return cleanup_of_process().value_or(Cleanup{});
+  std::optional<Cleanup>& all = cleanup_of_process();
+  (all ? *all : all.emplace()).add(cleanup);
 }
 
 void print_noted_cleanup() {
-  if (cleanup_of_process()) std::cerr << noted_cleanup().line() << std::endl;
+  if (const std::optional<Cleanup>& all = cleanup_of_process())
+    std::cerr << all->line() << std::endl;
 }
 
 }  // namespace roulette::chaos::inline base

@@ -23,7 +23,6 @@ struct Cleanup {
 
 // Adds to the record of this process. Main thread only.
 void note_cleanup(const Cleanup& cleanup);
-[[nodiscard]] Cleanup noted_cleanup();
 // Its line on stderr, if anything was noted.
 void print_noted_cleanup();
 

@@ -7,7 +7,6 @@
 
 #include "chaos/base/attestation/operator_key.h"
 #include "chaos/base/process/own_files.h"
-#include "chaos/base/text/secret_text.h"
 #include "chaos/engine/strategy/described_stack.h"
 #include "chaos/engine/strategy/progress.h"
 #include "chaos/evidence/govern/governed.h"
@@ -15,8 +14,6 @@
 #include "chaos/experiment/request_checks.h"
 #include "chaos/experiment/subject_plan.h"
 #include "chaos/experiment/variables.h"
-#include "common/base/json_text.h"
-#include "common/json/json.h"
 #include "common/runtime/clock.h"
 
 namespace roulette::chaos::engine {
@@ -107,22 +104,10 @@ Result<RunEnd> run_experiment(const experiment::Experiment& experiment, const Ru
   return run_once(experiment, options).end;
 }
 
-std::string with_cleanup(std::string object, const Cleanup& cleanup) {
-  const json added{{"undone", cleanup.undone}, {"left", cleanup.left_texts()}};
-  object.erase(object.find_last_not_of(" \n", object.rfind('}') - 1) + 1);
-  return object + ",\n  \"cleanup\": " + json_line(added) + "\n}\n";
-}
-
 int report_run(const RunResult& run, const RunOptions& options) {
-  if (!run.end) {
-    const json failure{{"verdict", nullptr},
-                       {"error", without_url_secrets(run.end.error().message)}};
-    if (options.json) std::cout << with_cleanup(json_document(failure), run.cleanup) << std::endl;
-    return exit_code(run.end.error().kind);
-  }
+  if (!run.end) return exit_code(run.end.error().kind);
   const RunEnd& end = *run.end;
-  if (options.json)
-    std::cout << with_cleanup(judge::verdict_json(end.verdict), run.cleanup) << std::endl;
+  if (options.json) std::cout << judge::verdict_json(end.verdict) << std::endl;
   print_operator_key();
   for (const std::string& death : run.deaths) std::cerr << "\n" << death << "\n";
   print_verdict(end.verdict, end.run_dir, options.program);

@@ -64,7 +64,4 @@ struct RunResult {
 // Prints the result as `roulette run` does, apart from an error's text, and returns its exit code.
 [[nodiscard]] int report_run(const RunResult& run, const RunOptions& options);
 
-// For --json: the text of a JSON object that has members, with `cleanup` added.
-[[nodiscard]] std::string with_cleanup(std::string object, const Cleanup& cleanup);
-
 }  // namespace roulette::chaos::engine

@@ -401,12 +401,11 @@ Result<int> ExploreStrategy::conclude() {
     if (const Status kept = runtime::write_file_durably(options_.junit, as_bytes(xml), 0644); !kept)
       return Error{ErrorKind::Preflight, "--junit: " + kept.error().message};
   }
+  if (options_.json) std::cout << exploration_json(state_) << std::flush;
   std::ostream& screen = options_.json ? std::cerr : std::cout;
   screen << "\n" << view::grid_text(state_, folder_.path) << std::flush;
   print_next_steps();
   leave_copies(options_, folder_);
-  if (options_.json)
-    std::cout << engine::with_cleanup(exploration_json(state_), noted_cleanup()) << std::flush;
   if (explored_.stack && can_be_continued(state_, options_)) explored_.stack->keep();
   return judge::verdict_exit_code(verdict_of(state_));
 }
