@@ -4558,7 +4558,7 @@ def check_strength(archive: Archive, report: Report, verdict: Verdict) -> None:
 
 # ---- verifier/own_system.py ----------------------------------------------------------------------
 # What every run on a user's own system has: parts, taps and faults.
-PARTS_RECORD = "state/parts.ndjson"  # only with disk faults or system-call points
+PARTS_RECORD = "state/parts.ndjson"  # only with disk faults, system-call points or a death
 OBSERVED_RECORD = "state/observed.ndjson"  # only with `observe: true`, which slows the parts down
 CALL_POINT = re.compile(r"[a-z][a-z0-9-]*\.(fsync|rename|send)(\(.+\))?\.(before|after)\Z")
 FOREVER = math.inf
@@ -4660,7 +4660,7 @@ class OwnSystem(Run):
     def load_parts(self) -> None:
         present = PARTS_RECORD in self.archive.files
         for where, record in self.ended(PARTS_RECORD, "roulette-parts") if present else []:
-            if record["record"] not in ("call", "copied", "wiped", "rolled-back"):
+            if record["record"] not in ("call", "copied", "wiped", "rolled-back", "died"):
                 raise Unreadable(where + ": not a valid record of a part")
             text(record, "part")
             integer(record, "t_us")
@@ -7977,7 +7977,7 @@ MOST_COPIES = 16
 BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
 FOLDED_VERSION = MEASURED_VERSION = 3
 # The claims that a run can waive for a reason outside the explored file.
-REPEATED_WAIVERS = {"all-earlier-runs-compared", "starvation-ruled-out"}
+REPEATED_WAIVERS = {"all-earlier-runs-compared", "only-planned-exits", "starvation-ruled-out"}
 # It follows from the plan, so only `roulette verify` can tell whether it is due.
 RESTART_WAIVER = "all-parts-restarted"
 # The status of a cell as that of a test in the statement.

@@ -82,6 +82,18 @@ void note_own_cores(const RunRecords& records, Assessment& out) {
     out.state(Claim::waived(kStarvationClaim, "ROULETTE_OWN_CORES", Finding("run-queue-ignored")));
 }
 
+// No doubt: many programs exit on purpose when they lose their database, and rely on a restart. A
+// part that stays down is among the run's problems.
+void note_deaths(const RunRecords& records, Assessment& out) {
+  std::vector<std::string> parts;
+  for (const PartEvent& seen : records.part_events) {
+    if (seen.event == record::PartLine::kDied) parts.push_back(seen.part);
+  }
+  if (parts.empty()) return;
+  out.state(
+      Claim::waived(kPlannedExitsClaim, "system.parts", Finding("parts-died", {{"parts", parts}})));
+}
+
 // Whether it is the run that its file asks for, and came to its end.
 void check_run(const RunRecords& records, const std::vector<std::string>& environment_keys,
                Assessment& out) {
@@ -93,6 +105,7 @@ void check_run(const RunRecords& records, const std::vector<std::string>& enviro
   note_graceful_stops(records, out);
   note_spared_connections(records, out);
   note_own_cores(records, out);
+  note_deaths(records, out);
   if (records.log().series_full)
     out.state(Claim::waived(kEarlierRunsClaim, "--series", Finding("series-full")));
   if (out.facts.schedule_hash.empty()) out.doubt(Topic::Ending, {"schedule-not-recorded"});
@@ -187,14 +200,14 @@ void read_taps(const std::string& run_dir, RunRecords& records) {
     read_counted_file(run_dir, record::kObservedRecord, records, [](auto&&...) {});
 }
 
-// Its lines only ever prove faults, so a missing file or line cannot lead to a pass.
+// Its lines only prove faults or waive a claim, so a missing file or line cannot lead to a pass.
 void read_part_records(const std::string& run_dir, RunRecords& records) {
   using record::PartLine;
   if (!files::record_exists(run_dir + "/" + record::kPartsRecord.path)) return;
   const auto take = [&](Fields& fields, const std::string& record, std::int64_t t_us) {
     PartLine line{.kind = record};
     if (record != PartLine::kCall && record != PartLine::kCopied && record != PartLine::kWiped &&
-        record != PartLine::kRolledBack) {
+        record != PartLine::kRolledBack && record != PartLine::kDied) {
       fields.read_only(line, line.part, line.fault_id);
       return fields.fail("unknown record '" + record + "'");
     }

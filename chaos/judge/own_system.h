@@ -25,6 +25,8 @@ namespace roulette::chaos::judge {
 
 // Waived if the run's series has forgotten its oldest runs.
 inline constexpr char kEarlierRunsClaim[] = "all-earlier-runs-compared";
+// Waived if a part has ended although no fault hit it.
+inline constexpr char kPlannedExitsClaim[] = "only-planned-exits";
 
 // ---- own_system.cpp ----
 // The workload's checker, then those of the run itself, with the proofs of faults on parts.
@@ -37,7 +39,7 @@ using TakeRecord = std::function<void(Fields&, const std::string& record, std::i
 void read_counted_file(const std::string& run_dir, const record::RecordFile& file,
                        RunRecords& records, const TakeRecord& take);
 void read_taps(const std::string& run_dir, RunRecords& records);
-// state/parts.ndjson, which only runs with disk faults or system-call points have.
+// state/parts.ndjson, which only runs with disk faults, system-call points or a death have.
 void read_part_records(const std::string& run_dir, RunRecords& records);
 // Faults, events, taps and parts: all that a run has besides its workload's own records.
 void read_common_records(const std::string& run_dir, RunRecords& records, Events& events);

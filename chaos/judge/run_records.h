@@ -66,7 +66,7 @@ struct TapSeen {  // a message that its parts sent each other
 
 // ---- state/parts.ndjson, likewise ----
 struct PartEvent {
-  std::string event;  // "call" (a system call was held), "copied", "wiped", "rolled-back"
+  std::string event;  // "call" (a system call was held), "copied", "wiped", "rolled-back", "died"
   std::string part;
   std::int64_t t_us = 0;
   std::uint64_t fault_id = 0, files = 0;

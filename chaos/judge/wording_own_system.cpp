@@ -74,6 +74,8 @@ std::span<const Wording> own_system_wording() {
       {"run-queue-ignored",
        "the machine's run queue was ignored, so a silent member may only have lacked a core",
        "Unset ROULETTE_OWN_CORES for a run that is to be evidence of the threshold."},
+      {"parts-died", "these parts ended although no fault hit them: {parts}",
+       "Read their logs, and check that each exit was intended."},
       {"series-full",
        "the series has outgrown its limit, so this run was not compared with its oldest runs"},
       {"only-bystanders-hit",

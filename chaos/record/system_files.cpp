@@ -38,6 +38,7 @@ void TapMessage::fields(FieldVisitor& field) {
 
 void PartLine::fields(FieldVisitor& field) {
   field("part", &part);
+  if (kind == kDied) return;
   if (kind != kCopied) field("fault_id", &fault_id);
   if (kind == kCall) {
     field("point", &point);

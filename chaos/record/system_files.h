@@ -64,13 +64,14 @@ struct TapMessage {
   void fields(FieldVisitor& field);  // `at_us` is the time of the line's head
 };
 
-// A line of kPartsRecord: a system call that was held, or a change to a part's data.
+// A line of kPartsRecord: a system call that was held, a change to a part's data, or the first end
+// of a part that no fault has caused.
 struct PartLine {
   static constexpr std::string_view kCall = "call", kCopied = "copied", kWiped = "wiped",
-                                    kRolledBack = "rolled-back";
+                                    kRolledBack = "rolled-back", kDied = "died";
   std::string_view kind = {};  // of the line's head; it decides which fields there are
-  std::string_view part = {};
-  std::uint64_t fault_id = 0;                 // not of kCopied
+  std::string_view part = {};  // the only field of kDied
+  std::uint64_t fault_id = 0;  // not of kCopied
   std::string_view point = {}, subject = {};  // of kCall, like `sequence`
   std::int64_t sequence = 0;
   std::uint64_t files = 0, bytes = 0;  // not of kCall

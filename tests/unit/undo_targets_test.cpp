@@ -225,6 +225,7 @@ TEST_CASE("a part that dies without a fault is reported with its log, and one th
   const Health& health = run.state.health;
   CHECK(health.deaths.size() == (is_hit ? 0U : 1U));
   CHECK(health.fatal_death.empty() == is_hit);
+  CHECK(run.state.part_records.has_value() != is_hit);
   CHECK((health.fatal_death.find("disk full") == std::string::npos) == is_hit);
   CHECK(health.fatal_death.find("Sesame99") == std::string::npos);
   CHECK(health.fatal_death.find('\x1b') == std::string::npos);

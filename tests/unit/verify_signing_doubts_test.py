@@ -53,6 +53,14 @@ class Records(Judged):
     def test_a_run_of_a_full_series_says_so(self) -> None:
         self.is_waived_by("series_full", "series-full")
 
+    def test_a_part_that_died_and_was_restarted_is_in_the_verdict(self) -> None:
+        run = killed()
+        self.passes(run)
+        self.assertNotIn("parts-died", self.limits)
+        run.part_records = [{"record": "died", "part": "m2", "t_us": 7_000_000}]
+        self.passes(run)
+        self.assertIn("parts-died", self.limits)
+
     def test_a_stored_signature_does_not_pass_for_a_new_one(self) -> None:
         run = killed()
         again = run.ask(6000)

@@ -23,7 +23,7 @@ MOST_COPIES = 16
 BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
 FOLDED_VERSION = MEASURED_VERSION = 3
 # The claims that a run can waive for a reason outside the explored file.
-REPEATED_WAIVERS = {"all-earlier-runs-compared", "starvation-ruled-out"}
+REPEATED_WAIVERS = {"all-earlier-runs-compared", "only-planned-exits", "starvation-ruled-out"}
 # It follows from the plan, so only `roulette verify` can tell whether it is due.
 RESTART_WAIVER = "all-parts-restarted"
 # The status of a cell as that of a test in the statement.

@@ -20,7 +20,7 @@ from .record_fields import GETS, integer, text
 from .record_types import Fault, Record, Terms
 from .scratch import Groups, Sorted, Spool, Table, as_key, first_of, remembered
 
-PARTS_RECORD = "state/parts.ndjson"  # only with disk faults or system-call points
+PARTS_RECORD = "state/parts.ndjson"  # only with disk faults, system-call points or a death
 OBSERVED_RECORD = "state/observed.ndjson"  # only with `observe: true`, which slows the parts down
 CALL_POINT = re.compile(r"[a-z][a-z0-9-]*\.(fsync|rename|send)(\(.+\))?\.(before|after)\Z")
 FOREVER = math.inf
@@ -122,7 +122,7 @@ class OwnSystem(Run):
     def load_parts(self) -> None:
         present = PARTS_RECORD in self.archive.files
         for where, record in self.ended(PARTS_RECORD, "roulette-parts") if present else []:
-            if record["record"] not in ("call", "copied", "wiped", "rolled-back"):
+            if record["record"] not in ("call", "copied", "wiped", "rolled-back", "died"):
                 raise Unreadable(where + ": not a valid record of a part")
             text(record, "part")
             integer(record, "t_us")

@@ -2,7 +2,7 @@
 // part_victims.h.
 //
 // Invariants: a part is called down only if its control has seen that. A death that the part's own
-// supervisor repairs is reported, but does not by itself keep the run from passing.
+// supervisor repairs is stated in the verdict, but does not by itself keep the run from passing.
 #include <algorithm>
 #include <utility>
 
@@ -84,6 +84,7 @@ void PartVictims::follow(const std::string& name, Member& member) {
   const Result<Incarnation> now = part.control().find();
   if (!now && !member.process && !part.control().why_unknown().empty()) return;
   if (member.seen && (!now || is_replaced(part, *member.seen, *now))) {
+    if (member.death.empty()) system_.record({.kind = record::PartLine::kDied, .part = name});
     member.death = "part " + name + " ended although no fault hit it" +
                    (now ? ", and was restarted" : ": " + now.error().message) + part.log_end();
     note_death(member.death, false);

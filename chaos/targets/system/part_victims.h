@@ -52,7 +52,7 @@ struct SystemState {
     if (health.loss.empty()) health.loss = what;
     trouble(what);
   }
-  // A held system call, or a change to a part's data.
+  // A held system call, a change to a part's data, or a death.
   void record(record::PartLine line);
   Places places{loop, plan, [this](const std::string& what) { trouble(what); },
                 [this](const std::string& what) { lose(what); }};
