@@ -27,8 +27,8 @@ targets::Checked check_plan_client(runtime::EventLoop& /*loop*/,
 }
 
 std::vector<targets::StartCheck> client_checks(const experiment::SystemPlan& plan) {
-  return {{plan.workload->client_plan().driver ? "driver" : "request",
-           [plan] { return workload::check_client_at_start(plan); }}};
+  return {{"request",
+           [plan] { return workload::check_client_variables(plan.workload->client_plan()); }}};
 }
 
 Result<MakeUnderTest> find_own_system(const experiment::Experiment& experiment,

@@ -261,14 +261,20 @@ class DryRun(Stage):
         token = {"url": url, "headers": {"X-Token": {"env": "PARTS_TEST_UNSET"}}}
         too_long = {"url": f"http://{'a' * 64}.invalid/{{address}}"}  # no resolver sends it
         for payment, said in (({"request": token, "accepted": [200]}, "PARTS_TEST_UNSET"),
-                              ({"request": too_long, "accepted": [200]}, "has no address"),
-                              ({"driver": {"command": ["sh", "absent.sh"]}}, "absent.sh")):
+                              ({"request": too_long, "accepted": [200]}, "has no address")):
             file = self.write(started, system={"payment": payment})
             for words in (("run", file, "--dry-run"), ("explore", file, "--dry-run"),
                           ("run", file)):
                 with self.subTest(words=words, said=said):
                     self.check(self.tool(*words), 2, said)
         self.assertFalse((self.folder / "executed").exists())
+
+    def test_a_script_that_a_part_may_write(self):
+        driven = {"payment": {"driver": {"command": ["sh", "absent.sh"]}}}
+        self.dry(self.by_pid, 2, "absent.sh", system=driven)
+        self.check(self.tool("run", "e.json"), 2, "absent.sh")
+        builds = {"command": ["touch", "absent.sh"], "ready": {"command": ["sh", "absent.sh"]}}
+        self.dry(builds, 0, "warning: driver: ", "warning: part web: ", system=driven)
 
     def test_exploration(self):
         """The file has no fault, but the cells of an exploration kill the part."""

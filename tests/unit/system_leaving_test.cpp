@@ -53,6 +53,23 @@ TEST_CASE("a command that may work is not refused") {
     INFO(text);
     CHECK(check_command_line({"sh", "-c", text}).ok());
   }
+  for (const char* text :
+       {"python3 -m shop.api", "python3 -mflask --app absent.py run", "python3 - absent.py",
+        "node --max-old-space-size 512 dist/main", "java -cp lib com.shop.Main", "env MODE=1 true",
+        "true && sh absent.sh"}) {
+    INFO(text);
+    CHECK(check_command_line({"sh", "-c", text}).ok());
+  }
+}
+
+TEST_CASE("a command with sudo is refused only if sudo has refused all of its words") {
+  const runtime::test::TemporaryFolder folder;
+  const std::string sudo = folder / "sudo";
+  std::ofstream(sudo) << "#!/bin/sh\n[ \"$*\" = '-n -l /bin/true allowed' ]\n";
+  std::filesystem::permissions(sudo, std::filesystem::perms::owner_all);
+  CHECK(check_command_line({sudo, "/bin/true", "allowed"}).ok());
+  CHECK(check_command_line({sudo, "/bin/true", "other"}).ok() == (::geteuid() == 0));
+  CHECK(check_command_line({"sh", "-c", sudo + " /bin/true $WORD"}).ok());
 }
 
 TEST_CASE("a start gets the part's folder and environment, and only named variables of ours") {

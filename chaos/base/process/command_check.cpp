@@ -26,10 +26,12 @@ constexpr int kMostWrappers = 8;
 struct CommandIn {
   CommandWords words;
   fs::path folder = {};
+  bool may_have_more_words = false;  // it is the start of a shell's text
   [[nodiscard]] CommandIn without_first(std::size_t count) const {
     return {
         {words.begin() + static_cast<std::ptrdiff_t>(std::min(count, words.size())), words.end()},
-        folder};
+        folder,
+        may_have_more_words};
   }
 };
 
@@ -86,8 +88,9 @@ Status check_script(const CommandIn& command) {
   const auto at = std::find(words.begin() + 1, words.end(), script);
   // With these, it is a module, or is looked for elsewhere.
   const auto moves_it = [](const std::string& word) {
-    return word == "-m" || word == "-s" || word == "-S" || word == "-r" || word.starts_with("-C") ||
-           word.starts_with("--cwd") || word == "--import" || word == "--loader";
+    return word.starts_with("-m") || word == "-" || word == "-s" || word == "-S" || word == "-r" ||
+           word.starts_with("-C") || word.starts_with("--cwd") || word == "--import" ||
+           word == "--loader";
   };
   const bool takes_only_files = program.runtime == "python" || program.runtime == "sh";
   const bool is_file = is_code_file(script) || (takes_only_files && at == words.begin() + 1);
@@ -127,12 +130,14 @@ Result<CommandIn> behind_sudo(const CommandIn& command) {
     return CommandIn{};
   const CommandIn inner = command.without_first(at);
   const CommandWords options(words.begin(), words.begin() + static_cast<std::ptrdiff_t>(at));
-  if (const Status allowed = check_sudo(options, inner.words); !allowed) return allowed.error();
+  // A rule of sudo may allow a program only with all of its arguments.
+  const Status allowed = command.may_have_more_words ? Status{} : check_sudo(options, inner.words);
+  if (!allowed) return allowed.error();
   return fs::path(inner.words[0]).filename() == "env" ? CommandIn{} : inner;  // it has another PATH
 }
 
 Result<CommandIn> behind_shell(const CommandIn& shell) {
-  CommandIn command{plain_shell_words(shell.words[2]), shell.folder};
+  CommandIn command{plain_shell_words(shell.words[2]), shell.folder, true};
   while (command.words.size() > 2 && command.words[0] == "cd" && command.words[2] == "&&") {
     if (command.words[1].starts_with('-')) return CommandIn{};
     if (const Status there = enter_folder(command, command.words[1]); !there) return there.error();

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "chaos/base/process/command_check.h"
+#include "chaos/base/process/program_answer.h"
 #include "chaos/targets/system/call_watch.h"
 
 namespace roulette::chaos::targets {
@@ -116,6 +117,7 @@ Status Part::check_start(bool may_execute) {
   bool may_be_built = !plan_.start.after.empty();
   for (const auto* steps : {&plan_.start.before_start, &plan_.start.after_start}) {
     for (const experiment::StartStep& step : *steps) {
+      may_be_built = may_be_built || (steps == &plan_.start.after_start && belongs_to_run());
       if (const Status found = check_command_line(step.command, may_be_built); !found)
         return named(found);
       if (const Status usable = check_creates(step); !usable) return named(usable);
@@ -127,7 +129,7 @@ Status Part::check_start(bool may_execute) {
   const std::vector<std::string>& probe = plan_.probe.command;
   for (const std::vector<std::string>& command : {probe, plan_.version.probe.command}) {
     if (command.empty()) continue;
-    if (const Status found = check_command_line(command, may_be_built); !found) return named(found);
+    if (const auto found = find_program(command.front()); !found) return named(found.error());
   }
   checked_ = true;
   const bool has_probe = probe.empty() ? !plan_.ready.empty() : may_execute;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <set>
 
 #include <netdb.h>
 #include <unistd.h>
@@ -23,12 +24,28 @@ using experiment::PartPlan;
 using experiment::SystemPlan;
 using experiment::TapPlan;
 
-// A part that the run starts may write them.
-Status check_probe_files(const SystemPlan& plan, const PartPlan& part) {
-  const auto makes_files = [](const PartPlan& one) {
+// Whether the run executes something of the user's before it needs such files.
+bool may_write_missing_files(const SystemPlan& plan) {
+  return std::ranges::any_of(plan.parts, [](const PartPlan& one) {
     return (one.is_started_by_run() && !one.is_tools_own) || !one.start.before_start.empty();
-  };
-  if (part.target.runs_probes || std::ranges::any_of(plan.parts, makes_files)) return {};
+  });
+}
+
+// Of a command that runs only once the parts have started.
+StartCheck later_command_check(const StartCheckContext& context, const std::string& name,
+                               const std::vector<std::string>& command) {
+  const bool may_be_built = may_write_missing_files(context.places.plan());
+  return {name, [name, command, may_be_built, warn = context.warn]() -> Status {
+            Status found = check_command_line(command);
+            if (found || !may_be_built) return found;
+            warn("warning: " + name + ": " + found.error().message +
+                 ". The run will fail unless a part or a step supplies that first");
+            return {};
+          }};
+}
+
+Status check_probe_files(const SystemPlan& plan, const PartPlan& part) {
+  if (part.target.runs_probes || may_write_missing_files(plan)) return {};
   for (const TlsFiles& tls : {part.probe.tls, part.version.probe.tls}) {
     for (const std::string& path : {tls.ca, tls.cert, tls.key}) {
       if (path.empty() || path.starts_with("-----BEGIN") || ::access(path.c_str(), R_OK) == 0)
@@ -86,6 +103,10 @@ void add_part_checks(const StartCheckContext& context, Part& part, std::vector<S
                    }});
   }
   out.push_back({name, [&part, may_execute] { return part.check_start(may_execute); }});
+  for (const experiment::ProbePlan* probe : {&part.plan().probe, &part.plan().version.probe}) {
+    if (!probe->command.empty() && !part.plan().target.runs_probes)
+      out.push_back(later_command_check(context, name, probe->command));
+  }
   out.push_back({name, [&plan, &part] { return check_probe_files(plan, part.plan()); }});
   out.push_back({name, [&plan, &part] { return check_probe_is_not_a_tap(plan, part.plan()); }});
   out.push_back(
@@ -106,19 +127,13 @@ std::vector<StartCheck> start_checks(const StartCheckContext& context) {
   if (plan.workload) {
     for (const std::string& host : experiment::called_hosts(plan))
       out.push_back({host, [host] { return check_name(host); }});
+    if (const auto& driver = plan.workload->client_plan().driver)
+      out.push_back(later_command_check(context, "driver", driver->command));
   }
-  if (plan.leader && !plan.leader->command.empty()) {
-    out.push_back({"leader", [&plan] {
-                     return check_command_line(plan.leader->command, has_steps_before_start(plan));
-                   }});
-  }
+  if (plan.leader && !plan.leader->command.empty())
+    out.push_back(later_command_check(context, "leader", plan.leader->command));
   out.insert(out.end(), context.of_workload.begin(), context.of_workload.end());
   return out;
-}
-
-bool has_steps_before_start(const SystemPlan& plan) {
-  return std::ranges::any_of(plan.parts,
-                             [](const PartPlan& part) { return !part.start.before_start.empty(); });
 }
 
 std::string check_line(const std::string& name, const std::string& what) {
@@ -129,10 +144,12 @@ Status make_start_checks(
     const std::vector<StartCheck>& checks,
     const std::function<void(const std::string& name, const std::string& line)>& failed) {
   Status all;
+  std::set<std::string> said;  // two checks can miss the same program
   for (const StartCheck& check : checks) {
     const Status found = check.make();
     if (found) continue;
     const std::string line = check_line(check.name, found.error().message);
+    if (!said.insert(line).second) continue;
     if (failed) failed(check.name, line);
     all = both(all, Error{found.error().kind, line});
   }

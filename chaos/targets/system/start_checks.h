@@ -35,9 +35,6 @@ struct StartCheckContext {
     const std::vector<StartCheck>& checks,
     const std::function<void(const std::string& name, const std::string& line)>& failed = nullptr);
 
-// Such a step may make a script that is missing now.
-[[nodiscard]] bool has_steps_before_start(const experiment::SystemPlan& plan);
-
 // "part db: ...", with the name only once.
 [[nodiscard]] std::string check_line(const std::string& name, const std::string& what);
 

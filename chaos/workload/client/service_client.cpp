@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "chaos/base/http/filled_request.h"
-#include "chaos/base/process/command_check.h"
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/request/web_address.h"
 #include "chaos/experiment/part_plan.h"
@@ -65,10 +64,8 @@ void NotSent::report(const std::string& why, std::function<void(const Error&)> d
   });
 }
 
-Status check_client_at_start(const experiment::SystemPlan& system) {
-  const experiment::ClientPlan& plan = system.workload->client_plan();
-  if (plan.driver)
-    return check_command_line(plan.driver->command, targets::has_steps_before_start(system));
+Status check_client_variables(const experiment::ClientPlan& plan) {
+  if (plan.driver) return {};
   for (std::size_t i = 0; i < plan.steps(); ++i) {
     if (Status set = check_variables(plan.step(i)); !set) return set;
   }

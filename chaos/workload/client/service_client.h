@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "chaos/experiment/client_plan.h"
-#include "chaos/experiment/system_plan.h"
 #include "chaos/workload/operation.h"
 #include "common/base/result.h"
 #include "common/json/json.h"
@@ -87,8 +86,8 @@ struct ClientOptions {
 [[nodiscard]] Result<std::unique_ptr<ServiceClient>> open_client(runtime::EventLoop& loop,
                                                                  const experiment::ClientPlan& plan,
                                                                  ClientOptions options = {});
-// What no part of the run can supply later: the driver's command, and environment variables.
-[[nodiscard]] Status check_client_at_start(const experiment::SystemPlan& system);
+// The environment variables of its requests, which no part of the run can supply later.
+[[nodiscard]] Status check_client_variables(const experiment::ClientPlan& plan);
 // The checks of open_client(), but starts and sends nothing.
 [[nodiscard]] Status check_client(const experiment::ClientPlan& plan);
 // Whether any endpoint accepts a connection; sends nothing. True of every driver.
