@@ -85,6 +85,12 @@ TEST_CASE("a start gets the part's folder and environment, and only named variab
   CHECK(has("LEAVING_OTHER=1") == 0);
   CHECK(has("LISTEN_FDS=1") == 0);
   CHECK(start_setting(was, {"/bin/ls", "."}).folder.empty());  // that path is relative to ours
+  std::ofstream(folder / "start.sh") << "cd ./ && exec /srv/serve\n";
+  CHECK(start_setting(was, {folder / "start.sh"}).folder.empty());
+  ProcessSetting detached = setting_for(::geteuid(), "/");
+  CHECK(start_setting(detached, {"/srv/serve"}).folder == "/");
+  detached.environment = std::vector{"PWD=" + std::filesystem::current_path().string()};
+  CHECK(start_setting(detached, {"/srv/serve"}).folder.empty());
 }
 
 TEST_CASE("only root starts a part as another user, unless the command chooses the user") {

@@ -97,7 +97,9 @@ std::vector<std::string> tokens_with_scripts(const std::vector<std::string>& com
     const std::string first_line = text.substr(0, text.find('\n')) + " ";
     const bool has_shell = first_line.starts_with("#!") && first_line.find("sh ") != text.npos;
     if (!has_shell && !file.ends_with(".sh")) continue;
-    for (std::string& token : tokens_in(text)) out.push_back(std::move(token));
+    for (std::string& token : tokens_in(text)) {
+      if (token != ".") out.push_back(std::move(token));  // there, that reads another script
+    }
   }
   return out;
 }
@@ -120,11 +122,19 @@ bool chooses_user(const std::vector<std::string>& command, const std::vector<std
   return false;
 }
 
-bool needs_our_folder(const std::vector<std::string>& command, const fs::path& other) {
-  return std::ranges::any_of(tokens_in(joined(command, "\n")), [&](const std::string& token) {
+bool needs_our_folder(const std::vector<std::string>& tokens, const fs::path& other) {
+  return std::ranges::any_of(tokens, [&](const std::string& token) {
     std::error_code missing;
     return !token.starts_with('/') && fs::exists(token, missing) &&
            !is_same_file(token, other / token);
+  });
+}
+
+// A daemon changes to the root folder, and PWD still says where a shell has started it.
+bool has_left_our_folder(const ProcessSetting& was) {
+  if (was.folder != "/" || !was.environment) return false;
+  return std::ranges::any_of(*was.environment, [](const std::string& entry) {
+    return entry.starts_with("PWD=") && is_same_file(entry.substr(entry.find('=') + 1), ".");
   });
 }
 
@@ -179,7 +189,8 @@ StartSetting start_setting(const ProcessSetting& was, const std::vector<std::str
   StartSetting out;
   if (was.has_own_root || (!is_ours && (!is_root || chooses_user(command, tokens)))) return out;
   if (is_root && was.account != account_in("/proc/self")) out.account = was.account;
-  if (!was.folder.empty() && !needs_our_folder(command, was.folder)) out.folder = was.folder;
+  if (!was.folder.empty() && !needs_our_folder(tokens, was.folder) && !has_left_our_folder(was))
+    out.folder = was.folder;
   if (was.environment || !is_ours)
     out.environment =
         environment_for(was.environment.value_or(login_environment(was.account.uid)), tokens);

@@ -33,7 +33,7 @@ struct StartSetting {
 };
 
 // A command that chooses the user itself, such as `systemctl` or `runuser`, needs our privileges
-// and gets our setting. One with a path relative to our folder runs there.
+// and gets our setting. One with a path relative to our folder, also in its script, runs there.
 [[nodiscard]] StartSetting start_setting(const ProcessSetting& was,
                                          const std::vector<std::string>& command);
 
