@@ -82,6 +82,8 @@ Result<HeldProcess> ProcessControl::hold_checked(const experiment::PartSignals& 
 // The name of the file is gone with the process. O_PATH does not open a pipe or a terminal.
 void ProcessControl::remember_log(const HeldProcess& root) {
   if (plan_.is_started_by_run()) return;
+  if (environment_.empty())
+    environment_ = proc_lines(proc_folder(root.facts().pid) / "environ", '\0');
   runtime::Descriptor file(
       ::open((proc_folder(root.facts().pid) / "fd/2").c_str(), O_PATH | O_CLOEXEC));
   struct stat facts {};
@@ -89,9 +91,14 @@ void ProcessControl::remember_log(const HeldProcess& root) {
     own_log_ = std::move(file);
 }
 
+std::string ProcessControl::without_own_secrets(std::string quoted) const {
+  return without_secrets_of(environment_, std::move(quoted));
+}
+
 std::string ProcessControl::log_end() {
   if (!own_log_) return "";
-  return quoted_log("/proc/self/fd/" + std::to_string(own_log_.get()), 0, words_);
+  return without_own_secrets(
+      quoted_log("/proc/self/fd/" + std::to_string(own_log_.get()), 0, words_));
 }
 
 // Of the first process only, so that nothing drifts from one restart to the next.
@@ -232,7 +239,7 @@ void ProcessControl::returned() {
 }
 
 std::string ProcessControl::log_report() const {
-  const std::string said = quoted_log(log_, log_from_, words_);
+  const std::string said = without_own_secrets(quoted_log(log_, log_from_, words_));
   return said.empty() ? "it wrote nothing" : "its log ends: " + said;
 }
 

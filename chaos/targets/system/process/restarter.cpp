@@ -22,7 +22,7 @@ class RestartedControl final : public PausableProcessControl {
 
   std::string terms() const override { return kept_.terms; }
   std::string start_by_hand() const override { return restarter_->start_by_hand(); }
-  std::string log_end() override { return restarter_->log_end(); }
+  std::string log_end() override { return without_own_secrets(restarter_->log_end()); }
   std::string why_unknown() const override { return is_answered_ ? "" : why_missing_.message; }
   bool is_left_down() override { return is_answered_ && !kept_.coming && !kept_.why_down.empty(); }
   Duration find_interval() const override {
