@@ -330,6 +330,34 @@ TEST_CASE("a part that nobody brings back is said with what to do") {
   CHECK(why.ends_with("; start it by hand"));
 }
 
+TEST_CASE("a start that fails ends the wait, and its log is quoted without the part's secrets") {
+  runtime::test::TemporaryFolder folder;
+  runtime::EventLoop loop;
+  const std::string home = folder.path().string();
+  const chaos::StartSetting first{.folder = home,
+                                  .environment = {"DB_PASSWORD=Sesame99", "PATH=/usr/bin:/bin"}};
+  const std::vector<std::string> serve{"/bin/sh", "-c", "echo $$ >part.pid; exec sleep 600"};
+  REQUIRE(chaos::start_apart(serve, home + "/first", chaos::Lineage::None, 0, first).ok());
+  std::ofstream(folder / "start.sh") << "echo \"disk full $DB_PASSWORD\"; exit 1\n";
+  chaos::experiment::PartPlan plan;
+  plan.name = "payout";
+  plan.target = chaos::test::pid_file_target(home + "/part.pid", program("sleep"),
+                                             {"/bin/sh", home + "/start.sh"});
+  Part part(loop, plan, home + "/log");
+  REQUIRE(start_all(loop, {&part}, kPartTimeout, [] { return false; }).ok());
+  bool gone = false;
+  REQUIRE(part.kill(SIGKILL, [&gone](const Status& ended) { gone = ended.ok(); }).ok());
+  REQUIRE(loop.run_until([&] { return gone; }, kPartTimeout));
+  std::string why;
+  const auto back = [&why](const Result<Incarnation>& now) {
+    why = now ? "it is back" : now.error().message;
+  };
+  REQUIRE(part.bring_back(kPartTimeout * 2, back).ok());
+  REQUIRE(loop.run_until([&] { return !why.empty(); }, kPartTimeout));
+  CHECK(why.find("disk full") != std::string::npos);
+  CHECK(why.find("Sesame99") == std::string::npos);
+}
+
 TEST_CASE("a part is restarted with the account, folder and environment that it had") {
   runtime::test::TemporaryFolder folder;
   runtime::EventLoop loop;

@@ -420,6 +420,7 @@ void PartVictims::on_back(const std::string& name, const Status& back) {
     return system_.ends->serves(victim_named(name));
   }
   if (member.part.has_exited() && member.part.why_unknown().empty() && !member.given_up) {
+    member.dead = !member.part.belongs_to_run();  // so that end_all() tries once more
     give_up(member);
     return note_death("part " + back.error().message, true);
   }

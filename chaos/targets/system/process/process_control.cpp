@@ -17,8 +17,15 @@
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/targets/system/call_watch.h"
 #include "chaos/targets/system/left_parts.h"
+#include "common/runtime/clock.h"
 
 namespace roulette::chaos::targets {
+namespace {
+
+// A `start` may report an error although the part is coming, as when it already runs.
+constexpr Duration kAfterFailedStart = seconds(3);
+
+}  // namespace
 
 ProcessControl::ProcessControl(const PartContext& context, Lineage lineage)
     : plan_(context.plan), lineage_(lineage), words_(plan_.target.start_words), log_(context.log) {}
@@ -219,7 +226,13 @@ Status ProcessControl::launch() {
   children_.push_back(*pid);
   latest_ = *pid;
   exited_.reset();
+  is_starting_ = true;
   return {};
+}
+
+bool ProcessControl::has_exited() const {
+  return is_starting_ && exited_.value_or(0) != 0 &&
+         runtime::monotonic_us() - exited_us_ >= kAfterFailedStart.us;
 }
 
 void ProcessControl::reap() {
@@ -227,12 +240,16 @@ void ProcessControl::reap() {
   std::erase_if(children_, [this](pid_t pid) {
     int status = 0;
     const bool reaped = ::waitpid(pid, &status, WNOHANG) == pid;
-    if (reaped && pid == latest_) exited_ = status;
+    if (reaped && pid == latest_) {
+      exited_ = status;
+      exited_us_ = runtime::monotonic_us();
+    }
     return reaped;
   });
 }
 
 void ProcessControl::returned() {
+  is_starting_ = false;
   if (plan_.is_started_by_run()) return;
   forget_part(plan_);
   if (const Result<HeldProcess> root = hold()) remember_log(*root);
@@ -244,7 +261,7 @@ std::string ProcessControl::log_report() const {
 }
 
 std::string ProcessControl::launch_report() const {
-  if (latest_ < 0 || has_exited()) return "";
+  if (latest_ < 0 || (plan_.is_started_by_run() && has_exited())) return "";  // find() has it
   const bool failed = exited_ && *exited_ != 0;
   return (failed ? "; its `start` " + exit_in_words(*exited_) : "") + "; " + log_report();
 }

@@ -35,7 +35,8 @@ class ProcessControl : public PartControl,
   [[nodiscard]] std::string survivors() final;
   // With PartTarget::start_words; without any, it does nothing.
   [[nodiscard]] Status launch() override;
-  [[nodiscard]] bool has_exited() const override { return false; }
+  // Its `start` has failed some seconds ago, and the part has not returned.
+  [[nodiscard]] bool has_exited() const override;
   void returned() final;
   [[nodiscard]] std::string launch_report() const final;
   [[nodiscard]] std::string start_by_hand() const override;
@@ -90,6 +91,8 @@ class ProcessControl : public PartControl,
   StartSetting start_setting_;
   runtime::Descriptor own_log_;
   std::vector<std::string> environment_;  // as it was found
+  std::int64_t exited_us_ = 0;            // when `exited_` was seen
+  bool is_starting_ = false;              // from launch() until returned()
   bool may_execute_ = false;              // its `start`, with that setting
   Processes dying_;
   Incarnation signalled_;
