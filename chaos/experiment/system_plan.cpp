@@ -105,22 +105,31 @@ std::vector<std::string> LeaderPlan::urls() const {
   return out;
 }
 
+std::vector<UsedAddress> requested_addresses(const SystemPlan& plan) {
+  std::vector<UsedAddress> out;
+  const auto add = [&out](const std::string& url, const char* use) {
+    out.push_back({address_of_url(url), use});
+  };
+  const auto add_step = [&add](const RequestStep& step) {
+    if (!step.unix_socket.empty()) return;
+    for (const std::string& url : step.urls) add(url, "a request");
+    for (const std::string& url : step.redirects) add(url, "a redirect");
+  };
+  const ClientPlan& client = plan.workload->client_plan();
+  for (std::size_t i = 0; i < client.steps(); ++i) add_step(client.step(i));
+  if (client.status) add_step(client.status->request);
+  add(plan.workload->witness_url(), "the node");
+  add(plan.workload->terms_url(), "a request at the start");
+  for (const std::string& url : plan.leader.value_or(LeaderPlan{}).urls()) add(url, "`leader`");
+  return out;
+}
+
 std::vector<std::string> called_hosts(const SystemPlan& plan) {
   std::set<std::string> hosts;
   const auto add = [&hosts](const std::string& address) {
     if (const auto split = split_address(address)) hosts.insert(lower_case(split->host));
   };
-  const auto add_step = [&add](const RequestStep& step) {
-    if (!step.unix_socket.empty()) return;
-    for (const std::string& url : step.urls) add(address_of_url(url));
-    for (const std::string& url : step.redirects) add(address_of_url(url));
-  };
-  const ClientPlan& client = plan.workload->client_plan();
-  for (std::size_t i = 0; i < client.steps(); ++i) add_step(client.step(i));
-  if (client.status) add_step(client.status->request);
-  add(address_of_url(plan.workload->witness_url()));
-  add(address_of_url(plan.workload->terms_url()));
-  for (const std::string& url : plan.leader.value_or(LeaderPlan{}).urls()) add(address_of_url(url));
+  for (const UsedAddress& one : requested_addresses(plan)) add(one.address);
   for (const PartPlan& part : plan.parts) {
     if (!part.target.runs_probes) add(part.ready);
   }

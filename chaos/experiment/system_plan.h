@@ -92,8 +92,13 @@ template <class Plan>
 // if several parts share the address: it is a proxy's.
 [[nodiscard]] const PartPlan* part_at(const SystemPlan& plan, const std::string& url);
 
-// The hosts in the addresses of the workload, its witness, `leader` and the probes that the run
-// itself makes. Each comes once.
+struct UsedAddress {
+  std::string address;  // "host:port"; may be empty
+  std::string use;      // what the file has it for: "a request"
+};
+// Those of the workload, its witness and `leader`.
+[[nodiscard]] std::vector<UsedAddress> requested_addresses(const SystemPlan& plan);
+// Their hosts, and those of the probes that the run itself makes. Each comes once.
 [[nodiscard]] std::vector<std::string> called_hosts(const SystemPlan& plan);
 
 // Of an object that the schema and workload_keys_defect() accepted.

@@ -36,31 +36,20 @@ bool is_foreign_address(const std::string& address) {
   return !place->host.starts_with("127.") || !consists_of(place->host, "0123456789.");
 }
 
-// Each with what the file has it for.
-std::vector<std::pair<std::string, std::string>> addresses_of(const experiment::SystemPlan& system,
-                                                              const experiment::RunRules& rules) {
-  std::vector<std::pair<std::string, std::string>> out;
+std::vector<experiment::UsedAddress> addresses_of(const experiment::SystemPlan& system,
+                                                  const experiment::RunRules& rules) {
+  std::vector<experiment::UsedAddress> out;
   const auto add_url = [&out](const std::string& url, const std::string& use) {
-    out.emplace_back(experiment::address_of_url(url), use);
-  };
-  const auto add_step = [&](const experiment::RequestStep& step) {
-    if (!step.unix_socket.empty()) return;
-    for (const std::string& url : step.urls) add_url(url, "a request");
-    for (const std::string& url : step.redirects) add_url(url, "a redirect");
+    out.push_back({experiment::address_of_url(url), use});
   };
   for (const experiment::PartPlan& part : system.parts) {
-    out.emplace_back(part.ready, "part " + part.name);
+    out.push_back({part.ready, "part " + part.name});
     for (const std::string& url : {part.probe.url, part.version.probe.url})
       add_url(url, "part " + part.name);
   }
-  for (const experiment::TapPlan& tap : system.taps) out.emplace_back(tap.to, "tap " + tap.name);
-  const experiment::ClientPlan& client = system.workload->client_plan();
-  for (std::size_t i = 0; i < client.steps(); ++i) add_step(client.step(i));
-  if (client.status) add_step(client.status->request);
-  add_url(system.workload->witness_url(), "the node");
-  add_url(system.workload->terms_url(), "a request at the start");
-  for (const std::string& url : system.leader.value_or(experiment::LeaderPlan{}).urls())
-    add_url(url, "`leader`");
+  for (const experiment::TapPlan& tap : system.taps) out.push_back({tap.to, "tap " + tap.name});
+  for (const experiment::UsedAddress& one : experiment::requested_addresses(system))
+    out.push_back(one);
   for (const experiment::KpiRule& rule : rules.kpis) {
     for (const std::string& url : {rule.prometheus, rule.http}) add_url(url, "a stop rule");
   }
