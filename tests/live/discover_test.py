@@ -132,7 +132,8 @@ class Guesses(unittest.TestCase):
 
     def test_infrastructure_is_never_the_service(self):
         known = [("/usr/sbin/mariadbd", 3307), ("/usr/bin/redis-server", 7000),
-                 ("/usr/bin/java kafka.Kafka", 9092), ("/usr/sbin/haproxy", 9000, 18443)]
+                 ("/usr/bin/java kafka.Kafka", 9092), ("/usr/sbin/haproxy", 9000, 18443),
+                 ("/usr/bin/bitcoin-cli", 0, 18443)]
         self.assertEqual(self.discover(*known), ([], 8080))
         self.assertEqual(self.discover(*known, ("/srv/shop", 8001)), (["shop"], 8001))
         self.assertEqual(self.discover(("/srv/blog", 8001), ("/srv/shop", 8002))[0], [])

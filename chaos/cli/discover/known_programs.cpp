@@ -44,7 +44,7 @@ constexpr std::array kInfrastructure{
         " 9050 "},
     InfrastructureKind{
         "a node or an indexer", false,
-        " bitcoin bitcoind bitcoin-core bitcoin-qt bitcoin-node btcd elementsd "
+        " bitcoin bitcoind bitcoin-cli bitcoin-core bitcoin-qt bitcoin-node btcd elementsd "
         "litecoind geth electrs electrumx electrumx_server fulcrum esplora blockbook "
         "nbxplorer ",
         " 8332 8333 18332 18333 18443 18444 38332 38333 50001 50002 60401 "},
