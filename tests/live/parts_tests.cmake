@@ -31,3 +31,5 @@ tool_test(NAME "a run records the files and versions of its parts, or why it can
   COMMAND tested_software_test.py)
 tool_test(NAME "a service that dies by itself ends the run early, and is started again" TIMEOUT 200
   SLOW COMMAND system_test.py Payout.test_dies_by_itself)
+tool_test(NAME "a run that loses its tap stops at once, and says so" TIMEOUT 150
+  SLOW COMMAND system_test.py Payout.test_lost_tap)

@@ -17,8 +17,8 @@ import urllib.request
 
 import systemd_root
 from ports import free_ports
-from run_tool import (PATIENCE, TOOL, NodeRpc, alive, fresh_runs, main, paid_twice, program,
-                      records, run_folder, stat_of, wait_for)
+from run_tool import (PATIENCE, TOOL, NodeRpc, alive, children_of, fresh_runs, main, paid_twice,
+                      program, records, run_folder, stat_of, wait_for)
 
 HERE = pathlib.Path(__file__).resolve().parent
 SERVICE = HERE.parents[1] / "chaos/experiments/payout/payout_service.py"
@@ -226,13 +226,12 @@ class Payout(unittest.TestCase):
         self.assertIn(f"tap: {place} forwards to 127.0.0.1:{self.rpc_port}; stop it when "
                       f"unused: roulette tap stop {place}\n", self.tool("doctor").stdout)
 
-    def test_dies_by_itself(self):
-        """The run ends long before its load would, and starts the service again."""
+    def start_endless_run(self):
+        """Returns once the service has answered an order."""
         path = self.experiment("careful")
         path.write_text(path.read_text().replace("duration_s: 20", "duration_s: 3000")
                         .replace("undisturbed_s: 5", "undisturbed_s: 2000"))
         self.start_service("careful")
-        (pid,) = self.service()
         with open(self.folder / "tool.out", "w") as out, open(self.folder / "tool.log", "w") as log:
             run = subprocess.Popen([TOOL, "run", path, "--runs", "runs", "--json"], cwd=self.folder,
                                    stdout=out, stderr=log, stdin=subprocess.DEVNULL)
@@ -240,6 +239,25 @@ class Payout(unittest.TestCase):
         self.addCleanup(run.kill)
         wait_for(lambda: [r for file in self.folder.glob("runs/*/history.ndjson")
                           for r in records(file) if r["type"] == "answer"], 60, "an answer")
+        return run
+
+    def test_lost_tap(self):
+        """The run stops at once, does not fail, and says that the tap is gone."""
+        run = self.start_endless_run()
+        before = self.service()
+        (tap,) = [pid for pid in children_of(run.pid)
+                  if b"\0tap\0serve\0" in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes()]
+        os.kill(tap, 9)
+        self.assertEqual(run.wait(60 * PATIENCE), 2, (self.folder / "tool.log").read_text())
+        journal = json.loads((run_folder(self.folder / "runs") / "journal.json").read_text())
+        self.assertTrue(journal["interrupted"])
+        self.assertRegex((self.folder / "tool.log").read_text(), r"; left: .*tap node-rpc.*\n\Z")
+        self.assertEqual(self.service(), before)
+
+    def test_dies_by_itself(self):
+        """The run ends long before its load would, and starts the service again."""
+        run = self.start_endless_run()
+        (pid,) = self.service()
         with open(self.folder / "service.log", "a") as log:
             log.write("out of memory\n")
         os.kill(pid, 9)

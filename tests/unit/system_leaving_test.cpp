@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
@@ -11,6 +12,7 @@
 #include "chaos/base/process/command_check.h"
 #include "chaos/base/process/process_setting.h"
 #include "chaos/base/text/cleanup.h"
+#include "chaos/targets/system/data_copy.h"
 #include "tests/unit/runtime_fixture.h"
 
 namespace roulette::chaos {
@@ -106,6 +108,31 @@ TEST_CASE("only root starts a part as another user, unless the command chooses t
     CHECK_FALSE(start.account.has_value());
     CHECK(start.folder.empty());
     CHECK(start.environment == own_environment());
+  }
+}
+
+TEST_CASE("data that is put back has its owner, group and mode, and so has its directory") {
+  const runtime::test::TemporaryFolder folder;
+  const std::string data = folder / "data", file = data + "/wallet";
+  std::filesystem::create_directory(data);
+  std::ofstream(file) << "coins";
+  const bool is_root = ::geteuid() == 0;
+  const uid_t user = is_root ? kServiceUser : ::geteuid();
+  const gid_t group = is_root ? kServiceUser + 1 : ::getegid();
+  for (const std::string& path : {data, file}) {
+    REQUIRE(::chown(path.c_str(), user, group) == 0);
+    REQUIRE(::chmod(path.c_str(), 0710) == 0);
+  }
+  const auto copy = targets::DataCopy::of(data, [] {});
+  REQUIRE(copy.ok());
+  std::filesystem::remove_all(data);
+  REQUIRE(copy->put_into(data, [] {}).ok());
+  for (const std::string& path : {data, file}) {
+    struct stat facts {};
+    REQUIRE(::stat(path.c_str(), &facts) == 0);
+    CHECK(facts.st_uid == user);
+    CHECK(facts.st_gid == group);
+    CHECK((facts.st_mode & 07777U) == 0710U);
   }
 }
 
