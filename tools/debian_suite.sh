@@ -2,25 +2,36 @@
 # machine's, through a private apt root, verified by Debian's keyring.
 #
 # Invariant: nothing is installed, and the machine's own apt state is left alone. The caller defines
-# `refuse`. No mirror is built in: it is $ROULETTE_DEBIAN_MIRROR, or the machine's own.
+# `refuse`. No mirror is built in: it is $ROULETTE_DEBIAN_MIRROR, the machine's own, or
+# the one that the machine's debootstrap would use.
 set -euo pipefail
 
-# Prints nothing on a machine whose apt knows none, such as Ubuntu.
+# Ubuntu's apt knows no mirror of Debian, but its package debootstrap does. That is only read.
+mirror_of_debootstrap() (
+  local folder
+  folder=$(mktemp -d) && trap 'rm -rf "$folder"' EXIT && chmod 755 "$folder" && cd "$folder" &&
+    apt-get -q download debootstrap </dev/null >/dev/null 2>&1 &&
+    dpkg-deb -x debootstrap_*.deb unpacked || return 0
+  sed -n '/^DEF_MIRROR=/{s/^[^=]*=//; s/"//g; p; q}' unpacked/usr/sbin/debootstrap
+)
+
+# Prints nothing if it finds none.
 debian_mirror() {
   if [ -n "${ROULETTE_DEBIAN_MIRROR:-}" ]; then
     echo "$ROULETTE_DEBIAN_MIRROR"
     return
   fi
-  local codename=''
+  local codename='' own
   if [ -r /etc/os-release ]; then
     codename=$(. /etc/os-release && [ "${ID:-}" = debian ] && echo "${VERSION_CODENAME:-}") || true
   fi
   # The first form needs no package lists; the second finds a suite that is called `stable`.
-  {
+  own=$({
     apt-get indextargets --no-release-info --format '$(REPO_URI)' "Release: ${codename:-none}" \
       'Component: main' | sort -u
     apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' 'Component: main' | sort -u
-  } | sed -n 1p
+  } | sed -n 1p)
+  if [ -n "$own" ]; then echo "$own"; else mirror_of_debootstrap; fi
 }
 
 # A private apt root: own sources, lists, cache and dpkg status. The machine's way to its mirror
@@ -30,7 +41,7 @@ make_private_root() {
   local root=$1 suite=$2 mirror keyring=/usr/share/keyrings/debian-archive-keyring.gpg
   mirror=$(debian_mirror)
   [ -n "$mirror" ] || refuse "some packages come from Debian's suite $suite, and apt knows no" \
-    "mirror of Debian: set ROULETTE_DEBIAN_MIRROR to the URL of one"
+    "mirror of Debian: run apt-get update, or set ROULETTE_DEBIAN_MIRROR to the URL of one"
   [ -r "$keyring" ] || refuse "$keyring is missing: apt-get install debian-archive-keyring"
   mkdir -p "$root"/{etc,state/lists/partial,cache/archives/partial,log}
   # apt fetches as the user _apt, who must reach its partial folders.

@@ -290,6 +290,25 @@ class Cli(unittest.TestCase):
                 self.assertIn(f"{words[0]} ", done.stdout)
         self.assertEqual([f.name for f in tree.iterdir()], ["tools"])
 
+    def test_mirror_of_debian(self):
+        """`apt-get` is a stand-in that knows only the mirror in $KNOWN, as on Ubuntu."""
+        folder = fresh_runs("mirror")
+        for name, text in {
+                "package/DEBIAN/control": "Package: debootstrap\nVersion: 1\nArchitecture: all\n"
+                                          "Maintainer: none\nDescription: none\n",
+                "package/usr/sbin/debootstrap": 'DEF_MIRROR="file:/default"\n',
+                "apt-get": '#!/bin/sh\n[ "$1" != indextargets ] || exec printf %s "$KNOWN"\n'
+                           f'exec dpkg-deb --build "{folder}/package" debootstrap_1_all.deb\n'
+        }.items():
+            (folder / name).parent.mkdir(mode=0o755, parents=True, exist_ok=True)
+            (folder / name).write_text(text)
+            (folder / name).chmod(0o755)
+        for known, expected in (("file:/own", "file:/own\n"), ("", "file:/default\n")):
+            found = subprocess.check_output(
+                ["bash", "-c", ". tools/debian_suite.sh; debian_mirror"], cwd=run_tool.ROOT,
+                env={"PATH": f"{folder}:{os.environ['PATH']}", "KNOWN": known}, text=True)
+            self.assertEqual(found, expected)
+
     def test_run_script(self):
         """In a new checkout it builds once, runs the default file, and returns its exit code."""
         tree = fresh_runs("checkout")

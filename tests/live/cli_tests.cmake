@@ -31,6 +31,8 @@ tool_test(NAME "amounts and addresses mean what was typed" TIMEOUT 60
   COMMAND cli_test.py Cli.test_amounts_and_addresses)
 tool_test(NAME "an unknown word is named with the nearest one" TIMEOUT 60
   COMMAND cli_test.py Cli.test_unknown_words)
+tool_test(NAME "setup finds a mirror of Debian also where apt knows none" TIMEOUT 30
+  COMMAND cli_test.py Cli.test_mirror_of_debian)
 tool_test(NAME "tools/run builds the tool and its daemons, then runs an experiment" TIMEOUT 60
   COMMAND cli_test.py Cli.test_run_script)
 tool_test(NAME "a wrong flag is refused" TIMEOUT 60 COMMAND cli_test.py Cli.test_wrong_flags)
