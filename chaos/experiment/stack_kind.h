@@ -30,7 +30,7 @@ struct StackServer {
 
 // Why a command uses the stack.
 enum class StackUse : std::uint8_t {
-  Check,     // a dry run or a plan: a stack that runs already gets no operation
+  Check,     // a dry run or a plan: only a private stack gets an operation
   Run,       // a stack that the tool makes is new
   Continue,  // it may be one that keep() has left
 };
@@ -52,7 +52,9 @@ class Stack {
   // See targets::Location.
   [[nodiscard]] virtual bool taps_by_port() const { return false; }
 
-  // The rest is for a stack that the tool starts, and whose data therefore ends with it.
+  // The rest is for a stack that the tool starts.
+  [[nodiscard]] virtual bool is_started_by_tool() const { return false; }
+  // After describe(): all that it writes ends with it.
   [[nodiscard]] virtual bool is_private() const { return false; }
   // Starts it. The text changes when its data or programs are replaced. Empty: others keep it.
   [[nodiscard]] virtual Result<std::string> data_identity() { return std::string(); }

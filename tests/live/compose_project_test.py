@@ -117,6 +117,29 @@ class ComposeProject(unittest.TestCase):
         self.assertFalse((self.folder / "started").exists())
         self.assertEqual(self.engine.deleted, [])
 
+    def test_under_governance_nothing_starts_without_an_approval(self):
+        people = {"ada": "operator", "bob": "approver", "carol": "approver"}
+        for name in people:
+            self.call(0, "key", "new", "--key", f"{name}.pem")
+        self.call(0, "govern", "init", "rules", "--key", "ada.pem",
+                  *(f"--person={name}:{role}:{name}.pem" for name, role in people.items()))
+        payment = {"request": {"url": "http://db:80/",
+                               "body": ["{id}", "{address}", "{amount_btc}"]}}
+        (self.folder / "whole.yaml").write_text(json.dumps({
+            "compose": {"file": "compose.yaml"}, "parts": {"db": {"service": "db"}},
+            "chain": {"rpc": "http://db:1", "cookie": "(found)"}, "payment": payment}))
+        governed = ("--govern", "rules", "--key", "ada.pem")
+        for file in ("compose.yaml", "whole.yaml"):
+            for command in (["run"], ["explore"], ["run", "--dry-run"], ["explore", "--dry-run"]):
+                self.call(2, *command, file, *governed)
+        self.call(2, "govern", "plan", "compose.yaml", *governed)
+        self.call(0, "govern", "plan", "whole.yaml", *governed)
+        self.call(2, "run", "compose.yaml", model={
+            **MODEL, "x-roulette": {"payment": payment, "governance": "required"}})
+        self.assertFalse((self.folder / "started").exists())
+        self.call(2, "run", "whole.yaml")
+        self.assertTrue((self.folder / "started").exists())
+
 
 if __name__ == "__main__":
     main()

@@ -33,6 +33,14 @@ class StackFile {
   [[nodiscard]] const json& extension() const { return document_.tree.at("extensions").at(0); }
   [[nodiscard]] const json& written() const { return extension().at("system"); }
 
+  // The folder that its runs have to obey, if any.
+  [[nodiscard]] Result<std::optional<std::string>> governance(const std::string& flag) const {
+    Experiment unread;
+    unread.path = path_;
+    unread.text = experiment::yaml_document(document_.tree);
+    return evidence::govern::folder_to_obey(flag, &unread);
+  }
+
   // `for_trial`: without what may name a tap.
   [[nodiscard]] Result<Experiment> with(const json& system, bool for_trial) const {
     YamlDocument whole = document_;
@@ -110,20 +118,31 @@ Result<json> described_system(experiment::Stack& stack, const json& written) {
   return out;
 }
 
-// Why no operation may be sent to find the taps; empty if one may.
-Result<std::string> why_no_trial(const Experiment& trial, const experiment::Stack& stack,
-                                 const RunOptions& options) {
-  if (trial.system->workload->has_numbered_requests())
-    return std::string("its requests use up numbers that the runs need");
-  const auto obeyed = evidence::govern::folder_to_obey(options.govern, &trial);
+// Whether governance applies. An error if it forbids what has to be done before an approved run.
+Result<bool> is_governed(const StackFile& file, const experiment::Stack& stack,
+                         const RunOptions& options) {
+  const auto obeyed = file.governance(options.govern);
   if (!obeyed) return obeyed.error();
   const std::optional<std::string>& folder = *obeyed;
-  if (const auto lever = folder ? evidence::govern::lever_says(*folder) : std::nullopt)
+  if (!folder) return false;
+  if (const auto lever = evidence::govern::lever_says(*folder))
     return Error{ErrorKind::Preflight, "the lever is engaged: " + *lever};
-  if (stack.is_private() || (!folder && options.stack_use != experiment::StackUse::Check))
-    return std::string();
-  return std::string(folder ? "under governance, only an approved run may use the system"
-                            : "a dry run sends none to a stack that runs already");
+  if (!stack.is_started_by_tool()) return true;
+  return Error{ErrorKind::Preflight,
+               "under " + *folder + ", only an approved run may start the stack, so it cannot be " +
+                   "described or checked before: submit a file that has `parts`, such as the " +
+                   "experiment.yaml of an earlier run (docs/COMPOSE.md)"};
+}
+
+// Why no operation may be sent to find the taps; empty if one may.
+std::string why_no_trial(const Experiment& trial, const experiment::Stack& stack, bool governed,
+                         const RunOptions& options) {
+  if (trial.system->workload->has_numbered_requests())
+    return "its requests use up numbers that the runs need";
+  if (governed) return "under governance, only an approved run may use the system";
+  if (options.stack_use == experiment::StackUse::Check && !stack.is_private())
+    return "a dry run sends none to a stack whose data outlasts it";
+  return "";
 }
 
 // A server that has no probe yet is ready when its port is open.
@@ -138,15 +157,16 @@ void add_taps(const std::vector<FoundTap>& taps, json& system) {
 
 Result<Experiment> described_experiment(const StackFile& file, experiment::Stack& stack,
                                         const RunOptions& options) {
+  const Result<bool> governed = is_governed(file, stack, options);
+  if (!governed) return governed.error();
   Result<json> system = described_system(stack, file.written());
   if (!system) return system.error();
   if (system->contains("taps")) return file.with(*system, false);
   const Result<Experiment> trial = file.with(*system, true);
-  const Result<std::string> refusal = trial ? why_no_trial(*trial, stack, options) : trial.error();
-  if (!refusal) return refusal.error();
-  if (!refusal->empty())
+  if (!trial) return trial;
+  if (const std::string refusal = why_no_trial(*trial, stack, *governed, options); !refusal.empty())
     return Error{ErrorKind::Preflight,
-                 trial->path + ": the taps are found by sending a few operations, and " + *refusal +
+                 trial->path + ": the taps are found by sending a few operations, and " + refusal +
                      ": write `taps` in the file, or `taps: {}` for none (docs/COMPOSE.md)"};
   const Result<std::vector<PartConnection>> seen = first_connections(*trial);
   if (!seen) return seen.error();
@@ -206,6 +226,10 @@ Result<Experiment> load_with_stack(const std::string& path, const experiment::Va
     return Error{ErrorKind::Usage,
                  path + " has no complete `parts`, which this command needs: give it the " +
                      "experiment.yaml from a folder of `roulette run` or `roulette explore`"};
+  if (!describes && options.dry_run && stack && stack->is_started_by_tool()) {
+    if (const Result<bool> governed = is_governed(file, *stack, options); !governed)
+      return governed.error();
+  }
   Result<Experiment> out = describes ? described_experiment(file, *stack, options) : as_written();
   if (out) out->stack = stack;
   return out;

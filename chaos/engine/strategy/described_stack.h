@@ -2,7 +2,8 @@
 // stack.
 //
 // Invariants: the file's keys are checked before anything is started. An operation is sent only to
-// find the taps, and under governance or in a dry run only to a stack that the tool has started.
+// find the taps, and in a dry run only to a private stack. Under governance, nothing is started and
+// no operation is sent here.
 #pragma once
 
 #include <string>

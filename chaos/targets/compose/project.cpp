@@ -200,6 +200,12 @@ std::optional<experiment::StackServer> Project::server_at(const std::string& add
   return std::nullopt;
 }
 
+bool Project::is_private() const {
+  if (!plan_.is_own()) return false;
+  const SharedResources shared = shared_resources(copies_.at(copy_)->model(), name());
+  return shared.written.empty() && shared.networks.empty();
+}
+
 Result<std::string> Project::data_identity() {
   const Result<Containers> all = containers();
   if (!all) return all.error();

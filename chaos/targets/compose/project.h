@@ -32,7 +32,8 @@ class Project final : public experiment::Stack {
   [[nodiscard]] json with_inner_addresses(const json& written) override;
   [[nodiscard]] std::optional<experiment::StackServer> server_at(
       const std::string& address) override;
-  [[nodiscard]] bool is_private() const override { return plan_.is_own(); }
+  [[nodiscard]] bool is_started_by_tool() const override { return plan_.is_own(); }
+  [[nodiscard]] bool is_private() const override;
   [[nodiscard]] bool taps_by_port() const override { return true; }
   [[nodiscard]] Result<std::string> data_identity() override;
   void keep() override;
