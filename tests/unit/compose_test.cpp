@@ -131,6 +131,17 @@ TEST_CASE("a stack of the tool's own shares no port, name or network with the de
   CHECK_FALSE(private_model(on_host, "own", {}).ok());
 }
 
+TEST_CASE("a build moves no tag of the developer's") {
+  const json services = own_model_with(R"({"services": {
+    "api": {"image": "reg:5000/shop", "build": {"context": ".", "tags": ["shop:1"]}},
+    "miner": {"image": "reg:5000/shop:latest"}, "db": {"image": "reg:5000/shop:old"}}})")
+                            .at("services");
+  CHECK(services.at("api").at("image").text() == built_image("own", "api"));
+  CHECK_FALSE(services.at("api").at("build").contains("tags"));
+  CHECK(services.at("miner").at("image").text() == built_image("own", "api"));
+  CHECK(services.at("db").at("image").text() == "reg:5000/shop:old");
+}
+
 TEST_CASE("shared data is not copied, and not used while another container writes it") {
   const json developers = json::parse(R"([{"Names": ["/shop-db-1"], "Labels": {},
     "Mounts": [{"Name": "orders", "RW": true}, {"Source": "/src", "RW": true}]}])");

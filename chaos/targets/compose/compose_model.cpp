@@ -34,6 +34,26 @@ Status remove_services(json& services, const std::vector<std::string>& names) {
   return {};
 }
 
+// A build would move the developer's tag to a new image. Other services may use that image too.
+void rename_built_images(json& services, const std::string& project) {
+  std::map<std::string, std::string> own_names;
+  const auto with_tag = [](const std::string& image) {
+    const bool has_tag = image.find(':', image.rfind('/') + 1) != std::string::npos;
+    return has_tag ? image : image + ":latest";
+  };
+  for (const auto& [name, service] : services.items()) {
+    if (!service.contains("build")) continue;
+    const std::string own = built_image(project, name);
+    if (service.contains("image")) own_names[with_tag(service.at("image").text())] = own;
+    service.update({{"image", own}, {"pull_policy", "build"}});
+    for (const char* key : {"tags", "cache_to"}) service.at("build").erase(key);
+  }
+  for (json& service : services) {
+    const auto own = own_names.find(with_tag(string_member(service, "image")));
+    if (own != own_names.end()) service.update({{"image", own->second}, {"pull_policy", "never"}});
+  }
+}
+
 // Devices and sockets hold no data.
 bool is_written_folder(const json& mount) {
   const std::string source = string_member(mount, "source");
@@ -66,6 +86,10 @@ std::string conflict_of(const json& container, const json& model, const SharedRe
 
 }  // namespace
 
+std::string built_image(const std::string& project, const std::string& service) {
+  return project + "-" + lower_case(service);
+}
+
 Result<json> private_model(json model, const std::string& project, const ComposePlan& plan) try {
   json& services = model.at("services");
   if (const Status removed = remove_services(services, plan.without); !removed)
@@ -80,6 +104,7 @@ Result<json> private_model(json model, const std::string& project, const Compose
     if (!plan.publish) service.erase("ports");
     release_container_name(service);
   }
+  rename_built_images(services, project);
   if (model.contains("networks")) {
     for (const auto& [key, network] : model.at("networks").items()) {
       if (!is_external(network)) network["name"] = project + "_" + key;

@@ -13,8 +13,12 @@
 
 namespace roulette::chaos::targets::compose {
 
+// The name of the image of a service with `build`.
+[[nodiscard]] std::string built_image(const std::string& project, const std::string& service);
+
 // Without published ports, fixed container names and the services of `without`, and with networks
-// of its own. `model` was resolved for `project`. Usage for what cannot run that way.
+// and built images of its own. `model` was resolved for `project`. Usage for what cannot run that
+// way.
 [[nodiscard]] Result<json> private_model(json model, const std::string& project,
                                          const ComposePlan& plan);
 

@@ -79,11 +79,11 @@ Status remove_each(const EngineApi& engine, const std::string& project, const st
   return {};
 }
 
-// Compose names the image of a service that has `build` and no `image` after the project.
 Status remove_built_images(const EngineApi& engine, const std::string& project, const json& model) {
   for (const auto& [name, service] : member_or_null(model, "services").items()) {
-    if (!service.contains("build") || service.contains("image")) continue;
-    const auto response = engine.send("DELETE", "/images/" + project + "-" + name + "?noprune=1");
+    if (!service.contains("build")) continue;
+    const auto response =
+        engine.send("DELETE", "/images/" + built_image(project, name) + "?noprune=1");
     if (!response) return response.error();
   }
   return {};

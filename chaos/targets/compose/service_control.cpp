@@ -251,11 +251,11 @@ class ServiceControl final : public PartControl,
                                                           : opened->containers_of(service());
   }
 
-  // Compose names an image that it builds after the project, which differs between copies.
+  // An image that was built is named after the project, which differs between copies.
   static std::string image_name(const ContainerFacts& facts) {
-    const bool is_built =
-        facts.image.find(facts.project + "-" + facts.service) != std::string::npos;
-    return is_built ? facts.service : facts.image;
+    const std::size_t at = facts.image.find(facts.project + "-");
+    return at == std::string::npos ? facts.image
+                                   : facts.image.substr(at + facts.project.size() + 1);
   }
 
   Hazards hazards() const {
