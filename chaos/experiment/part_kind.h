@@ -35,8 +35,10 @@ struct PartTarget {
   bool supervised = true;       // others restart it, so a kill cannot keep it down
 
   // ---- where it runs ----
-  bool remote = false;        // it has no process on this machine
-  bool own_network = false;   // each instance has a network namespace; else it shares its machine's
+  bool remote = false;       // it has no process on this machine
+  bool own_network = false;  // each instance has a network namespace; else it shares its machine's
+  // Each instance is alone in that namespace, and has an agent that can use nftables there.
+  bool is_container = false;
   bool runs_probes = false;   // its control runs the `ready` and `version` probes where it is
   bool replicated = false;    // it may have several instances
   std::uint32_t victims = 1;  // instances that one fault hits

@@ -7,6 +7,8 @@ from run_tool import records, wait_for
 
 BROADCAST = "worker-node.sendrawtransaction.answer.before"
 KILL_SENDER = {"target": "sender", "trigger": {"point": BROADCAST}, "signal": "SIGKILL"}
+KILL_DATABASE = {"target": "receiver", "trigger": {"point": "worker-db.update.answer.before"},
+                 "signal": "SIGKILL"}
 
 
 class Payout(stack.StackTest):
@@ -28,7 +30,7 @@ class Payout(stack.StackTest):
         self.variables.update(VARIANT=variant, RESTART=restart)
         load = {"clients": 1, "rate_per_s": 0, "think_ms": 300, "duration_s": 180}
         self.add_keys(sequence={}, chain={"hold_blocks_s": 3}, workload=load, faults=[
-            KILL_SENDER, {"target": {"part": "db"}, "signal": "SIGKILL"}, KILL_SENDER,
+            KILL_SENDER, KILL_DATABASE, KILL_SENDER,
             {"target": {"part": "api"}, "signal": "SIGTERM"},
             {"target": {"part": "node"}, "signal": "SIGKILL"},
             {"target": {"part": "worker"}, "do": "partition", "for_ms": 2000}, KILL_SENDER])
@@ -38,8 +40,9 @@ class Payout(stack.StackTest):
         """Each start then has a new network and a new address."""
         self.assertEqual(self.run_faults(0, "careful", "no")["faults"]["proven"], 7)
         (faults,) = self.folder.glob("runs/*/faults.ndjson")
-        self.assertEqual([one["sender"] for one in records(faults) if one.get("sender")],
-                         ["worker"] * 3)
+        self.assertEqual(
+            [(one["sender"], one["victim"]) for one in records(faults) if one.get("sender")],
+            [("worker", victim) for victim in ("worker", "db", "worker", "worker")])
         self.check_nothing_is_left()
 
     def test_careless_workers_fail_when_their_policy_restarts_them(self):

@@ -171,6 +171,8 @@ class ServiceControl final : public PartControl,
     if (const Status safe = check_signals(); !safe) return safe.error();
     const Result<ProjectContainer*> victim = paused_ != nullptr ? paused_ : choose_victim();
     if (!victim) return victim.error();
+    if (!aimed_.empty() && *victim != aimed_at())
+      return Error{ErrorKind::Preflight, "another of its containers is paused"};
     const Incarnation hit{(*victim)->state.process, name_of(*victim)};
     if (const Status sent = send("signal", **victim, hit.id, number); !sent) return sent.error();
     victim_ = *victim;

@@ -336,7 +336,10 @@ std::vector<RunningPart> TapPoints::running_parts() {
 }
 
 TapPoints::Ends TapPoints::trace(const tap::TapRoute& route) {
-  if (!route.location.empty()) return {RemoteSender(system_, parts_, route).part(), ""};
+  if (!route.location.empty()) {
+    const RemoteSender found(system_, parts_, route);
+    return {found.part(), found.receiver()};
+  }
   Ends ends;
   with_leases(taps_, [&] {
     SenderTrace found(route, running_parts(), [this] { renew(); });

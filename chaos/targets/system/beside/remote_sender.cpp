@@ -37,6 +37,26 @@ RemoteSender::RemoteSender(const SystemState& system, const PartVictims& parts,
     const Result<Incarnation> now = member.part.find();
     if (now && owns_client(*now, route)) part_ = ++owners == 1 ? name : "";
   }
+  find_receiver(route.server);
+}
+
+// A part can be aimed at one place only, so another replica of the sender is not a receiver. A
+// container that has ended may have left its address to a new one.
+void RemoteSender::find_receiver(const std::string& server) {
+  const std::optional<experiment::HostPort> called = experiment::split_address(server);
+  for (const auto& [name, member] : parts_.members()) {
+    if (!called || !member.part.plan().target.is_container) continue;
+    const std::vector<Location> locations = member.part.locations();
+    if (std::ranges::count(locations, location_, &Location::name) > 0) continue;
+    for (const Location& one : locations) {
+      if (std::ranges::count(one.addresses, called->host) == 0) continue;
+      aim_part_at(member.part, one.name);
+      if (!member.part.find()) continue;
+      receiver_ = name;
+      return;
+    }
+    aim_part_at(member.part, "");
+  }
 }
 
 RemoteSender::~RemoteSender() {
@@ -54,7 +74,8 @@ Sender RemoteSender::relative_to(const std::string& victim) const {
                           : SenderRelation::Unknown,
           part_.empty() ? "a process at " + location_ + " that could not be traced to a part" +
                               (problem_.empty() ? "" : " (" + problem_ + ")")
-                        : "part " + part_ + " at " + location_};
+                        : "part " + part_ + " at " + location_,
+          receiver_};
 }
 
 }  // namespace roulette::chaos::targets
