@@ -114,6 +114,8 @@ void Run::finish(bool load_was_cut_short) {
   phase("settle");
   health_look_->cancel();
   faults_->undo_all();  // of a run that was stopped: the steps below would wait for them
+  for (record::UntappedEvent& one : subject_->untapped_connections())
+    record::write_event(folder_->log(), record::UntappedEvent::kEvent, one);
   const auto last_questions = [this] {
     const Status resolved = resolve();
     return targets::both(resolved, workload_->last_questions(say_));

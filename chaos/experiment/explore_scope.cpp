@@ -97,6 +97,7 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
   if (auto defect = names_defect(object, "also", known)) return defect;
   out.skipped = skip;
   out.requested = also;
+  read_key(object, "untapped", out.untapped);
   read_key(object, "copy", out.copied);
   out.copied.insert(out.copied.end(), terms.copied_folders.begin(), terms.copied_folders.end());
   for (const PartPlan& part : system.parts) {

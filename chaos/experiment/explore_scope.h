@@ -26,7 +26,8 @@ struct ExploreScope {
   std::vector<std::string> requested = {};       // kinds under `also`
   std::vector<std::string> unapproved = {};      // kinds that only the approval leaves out
   std::vector<std::string> spared_parts = {};    // that may not be hit
-  std::vector<std::string> copied = {};  // folders, of which each copy of the system has its own
+  std::vector<std::string> copied = {};    // folders, of which each copy of the system has its own
+  std::vector<std::string> untapped = {};  // connections that need no tap: "worker:443"
 
   [[nodiscard]] bool hits(const std::string& part) const;
   [[nodiscard]] bool allows(const std::string& kind) const;

@@ -92,6 +92,11 @@ const PartPlan* part_at(const SystemPlan& plan, const std::string& url) {
   return &*std::ranges::find_if(plan.parts, is_there);
 }
 
+bool has_containers(const SystemPlan& plan) {
+  return std::ranges::any_of(plan.parts,
+                             [](const PartPlan& part) { return part.target.is_container; });
+}
+
 bool is_quorum_member(const SystemPlan& system, const std::string& part) {
   const QuorumPlan* quorum = system.workload->quorum_plan();
   return quorum != nullptr && std::ranges::count(quorum->parts, part) > 0;

@@ -103,6 +103,7 @@ void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& p
   note("disk faults and system calls of ", remote, ": not on this machine");
   for (const auto& [missing, parts] : without_signals)
     note("crashes, pauses and partitions of ", parts, ": " + missing);
+  note("faults at the connections ", context.scope.untapped, ": listed under `explore.untapped`");
   note("faults of the kinds ", context.scope.skipped, ": listed under `explore.skip`");
   note("faults of the kinds ", context.scope.unapproved, ": the approval does not name them");
   std::ranges::copy(spared_sentences(observation), std::back_inserter(plan.not_planned));

@@ -92,6 +92,13 @@ void NotStartedEvent::fields(FieldVisitor& field) {
   field("why", &why);
 }
 
+void UntappedEvent::fields(FieldVisitor& field) {
+  field("part", &part);
+  field("port", &port);
+  field("server", &server, kIfSet);
+  field("problem", &problem, kIfSet);
+}
+
 void AlarmEvent::fields(FieldVisitor& field) {
   field("kind", &kind);
   field("why", &why);

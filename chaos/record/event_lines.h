@@ -105,6 +105,17 @@ struct NotStartedEvent {
   void fields(FieldVisitor& field);
 };
 
+// A part has had a connection that passes no tap. An exploration reads it; no verdict of a run
+// does.
+struct UntappedEvent {
+  static constexpr std::string_view kEvent = "untapped";
+  std::string part = {};
+  std::int64_t port = 0;     // the server's. 0: the part's connections could not be watched
+  std::string server = {};   // a part, or an address
+  std::string problem = {};  // with port 0
+  void fields(FieldVisitor& field);
+};
+
 // In the alarm log, not in events.ndjson.
 struct AlarmEvent {
   static constexpr std::string_view kEvent = "alarm";

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "chaos/base/text/cleanup.h"
+#include "chaos/record/event_lines.h"
 #include "chaos/record/own_delay.h"
 #include "chaos/targets/points.h"
 #include "chaos/targets/victims.h"
@@ -100,6 +101,8 @@ class Subject {
   [[nodiscard]] virtual std::vector<record::OwnDelay> take_holds() { return {}; }
   // Likewise, the stalls that only it can see, such as that of an agent.
   [[nodiscard]] virtual std::vector<record::OwnDelay> take_stalls() { return {}; }
+  // Once, before finish(). Runs the loop.
+  [[nodiscard]] virtual std::vector<record::UntappedEvent> untapped_connections() { return {}; }
   [[nodiscard]] virtual SubjectFacts facts() const { return {}; }
   [[nodiscard]] virtual std::string environment_json() const = 0;
   // Its own signature over the run's journal and verdict, where it has a key for that: the text of

@@ -49,6 +49,18 @@ class Payout(stack.StackTest):
         verdict = self.run_faults(1, "careless", "always")
         self.assertEqual(verdict["findings"][0]["code"], "paid-twice")
 
+    def test_a_connection_without_a_tap_is_missing_or_waived(self):
+        """The API makes this one only at its start, so no operation shows it."""
+        api = {"command": ["sh", "-c", "nc -w 1 queue 9; exec python3 /app/shop.py api"]}
+        for untapped, missing, waivers in (([], ["(missing)/a tap for api:9"], []),
+                                           (["api:9"], [], ["all-connections-tapped"])):
+            (self.folder / "compose.override.yaml").write_text(json.dumps({
+                "services": {"api": api}, "x-roulette": {"explore": {"untapped": untapped}}}))
+            explored = self.explore(2, "--observe")
+            self.assertEqual([cell["id"] for cell in explored["cells"] if not cell["faults"]],
+                             missing)
+            self.assertEqual(explored["waivers"], waivers)
+
     def test_a_later_call_continues_with_the_same_project(self):
         self.variables["VARIANT"] = "careful"
         first = self.explore(2, "--observe")

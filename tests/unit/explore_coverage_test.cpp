@@ -21,6 +21,7 @@
 #include "chaos/explore/record/exploration_id.h"
 #include "chaos/explore/record/grid.h"
 #include "chaos/explore/search.h"
+#include "chaos/explore/untapped.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 #include "common/runtime/environment.h"
@@ -330,6 +331,37 @@ TEST_CASE("a cell that the file does not allow prevents a pass") {
   CHECK(std::ranges::none_of(service.plan().cells, prevents_a_pass));
   service.add("no-such-tap.get");
   CHECK(prevents_a_pass(cell_of(service.plan(), "(missing)/no-such-tap.get.answer.before/lose")));
+}
+
+TEST_CASE("a container's connection without a tap prevents a pass unless it is waived") {
+  const runtime::test::TemporaryFolder run;
+  const Service local;
+  chaos::experiment::Experiment file = local.file;
+  auto system = std::make_shared<chaos::experiment::SystemPlan>(*file.system);
+  system->parts.front().target.is_container = true;
+  file.system = system;
+  chaos::experiment::ExploreScope scope;
+  const auto gaps = [&] {
+    return std::ranges::count_if(untapped_gaps(file, scope, run.path()), prevents_a_pass);
+  };
+  const auto write = [&run](const json& line) {
+    std::ofstream(run / "events.ndjson", std::ios::app) << line << "\n";
+  };
+  CHECK(untapped_gaps(local.file, scope, run.path()).empty());
+  CHECK(gaps() == 1);  // its events are missing
+  write({{"event", "phase"}});
+  CHECK(gaps() == 0);
+  write({{"event", "untapped"}, {"part", "api"}, {"port", 443}, {"server", "192.0.2.1"}});
+  CHECK(gaps() == 1);
+  Sentences waivers;
+  waive_untapped(scope, waivers);
+  CHECK(waivers == kNoSentences);
+  scope.untapped = {"api:443"};
+  waive_untapped(scope, waivers);
+  CHECK(waivers == Sentences{"all-connections-tapped"});
+  CHECK(gaps() == 0);
+  write({{"event", "untapped"}, {"part", "api"}, {"port", 0}, {"problem", "no nft"}});
+  CHECK(gaps() == 1);
 }
 
 TEST_CASE("cells that are cut from a plan that is too large prevent a pass") {

@@ -24,8 +24,8 @@ BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
 FOLDED_VERSION = MEASURED_VERSION = 3
 # The claims that a run can waive for a reason outside the explored file.
 REPEATED_WAIVERS = {"all-earlier-runs-compared", "starvation-ruled-out"}
-# It follows from the plan, so only `roulette verify` can tell whether it is due.
-RESTART_WAIVER = "all-parts-restarted"
+# They follow from the plan and the file, so only `roulette verify` can tell whether they are due.
+RESTART_WAIVER, TAP_WAIVER = "all-parts-restarted", "all-connections-tapped"
 # The status of a cell as that of a test in the statement.
 CELL_RESULTS = {"held": "pass", "violated": "fail", "not-repeated": "fail",
                 "not-tried": "inconclusive", "not-reached": "inconclusive",
@@ -219,8 +219,8 @@ class Exploration:
         return self.stated["version"] >= MEASURED_VERSION and self.stated["verdict"] == "pass"
 
     def check_waivers(self) -> None:
-        if self.is_measured_pass() and self.stated["waivers"] not in (
-                sorted(self.waivers), sorted(self.waivers | {RESTART_WAIVER})):
+        if self.is_measured_pass() and self.stated["waivers"] != sorted(
+                self.waivers | ({RESTART_WAIVER, TAP_WAIVER} & set(self.stated["waivers"]))):
             self.find("`waivers` are not those of its runs")
 
     def strength(self) -> str:
@@ -263,6 +263,7 @@ class Exploration:
             "that each call which a fault provoked has its cells, and that pauses outlast leases",
             "that the closing run restarts each part that keeps running, and is long enough",
             "that `waivers` has %s if the scope allows no such restart" % RESTART_WAIVER,
+            "that each connection of a container has a tap, or else the waiver " + TAP_WAIVER,
             "that the unapproved kinds and the spared parts are the true ones",
             "that the skipped kinds are those of experiment.yaml, and what it calls untested",
             "that each cell's id, point, fault and target are those of its faults",

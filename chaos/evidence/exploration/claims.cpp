@@ -14,6 +14,7 @@
 #include "chaos/explore/observe/folding.h"
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/record/exploration_id.h"
+#include "chaos/explore/untapped.h"
 #include "chaos/record/exploration_tags.h"
 #include "chaos/record/interruption.h"
 #include "common/base/strings.h"
@@ -257,6 +258,7 @@ Sentences Claims::check_untested() const {
     out.emplace_back("`untested` is not what its runs leave out");
   Sentences waivers = waivers_;
   explore::waive_missing_restarts(exploration_, explore::lasting_parts(explored_), waivers);
+  explore::waive_untapped(scope_, waivers);
   if (exploration_.waivers != waivers) out.emplace_back("`waivers` are not those of its runs");
   return out;
 }
@@ -347,6 +349,10 @@ Sentences Claims::check_run(std::size_t index, const Verification& run,
     std::ranges::move(check_closing(entry, run.proven_rules, experiment->workload.duration_s),
                       std::back_inserter(out));
   for (std::string& what : check_lessons(entry, records)) out.push_back(std::move(what));
+  if (verdict_of(exploration_) == judge::VerdictKind::Pass) {
+    for (const Cell& gap : explore::untapped_gaps(explored_, scope_, records.string()))
+      out.push_back("it says pass, but " + gap.result.reason);
+  }
   if (!exploration_.cells.empty() && index == observing_run(exploration_)) {
     const auto seen =
         read_observation(records.string(), explored_, workload_.operation, exploration_.version);

@@ -27,6 +27,7 @@
 #include "chaos/explore/strategy/observing_script.h"
 #include "chaos/explore/strategy/trials_in_flight.h"
 #include "chaos/explore/trial_file.h"
+#include "chaos/explore/untapped.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/targets/agent/kept_agents.h"
 #include "chaos/view/exploration/views.h"
@@ -84,6 +85,7 @@ class ExploreStrategy final : public engine::Strategy {
   void take_error(const engine::RunResult& run, const Error& error);
   [[nodiscard]] bool ends_with_other_build(const std::string& run_dir);
   [[nodiscard]] Status plan(const std::string& run_dir);
+  void add_untapped_gaps(const std::string& run_dir);
   [[nodiscard]] Status write_reproduction(const std::string& run);
   void print_next_steps() const;
 
@@ -328,7 +330,17 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
     return outcome->interrupted ? Status{} : plan(end.run_dir);
   if (!trial_.cells.empty())
     search_.add(plan_after_run(explored_, scope_, workload_, state_, folder_.path, entry));
+  add_untapped_gaps(end.run_dir);
   return {};
+}
+
+// They are printed at once, because the remedy changes the file, which starts a new exploration.
+void ExploreStrategy::add_untapped_gaps(const std::string& run_dir) {
+  const std::size_t known = state_.cells.size();
+  search_.add({untapped_gaps(explored_, scope_, run_dir), {}});
+  for (std::size_t i = known; i < state_.cells.size(); ++i)
+    std::cerr << "warning: " << state_.cells[i].sentence << ": " << state_.cells[i].result.reason
+              << std::endl;
 }
 
 Status ExploreStrategy::plan(const std::string& run_dir) {
@@ -346,12 +358,14 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
   if (const auto sentence =
           waive_missing_restarts(state_, lasting_parts(explored_), state_.waivers))
     state_.not_planned.push_back(*sentence);
+  waive_untapped(scope_, state_.waivers);
   state_.untested = workload_.untested;
   std::cerr << "\n"
             << diagram_text(state_.observation) << "\n"
             << counted(state_.cells.size(), "cell")
             << formatted(" planned so far; they take roughly %.0f minutes\n",
                          time_left_s() / 60 + 1);
+  add_untapped_gaps(run_dir);
   return {};
 }
 

@@ -41,6 +41,7 @@ Status SystemSubject::start(const Say& say) {
   if (Status parts = parts_.start(say, [this] { return cancelled_; }); !parts) return parts;
   if (Status carried = check_carrier(say); !carried) return carried;
   if (Status surveyed = software_.survey_start(); !surveyed) return surveyed;
+  untapped_.start();
   if (Status taps = taps_.start_beside(say); !taps) return taps;
   if (Status parts = parts_.reconnect(say, [this] { return cancelled_; }); !parts) return parts;
   Status started = part_network_->start(say);
@@ -187,6 +188,7 @@ void SystemSubject::account() {
 
 // A run that ends early is no reason to leave a part down.
 void SystemSubject::abandon() {
+  untapped_.cancel();
   part_network_->stop();
   parts_.restore_all();
   taps_.end_leases();

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "chaos/targets/subject.h"
+#include "chaos/targets/system/beside/untapped_watch.h"
 #include "chaos/targets/system/network/part_network.h"
 #include "chaos/targets/system/point_recorder.h"
 #include "chaos/targets/system/software_record.h"
@@ -43,6 +44,9 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   void abandon() override;
   [[nodiscard]] std::vector<record::OwnDelay> take_holds() override;
   [[nodiscard]] std::vector<record::OwnDelay> take_stalls() override;
+  [[nodiscard]] std::vector<record::UntappedEvent> untapped_connections() override {
+    return untapped_.end();
+  }
   [[nodiscard]] std::string environment_json() const override;
 
   // By part, of those that have a network of their own. After start().
@@ -84,6 +88,7 @@ class SystemSubject final : public Subject, private fault::NetworkControl {
   PartVictims parts_{system_, taps_};
   TapPoints taps_{system_, parts_};
   SystemPoints points_{system_, parts_, taps_};
+  UntappedWatch untapped_{system_, parts_};
   std::unique_ptr<PartNetwork> part_network_ = PartNetwork::create(system_, parts_);
   std::map<std::uint32_t, fault::NetworkControl*> network_faults_;
   std::unique_ptr<PointRecorder> recorder_;

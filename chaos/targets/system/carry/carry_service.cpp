@@ -94,8 +94,8 @@ class CarryService final : public agent::Service {
 
   void handle(const std::string& operation, const json& arguments, const Reply& reply) override {
     if (operation == "resolve") return resolve(arguments, reply);
-    if (operation == "watch") return reply(watch(arguments.at("pod_uid")));
-    if (operation == "seen") return reply(seen(arguments.at("pod_uid")));
+    if (operation == "watch") return reply(watch(key_of_watch(arguments)));
+    if (operation == "seen") return reply(seen(key_of_watch(arguments)));
     if (operation != "connect" && operation != "stream" && operation != "ping")
       return reply(Error{ErrorKind::Refused, "unknown operation " + operation});
     if (!connections_) connections_.emplace(session_);
@@ -134,23 +134,28 @@ class CarryService final : public agent::Service {
                   });
   }
 
-  Result<json> watch(const std::string& pod_uid) {
-    Result<ConnectionWatch> begun = ConnectionWatch::begin(session_, pod_uid);
+  using WatchKey = std::pair<std::string, bool>;
+  static WatchKey key_of_watch(const json& arguments) {
+    return {arguments.at("pod_uid").text(), arguments.value("only_openings", false)};
+  }
+
+  Result<json> watch(const WatchKey& key) {
+    Result<ConnectionWatch> begun = ConnectionWatch::begin(session_, key.first, key.second);
     if (!begun) return begun.error();
-    watches_.insert_or_assign(pod_uid, std::move(begun).value());
+    watches_.insert_or_assign(key, std::move(begun).value());
     return json::object();
   }
 
-  Result<json> seen(const std::string& pod_uid) {
-    const auto ended = watches_.extract(pod_uid);
+  Result<json> seen(const WatchKey& key) {
+    const auto ended = watches_.extract(key);
     if (!ended) return Error{ErrorKind::Refused, "its connections were not watched"};
     const Result<SeenConnections> connections = ended.mapped().seen();
     return connections ? Result<json>(json(*connections)) : connections.error();
   }
 
   agent::Session& session_;
-  std::map<std::string, std::shared_ptr<const NameView>> views_;  // these two by `pod_uid`
-  std::map<std::string, ConnectionWatch> watches_;
+  std::map<std::string, std::shared_ptr<const NameView>> views_;  // by `pod_uid`
+  std::map<WatchKey, ConnectionWatch> watches_;
   runtime::Timer expiry_;
   OffLoop off_loop_{session_.loop()};
   std::optional<CarriedConnections> connections_;

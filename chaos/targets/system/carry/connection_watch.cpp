@@ -40,7 +40,7 @@ Result<SeenConnections> open_connections(int network) {
 }
 
 // Before any translation of addresses. A connection from a pool shows only when it carries data.
-std::string noting_rules(const std::set<std::uint16_t>& listening) {
+std::string noting_rules(const std::set<std::uint16_t>& listening, bool only_openings) {
   std::string served = "0", sets, rules;  // a set cannot be empty
   for (const std::uint16_t port : listening) served += ", " + std::to_string(port);
   for (const auto& [ip, type] : {std::pair{"ip", "ipv4_addr"}, std::pair{"ip6", "ipv6_addr"}}) {
@@ -48,7 +48,7 @@ std::string noting_rules(const std::set<std::uint16_t>& listening) {
                       kMostSeenServers);
     const std::string note = formatted(" add @to_%s { %s daddr . tcp dport }\n", ip, ip);
     rules += "tcp flags & (syn | ack) == syn" + note;
-    rules += "tcp sport != { " + served + " } tcp flags & psh == psh" + note;
+    if (!only_openings) rules += "tcp sport != { " + served + " } tcp flags & psh == psh" + note;
   }
   return sets + "chain note { type filter hook output priority -250\nmeta mark " +
          std::to_string(kTapMark) + " accept\n" + rules + "}";
@@ -70,18 +70,25 @@ std::vector<SeenServer> servers_in_set(std::string_view listing) {
   return out;
 }
 
-ConnectionWatch::ConnectionWatch(runtime::Descriptor network, std::unique_ptr<NftTable> table)
-    : network_(std::move(network)), table_(std::move(table)) {}
+ConnectionWatch::ConnectionWatch(runtime::Descriptor network, std::unique_ptr<NftTable> table,
+                                 std::optional<std::vector<SeenServer>> open_at_first)
+    : network_(std::move(network)),
+      table_(std::move(table)),
+      open_at_first_(std::move(open_at_first)) {}
 
-Result<ConnectionWatch> ConnectionWatch::begin(agent::Session& session,
-                                               const std::string& pod_uid) {
+Result<ConnectionWatch> ConnectionWatch::begin(agent::Session& session, const std::string& pod_uid,
+                                               bool only_openings) {
   Result<runtime::Descriptor> network = network_namespace(pod_uid);
   if (!network) return network.error();
   const Result<SeenConnections> now = open_connections(network->get());
   if (!now) return now.error();
-  auto table = NftTable::create(session, network->get(), noting_rules(now->listening));
+  auto table =
+      NftTable::create(session, network->get(), noting_rules(now->listening, only_openings));
   if (!table) return table.error();
-  return ConnectionWatch(std::move(network).value(), std::move(table).value());
+  const Result<SeenConnections> first = only_openings ? open_connections(network->get()) : now;
+  if (!first) return first.error();
+  return ConnectionWatch(std::move(network).value(), std::move(table).value(),
+                         only_openings ? std::optional(first->servers) : std::nullopt);
 }
 
 Result<SeenConnections> ConnectionWatch::seen() {
@@ -97,7 +104,7 @@ Result<SeenConnections> ConnectionWatch::seen() {
                    "it has connected to " + std::to_string(kMostSeenServers) + " servers or more"};
     out.servers.insert(out.servers.end(), used.begin(), used.end());
   }
-  for (const SeenServer& open : now->servers) {
+  for (const SeenServer& open : open_at_first_.value_or(now->servers)) {
     const auto is_it = [&open](const SeenServer& one) {
       return one.address == open.address && one.port == open.port;
     };

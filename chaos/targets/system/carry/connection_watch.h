@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,15 +16,20 @@ namespace roulette::chaos::targets {
 
 class ConnectionWatch {
  public:
+  // With `only_openings`, it notes the connections that are open now or are opened later, whether
+  // they carry data or not. That is also right for a program that does not listen yet.
   [[nodiscard]] static Result<ConnectionWatch> begin(agent::Session& session,
-                                                     const std::string& pod_uid);
+                                                     const std::string& pod_uid,
+                                                     bool only_openings);
   [[nodiscard]] Result<SeenConnections> seen();
 
  private:
-  ConnectionWatch(runtime::Descriptor network, std::unique_ptr<NftTable> table);
+  ConnectionWatch(runtime::Descriptor network, std::unique_ptr<NftTable> table,
+                  std::optional<std::vector<SeenServer>> open_at_first);
 
   runtime::Descriptor network_;
   std::unique_ptr<NftTable> table_;
+  std::optional<std::vector<SeenServer>> open_at_first_;  // with `only_openings`
 };
 
 // The elements "ADDRESS . PORT" in what `nft list set` prints.

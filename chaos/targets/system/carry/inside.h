@@ -48,8 +48,8 @@ ROULETTE_JSON_MEMBERS(SeenConnections, servers, listening)
 
 // The agent's side of this file and of carrier.h.
 //   resolve {pod_uid, host, full_name}   replies a ResolvedName
-//   watch {pod_uid}
-//   seen {pod_uid}                       ends the watch, and replies SeenConnections
+//   watch {pod_uid, only_openings}       see connection_watch.h; one of each kind at a time
+//   seen {pod_uid, only_openings}        ends that watch, and replies SeenConnections
 //   connect {stream, address, port}      emits {stream, error}, with an errno or 0
 //   stream {stream, ...}                 see relay.h; the agent emits the same messages
 //   ping {}                              emits {pong}, after all that was asked before

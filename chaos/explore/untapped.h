@@ -1,0 +1,22 @@
+// The connections of containers that pass no tap, and so get no cell.
+//
+// Invariant: each that any run has seen prevents a pass, unless `explore.untapped` lists it. That
+// key makes a waiver. The planner and `verify` read the same.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "chaos/explore/plan.h"
+
+namespace roulette::chaos::explore {
+
+// A cell that cannot be held for each such connection of this run.
+[[nodiscard]] std::vector<Cell> untapped_gaps(const experiment::Experiment& explored,
+                                              const experiment::ExploreScope& scope,
+                                              const std::string& run_dir);
+
+// If the scope lists any, adds `all-connections-tapped` to `waivers`, which stays sorted.
+void waive_untapped(const experiment::ExploreScope& scope, std::vector<std::string>& waivers);
+
+}  // namespace roulette::chaos::explore
