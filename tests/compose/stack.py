@@ -68,7 +68,7 @@ class StackTest(unittest.TestCase):
         with open(self.folder / "tool.log", "a") as log:
             tool = subprocess.Popen([TOOL, *words], cwd=self.folder, env=self.variables, text=True,
                                     stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log)
-        self.addCleanup(tool.communicate)
+        self.enterContext(tool)  # waits for it
         self.addCleanup(tool.kill)
         return tool
 
