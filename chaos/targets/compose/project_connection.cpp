@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "chaos/base/http/found_cookie.h"
+#include "chaos/targets/agent/kept_agents.h"
 #include "chaos/targets/compose/agent_transport.h"
 #include "chaos/targets/compose/description.h"
 #include "common/base/strings.h"
@@ -15,6 +16,10 @@ namespace {
 constexpr Duration kWatchLimit = seconds(20);
 constexpr Duration kKeeperCallLimit = seconds(3);  // blocks the loop: below a tap's lease
 
+std::string agent_key(const ComposePlan& plan, const EngineApi& engine) {
+  return json::array({kComposeKey, engine.socket(), plan.agent_image}).dump();
+}
+
 }  // namespace
 
 ProjectConnection::ProjectConnection(Places& places)
@@ -24,6 +29,8 @@ ProjectConnection::ProjectConnection(Places& places)
 
 ProjectConnection::~ProjectConnection() {
   set_found_cookie("");
+  if (link_ && !link_->is_lost())
+    agent::keep_agent(agent_key(plan_, engine()), {nullptr, std::move(link_)});
 }
 
 std::unique_ptr<PlaceConnection> project_connection(Places& places) {
@@ -37,7 +44,10 @@ Status ProjectConnection::open(const Line& say) {
   engine_version_ = facts->version;
   for (const ContainerFacts& one : *all) containers_.push_back({one});
   if (Status chosen = choose_containers(); !chosen) return chosen;
-  auto opened = open_agent(places_.loop(), plan_, engine(), *all);
+  std::optional<agent::KeptAgent> kept =
+      agent::take_agent(agent_key(plan_, engine()), places_.loop());
+  auto opened = kept ? Result<std::unique_ptr<agent::Link>>(std::move(kept->link))
+                     : open_agent(places_.loop(), plan_, engine(), *all);
   if (!opened) return opened.error();
   link_ = std::move(opened).value();
   link_->on_lost([this](const std::string& why) {
