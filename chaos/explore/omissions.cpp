@@ -83,13 +83,15 @@ void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& p
   const Observation& observation = context.observation;
   note_blindness(context, places, plan);
   Names spared;
-  Names without_data, remote;
+  Names without_data, remote, containers;
   std::map<std::string, Names> without_signals;  // by what is missing
   for (const ExploredPart& part : context.topology.parts) {
     if (part.in_scope && part.signal_obstacle)
       without_signals[part.signal_obstacle->missing].push_back(part.name);
     if (!part.in_scope)
       spared.push_back(part.name);
+    else if (part.is_container)
+      containers.push_back(part.name);
     else if (part.is_remote)
       remote.push_back(part.name);
     else if (!part.has_disposable_data && !part.is_dependency)
@@ -101,6 +103,7 @@ void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& p
   note("faults of ", spared, ": not listed under `explore.parts`");
   note("disk faults of ", without_data, ": no `data: {dir: ..., disposable: true}`");
   note("disk faults and system calls of ", remote, ": not on this machine");
+  note("disk faults and system calls of ", containers, ": containers get none");
   for (const auto& [missing, parts] : without_signals)
     note("crashes, pauses and partitions of ", parts, ": " + missing);
   note("faults at the connections ", context.scope.untapped, ": listed under `explore.untapped`");

@@ -60,6 +60,7 @@ Topology topology_of(const experiment::Experiment& explored, const experiment::E
                          .is_dependency = lists(workload.dependencies, part.name),
                          .is_remote = part.is_remote(),
                          .in_pods = part.target.removable,
+                         .is_container = part.target.is_container,
                          .signal_obstacle = part.target.signal_obstacle,
                          .has_disposable_data = part.data.disposable,
                          .is_supervised = experiment::is_restarted_by_others(part)});

@@ -19,7 +19,7 @@ struct ExploredPart {
   std::string host;  // empty: this machine, or pods
   bool in_scope = false;
   bool is_dependency = false;  // see WorkloadCells::dependencies
-  bool is_remote = false, in_pods = false;
+  bool is_remote = false, in_pods = false, is_container = false;
   std::optional<experiment::SignalObstacle> signal_obstacle;  // then it can only be removed
   bool has_disposable_data = false;
   bool is_supervised = false;  // others restart it, so the run cannot keep it down

@@ -412,7 +412,7 @@ Result<Observation> read_observation(const std::string& run_dir,
   if (folds) fold_steps(observation, plan);
   note_unknown_senders(observation);
   for (const experiment::PartPlan& part : plan.parts) {
-    if (!part.is_started_by_run())
+    if (!part.is_started_by_run() && !part.target.is_container)  // the plan names those
       observation.blind_spots.push_back("the system calls of " + part.name +
                                         " were not observed: it has no `command`");
   }
