@@ -29,11 +29,14 @@ class AgentTap {
  public:
   AgentTap(agent::Session& session, std::string topic)
       : session_(session), topic_(std::move(topic)) {}
+  // The rules end first, so that no new connection is refused. Their empty chains end last: without
+  // them the kernel translates no address, and a waiting client would never learn of the close.
   ~AgentTap() {
-    redirect_.reset();
+    if (redirect_ && !redirect_->run("flush table " + redirect_->name())) redirect_.reset();
     channel.reset();
     ::eventfd_write(stop_.get(), 1);
     if (thread_.joinable()) thread_.join();
+    redirect_.reset();
   }
   AgentTap(const AgentTap&) = delete;
   AgentTap& operator=(const AgentTap&) = delete;
