@@ -80,20 +80,34 @@ class TrialScript final : public RunScript {
     return {};
   }
 
+  // The load forgets an operation that ends with its response.
+  OperationSeen outcome_of(const StartedRun& run, std::size_t number,
+                           std::uint64_t accepted_before) const {
+    if (workload_->lifetime() != workload::Lifetime::Immediate) return run.load.seen(number);
+    const LoadCounts counts = run.load.counts();
+    OperationSeen out;
+    out.acknowledged = counts.acknowledged > accepted_before;
+    out.rejected = !out.acknowledged && counts.open == 0;
+    out.problem =
+        counts.last_status == 0 ? "no response" : "HTTP " + std::to_string(counts.last_status);
+    return out;
+  }
+
   Status send_operations(const StartedRun& run) {
     const std::size_t endpoints = workload_->client().endpoints().size();
     const std::size_t wanted = std::max(kTrialOperations, 2 * endpoints);
     std::vector<std::string> accepted;
     for (std::size_t sent = 0; accepted.size() < wanted; ++sent) {
+      const std::uint64_t accepted_before = run.load.counts().acknowledged;
       const std::size_t number = run.load.request(sent % endpoints);
       // A request that may not be repeated stays open after an error.
       const Instant until = run.folder.loop().now() + kTrialAnswerWait;
       const auto is_over = [&] {
-        const auto& so_far = run.load.seen(number);
+        const OperationSeen so_far = outcome_of(run, number, accepted_before);
         return so_far.acknowledged || so_far.rejected || run.folder.loop().now() >= until;
       };
       if (Status waited = await(run, is_over, "a request got no response"); !waited) return waited;
-      const auto& outcome = run.load.seen(number);
+      const OperationSeen outcome = outcome_of(run, number, accepted_before);
       if (outcome.acknowledged) accepted.push_back(outcome.key);
       if (outcome.acknowledged || sent + 1 < accepted.size() + kMostTrialTries) continue;
       if (!accepted.empty()) break;
