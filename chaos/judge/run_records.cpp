@@ -173,7 +173,12 @@ class EventReader {
 
 void read_events(const std::string& run_dir, RunRecords& records, Events& events,
                  const std::vector<std::string>& writers, const MoreEvents& more) {
-  EventReader reader(events, more);
+  // Only an exploration reads what has passed no tap.
+  const MoreEvents known = [&](Fields& fields, const EventHead& head, const std::string& event) {
+    return (records.experiment.system && event == record::UntappedEvent::kEvent) ||
+           (more && more(fields, head, event));
+  };
+  EventReader reader(events, known);
   const record::RecordFile& file = record::kEventsRecord;
   records.events_file = read_records(run_dir, file.path, file.format, records,
                                      [&](Fields& fields) { reader.take(fields); });
