@@ -205,8 +205,9 @@ std::vector<FoundTap> taps_for(const std::vector<PartConnection>& seen, const js
   std::set<std::pair<std::string, std::string>> ports;
   for (const auto& [key, server] : servers) {
     const auto& [client, port, name] = key;
-    if (stack.taps_by_port() && !ports.emplace(client, port).second) continue;
-    out.push_back({unused_tap_name(client + "-" + name, taken), client, server});
+    // Those of one client and port follow each other.
+    if (!stack.taps_by_port() || ports.emplace(client, port).second)
+      out.push_back({unused_tap_name(client + "-" + name, taken), client, server});
     notes << "found: " << client << " talks to " << server.to << ", tap " << out.back().name
           << "\n";
   }

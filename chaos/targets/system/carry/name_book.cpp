@@ -100,8 +100,11 @@ void NameBook::look_up(const std::string& host, Name& name, std::unique_lock<std
     name.answered_at = locations[i].name;
   }
   if (!is_found && failure.empty()) next.addresses.clear();
+  const bool is_stack = !locations.empty() && locations.front().names;
+  const char* unknown =
+      is_stack ? " is not a running service of the stack" : " has no address in the parts of `via`";
   if (!is_found && next.addresses.empty())
-    next.problem = failure.empty() ? host + " has no address in the parts of `via`" : failure;
+    next.problem = failure.empty() ? host + unknown : failure;
   next.asked_us = began_us;
   name.entry = std::move(next);
 }
