@@ -7,9 +7,9 @@ chaos_module(call_watch.cpp connect_redirect.cpp data_copy.cpp data_directory.cp
   beside/older_connections.cpp beside/redirect.cpp beside/remote_sender.cpp beside/socket_owner.cpp
   beside/tap_group.cpp beside/tap_service.cpp beside/untapped_watch.cpp carry/carried_dials.cpp
   carry/carrier.cpp carry/carry_service.cpp carry/connection_watch.cpp carry/inside.cpp
-  carry/name_book.cpp carry/name_rules.cpp carry/name_view.cpp carry/relay.cpp network/delay_line.cpp
-  network/echo_probe.cpp network/network_map.cpp network/network_namespace.cpp
-  network/network_service.cpp network/network_side.cpp network/nft_table.cpp
-  network/part_network.cpp network/part_sockets.cpp network/site_distances.cpp
+  carry/name_book.cpp carry/name_rules.cpp carry/name_view.cpp carry/relay.cpp
+  network/delay_line.cpp network/echo_probe.cpp network/network_map.cpp
+  network/network_namespace.cpp network/network_service.cpp network/network_side.cpp
+  network/nft_table.cpp network/part_network.cpp network/part_sockets.cpp network/site_distances.cpp
   process/engine_container.cpp process/kill_hazard.cpp process/process_control.cpp
   process/restarter.cpp process/systemd_unit.cpp)
