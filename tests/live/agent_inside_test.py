@@ -174,6 +174,17 @@ class Inside(unittest.TestCase):
         self.assertIn("result", self.ask("session", "undo"))
         self.assertEqual(self.tables(), "")
 
+    def check_waiting_client_learns_of_the_end(self):
+        with socket.create_server((FIRST, 0)) as server:
+            port = server.getsockname()[1]
+            self.assertIn("result", self.ask("tap", "open", id="last", pod_uid=self.where,
+                                             listen="", to=f"{FIRST}:{port}"))
+            print(f"call({FIRST!r}, {port}) or 'closed'", file=self.container.stdin, flush=True)
+            with server.accept()[0] as link:
+                self.assertEqual(link.recv(99), b"hello")
+                self.assertIn("result", self.ask("session", "undo"))
+                self.assertEqual(self.container.stdout.readline().strip(), "closed")
+
     def check_connections_outlive_the_container(self):
         self.ask("carry", "connect", stream=1, address=FIRST, port=self.port)
         self.assertEqual(self.event("error", stream=1)["error"], 0)
@@ -189,6 +200,7 @@ class Inside(unittest.TestCase):
         self.check_short_connection_is_seen()
         self.check_server_learns_of_a_reset()
         self.check_tap_follows_its_name()
+        self.check_waiting_client_learns_of_the_end()
         self.check_connections_outlive_the_container()
 
 
