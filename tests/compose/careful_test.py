@@ -13,7 +13,9 @@ class Careful(stack.StackTest):
                              {cell["point"].partition(".")[0] for cell in explored["cells"]})
         self.check_nothing_is_left()
         (folder,) = self.folder.glob("runs/*-explore-*")
-        self.call(0, "bundle", str(folder))
+        self.call(0, "key", "new", "--key", "operator.pem")
+        self.call(0, "bundle", str(folder), "--key", "operator.pem", "--out", "careful.tar")
+        self.call(0, "verify", "careful.tar")
 
 
 if __name__ == "__main__":
