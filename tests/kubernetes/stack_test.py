@@ -134,8 +134,9 @@ class Stack(cluster.ClusterTest):
 
     # ---- the tool ----
     def file(self, **more):
+        stateless = [f"deployment/{RELEASE}-{name}" for name in ("api", "worker")]
         kubernetes = self.kubernetes(kubeconfig=self.as_tester(), namespace=self.namespace,
-                                     release=RELEASE)
+                                     release=RELEASE, replaceable=stateless)
         kubernetes["agent"]["runtime_socket"] = "/run/containerd/containerd.sock"
         self.grant_agent_role()
         url = f"http://{RELEASE}-api.{self.namespace}.svc:8080/payouts"

@@ -38,6 +38,7 @@ NamespaceContents shop_namespace() {
                    json::parse(R"({"app": "shop-node"})"),
                    json::parse(R"([{"port": 80, "targetPort": "rpc"}])")},
                   {"signers", "pay", {}, json::parse(R"({"app": "shop-signer"})"), {}}};
+  REQUIRE(out.declare_replaceable({"deployment/shop-api"}).ok());
   REQUIRE(out.narrow({}).ok());
   return out;
 }
@@ -56,6 +57,26 @@ TEST_CASE("a release describes its parts and its node, and keeps pods that have 
                "ready": {"tcp": "btc.pay.svc:80"}},
       "signer": {"pods": {"namespace": "pay", "workload": "statefulset/shop-signer", "at_most": 4,
                           "replaceable": true}}}})x"));
+}
+
+TEST_CASE("a pod is replaceable by itself only if its removal loses no more than a kill") {
+  const auto replaceable = [](const std::string& volume, const std::string& mount,
+                              const std::string& sidecars = "") {
+    const std::string pod = R"({"volumes": [{"name": "a", ")" + volume + R"(": {}}],
+        "containers": [{"name": "app", "volumeMounts": [{"name": "a", )" + mount + R"(}]}],
+        "initContainers": [)" + sidecars + "]}";
+    return workload_of("deployment", "api", pod.c_str()).is_replaceable();
+  };
+  const std::string writable = R"("mountPath": "/tmp")", kept = "persistentVolumeClaim";
+  for (const char* volume : {"emptyDir", "ephemeral", "hostPath"}) {
+    CHECK_FALSE(replaceable(volume, writable));
+    CHECK(replaceable(volume, R"("readOnly": true)"));
+  }
+  CHECK(replaceable(kept, writable, R"({"name": "migrate"})"));
+  CHECK_FALSE(replaceable(kept, writable, R"({"name": "db", "restartPolicy": "Always"})"));
+  CHECK(replaceable(kept, writable, R"({"name": "proxy", "restartPolicy": "Always",
+      "securityContext": {"readOnlyRootFilesystem": true}})"));
+  CHECK_FALSE(shop_namespace().declare_replaceable({"deployment/none"}).ok());
 }
 
 TEST_CASE("the file's own keys shape the description of a namespace") {

@@ -61,10 +61,10 @@ cli::DraftPart workload_part(const std::string& name, const ClusterWorkload& wor
     keys += ", container: " + cli::yaml_text(workload.main_name());
     part.notes.push_back("`container` is a guess among: " + joined(workload.containers, ", "));
   }
-  if (workload.data_in_pod().empty())
+  if (workload.is_replaceable())
     keys += ", replaceable: true";
   else
-    part.notes.emplace_back("A volume ends with its pod, so a removal may lose data.");
+    part.notes.emplace_back("The removal of a pod loses " + workload.data_in_pod() + ".");
   if (!workload.main.contains("readinessProbe"))
     part.notes.emplace_back("It has no readiness probe, so a running pod counts as recovered.");
   part.lines.push_back("pods: {namespace: " + cli::yaml_text(name_space) + ", " + keys + "}");

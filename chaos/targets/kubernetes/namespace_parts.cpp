@@ -43,7 +43,7 @@ std::vector<std::string> parts_of_workload(const json& parts, const ClusterWorkl
 }
 
 json pods_keys(const std::string& name_space, const ClusterWorkload& workload) {
-  json out{{"namespace", name_space}, {"replaceable", workload.data_in_pod().empty()}};
+  json out{{"namespace", name_space}, {"replaceable", workload.is_replaceable()}};
   if (workload.containers.size() > 1) out["container"] = workload.main_name();
   return out;
 }
@@ -178,6 +178,16 @@ Status NamespaceContents::narrow(const std::vector<std::string>& ignored) {
   return Error{ErrorKind::Preflight, "it has no Deployment, StatefulSet or DaemonSet with pods" +
                                          (release.empty() ? "" : " of the release " + release) +
                                          ": check the names"};
+}
+
+Status NamespaceContents::declare_replaceable(const std::vector<std::string>& named) {
+  for (const std::string& one : named) {
+    const auto found = std::ranges::find(workloads, one, &ClusterWorkload::text);
+    if (found == workloads.end())
+      return Error{ErrorKind::Usage, "`kubernetes.replaceable`: it has no " + one + " with pods"};
+    found->is_declared_replaceable = true;
+  }
+  return {};
 }
 
 Result<json> NamespaceContents::system_keys(const json& written, bool wants_chain) const {

@@ -1,7 +1,7 @@
 // The keys of an experiment that follow from the workloads and Services of a namespace.
 //
 // Invariant: nothing here asks the cluster. No result has an address, or a name that a restart
-// changes. A pod whose removal may lose data is never marked as replaceable.
+// changes. A pod whose removal may lose data is replaceable only if the user says so.
 #pragma once
 
 #include <optional>
@@ -20,6 +20,7 @@ struct NamespaceContents {
 
   // Leaves only the workloads of the release that are not `ignored`. An error if there is none.
   [[nodiscard]] Status narrow(const std::vector<std::string>& ignored);
+  [[nodiscard]] Status declare_replaceable(const std::vector<std::string>& named);
   // See Stack::describe(). There is a part for each workload, or for each pod of a StatefulSet if
   // `written` names one of them, and none for a workload that `written` has a part for.
   [[nodiscard]] Result<json> system_keys(const json& written, bool wants_chain) const;

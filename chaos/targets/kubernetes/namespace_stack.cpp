@@ -61,11 +61,14 @@ class NamespaceStack final : public experiment::Stack {
     contents_ = {plan_.name_space, plan_.release, std::move(workloads).value(), {}};
     for (const json& service : api_field(*services, "/items"))
       contents_.services.push_back(read_cluster_service(service));
+    if (Status known = contents_.declare_replaceable(plan_.replaceable); !known) return known;
     if (Status chosen = contents_.narrow(plan_.ignored); !chosen) return chosen;
     for (const ClusterWorkload& one : contents_.workloads) {
-      if (!one.data_in_pod().empty())
-        warnings.push_back("the pods of " + one.text() + " are never evicted or deleted, because " +
-                           "one of their volumes would end with them");
+      if (one.is_replaceable()) continue;
+      warnings.push_back("the pods of " + one.text() + " are never evicted or deleted, because " +
+                         "that loses " + one.data_in_pod() + ", so repeated kills wait for " +
+                         "CrashLoopBackOff: if it may be lost, list the workload under " +
+                         "`kubernetes.replaceable`");
     }
     for (const std::string& warning : warnings) {
       if (is_first) std::cerr << "warning: " << warning << "\n";

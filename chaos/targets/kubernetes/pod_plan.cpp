@@ -163,6 +163,7 @@ KubernetesPlan read_kubernetes_plan(const json& object) {
   read_key(object, "namespace", out.name_space);
   read_key(object, "release", out.release);
   read_key(object, "ignore", out.ignored);
+  read_key(object, "replaceable", out.replaceable);
   const json agent = object.value("agent", json::object());
   read_key(agent, "image", out.agent_image);
   read_key(agent, "namespace", out.agent_namespace);

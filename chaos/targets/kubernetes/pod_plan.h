@@ -18,7 +18,7 @@ struct KubernetesPlan final : experiment::PlacePlan {
   std::string runtime_socket;                 // on the nodes; empty: agents do not get it
   std::vector<std::string> disposable_nodes;  // the only ones that `lose-node` may cut off
   std::string name_space, release;            // if it describes itself
-  std::vector<std::string> ignored;           // likewise: "daemonset/logs"
+  std::vector<std::string> ignored, replaceable;  // likewise: "daemonset/logs"
 
   [[nodiscard]] std::vector<std::string> destinations() const override;
 };

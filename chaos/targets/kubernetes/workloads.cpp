@@ -2,8 +2,6 @@
 #include "chaos/targets/kubernetes/workloads.h"
 
 #include <algorithm>
-#include <array>
-#include <string_view>
 #include <utility>
 
 #include "chaos/cli/discover/system_draft.h"
@@ -13,15 +11,20 @@
 namespace roulette::chaos::targets::kubernetes {
 namespace {
 
-// A read-only root file system needs such volumes. The Filesystem Hierarchy Standard promises no
-// program that their content outlives it.
-constexpr auto kScratchFolders = std::to_array<std::string_view>(
-    {"/tmp", "/var/tmp", "/run", "/var/run", "/dev/shm", "/var/cache", "/var/log"});
+// A pod's replacement may run on another node, unless it is a DaemonSet's.
+bool stays_behind(const json& volume, const std::string& kind) {
+  return volume.contains("emptyDir") || volume.contains("ephemeral") ||
+         (volume.contains("hostPath") && kind != "daemonset");
+}
 
-bool is_scratch_folder(const std::string& path) {
-  return std::ranges::any_of(kScratchFolders, [&path](std::string_view folder) {
-    return path == folder || path == std::string(folder) + "/";
-  });
+// With the sidecars among its init containers.
+std::vector<json> lasting_containers(const json& pod) {
+  std::vector<json> out;
+  for (const json& one : api_field(pod, "/containers")) out.push_back(one);
+  for (const json& one : api_field(pod, "/initContainers")) {
+    if (string_member(one, "restartPolicy") == "Always") out.push_back(one);
+  }
+  return out;
 }
 
 std::string valid_name_of(const json& object) {
@@ -63,15 +66,17 @@ std::uint64_t ClusterWorkload::most_pods() const {
 }
 
 std::string ClusterWorkload::data_in_pod() const {
-  for (const json& volume : api_field(pod, "/volumes")) {
-    if (!volume.contains("emptyDir") && !volume.contains("ephemeral")) continue;
-    for (const json& container : api_field(pod, "/containers")) {
-      for (const json& mount : api_field(container, "/volumeMounts")) {
-        std::string path = string_member(mount, "mountPath");
-        if (api_field(mount, "/name") == api_field(volume, "/name") && !is_scratch_folder(path))
-          return path;
+  for (const json& container : lasting_containers(pod)) {
+    for (const json& mount : api_field(container, "/volumeMounts")) {
+      for (const json& volume : api_field(pod, "/volumes")) {
+        if (api_field(mount, "/name") == api_field(volume, "/name") && stays_behind(volume, kind) &&
+            api_field(mount, "/readOnly") != true)
+          return "the volume " + valid_name_of(volume);
       }
     }
+    if (valid_name_of(container) != main_name() &&
+        api_field(container, "/securityContext/readOnlyRootFilesystem") != true)
+      return "the files of the container " + valid_name_of(container);
   }
   return "";
 }

@@ -21,13 +21,17 @@ struct ClusterWorkload {
   json labels, pod;  // of its template: the labels, and the `spec`
   std::vector<std::string> containers;
   json main;  // the container that kubectl would choose, unless that is a service mesh's
+  bool is_declared_replaceable = false;
 
   [[nodiscard]] std::string text() const { return kind + "/" + name; }
   [[nodiscard]] std::string main_name() const;
   // A rolling update starts pods before it stops others.
   [[nodiscard]] std::uint64_t most_pods() const;
-  // The first mount of a volume that ends with the pod and may hold data; empty if it has none.
+  // What outlives a kill of `main`, but not the removal of its pod: "the volume tmp". Else empty.
   [[nodiscard]] std::string data_in_pod() const;
+  [[nodiscard]] bool is_replaceable() const {
+    return is_declared_replaceable || data_in_pod().empty();
+  }
 };
 [[nodiscard]] ClusterWorkload read_cluster_workload(const std::string& kind, const json& object);
 // Those with 1 to kMostWorkloadPods pods. Any other becomes a warning, as does a kind that the user
