@@ -51,12 +51,12 @@ TEST_CASE("a release describes its parts and its node, and keeps pods that have 
     "via": ["api", "node", "signer"],
     "parts": {
       "api": {"pods": {"namespace": "pay", "workload": "deployment/shop-api", "container": "app",
-                       "at_most": 2, "replaceable": true}},
+                       "at_most": 2, "replaceable": true, "own_grace_period": true}},
       "node": {"pods": {"namespace": "pay", "workload": "deployment/shop-node", "at_most": 2,
-                        "replaceable": false, "read_credentials": true},
+                        "replaceable": false, "read_credentials": true, "own_grace_period": true},
                "ready": {"tcp": "btc.pay.svc:80"}},
       "signer": {"pods": {"namespace": "pay", "workload": "statefulset/shop-signer", "at_most": 4,
-                          "replaceable": true}}}})x"));
+                          "replaceable": true, "own_grace_period": true}}}})x"));
 }
 
 TEST_CASE("a pod is replaceable by itself only if its removal loses no more than a kill") {

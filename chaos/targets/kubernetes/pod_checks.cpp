@@ -183,7 +183,9 @@ std::vector<std::string> pod_warnings(KubernetesApi& api, const experiment::Syst
     out.emplace_back(
         "the API does not show its stop signal, so it gets SIGTERM: if its image has another "
         "STOPSIGNAL, set `agent.runtime_socket`");
-  if ((loses_pods(part) || part.signals.term) && part.returns_within_ms && !pods.empty() &&
+  const bool gets_grace = part.needs.eviction || part.needs.deletion ||
+                          (part.signals.term && pods_of(part)->own_grace_period);
+  if (gets_grace && part.returns_within_ms && !pods.empty() &&
       pods.front().grace_s * 1000 >= *part.returns_within_ms)
     out.push_back("its grace period of " + std::to_string(pods.front().grace_s) +
                   " s counts towards `returns_within_ms`, so a container that ignores SIGTERM "

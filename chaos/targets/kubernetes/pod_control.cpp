@@ -240,7 +240,7 @@ class PodControl final : public PartControl,
   // The kubelet allows two seconds even where the pod allows none.
   std::optional<Duration> grace_period() const override {
     std::uint64_t grace_s = 2;
-    if (!watch_) return std::nullopt;
+    if (!watch_ || !plan().own_grace_period) return std::nullopt;
     for (const PodFacts& pod : watch_->pods()) grace_s = std::max(grace_s, pod.grace_s);
     return seconds(static_cast<std::int64_t>(std::min(grace_s, kMaxPodGraceSeconds)));
   }

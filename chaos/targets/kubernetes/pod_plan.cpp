@@ -98,6 +98,7 @@ PodsPlan read_pods(const json& object) {
   read_key(object, "victims", out.victims);
   read_key(object, "at_most", out.at_most);
   read_key(object, "replaceable", out.replaceable);
+  read_key(object, "own_grace_period", out.own_grace_period);
   read_key(object, "read_credentials", out.reads_credentials);
   return out;
 }

@@ -31,6 +31,7 @@ struct PodsPlan {
   std::uint32_t at_most = 16;           // pods that the part may have
   // True: a killed pod may be deleted, to spare it a back-off. False: no fault may remove one.
   std::optional<bool> replaceable;
+  bool own_grace_period = false;  // after SIGTERM, in place of the fault's 5 seconds
   bool reads_credentials = false;  // see node_credentials.h
 };
 
