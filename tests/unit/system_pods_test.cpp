@@ -113,11 +113,24 @@ TEST_CASE("an address that a pod calls is named by its Service") {
 }
 
 TEST_CASE("only a probe that the container itself serves proves a pod's return") {
-  const auto probe = [](const char* container) { return serving_probe(json::parse(container)); };
+  const auto probe = [](const char* container) { return serving_probe(json::parse(container), false); };
   CHECK(probe(R"({"readinessProbe": {"httpGet": {"port": 80}}})") == "httpGet");
   CHECK(probe(R"({"readinessProbe": {"tcpSocket": {}}, "startupProbe": {"exec": {}}})") == "exec");
   CHECK(probe(R"({"readinessProbe": {"tcpSocket": {}}, "livenessProbe": {"exec": {}}})").empty());
   CHECK(probe(R"({"readinessProbe": {"httpGet": {"host": "other"}}})").empty());
+  const auto beside_proxy = [](const char* list, const json& port) {
+    json pod = json::parse(R"({"spec": {"containers": [{"ports": [{"containerPort": 80}]}]}})");
+    pod["spec"]["containers"][0]["readinessProbe"]["httpGet"]["port"] = port;
+    pod["spec"][list].push_back({{"name", "proxy"}, {"restartPolicy", "Always"}});
+    pod["spec"]["containers"][0]["name"] = "app";
+    const PodFacts facts = pod_facts(pod, "app");
+    return serving_probe(facts.spec, facts.has_neighbours);
+  };
+  for (const char* list : {"containers", "initContainers"}) {
+    CHECK(beside_proxy(list, 80) == "httpGet");
+    CHECK(beside_proxy(list, "web") == "httpGet");
+    CHECK(beside_proxy(list, 15020).empty());
+  }
 }
 
 TEST_CASE("a stop signal is read as container runtimes write it") {

@@ -264,7 +264,7 @@ class PodControl final : public PartControl,
       add("node", hit->pod.node);
     }
     const auto probe = [](const std::shared_ptr<PodHit>& hit) {
-      return serving_probe(hit->pod.spec);
+      return serving_probe(hit->pod.spec, hit->pod.has_neighbours);
     };
     if (std::ranges::count(ending_, "", probe) == 0)
       out[record::kSeenReadyBy] = joined(ending_, ",", probe);

@@ -1,6 +1,8 @@
 // See pod_facts.h.
 #include "chaos/targets/kubernetes/pod_facts.h"
 
+#include <algorithm>
+
 #include "chaos/base/text/words.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
@@ -47,9 +49,11 @@ void read_containers(const json& spec, const json& status, const std::string& co
     if (container.empty() ? out.spec.is_null() : out.containers.back() == container) out.spec = one;
   }
   for (const json& one : api_field(spec, "/initContainers")) {
-    if (string_member(one, "name") == container && string_member(one, "restartPolicy") == "Always")
-      out.spec = one;
+    if (string_member(one, "restartPolicy") != "Always") continue;
+    out.has_neighbours = true;
+    if (string_member(one, "name") == container) out.spec = one;
   }
+  out.has_neighbours = out.has_neighbours || out.containers.size() > 1;
   const std::string name = string_member(out.spec, "name");
   for (const json& one : api_field(status, "/initContainerStatuses")) {
     if (string_member(one, "name") == name) read_container_status(one, out);
@@ -83,12 +87,19 @@ const json& api_field(const json& object, const char* pointer) {
   return *at;
 }
 
-std::string serving_probe(const json& container) {
+std::string serving_probe(const json& container, bool has_neighbours) {
+  const json& ports = api_field(container, "/ports");
+  // A named port is always the container's own.
+  const auto is_its_own = [&](const json& port) {
+    return !has_neighbours || !port.is_number() ||
+           std::any_of(ports.begin(), ports.end(),
+                       [&port](const json& one) { return api_field(one, "/containerPort") == port; });
+  };
   for (const char* when : {"/readinessProbe", "/startupProbe"}) {
     const json& probe = api_field(container, when);
     if (!api_field(probe, "/httpGet/host").is_null()) continue;  // it asks another server
     for (const char* kind : {"httpGet", "exec", "grpc"}) {
-      if (probe.contains(kind)) return kind;
+      if (probe.contains(kind) && is_its_own(api_field(probe.at(kind), "/port"))) return kind;
     }
   }
   return "";

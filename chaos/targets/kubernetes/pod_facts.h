@@ -28,6 +28,7 @@ struct PodFacts {
   std::uint64_t grace_s = 0;
   bool ending = false;            // it is being deleted, or has finished for good
   bool evicted_by_taint = false;  // as from a node that is not ready
+  bool has_neighbours = false;    // several containers share its network, sidecars included
   // Container ids of its other containers, without init containers:
   std::vector<std::string> others_running, others_ended;
 
@@ -43,8 +44,9 @@ struct PodFacts {
 };
 
 // "httpGet", "exec" or "grpc", if such a probe must pass before this container is ready; else
-// empty.
-[[nodiscard]] std::string serving_probe(const json& container);
+// empty. With neighbours, it must declare the probe's port: a sidecar may answer at any other, and
+// Istio turns a TCP probe into an HTTP probe of its proxy.
+[[nodiscard]] std::string serving_probe(const json& container, bool has_neighbours);
 
 // `container`: its name; empty for the first one. It may be a sidecar among the init containers.
 [[nodiscard]] PodFacts pod_facts(const json& pod, const std::string& container);
