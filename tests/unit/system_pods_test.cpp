@@ -63,8 +63,10 @@ TEST_CASE("a pod is replaceable by itself only if its removal loses no more than
   const auto replaceable = [](const std::string& volume, const std::string& mount,
                               const std::string& sidecars = "") {
     const std::string pod = R"({"volumes": [{"name": "a", ")" + volume + R"(": {}}],
-        "containers": [{"name": "app", "volumeMounts": [{"name": "a", )" + mount + R"(}]}],
-        "initContainers": [)" + sidecars + "]}";
+        "containers": [{"name": "app", "volumeMounts": [{"name": "a", )" +
+                            mount + R"(}]}],
+        "initContainers": [)" +
+                            sidecars + "]}";
     return workload_of("deployment", "api", pod.c_str()).is_replaceable();
   };
   const std::string writable = R"("mountPath": "/tmp")", kept = "persistentVolumeClaim";
@@ -113,7 +115,9 @@ TEST_CASE("an address that a pod calls is named by its Service") {
 }
 
 TEST_CASE("only a probe that the container itself serves proves a pod's return") {
-  const auto probe = [](const char* container) { return serving_probe(json::parse(container), false); };
+  const auto probe = [](const char* container) {
+    return serving_probe(json::parse(container), false);
+  };
   CHECK(probe(R"({"readinessProbe": {"httpGet": {"port": 80}}})") == "httpGet");
   CHECK(probe(R"({"readinessProbe": {"tcpSocket": {}}, "startupProbe": {"exec": {}}})") == "exec");
   CHECK(probe(R"({"readinessProbe": {"tcpSocket": {}}, "livenessProbe": {"exec": {}}})").empty());

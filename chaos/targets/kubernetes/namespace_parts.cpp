@@ -43,7 +43,9 @@ std::vector<std::string> parts_of_workload(const json& parts, const ClusterWorkl
 }
 
 json pods_keys(const std::string& name_space, const ClusterWorkload& workload) {
-  json out{{"namespace", name_space}, {"replaceable", workload.is_replaceable()}, {"own_grace_period", true}};
+  json out{{"namespace", name_space},
+           {"replaceable", workload.is_replaceable()},
+           {"own_grace_period", true}};
   if (workload.containers.size() > 1) out["container"] = workload.main_name();
   return out;
 }

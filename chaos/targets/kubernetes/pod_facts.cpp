@@ -92,8 +92,9 @@ std::string serving_probe(const json& container, bool has_neighbours) {
   // A named port is always the container's own.
   const auto is_its_own = [&](const json& port) {
     return !has_neighbours || !port.is_number() ||
-           std::any_of(ports.begin(), ports.end(),
-                       [&port](const json& one) { return api_field(one, "/containerPort") == port; });
+           std::any_of(ports.begin(), ports.end(), [&port](const json& one) {
+             return api_field(one, "/containerPort") == port;
+           });
   };
   for (const char* when : {"/readinessProbe", "/startupProbe"}) {
     const json& probe = api_field(container, when);

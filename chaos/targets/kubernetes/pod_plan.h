@@ -14,10 +14,10 @@ namespace roulette::chaos::targets::kubernetes {
 
 struct KubernetesPlan final : experiment::PlacePlan {
   std::string context, kubeconfig;
-  std::string agent_image, agent_namespace;   // without an image, no agent is started
-  std::string runtime_socket;                 // on the nodes; empty: agents do not get it
-  std::vector<std::string> disposable_nodes;  // the only ones that `lose-node` may cut off
-  std::string name_space, release;            // if it describes itself
+  std::string agent_image, agent_namespace;       // without an image, no agent is started
+  std::string runtime_socket;                     // on the nodes; empty: agents do not get it
+  std::vector<std::string> disposable_nodes;      // the only ones that `lose-node` may cut off
+  std::string name_space, release;                // if it describes itself
   std::vector<std::string> ignored, replaceable;  // likewise: "daemonset/logs"
 
   [[nodiscard]] std::vector<std::string> destinations() const override;
@@ -31,7 +31,7 @@ struct PodsPlan {
   std::uint32_t at_most = 16;           // pods that the part may have
   // True: a killed pod may be deleted, to spare it a back-off. False: no fault may remove one.
   std::optional<bool> replaceable;
-  bool own_grace_period = false;  // after SIGTERM, in place of the fault's 5 seconds
+  bool own_grace_period = false;   // after SIGTERM, in place of the fault's 5 seconds
   bool reads_credentials = false;  // see node_credentials.h
 };
 
