@@ -17,6 +17,7 @@ import ssh_hosts
 from run_tool import TOOL, fresh_runs, wait_for
 
 FIRST, SECOND = "10.66.0.1", "10.66.0.2"
+LASTING = "10.66.1.1"  # the other two end with the container's link
 # It sees the folder as its root, and evaluates each line of its input.
 CONTAINER = """
 import encodings.idna, os, socket, sys
@@ -57,7 +58,8 @@ class Inside(unittest.TestCase):
         self.where = f"{pid}@{ticks}"
         subprocess.run(["ip", "-batch", "-"], check=True, text=True, input=(
             f"link set lo up\nlink add outer up type veth peer name inner netns {pid}\n"
-            f"address add {FIRST}/24 dev outer\naddress add {SECOND}/24 dev outer\n"))
+            f"address add {FIRST}/24 dev outer\naddress add {SECOND}/24 dev outer\n"
+            f"address add {LASTING}/32 dev lo\n"))
         subprocess.run(["nsenter", f"--net=/proc/{pid}/ns/net", "ip", "-batch", "-"], check=True,
                        text=True, input="link set lo up\nlink set inner up\n"
                        "address add 10.66.0.3/24 dev inner\n")
@@ -175,12 +177,12 @@ class Inside(unittest.TestCase):
         self.assertEqual(self.tables(), "")
 
     def check_connections_outlive_the_container(self):
-        self.ask("carry", "connect", stream=1, address=FIRST, port=self.port)
+        self.ask("carry", "connect", stream=1, address=LASTING, port=self.port)
         self.assertEqual(self.event("error", stream=1)["error"], 0)
         self.container.kill()
         self.container.wait()
         self.ask("carry", "stream", stream=1, data=base64.b64encode(b"hello").decode())
-        self.assertEqual(base64.b64decode(self.event("data", stream=1)["data"]).decode(), FIRST)
+        self.assertEqual(base64.b64decode(self.event("data", stream=1)["data"]).decode(), LASTING)
         self.ask("carry", "connect", stream=2, address="127.0.0.1", port=self.port)
         self.assertNotEqual(self.event("error", stream=2)["error"], 0)
 
