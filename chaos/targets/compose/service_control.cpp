@@ -171,6 +171,8 @@ class ServiceControl final : public PartControl,
     if (const Status safe = check_signals(); !safe) return safe.error();
     const Result<ProjectContainer*> victim = paused_ != nullptr ? paused_ : choose_victim();
     if (!victim) return victim.error();
+    if (!aimed_.empty() && *victim != aimed_at())
+      return Error{ErrorKind::Preflight, "another of its containers is paused"};
     const Incarnation hit{(*victim)->state.process, name_of(*victim)};
     if (const Status sent = send("signal", **victim, hit.id, number); !sent) return sent.error();
     victim_ = *victim;
@@ -251,11 +253,11 @@ class ServiceControl final : public PartControl,
                                                           : opened->containers_of(service());
   }
 
-  // Compose names an image that it builds after the project, which differs between copies.
+  // An image that was built is named after the project, which differs between copies.
   static std::string image_name(const ContainerFacts& facts) {
-    const bool is_built =
-        facts.image.find(facts.project + "-" + facts.service) != std::string::npos;
-    return is_built ? facts.service : facts.image;
+    const std::size_t at = facts.image.find(facts.project + "-");
+    return at == std::string::npos ? facts.image
+                                   : facts.image.substr(at + facts.project.size() + 1);
   }
 
   Hazards hazards() const {
