@@ -93,8 +93,8 @@ const PartPlan* part_at(const SystemPlan& plan, const std::string& url) {
 }
 
 bool has_containers(const SystemPlan& plan) {
-  return std::ranges::any_of(plan.parts,
-                             [](const PartPlan& part) { return part.target.is_container; });
+  const auto is_container = [](const PartPlan& part) { return part.target.is_container; };
+  return !plan.via.empty() || std::ranges::any_of(plan.parts, is_container);
 }
 
 bool is_quorum_member(const SystemPlan& system, const std::string& part) {

@@ -188,6 +188,21 @@ class Stack(cluster.ClusterTest):
         self.assertEqual(self.paid_twice(), [])
         self.wait_ready(f"{RELEASE}-worker", 2, seconds=2)
 
+    def test_a_second_server_on_a_tapped_port_is_reported_as_missing(self):
+        self.start_stack("careful")
+        other = self.service("other", 6379, selector={"app": f"{RELEASE}-queue"}).split(":")[0]
+        idle = f"import socket, time; link = socket.create_connection(('{other}', 6379)); "
+        self.install("idler", self.restricted([cluster.PYTHON, "-c", idle + "time.sleep(3600)"]))
+        self.wait_ready(f"{RELEASE}-idler")
+        taps = {"node": {"beside": "worker", "to": f"{RELEASE}-node.{self.namespace}.svc:18443"},
+                "queue": {"beside": "idler", "to": f"{RELEASE}-queue:6379"}}
+        waived = ["api:5432", "api:6379", "worker:5432", "worker:6379"]
+        done = self.roulette("explore", self.file(taps=taps, explore={"untapped": waived}),
+                             "--out", "observed", "--observe")
+        cells = json.loads((self.folder / "observed/explore.json").read_text())["cells"]
+        self.assertEqual([cell["id"] for cell in cells if "a tap for" in cell["id"]],
+                         ["(missing)/a tap for idler:6379"], done.stderr)
+
     def test_the_database_gets_the_stop_signal_of_its_image_and_the_queue_is_not_removed(self):
         self.start_stack("careful")
         stop = {"target": {"part": "db"}, "trigger": {"at_ms": 4000}, "signal": "SIGTERM"}

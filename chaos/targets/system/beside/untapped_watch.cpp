@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "chaos/targets/system/carry/inside.h"
 #include "chaos/targets/system/carry/limits.h"
 #include "chaos/targets/system/carry/name_rules.h"
+#include "chaos/targets/system/network/network_side.h"
 
 namespace roulette::chaos::targets {
 namespace {
@@ -16,12 +16,10 @@ constexpr Duration kNewNetworkLook = milliseconds(20);
 constexpr Duration kWatchRetry = milliseconds(500);
 constexpr std::uint16_t kNameServicePort = 53;
 
-bool has_tap_for(const experiment::SystemPlan& plan, const std::string& part, std::uint16_t port) {
-  return std::ranges::any_of(plan.taps, [&](const experiment::TapPlan& tap) {
-    const bool redirects = tap.listen.empty();
-    const auto address = experiment::split_address(redirects ? tap.to : tap.listen);
-    return address && address->port == port && (!redirects || tap.beside == part);
-  });
+// The agent of a pod may enter its network only if the file needs that.
+bool is_watched_part(const experiment::PartPlan& part) {
+  return part.target.is_container ||
+         (part.target.own_network && (part.needs.resolves || part.needs.taps));
 }
 
 }  // namespace
@@ -37,13 +35,14 @@ void UntappedWatch::follow() {
   timer_.arm(system_.loop.now() + kNewNetworkLook);
   auto before = std::exchange(networks_, {});
   for (const auto& [name, member] : parts_.members()) {
-    if (!member.part.plan().target.is_container) continue;
+    if (!is_watched_part(member.part.plan())) continue;
     for (Location& location : member.part.locations()) {
       for (const std::string& address : location.addresses) part_at_[address] = name;
       auto known = before.extract(location.pod_uid);
       const auto network = known ? known.mapped() : std::make_shared<Network>(Network{name, {}});
       networks_[location.pod_uid] = network;
       network->location = std::move(location);
+      if (network->location.agent == nullptr) continue;
       if (!network->is_asked && system_.loop.now() >= network->next_try) watch(network);
     }
   }
@@ -67,11 +66,54 @@ void UntappedWatch::watch(const std::shared_ptr<Network>& network) {
     network->is_watched = network->is_asked = reply.ok();
     network->next_try = system_.loop.now() + kWatchRetry;
     if (!reply) network->problem = reply.error().message;
+    if (reply && !network->location.taps_by_port) resolve_servers(*network);
+  });
+}
+
+void UntappedWatch::resolve_servers(const Network& network) {
+  for (const experiment::TapPlan& tap : system_.plan.taps) {
+    const auto server = experiment::split_address(tap.to);
+    if (tap.beside != network.part || !server) continue;
+    if (const std::string address = canonical_ip(server->host); !address.empty()) {
+      servers_of_tap_[tap.name].insert(address);
+      continue;
+    }
+    network.location.agent->call(
+        kCarryService, "resolve",
+        {{"pod_uid", network.location.pod_uid}, {"host", server->host}, {"full_name", ""}},
+        [this, name = tap.name, alive = std::weak_ptr(alive_)](const Result<json>& reply) {
+          if (alive.expired() || !reply || !reply->contains("addresses")) return;
+          for (const json& address : reply->at("addresses")) {
+            if (address.is_string()) servers_of_tap_[name].insert(address.get<std::string>());
+          }
+        });
+  }
+}
+
+// A tap follows its name, so it also leads to the pods that have replaced those of its server.
+bool UntappedWatch::has_tap_for(const Network& network, const SeenServer& server) const {
+  const auto owner = [this](const std::string& address) {
+    return part_at_.contains(address) ? part_at_.at(address) : address;
+  };
+  return std::ranges::any_of(system_.plan.taps, [&](const experiment::TapPlan& tap) {
+    const bool redirects = tap.listen.empty();
+    const auto address = experiment::split_address(redirects ? tap.to : tap.listen);
+    if (!address || address->port != server.port) return false;
+    if (!redirects) return true;
+    const auto known = servers_of_tap_.find(tap.name);
+    return tap.beside == network.part &&
+           (network.location.taps_by_port ||
+            (known != servers_of_tap_.end() &&
+             std::ranges::count(known->second, owner(server.address), owner) > 0));
   });
 }
 
 // The agent answers in order, so `is_watched` is known by then.
 void UntappedWatch::collect(const std::shared_ptr<Network>& network) {
+  if (network->location.agent == nullptr) {
+    found_[{network->part, 0}] = {network->part, 0, "", network->location.name + " has no agent"};
+    return;
+  }
   uncollected_.insert(network);
   ask("seen", *network, [this, network](const Result<json>& reply) {
     uncollected_.erase(network);
@@ -87,7 +129,7 @@ void UntappedWatch::take(const Network& network, const json& reply) try {
   for (const SeenServer& server : reply.get<SeenConnections>().servers) {
     if (!is_routed_address(server.address) || server.port == kNameServicePort ||
         std::ranges::count(network.location.addresses, server.address) > 0 ||
-        has_tap_for(system_.plan, network.part, server.port))
+        has_tap_for(network, server))
       continue;
     const auto part = part_at_.find(server.address);
     found_[{network.part, server.port}] = {network.part, server.port,

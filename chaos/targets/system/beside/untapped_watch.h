@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "chaos/record/event_lines.h"
+#include "chaos/targets/system/carry/inside.h"
 #include "chaos/targets/system/part_victims.h"
 
 namespace roulette::chaos::targets {
@@ -18,7 +19,7 @@ class UntappedWatch {
  public:
   UntappedWatch(SystemState& system, const PartVictims& parts);
 
-  // When the parts run. It does nothing unless one is a PartTarget::is_container.
+  // When the parts run. It does nothing unless experiment::has_containers().
   void start();
   // Runs the loop. One for each part and port.
   [[nodiscard]] std::vector<record::UntappedEvent> end();
@@ -35,6 +36,8 @@ class UntappedWatch {
   void follow();
   void ask(const char* operation, const Network& network, agent::Link::Answer answer);
   void watch(const std::shared_ptr<Network>& network);
+  void resolve_servers(const Network& network);
+  [[nodiscard]] bool has_tap_for(const Network& network, const SeenServer& server) const;
   void collect(const std::shared_ptr<Network>& network);
   void take(const Network& network, const json& reply);
 
@@ -42,7 +45,8 @@ class UntappedWatch {
   const PartVictims& parts_;
   std::map<std::string, std::shared_ptr<Network>> networks_;  // by Location::pod_uid
   std::set<std::shared_ptr<Network>> uncollected_;
-  std::map<std::string, std::string> part_at_;  // by address
+  std::map<std::string, std::string> part_at_;                   // by address
+  std::map<std::string, std::set<std::string>> servers_of_tap_;  // unless it takes a whole port
   std::map<std::pair<std::string, std::int64_t>, record::UntappedEvent> found_;
   runtime::Timer timer_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
