@@ -194,11 +194,12 @@ class Stack(cluster.ClusterTest):
         idle = f"import socket, time; link = socket.create_connection(('{other}', 6379)); "
         self.install("idler", self.restricted([cluster.PYTHON, "-c", idle + "time.sleep(3600)"]))
         self.wait_ready(f"{RELEASE}-idler")
-        taps = {"node": {"beside": "worker", "to": f"{RELEASE}-node.{self.namespace}.svc:18443"},
-                "queue": {"beside": "idler", "to": f"{RELEASE}-queue:6379"}}
+        taps = {"rpc": {"beside": "worker", "to": f"{RELEASE}-node.{self.namespace}.svc:18443"},
+                "idle": {"beside": "idler", "to": f"{RELEASE}-queue:6379"}}
         waived = ["api:5432", "api:6379", "worker:5432", "worker:6379"]
         done = self.roulette("explore", self.file(taps=taps, explore={"untapped": waived}),
                              "--out", "observed", "--observe")
+        self.assertEqual(done.returncode, 2, done.stderr)
         cells = json.loads((self.folder / "observed/explore.json").read_text())["cells"]
         self.assertEqual([cell["id"] for cell in cells if "a tap for" in cell["id"]],
                          ["(missing)/a tap for idler:6379"], done.stderr)
