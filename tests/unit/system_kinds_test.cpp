@@ -27,8 +27,8 @@ experiment::SystemPlan system_with_part(const std::string& part) {
 
 TEST_CASE("every kind of target and of place can be run") {
   const experiment::Registry& registry = experiment::registry();
-  REQUIRE(registry.all<experiment::PartKind>().size() == 5);
-  REQUIRE(registry.all<experiment::PlaceKind>().size() == 2);
+  REQUIRE(registry.all<experiment::PartKind>().size() == 6);
+  REQUIRE(registry.all<experiment::PlaceKind>().size() == 3);
   for (const auto& named : registry.all<experiment::PartKind>())
     CHECK(registry.find<PartRunner>(named.first) != nullptr);
   for (const auto& named : registry.all<experiment::PlaceKind>())
