@@ -91,7 +91,7 @@ template <class Plan>
 // The part whose `ready` address this URL has, directly or through a tap. Null if there is none, or
 // if several parts share the address: it is a proxy's.
 [[nodiscard]] const PartPlan* part_at(const SystemPlan& plan, const std::string& url);
-// Whether a part is a PartTarget::is_container.
+// Whether a part is a PartTarget::is_container, or there is `via`. A run then watches connections.
 [[nodiscard]] bool has_containers(const SystemPlan& plan);
 
 // The hosts in the addresses of the workload, its witness, `leader` and the probes that the run
