@@ -38,6 +38,7 @@ NamespaceContents shop_namespace() {
                    json::parse(R"({"app": "shop-node"})"),
                    json::parse(R"([{"port": 80, "targetPort": "rpc"}])")},
                   {"signers", "pay", {}, json::parse(R"({"app": "shop-signer"})"), {}}};
+  REQUIRE(out.declare_replaceable({"deployment/shop-api"}).ok());
   REQUIRE(out.narrow({}).ok());
   return out;
 }
@@ -50,12 +51,34 @@ TEST_CASE("a release describes its parts and its node, and keeps pods that have 
     "via": ["api", "node", "signer"],
     "parts": {
       "api": {"pods": {"namespace": "pay", "workload": "deployment/shop-api", "container": "app",
-                       "at_most": 2, "replaceable": true}},
+                       "at_most": 2, "replaceable": true, "own_grace_period": true}},
       "node": {"pods": {"namespace": "pay", "workload": "deployment/shop-node", "at_most": 2,
-                        "replaceable": false, "read_credentials": true},
+                        "replaceable": false, "read_credentials": true, "own_grace_period": true},
                "ready": {"tcp": "btc.pay.svc:80"}},
       "signer": {"pods": {"namespace": "pay", "workload": "statefulset/shop-signer", "at_most": 4,
-                          "replaceable": true}}}})x"));
+                          "replaceable": true, "own_grace_period": true}}}})x"));
+}
+
+TEST_CASE("a pod is replaceable by itself only if its removal loses no more than a kill") {
+  const auto replaceable = [](const std::string& volume, const std::string& mount,
+                              const std::string& sidecars = "") {
+    const std::string pod = R"({"volumes": [{"name": "a", ")" + volume + R"(": {}}],
+        "containers": [{"name": "app", "volumeMounts": [{"name": "a", )" +
+                            mount + R"(}]}],
+        "initContainers": [)" +
+                            sidecars + "]}";
+    return workload_of("deployment", "api", pod.c_str()).is_replaceable();
+  };
+  const std::string writable = R"("mountPath": "/tmp")", kept = "persistentVolumeClaim";
+  for (const char* volume : {"emptyDir", "ephemeral", "hostPath"}) {
+    CHECK_FALSE(replaceable(volume, writable));
+    CHECK(replaceable(volume, R"("readOnly": true)"));
+  }
+  CHECK(replaceable(kept, writable, R"({"name": "migrate"})"));
+  CHECK_FALSE(replaceable(kept, writable, R"({"name": "db", "restartPolicy": "Always"})"));
+  CHECK(replaceable(kept, writable, R"({"name": "proxy", "restartPolicy": "Always",
+      "securityContext": {"readOnlyRootFilesystem": true}})"));
+  CHECK_FALSE(shop_namespace().declare_replaceable({"deployment/none"}).ok());
 }
 
 TEST_CASE("the file's own keys shape the description of a namespace") {
@@ -92,11 +115,26 @@ TEST_CASE("an address that a pod calls is named by its Service") {
 }
 
 TEST_CASE("only a probe that the container itself serves proves a pod's return") {
-  const auto probe = [](const char* container) { return serving_probe(json::parse(container)); };
+  const auto probe = [](const char* container) {
+    return serving_probe(json::parse(container), false);
+  };
   CHECK(probe(R"({"readinessProbe": {"httpGet": {"port": 80}}})") == "httpGet");
   CHECK(probe(R"({"readinessProbe": {"tcpSocket": {}}, "startupProbe": {"exec": {}}})") == "exec");
   CHECK(probe(R"({"readinessProbe": {"tcpSocket": {}}, "livenessProbe": {"exec": {}}})").empty());
   CHECK(probe(R"({"readinessProbe": {"httpGet": {"host": "other"}}})").empty());
+  const auto beside_proxy = [](const char* list, const json& port) {
+    json pod = json::parse(R"({"spec": {"containers": [{"ports": [{"containerPort": 80}]}]}})");
+    pod["spec"]["containers"][0]["readinessProbe"]["httpGet"]["port"] = port;
+    pod["spec"][list].push_back({{"name", "proxy"}, {"restartPolicy", "Always"}});
+    pod["spec"]["containers"][0]["name"] = "app";
+    const PodFacts facts = pod_facts(pod, "app");
+    return serving_probe(facts.spec, facts.has_neighbours);
+  };
+  for (const char* list : {"containers", "initContainers"}) {
+    CHECK(beside_proxy(list, 80) == "httpGet");
+    CHECK(beside_proxy(list, "web") == "httpGet");
+    CHECK(beside_proxy(list, 15020).empty());
+  }
 }
 
 TEST_CASE("a stop signal is read as container runtimes write it") {

@@ -240,7 +240,7 @@ class PodControl final : public PartControl,
   // The kubelet allows two seconds even where the pod allows none.
   std::optional<Duration> grace_period() const override {
     std::uint64_t grace_s = 2;
-    if (!watch_) return std::nullopt;
+    if (!watch_ || !plan().own_grace_period) return std::nullopt;
     for (const PodFacts& pod : watch_->pods()) grace_s = std::max(grace_s, pod.grace_s);
     return seconds(static_cast<std::int64_t>(std::min(grace_s, kMaxPodGraceSeconds)));
   }
@@ -264,7 +264,7 @@ class PodControl final : public PartControl,
       add("node", hit->pod.node);
     }
     const auto probe = [](const std::shared_ptr<PodHit>& hit) {
-      return serving_probe(hit->pod.spec);
+      return serving_probe(hit->pod.spec, hit->pod.has_neighbours);
     };
     if (std::ranges::count(ending_, "", probe) == 0)
       out[record::kSeenReadyBy] = joined(ending_, ",", probe);

@@ -98,6 +98,7 @@ PodsPlan read_pods(const json& object) {
   read_key(object, "victims", out.victims);
   read_key(object, "at_most", out.at_most);
   read_key(object, "replaceable", out.replaceable);
+  read_key(object, "own_grace_period", out.own_grace_period);
   read_key(object, "read_credentials", out.reads_credentials);
   return out;
 }
@@ -163,6 +164,7 @@ KubernetesPlan read_kubernetes_plan(const json& object) {
   read_key(object, "namespace", out.name_space);
   read_key(object, "release", out.release);
   read_key(object, "ignore", out.ignored);
+  read_key(object, "replaceable", out.replaceable);
   const json agent = object.value("agent", json::object());
   read_key(agent, "image", out.agent_image);
   read_key(agent, "namespace", out.agent_namespace);
