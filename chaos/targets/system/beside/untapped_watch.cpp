@@ -22,6 +22,16 @@ bool is_watched_part(const experiment::PartPlan& part) {
          (part.target.own_network && (part.needs.resolves || part.needs.taps));
 }
 
+// Several parts can share a pod, and a tap beside one of them serves all.
+bool runs_in_network(const experiment::TapPlan& tap, const PartVictims& parts,
+                     const std::string& part, const Location& location) {
+  if (tap.beside == part) return true;
+  const auto other = parts.members().find(tap.beside);
+  if (other == parts.members().end()) return false;
+  const std::vector<Location> all = other->second.part.locations();
+  return std::ranges::count(all, location.pod_uid, &Location::pod_uid) > 0;
+}
+
 }  // namespace
 
 UntappedWatch::UntappedWatch(SystemState& system, const PartVictims& parts)
@@ -38,6 +48,7 @@ void UntappedWatch::follow() {
     if (!is_watched_part(member.part.plan())) continue;
     for (Location& location : member.part.locations()) {
       for (const std::string& address : location.addresses) part_at_[address] = name;
+      if (networks_.contains(location.pod_uid)) continue;  // a second watch would end the first
       auto known = before.extract(location.pod_uid);
       const auto network = known ? known.mapped() : std::make_shared<Network>(Network{name, {}});
       networks_[location.pod_uid] = network;
@@ -73,7 +84,7 @@ void UntappedWatch::watch(const std::shared_ptr<Network>& network) {
 void UntappedWatch::resolve_servers(const Network& network) {
   for (const experiment::TapPlan& tap : system_.plan.taps) {
     const auto server = experiment::split_address(tap.to);
-    if (tap.beside != network.part || !server) continue;
+    if (!server || !runs_in_network(tap, parts_, network.part, network.location)) continue;
     if (const std::string address = canonical_ip(server->host); !address.empty()) {
       servers_of_tap_[tap.name].insert(address);
       continue;
@@ -99,12 +110,13 @@ bool UntappedWatch::has_tap_for(const Network& network, const SeenServer& server
     const bool redirects = tap.listen.empty();
     const auto address = experiment::split_address(redirects ? tap.to : tap.listen);
     if (!address || address->port != server.port) return false;
-    if (!redirects) return true;
+    const bool is_here = runs_in_network(tap, parts_, network.part, network.location);
+    // Beside a part, `listen` is a loopback address, which no other network can reach.
+    if (!redirects) return is_here || tap.beside.empty();
     const auto known = servers_of_tap_.find(tap.name);
-    return tap.beside == network.part &&
-           (network.location.taps_by_port ||
-            (known != servers_of_tap_.end() &&
-             std::ranges::count(known->second, owner(server.address), owner) > 0));
+    return is_here && (network.location.taps_by_port ||
+                       (known != servers_of_tap_.end() &&
+                        std::ranges::count(known->second, owner(server.address), owner) > 0));
   });
 }
 
