@@ -176,6 +176,8 @@ class Stack(cluster.ClusterTest):
         self.assertEqual((done.returncode, explored["verdict"]), (1, "fail"), done.stderr)
         self.assertIn("violated", self.kills_at_broadcast(explored), done.stderr)
         self.assertTrue(self.paid_twice())
+        self.assertEqual([cell["id"] for cell in explored["cells"]
+                          if "a tap for" in cell["id"] or "the connections of" in cell["id"]], [])
         self.assertNotIn("bystander", json.dumps(explored))
         self.assertNotIn(PASSWORD, json.dumps(explored) + done.stdout + done.stderr)
         self.check_one_agent_on_each_node()
