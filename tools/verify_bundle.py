@@ -2503,6 +2503,9 @@ class Run:
             integer(record, "fault_id")
             self.faults.append(record)
 
+    def knows_event(self, kind: str) -> bool:
+        return kind in EVENTS
+
     def load_events(self):
         """A defect of one line leaves the others readable; what needs events stays open."""
         numbers, started, last, self.chain_end = {}, set(), 0, None
@@ -2514,7 +2517,7 @@ class Run:
                     defect = "seq %d of %s: an event was lost or moved" % (event["seq"], life[0])
                 elif integer(event, "t_us") < last:
                     defect = "it is not in chronological order"
-                elif kind not in EVENTS:
+                elif not self.knows_event(kind):
                     defect = "unknown event %s" % kind
                 elif kind in TOOLS_OWN and not life[0].startswith("tool-"):
                     defect = "%s may not be logged by %s" % (kind, life[0])
@@ -4607,6 +4610,10 @@ class OwnSystem(Run):
         self.claims[name] = state
         if state == "open":
             self.doubts.append("the claim %s is open" % name)
+
+    def knows_event(self, kind: str) -> bool:
+        """Only an exploration reads which connections have passed no tap."""
+        return kind == "untapped" or super().knows_event(kind)
 
     def load_all(self, *of_workload: Tuple[str, Callable[[], None]]) -> None:
         self.load(*of_workload, ("faults", self.load_faults), ("events", self.load_events),

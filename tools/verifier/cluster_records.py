@@ -418,6 +418,9 @@ class Run:
             integer(record, "fault_id")
             self.faults.append(record)
 
+    def knows_event(self, kind: str) -> bool:
+        return kind in EVENTS
+
     def load_events(self):
         """A defect of one line leaves the others readable; what needs events stays open."""
         numbers, started, last, self.chain_end = {}, set(), 0, None
@@ -429,7 +432,7 @@ class Run:
                     defect = "seq %d of %s: an event was lost or moved" % (event["seq"], life[0])
                 elif integer(event, "t_us") < last:
                     defect = "it is not in chronological order"
-                elif kind not in EVENTS:
+                elif not self.knows_event(kind):
                     defect = "unknown event %s" % kind
                 elif kind in TOOLS_OWN and not life[0].startswith("tool-"):
                     defect = "%s may not be logged by %s" % (kind, life[0])

@@ -70,6 +70,10 @@ class OwnSystem(Run):
         if state == "open":
             self.doubts.append("the claim %s is open" % name)
 
+    def knows_event(self, kind: str) -> bool:
+        """Only an exploration reads which connections have passed no tap."""
+        return kind == "untapped" or super().knows_event(kind)
+
     def load_all(self, *of_workload: Tuple[str, Callable[[], None]]) -> None:
         self.load(*of_workload, ("faults", self.load_faults), ("events", self.load_events),
                   ("taps", self.load_taps), ("parts", self.load_parts))
