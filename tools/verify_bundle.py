@@ -2377,6 +2377,7 @@ class Chain:
 
 class Run:
     """All records, or for each source why it cannot be used."""
+    MORE_EVENTS = ()
 
     def __init__(self, archive, rules=CURRENT_RULES):
         self.archive, self.defects = archive, collections.defaultdict(list)
@@ -2503,9 +2504,6 @@ class Run:
             integer(record, "fault_id")
             self.faults.append(record)
 
-    def knows_event(self, kind: str) -> bool:
-        return kind in EVENTS
-
     def load_events(self):
         """A defect of one line leaves the others readable; what needs events stays open."""
         numbers, started, last, self.chain_end = {}, set(), 0, None
@@ -2517,7 +2515,7 @@ class Run:
                     defect = "seq %d of %s: an event was lost or moved" % (event["seq"], life[0])
                 elif integer(event, "t_us") < last:
                     defect = "it is not in chronological order"
-                elif not self.knows_event(kind):
+                elif kind not in EVENTS and kind not in self.MORE_EVENTS:
                     defect = "unknown event %s" % kind
                 elif kind in TOOLS_OWN and not life[0].startswith("tool-"):
                     defect = "%s may not be logged by %s" % (kind, life[0])
@@ -4572,6 +4570,7 @@ class OwnSystem(Run):
     """What every run on a user's system has: parts, taps and faults. A doubt leaves no pass."""
     RECORDS = {"state/taps.ndjson", PARTS_RECORD, OBSERVED_RECORD}
     ENVIRONMENT = {"format", "parts", "taps", "terms", "version"}
+    MORE_EVENTS = ("untapped",)  # only an exploration reads it
     doubts: Spool[str]
     messages: Spool[Tuple[str, bool, List[str], int]]  # held: tap, whether an answer, names, time
     losses: Table[Tuple[str, str, Optional[int]], None]  # fate, tap, time
@@ -4610,10 +4609,6 @@ class OwnSystem(Run):
         self.claims[name] = state
         if state == "open":
             self.doubts.append("the claim %s is open" % name)
-
-    def knows_event(self, kind: str) -> bool:
-        """Only an exploration reads which connections have passed no tap."""
-        return kind == "untapped" or super().knows_event(kind)
 
     def load_all(self, *of_workload: Tuple[str, Callable[[], None]]) -> None:
         self.load(*of_workload, ("faults", self.load_faults), ("events", self.load_events),

@@ -292,6 +292,7 @@ class Chain:
 
 class Run:
     """All records, or for each source why it cannot be used."""
+    MORE_EVENTS = ()
 
     def __init__(self, archive, rules=CURRENT_RULES):
         self.archive, self.defects = archive, collections.defaultdict(list)
@@ -418,9 +419,6 @@ class Run:
             integer(record, "fault_id")
             self.faults.append(record)
 
-    def knows_event(self, kind: str) -> bool:
-        return kind in EVENTS
-
     def load_events(self):
         """A defect of one line leaves the others readable; what needs events stays open."""
         numbers, started, last, self.chain_end = {}, set(), 0, None
@@ -432,7 +430,7 @@ class Run:
                     defect = "seq %d of %s: an event was lost or moved" % (event["seq"], life[0])
                 elif integer(event, "t_us") < last:
                     defect = "it is not in chronological order"
-                elif not self.knows_event(kind):
+                elif kind not in EVENTS and kind not in self.MORE_EVENTS:
                     defect = "unknown event %s" % kind
                 elif kind in TOOLS_OWN and not life[0].startswith("tool-"):
                     defect = "%s may not be logged by %s" % (kind, life[0])

@@ -31,6 +31,7 @@ class OwnSystem(Run):
     """What every run on a user's system has: parts, taps and faults. A doubt leaves no pass."""
     RECORDS = {"state/taps.ndjson", PARTS_RECORD, OBSERVED_RECORD}
     ENVIRONMENT = {"format", "parts", "taps", "terms", "version"}
+    MORE_EVENTS = ("untapped",)  # only an exploration reads it
     doubts: Spool[str]
     messages: Spool[Tuple[str, bool, List[str], int]]  # held: tap, whether an answer, names, time
     losses: Table[Tuple[str, str, Optional[int]], None]  # fate, tap, time
@@ -69,10 +70,6 @@ class OwnSystem(Run):
         self.claims[name] = state
         if state == "open":
             self.doubts.append("the claim %s is open" % name)
-
-    def knows_event(self, kind: str) -> bool:
-        """Only an exploration reads which connections have passed no tap."""
-        return kind == "untapped" or super().knows_event(kind)
 
     def load_all(self, *of_workload: Tuple[str, Callable[[], None]]) -> None:
         self.load(*of_workload, ("faults", self.load_faults), ("events", self.load_events),
