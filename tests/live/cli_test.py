@@ -96,7 +96,8 @@ class Cli(unittest.TestCase):
         nothing = ["run", folder, "--etcd", "/nonexistent", "--runs", folder / "runs"]
         done = roulette(*nothing)
         self.assertEqual(done.returncode, 2, done.stderr)
-        table = done.stderr[done.stderr.index("\nexperiment "):].split("\n")[2:]
+        *table, last = done.stderr[done.stderr.index("\nexperiment "):].splitlines()[2:]
+        self.assertRegex(last, "^cleanup: .*left: nothing$")
         rows = [line.split()[:2] for line in table if line]
         self.assertEqual(rows, [["first.yaml", "none"], ["second.yaml", "none"]])
         (folder / "third.yaml").write_text(TEXT.replace("seed: 3", "sede: 3"))

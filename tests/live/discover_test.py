@@ -127,7 +127,7 @@ class Guesses(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         text = (folder / "ours.yaml").read_text()
         guessed = re.findall(r"(?m)^guess: (\S+) is .*, because ", done.stderr)
-        self.assertEqual(re.findall(r"(?m)^  # guess: (\S+) is .*, because ", text), guessed)
+        self.assertEqual(re.findall(r"(?m)^ +# guess: (\S+) is .*, because ", text), guessed)
         return guessed, int(re.search(r'url: "http://127.0.0.1:(\d+)/payouts"', text)[1])
 
     def test_infrastructure_is_never_the_service(self):

@@ -223,8 +223,8 @@ class Runs(hidden_bugs_test.Service):
         def answer():
             while True:
                 with control.accept()[0] as asking:
-                    asking.recv(4096)
-                    asking.send(json.dumps(status).encode() + b"\n")
+                    if asking.recv(4096):  # a tap also ignores a client that asks nothing
+                        asking.send(json.dumps(status).encode() + b"\n")
         threading.Thread(target=answer, daemon=True).start()
         done = self.tool("run", self.experiment("careful", self.fault("partition", 500)))
         self.assertNotEqual(done.returncode, 0)

@@ -145,7 +145,7 @@ class Taps(unittest.TestCase):
         status = {"told": "status", "listen": listen, "to": to, "pid": 2, "links": 0, "held": False}
 
         def answer():
-            for _ in range(2):
+            for _ in range(3):  # a dry run checks the tap, and then describes it
                 with control.accept()[0] as asking:
                     asking.recv(4096)
                     asking.send(json.dumps(status).encode() + b"\n")

@@ -144,17 +144,10 @@ TEST_CASE("a retry continues at the step that got no answer, at any URL, and sta
 
 TEST_CASE("a redirect is followed, with the credentials, only to a listed server") {
   const ScriptedServer leader(responses({{200, "{}"}}));
-  int status = 307;
-  std::string listed = leader.url(), outcome = "unknown ";
-  SECTION("listed") {
-    outcome = "accepted ";
-  }
-  SECTION("another port is listed") {
-    listed = "http://127.0.0.1:1";
-  }
-  SECTION("the server may have acted on the POST") {
-    status = 303;
-  }
+  const int status = GENERATE(307, 303);  // after a 303, the server may have acted on the POST
+  const bool is_listed = GENERATE(true, false);
+  const std::string listed = is_listed ? leader.url() : "http://127.0.0.1:1";
+  const std::string outcome = is_listed && status == 307 ? "accepted " : "unknown ";
   const std::string redirect = "HTTP/1.1 " + std::to_string(status) +
                                " X\r\nLocation: " + leader.url() +
                                "/there\r\nContent-Length: 0\r\n\r\n";

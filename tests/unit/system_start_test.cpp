@@ -92,25 +92,31 @@ TEST_CASE_METHOD(StartedParts, "a step is repeated until it succeeds, and follow
 
 TEST_CASE_METHOD(StartedParts, "a start that cannot succeed ends the run's setup") {
   json part = shell("exec sleep 600"), slow = shell("exec sleep 600");
+  const auto check_start_fails = [&] {
+    const Status started = start({{"part", part}});
+    REQUIRE_FALSE(started.ok());
+    CHECK(started.error().kind == ErrorKind::Preflight);
+  };
   SECTION("a step before it fails") {
     part["before_start"].push_back(shell("exit 3"));
+    check_start_fails();
   }
   SECTION("a step before it takes too long") {
     slow["timeout_ms"] = 1;
     part["before_start"].push_back(slow);
+    check_start_fails();
   }
   SECTION("it cannot be seen whether a step has been done") {
     std::filesystem::create_symlink("loop", path("loop"));
     part["before_start"].push_back(shell("true"));
     part["before_start"][0]["creates"] = path("loop/data");
+    check_start_fails();
   }
   SECTION("it is not ready within its own limit") {
     part["after_start"].push_back(slow);
     part["start_within_s"] = 1;
+    check_start_fails();
   }
-  const Status started = start({{"part", part}});
-  REQUIRE_FALSE(started.ok());
-  CHECK(started.error().kind == ErrorKind::Preflight);
 }
 
 TEST_CASE("`after` names parts, has no cycle, and is reversed at the end") {
