@@ -102,21 +102,20 @@ void UntappedWatch::resolve_servers(const Network& network) {
 }
 
 // A tap follows its name, so it also leads to the pods that have replaced those of its server.
+// Connections to a `listen` address are on loopback and never come here, but that tap's own do.
 bool UntappedWatch::has_tap_for(const Network& network, const SeenServer& server) const {
   const auto owner = [this](const std::string& address) {
     return part_at_.contains(address) ? part_at_.at(address) : address;
   };
   return std::ranges::any_of(system_.plan.taps, [&](const experiment::TapPlan& tap) {
-    const bool redirects = tap.listen.empty();
-    const auto address = experiment::split_address(redirects ? tap.to : tap.listen);
-    if (!address || address->port != server.port) return false;
-    const bool is_here = runs_in_network(tap, parts_, network.part, network.location);
-    // Beside a part, `listen` is a loopback address, which no other network can reach.
-    if (!redirects) return is_here || tap.beside.empty();
+    const auto address = experiment::split_address(tap.to);
+    if (!address || address->port != server.port ||
+        !runs_in_network(tap, parts_, network.part, network.location))
+      return false;
+    if (tap.listen.empty() && network.location.taps_by_port) return true;
     const auto known = servers_of_tap_.find(tap.name);
-    return is_here && (network.location.taps_by_port ||
-                       (known != servers_of_tap_.end() &&
-                        std::ranges::count(known->second, owner(server.address), owner) > 0));
+    return known != servers_of_tap_.end() &&
+           std::ranges::count(known->second, owner(server.address), owner) > 0;
   });
 }
 
