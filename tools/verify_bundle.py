@@ -2377,7 +2377,7 @@ class Chain:
 
 class Run:
     """All records, or for each source why it cannot be used."""
-    MORE_EVENTS = ()
+    MORE_EVENTS: Tuple[str, ...] = ()
 
     def __init__(self, archive, rules=CURRENT_RULES):
         self.archive, self.defects = archive, collections.defaultdict(list)
