@@ -77,7 +77,7 @@ void UntappedWatch::watch(const std::shared_ptr<Network>& network) {
     network->is_watched = network->is_asked = reply.ok();
     network->next_try = system_.loop.now() + kWatchRetry;
     if (!reply) network->problem = reply.error().message;
-    if (reply && !network->location.taps_by_port) resolve_servers(*network);
+    if (reply) resolve_servers(*network);
   });
 }
 
@@ -85,6 +85,7 @@ void UntappedWatch::resolve_servers(const Network& network) {
   for (const experiment::TapPlan& tap : system_.plan.taps) {
     const auto server = experiment::split_address(tap.to);
     if (!server || !runs_in_network(tap, parts_, network.part, network.location)) continue;
+    if (tap.listen.empty() && network.location.taps_by_port) continue;
     if (const std::string address = canonical_ip(server->host); !address.empty()) {
       servers_of_tap_[tap.name].insert(address);
       continue;
