@@ -219,7 +219,7 @@ TEST_CASE("a part that dies without a fault is reported with its log, and one th
     run.parts.restore_all();
   } else {
     REQUIRE(run.first->signal(SIGKILL).ok());
-    run.await([&] { return !run.part().find(); });
+    run.await([&] { return run.first->gone() && !run.part().find(); });
   }
   run.parts.look_for_deaths();
   const Health& health = run.state.health;
