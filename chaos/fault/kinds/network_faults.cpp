@@ -135,12 +135,12 @@ void add_network_fault(experiment::Registry& registry, NetworkAction action,
                      .effect = delays ? FaultEffect::Slows : FaultEffect::Cuts,
                      .targets = {FaultTarget::Process, FaultTarget::Part, FaultTarget::Tap},
                      .recoveries = {targets::RecoverHow::Continue},
-                     .parameters = {{kForMs, 1, kMostNetworkFaultMs}},
+                     .parameters = {{.name = kForMs, .least = 1, .most = kMostNetworkFaultMs, .meaning = "How long the fault lasts; with `late-retry`, the least age of a request."}},
                      .network = action};
   if (action == NetworkAction::LoseNode) traits.targets = {FaultTarget::Part};
   if (delays) {
-    traits.parameters.push_back({kDelayMs, 1, kMostNetworkDelayMs});
-    traits.parameters.push_back({kJitterMs, 0, kMostNetworkDelayMs, true});
+    traits.parameters.push_back({.name = kDelayMs, .least = 1, .most = kMostNetworkDelayMs, .meaning = "The delay of the message, or of all traffic in each direction."});
+    traits.parameters.push_back({.name = kJitterMs, .most = kMostNetworkDelayMs, .optional = true, .meaning = "How much the delay varies either way, up to `delay_ms`. Default: 0."});
   }
   add_fault(registry, std::make_shared<NetworkFaultKind>(std::move(traits)), wording);
 }

@@ -37,7 +37,7 @@ class LosePower final : public FaultKind {
                                    .most = kMostSyncStallMs,
                                    .optional = true,
                                    .on_cluster = false,
-                                   .needs_point = true}},
+                                   .needs_point = true, .meaning = "Let no sync of the part return for this long after the fault is armed."}},
                    .watches_writes = true}) {}
 
   void armed(const FaultParameters& given, targets::Victims& victims,

@@ -143,7 +143,7 @@ std::span<const judge::Wording> signing_wording() {
        "Kill and restart the member before the probe, list every member's endpoint under `urls`, "
        "and let the load last until the probe is over."},
       {"no-conflict-refused", "no conflicting request for a signed slot was refused",
-       "List the signer's response to a conflict under `refused`, or raise `conflict_share`."},
+       "List the signer's response to a conflict under `refused`, or lengthen the load."},
       {"no-conflict-across-kill",
        "no slot was requested before a member's kill and refused for another digest after it",
        "Use a longer load (`duration_s`, --duration), or inject the last fault earlier."},
