@@ -1,4 +1,5 @@
-# Quorum Roulette: see README.md for the two commands and docs/ARCHITECTURE.md for the map.
+# Quorum Roulette: see README.md for the two commands and docs/internals/architecture.md for the
+# map.
 cmake_minimum_required(VERSION 3.25)
 project(quorum-roulette VERSION 0.3.0 LANGUAGES C CXX)
 

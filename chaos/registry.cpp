@@ -15,7 +15,7 @@
 namespace roulette::chaos::experiment {
 namespace {
 
-// In the order in which schemas, messages and docs/FAULTS.md list them.
+// In the order in which schemas, messages and docs/reference/fault-kinds.md list them.
 void register_faults(Registry& out) {
   fault::register_kill(out);
   fault::register_terminate(out);

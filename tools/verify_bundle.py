@@ -6,8 +6,8 @@
                    [--audit-log FOLDER] [--min-rules N] [--first]
   verify_bundle.py CANARY-FOLDER [--head SHA256] [the same options]
 
-Every hash, curve, parser and invariant below is implemented in this file, from docs/EVIDENCE.md,
-docs/RECORDS.md and docs/INVARIANTS.md, so it shares no code with the tool that it checks. --first
+Every hash, curve, parser and invariant below is implemented in this file, from docs/audit/evidence.md,
+docs/reference/records.md and docs/audit/verdict.md, so it shares no code with the tool that it checks. --first
 stops at the first finding. --min-rules refuses a verdict under an older version of the rules.
 --audit-log reports the explored runs and key renewals of that log which the bundle leaves out.
 Large bundles need temporary space in $TMPDIR or /var/tmp.
@@ -138,7 +138,7 @@ class FirstFinding(Exception):
 
 
 class Unreadable(Exception):
-    """A record that is not what docs/RECORDS.md says: file:line and why."""
+    """A record that is not what docs/reference/records.md says: file:line and why."""
 
 
 MISREAD = (KeyError, TypeError, ValueError, IndexError, AttributeError, OverflowError,
@@ -184,7 +184,7 @@ def is_whole(number):
 
 
 # ---- verifier/record_types.py --------------------------------------------------------------------
-# The shapes of the records in docs/RECORDS.md, as far as the typed modules read them.
+# The shapes of the records in docs/reference/records.md, as far as the typed modules read them.
 #
 # They are for the type checker, and validate nothing. A record of another shape raises one of
 # MISREAD where it is used, which becomes a finding.
@@ -340,7 +340,7 @@ class Verdict(Results, total=False):
 
 # ---- verifier/formats.py -------------------------------------------------------------------------
 # The versions of rules and views that this file knows, and the files that mark a kind of bundle.
-# docs/EVIDENCE.md lists what each version changed. A verdict.json of the first names none.
+# docs/audit/evidence.md lists what each version changed. A verdict.json of the first names none.
 FIRST_RULES, NONCE_RULES, CLAIM_RULES, CURRENT_RULES = 1, 3, 4, 4
 OLDEST_WORDING = {1: 1, 2: 2, 3: 2, 4: 6}  # by the version of the rules
 RECORDED_UNDER = {2: 1, 3: 2, 4: 4}  # version of journal.json -> the oldest rules that may judge it
@@ -5995,7 +5995,7 @@ def state_of_form(signing: SigningTerms, valid: Iterable[SignRequest]) -> str:
 
 
 # ---- verifier/signing.py -------------------------------------------------------------------------
-# Derives the invariants of a user's own signer again (docs/SIGNING_INVARIANTS.md).
+# Derives the invariants of a user's own signer again (docs/audit/signer-checks.md).
 SIGNING_INVARIANTS = ["signature-valid", "nonce-unique", "threshold-enforced", "member-rejoins",
                       "quorum-continuity", "one-signature-per-slot", "parts-return"]
 MOST_SKIPPED_TURNS = 20_000_000
@@ -8370,7 +8370,7 @@ def verify_exploration(archive: Archive, trusted: Optional[str], report: Report,
 
 
 # ---- verifier/ceremonies.py ----------------------------------------------------------------------
-# Verifies a bundle of key ceremonies (docs/CEREMONY_BUNDLES.md).
+# Verifies a bundle of key ceremonies (docs/cluster/keys.md).
 MOST_CEREMONY_BYTES, MOST_EPOCHS, MOST_MEMBERS, LATEST_TIME = 32 << 20, 10000, 128, 253402300799
 Point = Optional[Affine]  # None: infinity
 

@@ -48,7 +48,7 @@ Result<int> canary_command(const CanaryOptions& options) {
 
 const Registration kCanaryCommand(Task::Run, "canary", [](Command& c) {
   c.summary = "Run an experiment continuously, in segments that are judged, bundled and chained";
-  c.details = "The same command resumes the chain. See docs/CANARY.md.";
+  c.details = "The same command resumes the chain. See docs/guides/long-runs.md.";
   c.example = "roulette canary payout.yaml --out canary --duration 600 --metrics 127.0.0.1:9464";
   c.exit_codes =
       "0 also after SIGTERM, if every finished segment passed. 1: a segment failed or "

@@ -1,8 +1,8 @@
 // How a command of `roulette` declares itself: name, help text, flags and the function to run.
 //
 // To add a command, write one file with a `Registration` and list it in CMakeLists.txt. The parser
-// (main.cpp), --help, the man page, the shell completion and docs/COMMANDS.md (help.h) are all
-// derived from these declarations.
+// (main.cpp), --help, the man page, the shell completion and docs/reference/commands.md (help.h)
+// are all derived from these declarations.
 //
 // Invariant: a command returns an error, which main.cpp prints, or an exit code (exit_code.h) after
 // printing why. JSON goes to stdout, progress to stderr.

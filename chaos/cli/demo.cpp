@@ -126,7 +126,7 @@ class Demo final : public engine::Strategy {
     if (!showed_both())
       return Error{ErrorKind::Preflight,
                    "the demo did not show both the double payment and its fix: see above"};
-    std::cout << "next: to test your own service, read docs/GETTING_STARTED_SERVICE.md\n";
+    std::cout << "next: to test your own service, read docs/start/payout-service.md\n";
     return kExitPass;
   }
 

@@ -86,7 +86,7 @@ void print_text(const judge::Verdict& verdict, const std::string& run_dir,
     std::printf("\nTimeline of %s:\n  %s\n", first.subject.c_str(), first.title.c_str());
   }
   if (story.empty())
-    std::printf("  (it concerns no single %s; see docs/INVARIANTS.md)\n",
+    std::printf("  (it concerns no single %s; see docs/audit/verdict.md)\n",
                 verdict.labels.operation.c_str());
   else
     print_story(story);

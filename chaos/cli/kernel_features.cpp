@@ -1,4 +1,4 @@
-// See kernel_features.h. docs/INSTALLING.md has the same table.
+// See kernel_features.h. docs/start/installing.md has the same table.
 #include "chaos/cli/kernel_features.h"
 
 #include <algorithm>

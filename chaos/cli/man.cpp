@@ -1,4 +1,4 @@
-// `roulette man`: the reference of all commands, as a man page or as docs/COMMANDS.md.
+// `roulette man`: the reference of all commands, as a man page or as docs/reference/commands.md.
 #include <algorithm>
 #include <iostream>
 #include <regex>
@@ -63,11 +63,11 @@ void print_markdown_section(const Command& command) {
 }
 
 void print_markdown(const Manual& manual) {
-  std::cout
-      << "# Commands\n\nThis page is generated: `roulette man --markdown > docs/COMMANDS.md`. "
-         "`roulette COMMAND --help` prints the same text.\n\n"
-      << kConventions << "\n\nExit codes: " << manual.front().exit_codes
-      << "\n\n| Task | Command | What it does |\n|---|---|---|\n";
+  std::cout << "# Commands\n\nThis page is generated: `roulette man --markdown > "
+               "docs/reference/commands.md`. "
+               "`roulette COMMAND --help` prints the same text.\n\n"
+            << kConventions << "\n\nExit codes: " << manual.front().exit_codes
+            << "\n\n| Task | Command | What it does |\n|---|---|---|\n";
   std::optional<Task> task;
   for (const Command* command : subcommands(manual, manual.front())) {
     std::cout << "| " << (task == command->task ? "" : title(command->task)) << " | [`"

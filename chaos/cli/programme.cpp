@@ -34,10 +34,9 @@ Result<evidence::programme::ProgrammeFile> read_file(const fs::path& folder) {
   const std::string path = (folder / kProgrammeFile).string();
   const auto text = runtime::read_whole_file(path, kMaxProgrammeBytes);
   if (!text)
-    return Error{
-        ErrorKind::Usage,
-        text.error().message +
-            "; this file names the operator and the testers: see docs/PROGRAMME.md for a template"};
+    return Error{ErrorKind::Usage, text.error().message +
+                                       "; this file names the operator and the testers: see "
+                                       "docs/audit/programme.md for a template"};
   return evidence::programme::parse_programme({text->begin(), text->end()}, path);
 }
 

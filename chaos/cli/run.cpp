@@ -8,7 +8,7 @@ namespace {
 
 const Registration kRunCommand(Task::Run, "run", [](Command& c) {
   c.summary = "Run experiments: apply load, inject faults and print a verdict";
-  c.details = "docs/FAULTS.md describes each fault.";
+  c.details = "docs/reference/fault-kinds.md describes each fault.";
   c.example = "roulette run chaos/experiments/mid-round-kills.yaml --seed 7";
   c.exit_codes = "1: the verdict is `fail`, or the run is worse than its --baseline.";
   c.reads_planted_bug = true;

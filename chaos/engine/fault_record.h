@@ -1,4 +1,4 @@
-// One fault of a run as it went, and its lines in faults.ndjson (docs/RECORDS.md).
+// One fault of a run as it went, and its lines in faults.ndjson (docs/reference/records.md).
 //
 // Invariant: a line says what was done and seen, one victim a line; what never fired says why not.
 // Whether that suffices is the verdict's business.

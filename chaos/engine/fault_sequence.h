@@ -1,5 +1,5 @@
-// Tries the faults of a file with `sequence` one cell at a time (docs/SEQUENCES.md). A cell is a
-// fault and the `during_recovery` faults that follow it.
+// Tries the faults of a file with `sequence` one cell at a time (docs/guides/faults.md). A cell is
+// a fault and the `during_recovery` faults that follow it.
 //
 // Invariant: a cell begins only when the one before it is over and an operation that was first
 // requested after that has succeeded, so each cell meets a working system. If none succeeds, or if

@@ -6,7 +6,7 @@
 // today's. Only the sentences and views of an earlier release are left to the signature. Without a
 // key to trust it shows consistency only: anybody who has the records can bundle altered ones.
 
-//   RUN/experiment.yaml ...   the run's records as docs/RECORDS.md has them; never secrets or logs
+//   RUN/experiment.yaml ...   the run's records (docs/reference/records.md); never secrets or logs
 //   RUN/chains.json           the event log's hash chains and Merkle root (event_chain.h)
 //   RUN/...                   views.h: the same facts in other tools' formats
 //   RUN/operator.pub.pem      the key that signed, for the signature; to trust it is another matter

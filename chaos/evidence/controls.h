@@ -1,4 +1,4 @@
-// What one run says about each requirement of controls.json (docs/CONTROLS.md).
+// What one run says about each requirement of controls.json (docs/audit/programme.md).
 //
 // Invariants: a statement about the system is evidence only if the run passed, its invariants held
 // and a fault that tests it was proven on a part that takes part in an operation. Nothing here says

@@ -1,5 +1,5 @@
 // The software that a run tested, read from its environment.json, and the difference between two
-// runs (docs/TESTED_SOFTWARE.md).
+// runs (docs/audit/evidence.md).
 //
 // Invariant: what a run did not identify is never reported as unchanged.
 #pragma once

@@ -152,7 +152,7 @@ class Documents {
     for (const auto& one : facts_.verdict.invariants) {
       const json part{{"id", objective_of(one)},
                       {"name", "objective"},
-                      {"prose", "Invariant " + one.id + " as defined in docs/INVARIANTS.md."}};
+                      {"prose", "Invariant " + one.id + " as defined in the manual."}};
       out.push_back({{"control-id", one.id}, {"parts", json::array({part})}});
     }
     return out;

@@ -1,5 +1,6 @@
 // How a workload talks to a user's system: `request` or `driver`, `accepted`, `refused` and
-// `unknown`, under the workload's key in `system` (docs/REQUESTS.md, docs/DRIVERS.md).
+// `unknown`, under the workload's key in `system` (docs/guides/requests.md,
+// docs/guides/requests.md).
 //
 // Invariant: a plan without a defect has either a request or a driver, and each placeholder in a
 // step is one of the workload's or was saved by an earlier step.

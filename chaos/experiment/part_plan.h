@@ -125,7 +125,7 @@ struct HostPort {
 [[nodiscard]] std::optional<PlanDefect> part_defect(const PartPlan& part, const std::string& at);
 
 // "signer-1.fsync.before", "signer-1.rename(*.json).after", "signer-1.send(7000).before": a system
-// call of a part (docs/SYSTEM_CALLS.md).
+// call of a part (docs/guides/faults.md).
 struct CallPoint {
   std::string part;
   std::string call;    // "fsync", "rename" or "send"

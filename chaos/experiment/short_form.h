@@ -1,5 +1,5 @@
 // The short form of an experiment file: the keys of `system` and of the extension stand at the top
-// level, and some have defaults (docs/YOUR_SYSTEM.md).
+// level, and some have defaults (docs/reference/experiment-file.md).
 //
 // Invariant: only input is read in this form. Experiment::text, and so every run folder, plan and
 // bundle, has the long form with these defaults written out, so a later release may change them.

@@ -1,4 +1,5 @@
-// How a part starts: `after`, `before_start`, `after_start` and `start_within_s` (docs/PARTS.md).
+// How a part starts: `after`, `before_start`, `after_start` and `start_within_s`
+// (docs/guides/your-system.md).
 //
 // Invariant: without a defect, `after` names only parts and has no cycle. Runs nothing.
 #pragma once

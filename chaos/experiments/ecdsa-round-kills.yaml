@@ -1,4 +1,4 @@
-# Threshold ECDSA, killed in every round. See docs/ECDSA_SESSIONS.md.
+# Threshold ECDSA, killed in every round. See docs/cluster/threshold-ecdsa.md.
 title: Threshold ECDSA signers and coordinators are killed in every round
 description: >-
   While a 3-of-5 DKLs23 cluster pays, signers are killed before, while and after they send each of the three rounds, and

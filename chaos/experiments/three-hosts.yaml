@@ -1,4 +1,4 @@
-# The three-machine layout of docs/DEPLOY.md, with each machine cut off in turn. tools/three-hosts runs this file.
+# The three-machine layout of docs/cluster/deploying.md, with each machine cut off in turn. tools/three-hosts runs this file.
 title: Each of three hosts is cut off in turn
 description: >-
   The processes are spread over three hosts as `roulette deploy` spreads them. Each host loses its network for ten

@@ -19,7 +19,7 @@ namespace roulette::chaos::explore {
 [[nodiscard]] std::string command_digest(const std::vector<std::string>& words,
                                          const std::filesystem::path& folder);
 
-// An error names a part that ran another build in the later run (docs/TESTED_SOFTWARE.md). A
+// An error names a part that ran another build in the later run (docs/audit/evidence.md). A
 // process that only came or went is not another build.
 [[nodiscard]] Status check_same_programs(const std::filesystem::path& earlier_run,
                                          const std::filesystem::path& later_run);

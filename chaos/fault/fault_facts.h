@@ -1,5 +1,5 @@
 // What was done to one victim of a fault and what was seen of it: the fields of its line in
-// faults.ndjson (docs/RECORDS.md) from which its kind proves it. Times are monotonic.
+// faults.ndjson (docs/reference/records.md) from which its kind proves it. Times are monotonic.
 #pragma once
 
 #include <string>

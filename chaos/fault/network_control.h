@@ -24,7 +24,7 @@ struct NetworkFault {
   Duration delay{}, jitter{};  // in each direction, between delay - jitter and delay + jitter
 };
 
-// What proves a network fault (docs/NETWORK_FAULTS.md).
+// What proves a network fault (docs/guides/network-faults.md).
 struct NetworkEvidence {
   // Packets, reads or connections of the system's own that met the fault. Probes do not count.
   std::int64_t affected = 0;

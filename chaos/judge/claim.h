@@ -34,7 +34,7 @@ struct Claim {
   [[nodiscard]] ClaimState state() const;
   void add(Claim more);
 
-  std::string id;  // lower case with hyphens; docs/INVARIANTS.md lists them
+  std::string id;  // lower case with hyphens; docs/audit/verdict.md lists them
   std::uint64_t checked = 0;
   std::uint64_t violation_count = 0;  // also those that were not kept
   std::vector<Finding> violations = {}, doubts = {}, waivers = {}, notes = {};

@@ -1,4 +1,4 @@
-// Which parts of a user's own system take part in an operation (docs/INVARIANTS.md, "Strength").
+// Which parts of a user's own system take part in an operation (docs/audit/verdict.md, "Strength").
 //
 // Invariant: being listed under `parts` is not enough. The records or the addresses in the file
 // must connect a part with the operations, so a part that does take part can be missing here.

@@ -2,7 +2,7 @@
 //
 // Invariant: the same records judged under the same rules give the same result, statuses, counts
 // and findings in every later build. A change to any of these needs a new version and is gated by
-// `RunRecords::rules`. docs/EVIDENCE.md lists what each version changed.
+// `RunRecords::rules`. docs/audit/evidence.md lists what each version changed.
 #pragma once
 
 #include <cstdint>

@@ -29,7 +29,7 @@ class EventReader {
     if (tools_own(event) && !head.process.starts_with("tool-"))
       return f.fail("'" + event + "' is not for " + head.process.str() + " to say");
     if (!take_common(f, head, event) && !(more_ && more_(f, head, event)) && !told_only(event))
-      f.fail("unknown event '" + event + "' (docs/RECORDS.md, section 1)");
+      f.fail("unknown event '" + event + "' (docs/reference/records.md)");
   }
 
   static bool tools_own(const std::string& event) {

@@ -1,5 +1,5 @@
 // What every run records, whatever its workload and system: faults, taps and the tool's own events,
-// each value with the line that it was read from (docs/RECORDS.md).
+// each value with the line that it was read from (docs/reference/records.md).
 //
 // Invariant: every value was read from a record and is well formed. A file that is missing, has
 // another format or version, or holds one malformed line is not `complete()`, and no invariant that

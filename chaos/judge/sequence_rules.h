@@ -1,4 +1,4 @@
-// What the judge does differently for a file with `sequence` (docs/SEQUENCES.md).
+// What the judge does differently for a file with `sequence` (docs/guides/faults.md).
 //
 // Invariant: for any other file, nothing here changes anything.
 #pragma once

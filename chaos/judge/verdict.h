@@ -1,8 +1,8 @@
 // From records to a verdict: one judge reads a run's folder through a list of checkers (checker.h).
 //
 // Invariant: a missing source, a fault without proof, an unmet floor or an unchecked required
-// invariant can never become `pass` (rule no-false-pass). Reads files of docs/RECORDS.md only;
-// knows no machine and no process.
+// invariant can never become `pass` (rule no-false-pass). Reads files of docs/reference/records.md
+// only; knows no machine and no process.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +30,7 @@ enum class InvariantStatus : std::uint8_t { Pass, Fail, Inconclusive, NotExercis
     InvariantStatus status);  // "pass", "fail", "inconclusive", "not-exercised"
 
 struct InvariantResult {
-  std::string id;  // of docs/INVARIANTS.md
+  std::string id;  // of docs/audit/verdict.md
   InvariantStatus status = InvariantStatus::Inconclusive;
   std::uint64_t checked = 0;            // how many things were compared
   std::vector<std::string> violations;  // each names the record (file:line) and what is wrong;
@@ -115,7 +115,7 @@ struct Verdict {
   std::vector<std::string> reasons;  // the text of each of `findings`, the gravest first
   std::uint64_t seed = 0;
   std::string schedule_hash;
-  std::vector<InvariantResult> invariants;  // in the order of docs/INVARIANTS.md
+  std::vector<InvariantResult> invariants;  // in the order of docs/audit/verdict.md
   std::uint64_t faults_requested = 0, faults_fired = 0, faults_proven = 0;
   std::map<std::string, std::uint64_t> faults_by_point;
   std::uint64_t load_requested = 0, load_acknowledged = 0, load_settled = 0, load_rejected = 0,
@@ -187,7 +187,7 @@ struct RunFacts {
 [[nodiscard]] Result<Verdict> judge(const std::string& run_dir,
                                     const experiment::Experiment& experiment,
                                     const RunFacts& facts);
-[[nodiscard]] std::string verdict_json(const Verdict& verdict);  // verdict.json of docs/RECORDS.md
+[[nodiscard]] std::string verdict_json(const Verdict& verdict);  // verdict.json
 // `strength` of verdict.json, whatever the rules.
 [[nodiscard]] std::string strength_json(const Strength& strength, const std::string& operation);
 

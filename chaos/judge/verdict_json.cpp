@@ -1,4 +1,4 @@
-// verdict.json: see verdict.h and docs/RECORDS.md.
+// verdict.json: see verdict.h and docs/reference/records.md.
 
 #include "chaos/judge/verdict.h"
 #include "chaos/judge/wording.h"

@@ -113,7 +113,7 @@ std::span<const Wording> run_wording() {
        "from `require`."},
       {"required-inconclusive", "{invariant} is inconclusive[: {causes}]"},
       {"required-unknown", "required invariant '{id}' is not checked in this kind of run",
-       "Correct the name in `require`. docs/INVARIANTS.md lists the invariants."},
+       "Correct the name in `require`. docs/cluster/invariants.md lists the invariants."},
       // run_journal.cpp
       {"journal-not-signed",
        "journal.json does not match the cluster's signature (identity.dsse.json)", kAltered},

@@ -1,5 +1,6 @@
-// The fields that every event has, and the tool's own events that a program reads (docs/RECORDS.md,
-// section 1). The daemons cannot use chaos/, so their events have no definition here.
+// The fields that every event has, and the tool's own events that a program reads
+// (docs/reference/records.md, section 1). The daemons cannot use chaos/, so their events have no
+// definition here.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// A line of faults.ndjson (docs/RECORDS.md, section 3). Times are monotonic.
+// A line of faults.ndjson (docs/reference/records.md). Times are monotonic.
 #pragma once
 
 #include <cstdint>

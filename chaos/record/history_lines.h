@@ -1,4 +1,4 @@
-// The lines of history.ndjson that every workload has (docs/RECORDS.md, section 2). A workload adds
+// The lines of history.ndjson that every workload has (docs/reference/records.md). A workload adds
 // its payload to `key` and `invoke`, and its result to `answer`.
 #pragma once
 

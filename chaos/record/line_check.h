@@ -13,7 +13,7 @@ namespace roulette::chaos::record {
 inline constexpr char kAlarmLog[] = "logs/alarms.ndjson";
 
 struct Alarm {
-  std::string kind;  // docs/LONG_RUNS.md lists them
+  std::string kind;  // docs/guides/long-runs.md lists them
   std::string text;
 };
 using Raise = std::function<void(Alarm)>;

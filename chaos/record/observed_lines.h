@@ -1,5 +1,5 @@
-// The lines of state/observed.ndjson (docs/RECORDS.md), from which an exploration plans. The judge
-// only counts them.
+// The lines of state/observed.ndjson (docs/reference/records.md), from which an exploration plans.
+// The judge only counts them.
 #pragma once
 
 #include <cstdint>

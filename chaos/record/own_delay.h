@@ -1,5 +1,5 @@
 // Time that the tool or its machine took from a run, as `stalls` and `holds` of a phase event list
-// it (docs/RECORDS.md, section 1).
+// it (docs/reference/records.md).
 //
 // Invariant: a log has at most kMaxOwnDelays entries, and keeps the sum of each cause. When it is
 // full, neighbours of one cause are merged.

@@ -1,4 +1,5 @@
-// The record files that every run has, and the first line of any record file (docs/RECORDS.md).
+// The record files that every run has, and the first line of any record file
+// (docs/reference/records.md).
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // The files below state/ that a run on a user's system has, whatever its workload
-// (docs/RECORDS.md).
+// (docs/reference/records.md).
 //
 // Invariant: no line has a header, a body or a secret.
 #pragma once

@@ -1,5 +1,5 @@
 // What a tap knows of a protocol: where its messages end, and which points they are.
-// A protocol is one source file and one row of tap_protocols(); see docs/TAPS.md.
+// A protocol is one source file and one row of tap_protocols(); see docs/internals/contributing.md.
 //
 // Invariant: a protocol only reads. The link (tap_link.h) passes every byte on unchanged, whatever
 // a protocol returns, unless a fault asks for an error (error_answers.h). What a protocol cannot

@@ -10,7 +10,7 @@ namespace roulette::chaos::targets {
 // the ledger keeps of it then quarantines it for the rest of the run (rule lost-journal). A replica
 // comes back without its tables, or with those of when the faults began, and catches up.
 // Renewed: a signer's disk is empty. While they keep paying, the others make it a new share of the
-// same key and a journal from theirs (docs/PROVISIONING.md).
+// same key and a journal from theirs (docs/cluster/keys.md).
 // Restored: a signer's share is gone, with the keys that lead to it, and comes back from a backup
 // of its host key and recovery data. Its journal stays.
 enum class RecoverHow : std::uint8_t {

@@ -1,8 +1,9 @@
 // The planted bugs: what each does wrong, what brings it out, what must notice. See mutants.h.
 //
-// Invariant: a row is written before the bug is hunted; `must_fail` lists ids of docs/INVARIANTS.md
-// and of the simulator's judge, one of which has to fail, or the bug counts as found by the wrong
-// check. Every name is used by the code that it breaks, and no other is (tests/lint shows it).
+// Invariant: a row is written before the bug is hunted; `must_fail` lists ids of
+// docs/cluster/invariants.md and of the simulator's judge, one of which has to fail, or the bug
+// counts as found by the wrong check. Every name is used by the code that it breaks, and no other
+// is (tests/lint shows it).
 #include "common/base/mutants.h"
 
 namespace roulette::mutants {

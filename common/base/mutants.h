@@ -1,5 +1,5 @@
 // Planted bugs: compiled in by ROULETTE_MUTANTS only (tools/mutants), one of them chosen at run
-// time. They prove that the checks bite: docs/SIMULATION.md, "Planted bugs".
+// time. They prove that the checks bite: docs/internals/simulation.md, "Planted bugs".
 //
 // Invariant: in every other build ROULETTE_MUTANT(name) is the constant false, so the code behind
 // it compiles and is gone; no name of a bug stands in a released binary (tests/lint shows it).

@@ -1,5 +1,5 @@
-// The scheme `dkls`: threshold ECDSA with dealt keys, in three rounds (docs/THRESHOLD_ECDSA.md).
-// Unaudited: a test subject for regtest.
+// The scheme `dkls`: threshold ECDSA with dealt keys, in three rounds
+// (docs/cluster/threshold-ecdsa.md). Unaudited: a test subject for regtest.
 //
 // It is interactive: its signers exchange messages, and no share can be verified on its own. Its
 // groups therefore have no SignerSet and its key shares make no SecretNonce. The machines use

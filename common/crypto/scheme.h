@@ -37,7 +37,7 @@
 namespace roulette::crypto {
 
 // Who makes a signature. This is the one place that says which rules of signing a scheme does not
-// have, and why; the table per rule is in docs/ARCHITECTURE.md.
+// have, and why; the table per rule is in docs/cluster/design.md.
 //   AnyThreshold  all rules: 2t > n is required, and up to n-t dead signers stop nothing.
 //   AllSigners    t = n. There is one signer set, so any two meet without 2t > n being asked. ROAST
 //                 (any-quorum) has nobody to choose between and nobody to spare: a dead signer is a

@@ -1,4 +1,5 @@
-// The duties of daemon_host.h, by their numbers in docs/ARCHITECTURE.md. Order of a batch:
+// The duties of daemon_host.h, by their numbers in docs/internals/architecture.md. Order of a
+// batch:
 //   frames, requests and answers are stepped one by one, and their effects done -> what they
 //   recorded is written -> the timer is set.
 // (1) and (11) are DaemonProcess's and KillPoints'; (5) and (6) stand at each effect's perform().
@@ -11,7 +12,7 @@
 namespace roulette::runtime {
 namespace {
 
-constexpr Duration kTick = seconds(1);              // `limits` events (docs/RECORDS.md)
+constexpr Duration kTick = seconds(1);              // `limits` events (docs/reference/records.md)
 constexpr Duration kFlushPoll = microseconds(500);  // while draining: has the kernel taken it all?
 
 }  // namespace

@@ -1,5 +1,5 @@
-// The one host of the three daemons' machines. docs/ARCHITECTURE.md lists a host's duties; numbers
-// in brackets are theirs.
+// The one host of the three daemons' machines. docs/internals/architecture.md lists a host's
+// duties; numbers in brackets are theirs.
 //
 // Invariant: one event at a time, on one thread; effects in the order of the machine; what a batch
 // of events recorded is durable before anything that waits for it leaves; a machine hears only of

@@ -1,4 +1,4 @@
-// What the configuration files of all daemons say alike (docs/CONFIG.md).
+// What the configuration files of all daemons say alike (docs/cluster/configuration.md).
 //
 // Invariant: a key means the same in every file and is read here only; a daemon's own keys are its
 // own settings' business. Reads one object of a ConfigFile, opens nothing.

@@ -18,7 +18,7 @@ namespace roulette::runtime {
 namespace {
 
 // The write-ahead log is made this large at once and begins anew before it would grow: a commit of
-// three signers at a time then takes half as long (docs/PERFORMANCE.md).
+// three signers at a time then takes half as long (docs/internals/performance.md).
 constexpr std::int64_t kWalBytes = 1 << 20;
 constexpr const char* kCheckpointEvery = "PRAGMA wal_autocheckpoint=200";  // pages of 4 KiB
 

@@ -14,7 +14,7 @@ namespace roulette::runtime {
 // Event loop.
 inline constexpr std::size_t kMaxHandlersPerBatch = 512;  // then the end-of-batch hook runs anyway
 
-// Frames and TLS connections (docs/PROTOCOL.md).
+// Frames and TLS connections (docs/cluster/protocol.md).
 inline constexpr std::size_t kFrameHeaderBytes = 4;
 inline constexpr std::size_t kMaxFramePayloadBytes = 1024 * 1024;
 inline constexpr std::size_t kMaxUnsentBytesPerConnection = 4 * 1024 * 1024;  // ciphertext

@@ -1,4 +1,4 @@
-// The file that `roulette-signer restore` leaves as evidence (docs/CEREMONY_BUNDLES.md).
+// The file that `roulette-signer restore` leaves as evidence (docs/cluster/keys.md).
 //
 // Invariant: nothing in it is secret. The restored share signs a tagged hash, which cannot be the
 // sighash of a transaction.

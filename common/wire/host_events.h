@@ -1,5 +1,5 @@
 // What every machine hears from its host and tells it alike: signer, coordinator and ledger
-// replica, live and simulated ("The host's duties", docs/ARCHITECTURE.md).
+// replica, live and simulated ("The host's duties", docs/internals/architecture.md).
 //
 // Invariant: a machine hears of a peer once its greeting fitted its certificate, and hears from it
 // only what its role may send (may_send() in messages.h).

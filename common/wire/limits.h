@@ -10,7 +10,7 @@
 
 namespace roulette::limits {
 
-inline constexpr std::size_t kMaxFrameBytes = 1 << 20;  // docs/PROTOCOL.md
+inline constexpr std::size_t kMaxFrameBytes = 1 << 20;  // docs/cluster/protocol.md
 inline constexpr std::size_t kMaxFeedViewsPerFrame = 128;
 inline constexpr std::size_t kMaxDetailBytes = 1024;  // a reason for humans, printable ASCII
 // Of any scheme; which size is right is for the scheme to say (SchemeFacts).

@@ -97,7 +97,7 @@ Result<json> parse_body(const HttpRequest& request) {
   }
 }
 
-// `client=NAME, signature=HEX`: see docs/API.md. Who may sign is the machine's to say.
+// `client=NAME, signature=HEX`: see docs/cluster/api.md. Who may sign is the machine's to say.
 std::optional<wire::ClientSignature> parse_client_signature(std::string_view field) {
   constexpr std::string_view kClient = "client=";
   constexpr std::string_view kSignature = "signature=";

@@ -1,4 +1,5 @@
-// The HTTP API's spelling (docs/API.md): requests as the machine's values, its replies as JSON.
+// The HTTP API's spelling (docs/cluster/api.md): requests as the machine's values, its replies as
+// JSON.
 //
 // Invariant: what does not parse is answered here with a problem document that names the field;
 // the machine sees well-formed values only. No state; tokens are tokens.h.

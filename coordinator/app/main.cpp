@@ -1,5 +1,5 @@
-// roulette-coordinator: the wallet's service, stateless between starts (docs/CONFIG.md,
-// "coordinator").
+// roulette-coordinator: the wallet's service, stateless between starts
+// (docs/cluster/configuration.md, "coordinator").
 //
 // Invariant: nothing listens before group, token and certificates were found to be readable. Exit
 // codes: 0 stopped in order, 2 something it needs is missing or does not fit (a chain other than

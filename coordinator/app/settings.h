@@ -1,4 +1,4 @@
-// What the coordinator's configuration file says (docs/CONFIG.md, "coordinator").
+// What the coordinator's configuration file says (docs/cluster/configuration.md, "coordinator").
 //
 // Invariant: load_settings() returns only settings whose every key was known, present and in range;
 // relative paths are made absolute against the file's folder. Opens no other file.

@@ -47,7 +47,7 @@ struct Token {
   std::optional<Rate> rate;
 };
 
-// The tokens file (docs/CONFIG.md); `rate` is for tokens that name none.
+// The tokens file (docs/cluster/configuration.md); `rate` is for tokens that name none.
 [[nodiscard]] Result<std::vector<Token>> tokens_from_json(std::string_view json,
                                                           const std::string& name,
                                                           const std::optional<Rate>& rate);

@@ -45,7 +45,7 @@ constexpr Cadence live_cadence(std::size_t signers, Duration round_trip = {}) {
 }
 static_assert(live_cadence(50).signer_ping == limits::kSignerPing);
 static_assert(live_cadence(50).signer_silent == limits::kSignerSilent);
-// A loss of the quorum is known 1 s after it (docs/INVARIANTS.md, safe-refusal).
+// A loss of the quorum is known 1 s after it (docs/cluster/invariants.md, safe-refusal).
 static_assert(live_cadence(128).signer_silent + live_cadence(128).signer_ping < seconds(1));
 static_assert(limits::kSignerSilent + limits::kRestingBeat * 2 < seconds(1));
 

@@ -1,4 +1,4 @@
-// The life of a client's request, and the problems it can end in (docs/API.md lists them).
+// The life of a client's request, and the problems it can end in (docs/cluster/api.md lists them).
 //
 // Invariant: open_, due_ and waiting_ name the same requests; a reply removes the request from all
 // three.

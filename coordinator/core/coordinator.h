@@ -1,10 +1,10 @@
 // The coordinator's machine: client requests, signing sessions (ROAST), broadcast, chain facts,
 // takeover.
 //
-// Invariants (docs/RULES.md, "Payments"): nothing is asked of a signer before the template's
-// command is applied; only bytes read back from the applied ledger are broadcast; rebroadcast never
-// signs; safety never depends on ownership. Stateless: it restarts empty and reads the ledger.
-// Pure: HTTP, the node and the peers are effects and events.
+// Invariants (docs/internals/rules.md, "Payments"): nothing is asked of a signer before the
+// template's command is applied; only bytes read back from the applied ledger are broadcast;
+// rebroadcast never signs; safety never depends on ownership. Stateless: it restarts empty and
+// reads the ledger. Pure: HTTP, the node and the peers are effects and events.
 #pragma once
 
 #include <memory>
@@ -158,7 +158,8 @@ struct NodeCall {
   std::uint64_t call = 0;
   NodeCallBody body;
 };
-// Facts for the event log (docs/RECORDS.md); the host writes them before the effects that follow.
+// Facts for the event log (docs/reference/records.md); the host writes them before the effects that
+// follow.
 struct SessionOpened {
   WithdrawalId withdrawal_id;
   Hash32 txid{};

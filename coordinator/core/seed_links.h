@@ -1,5 +1,5 @@
 // Which pairs of signers can sign together in an interactive scheme, and the relay of the set-ups
-// that link the others (docs/THRESHOLD_ECDSA.md).
+// that link the others (docs/cluster/threshold-ecdsa.md).
 //
 // Invariant: a pair is linked while both signers report the same seed id. The coordinator cannot
 // read a set-up and keeps no state of one. It asks again until the pair is linked.

@@ -1,4 +1,4 @@
-// What Signing does differently in an interactive scheme (docs/THRESHOLD_ECDSA.md).
+// What Signing does differently in an interactive scheme (docs/cluster/threshold-ecdsa.md).
 //
 // Every member waits for all others in each round. A session therefore holds up only the members
 // that are behind, and the others can join another session of the same job. A session that cannot

@@ -1,4 +1,4 @@
-# What a run needs to start agent pods (docs/AGENT_PODS.md), beside its rights over the pods under test.
+# What a run needs to start agent pods (docs/guides/kubernetes.md), beside its rights over the pods under test.
 # A user with this Role can become root on every node. Grant it only in a cluster for tests.
 apiVersion: v1
 kind: Namespace

@@ -1,4 +1,4 @@
-# The permissions that a run and `discover` need for your pods: see docs/KUBERNETES.md.
+# The permissions that a run and `discover` need for your pods: see docs/guides/kubernetes.md.
 #   kubectl --context CONTEXT --namespace NAMESPACE apply -f kubernetes-role.yaml
 #   kubectl --context CONTEXT --namespace NAMESPACE create rolebinding roulette \
 #     --role roulette --user USER

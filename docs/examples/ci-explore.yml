@@ -1,7 +1,7 @@
-# GitHub Actions: explore your service on every pull request (docs/EXPLORING.md).
+# GitHub Actions: explore your service on every pull request (docs/guides/exploring.md).
 # Copy to .github/workflows/explore.yml. It needs two files in your repository:
 #   tests/chaos/service.yaml  from `roulette init --system`, with parts that start by `command`
-#   tools/roulette.deb        the package that `tools/package` makes (docs/INSTALLING.md)
+#   tools/roulette.deb        the package that `tools/package` makes (docs/start/installing.md)
 name: explore
 on: pull_request
 permissions:

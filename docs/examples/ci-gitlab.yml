@@ -1,7 +1,7 @@
 # GitLab CI: a change to your payout service fails when it pays twice, or is slower or weaker than the branch it goes
 # to. Include it in .gitlab-ci.yml. It needs two things in your repository:
 #   tests/chaos/      experiments on your service (`roulette init --system`), whose parts start by `command`
-#   tools/roulette.deb  the package that `tools/package` makes (docs/INSTALLING.md), or fetch it from where you keep it
+#   tools/roulette.deb  the package that `tools/package` makes (docs/start/installing.md), or fetch it from where you keep it
 resilience:
   image: debian:12
   timeout: 30 minutes

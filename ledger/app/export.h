@@ -1,4 +1,4 @@
-// `roulette-ledger export`: the tables as the NDJSON of docs/RECORDS.md, section 4.
+// `roulette-ledger export`: the tables as the NDJSON of docs/reference/records.md.
 //
 // Invariant: every line comes from what is stored; the `tables` line's digest is recomputed by
 // applying the stored entries to an empty state, or to the snapshot that the tables were restored

@@ -1,4 +1,4 @@
-// roulette-ledger: one replica of the books (docs/CONFIG.md, "ledger").
+// roulette-ledger: one replica of the books (docs/cluster/configuration.md, "ledger").
 //
 // Invariant: nothing listens before configuration, folder and tables were found to belong together.
 // Exit codes: 0 stopped in order, 2 something it needs is missing or does not fit, 64 usage or

@@ -22,7 +22,7 @@ inline constexpr const char* kJournalFormat = "signer-journal";
 [[nodiscard]] Status read_records(runtime::Journal& journal, std::uint64_t first,
                                   const Signer::TakeRecord& take);
 
-// One line of `state/signer-<i>.ndjson` (docs/RECORDS.md 4), without its newline.
+// One line of `state/signer-<i>.ndjson` (docs/reference/records.md 4), without its newline.
 [[nodiscard]] std::string record_json(const Record& record);
 // Writes the whole journal to stdout, header first.
 [[nodiscard]] Status export_journal(const Settings& settings);

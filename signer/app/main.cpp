@@ -1,4 +1,5 @@
-// roulette-signer: one key share behind its checks and its journal (docs/CONFIG.md, "signer").
+// roulette-signer: one key share behind its checks and its journal (docs/cluster/configuration.md,
+// "signer").
 //
 // Invariant: the process is hardened before any secret is read; nothing listens before journal,
 // group and share were found to belong together. Exit codes: 0 stopped in order, 2 something it

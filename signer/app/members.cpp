@@ -33,7 +33,7 @@ Result<crypto::KeyPlan> read_agreed_members(const Settings& settings,
         "--members-hash is missing: the members get shares of the key, so they must be "
         "authenticated first. Run `roulette-signer members --config FILE` at every signer, compare "
         "the hash with all other operators over a channel that you trust, then add "
-        "`--members-hash HASH` to this command (docs/PROVISIONING.md)");
+        "`--members-hash HASH` to this command (docs/cluster/keys.md)");
   const auto agreed = array_from_hex<32>(*agreed_hash);
   if (!agreed)
     return usage("--members-hash takes the 64 hex digits that `roulette-signer members` prints");

@@ -1,5 +1,5 @@
 // What a signer makes for itself and nobody else ever sees: its host key in its group, and the
-// shares of ceremonies (docs/PROVISIONING.md).
+// shares of ceremonies (docs/cluster/keys.md).
 //
 // Invariant: a host key and the public recovery data give the share, so both have the same kind of
 // seal. Under a passphrase or a token both are sealed; with a key file the host key is a 0600 file

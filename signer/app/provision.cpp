@@ -414,7 +414,7 @@ Result<ProvisionOptions> parse_provision(std::span<char* const> words) {
       told.passphrase_fd = *descriptor;
     else
       return usage(word + " " + std::string(value) +
-                   ": unknown option or invalid value (docs/PROVISIONING.md)");
+                   ": unknown option or invalid value (docs/cluster/keys.md)");
   }
   if (told.config.empty()) return usage("--config is missing");
   if (told.ledger.empty() != told.without_ledger)

@@ -1,5 +1,5 @@
 // `roulette-signer reprovision`: founds the journal of a signer that lost its own, from what other
-// signers and the ledger know (rule lost-journal, docs/PROVISIONING.md).
+// signers and the ledger know (rule lost-journal, docs/cluster/keys.md).
 //
 // Invariant: the new journal is written in one transaction, or not at all; a second run finds it
 // and changes nothing. Every source's hash chain is recomputed. Never touches another journal: the

@@ -1,4 +1,4 @@
-// What the signer's configuration file says (docs/CONFIG.md, "signer").
+// What the signer's configuration file says (docs/cluster/configuration.md, "signer").
 //
 // Invariant: load_settings() returns only settings whose every key was known, present and in range;
 // relative paths are made absolute against the file's folder. Opens no other file.

@@ -1,4 +1,5 @@
-// A signer's seeds with each peer, and the set-ups that make them (docs/THRESHOLD_ECDSA.md).
+// A signer's seeds with each peer, and the set-ups that make them
+// (docs/cluster/threshold-ecdsa.md).
 //
 // Invariant: seeds exist in memory only (rule seeds-in-ram). A pair has at most one set-up in
 // progress, which its lower signer starts, and keeps its old seeds until the new ones are complete.

@@ -1,4 +1,4 @@
-// A signer's sessions of three rounds, for an interactive scheme (docs/THRESHOLD_ECDSA.md).
+// A signer's sessions of three rounds, for an interactive scheme (docs/cluster/threshold-ecdsa.md).
 //
 //   SignRequest -> round 1 -> all peers' round 1 -> round 2 -> all peers' round 2 -> record, share
 //

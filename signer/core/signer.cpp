@@ -285,7 +285,7 @@ void Signer::State::on(const MessageReceived& event, EntropySource& entropy, Eff
 
 // The decision is the signer's own: one head that it does not have is enough, whoever tells it, for
 // nothing else can show a journal that was put back. A coordinator that lies can thereby put a
-// signer out of service (docs/THREAT_MODEL.md), as it can by asking it for nothing.
+// signer out of service (docs/cluster/threat-model.md), as it can by asking it for nothing.
 void Signer::State::on_journal_check(ConnectionId id, const wire::JournalCheck& kept_there,
                                      Effects& out) {
   const wire::JournalStanding found = ROULETTE_MUTANT("quarantine-skipped")

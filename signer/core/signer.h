@@ -1,9 +1,9 @@
 // The signer's machine: holds one key share, checks what it is asked to sign, journals, then signs.
 //
-// Invariants (docs/RULES.md, "Signing"): a secret nonce is used at most once and lives in RAM only;
-// a share leaves only after the record that consumes its nonce and binds its outpoints is durable;
-// one outpoint and one withdrawal bind to one transaction, for ever. Pure: no clock, socket, file
-// or thread; time, entropy and durability come in as events.
+// Invariants (docs/internals/rules.md, "Signing"): a secret nonce is used at most once and lives in
+// RAM only; a share leaves only after the record that consumes its nonce and binds its outpoints is
+// durable; one outpoint and one withdrawal bind to one transaction, for ever. Pure: no clock,
+// socket, file or thread; time, entropy and durability come in as events.
 #pragma once
 
 #include <functional>
@@ -132,7 +132,8 @@ using Event = std::variant<Started, PeerConnected, PeerLost, MessageReceived, Re
 struct Persist {
   Record record;
 };
-// What a released share signs, for the host's records (docs/RECORDS.md, `share_released`).
+// What a released share signs, for the host's records (docs/reference/records.md,
+// `share_released`).
 struct ShareRelease {
   WithdrawalId withdrawal_id;
   Hash32 txid{};
@@ -156,7 +157,8 @@ struct StandingChanged {
   wire::JournalCheck kept;  // what it was compared with
   CoordinatorId by;         // who said so
 };
-// Facts of an interactive scheme for the event log (docs/RECORDS.md). None holds a secret.
+// Facts of an interactive scheme for the event log (docs/reference/records.md). None holds a
+// secret.
 struct SetupStarted {
   SignerId peer;
   Hash32 attempt{};

@@ -1,4 +1,4 @@
-"""The base class of the tests that need an engine (docs/TESTING.md).
+"""The base class of the tests that need an engine (docs/internals/testing.md).
 
 Invariant: a test uses only the engine that tools/compose has started, and is skipped without it.
 Importing this module makes the modules of tests/live importable.

@@ -34,12 +34,13 @@ SHOWN_BY = {
 
 def all_commands():
     """Without the groups, such as `govern`, that only hold other commands."""
-    names = re.findall(r"^## roulette (.+)$", (DOCS / "COMMANDS.md").read_text(), re.MULTILINE)
+    page = (DOCS / "reference/commands.md").read_text()
+    names = re.findall(r"^## roulette (.+)$", page, re.MULTILINE)
     return [name for name in names if not any(other.startswith(name + " ") for other in names)]
 
 
 def all_faults():
-    table = (DOCS / "FAULTS.md").read_text().partition("\n## ")[0]
+    table = (DOCS / "reference/fault-kinds.md").read_text()
     return re.findall(r"^\| `([\w-]+)` \|", table, re.MULTILINE)
 
 

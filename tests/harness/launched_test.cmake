@@ -7,7 +7,7 @@ set(ROULETTE_LAUNCHER_S 120)
 
 # launched_test(NAME "tier: words" TIMEOUT s COMMAND words ... [ENVIRONMENT NAME=value ...]
 #               [SETUP fixture] [NEEDS fixture]
-#               [SLOW])  `tools/test` omits it, and `--all` runs it; see docs/TESTING.md
+#               [SLOW])  `tools/test` omits it, and `--all` runs it; see docs/internals/testing.md
 function(launched_test)
   cmake_parse_arguments(T "SLOW" "NAME;TIMEOUT;SETUP;NEEDS" "COMMAND;ENVIRONMENT" ${ARGN})
   if(T_UNPARSED_ARGUMENTS)

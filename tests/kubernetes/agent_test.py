@@ -1,4 +1,4 @@
-"""Agent pods crash and pause a real container, and leave nothing behind (docs/AGENT_PODS.md).
+"""Agent pods crash and pause a real container, and leave nothing behind.
 
 Invariant: what happened to the container is read from Kubernetes and from the container itself,
 not from the run's records.

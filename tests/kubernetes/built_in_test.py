@@ -1,4 +1,4 @@
-"""The built-in cluster on Kubernetes, as docs/DEPLOY_KUBERNETES.md deploys it, under faults.
+"""The built-in cluster on Kubernetes, as docs/cluster/deploying.md deploys it, under faults.
 
 Invariant: the manifests are applied as `roulette deploy` wrote them, and run the image that
 tools/image built. The package is $ROULETTE_TEST_PACKAGE, or else is packed here from the programs

@@ -1,4 +1,4 @@
-"""The base class of the tests that need Kubernetes (docs/TESTING.md).
+"""The base class of the tests that need Kubernetes (docs/internals/testing.md).
 
 Invariants: a test uses only the context that ROULETTE_TEST_CONTEXT names, and is skipped without
 it. It works in namespaces of its own, which are deleted when it ends. Importing this module makes

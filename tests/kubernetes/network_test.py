@@ -1,4 +1,4 @@
-"""Network faults of pods, and the loss of a node (docs/NETWORK_FAULTS.md).
+"""Network faults of pods, and the loss of a node (docs/guides/network-faults.md).
 
 The toy 2-of-3 signer group runs with one member on each node. The members and the clients reach
 each other through Services. Only cluster.DISPOSABLE_NODE is ever listed as disposable.

@@ -1,4 +1,4 @@
-"""Parts that are pods (docs/KUBERNETES.md): faults with their proofs, refusals, and the Role."""
+"""Parts that are pods: faults with their proofs, refusals, and the Role."""
 import contextlib
 import json
 import os

@@ -27,6 +27,8 @@ if(ROULETTE_GROUPS)
 endif()
 lint_test("lint: the manual's links and source paths exist"
   ${CMAKE_CURRENT_SOURCE_DIR}/links_test.py)
+lint_test("lint: the manual's experiment files are valid, and its reference is current"
+  ${CMAKE_CURRENT_SOURCE_DIR}/manual_keys_test.py)
 lint_test("lint: every finding has a template that fits its arguments"
   ${CMAKE_CURRENT_SOURCE_DIR}/wording_test.py)
 lint_test("lint: verify_bundle.py is generated from the current modules of the verifier"

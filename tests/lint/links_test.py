@@ -1,4 +1,5 @@
-"""The links, anchors and source paths in README.md and docs/ exist, and the index lists every page.
+"""The links, anchors and source paths in README.md and docs/ exist, the index lists every page, and
+every page that a source or a message names exists.
 
 Invariant: nothing is fetched, so links to other sites are not checked.
 """
@@ -13,6 +14,15 @@ FENCED = re.compile(r"^ *```.*?^ *```$", re.M | re.S)
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 SOURCE_PATH = re.compile(r"(?<![\w/.-])(?:chaos|common|coordinator|docs|ledger|signer|tests|tools)"
                          r"/[a-z_A-Z][\w@./*-]*(?![\w<{])")
+PAGE_PATH = re.compile(r"(?<![\w/.-])docs/[\w/-]+\.md|\b[A-Z_]{4,}\.md")
+SOURCE_FOLDERS = ("chaos", "common", "coordinator", "ledger", "signer", "tools")
+
+
+def missing_pages(source, root):
+    """A page's name in capitals is that of a file at the top, or of none."""
+    for path in PAGE_PATH.findall(source.read_text(errors="replace")):
+        if not (root / path).exists():
+            yield path
 
 
 def anchors(page):
@@ -58,8 +68,15 @@ class Manual(unittest.TestCase):
                           for path in missing_paths(page, ROOT)], [])
 
     def test_index_lists_every_page(self):
-        listed = {link.partition("#")[0] for link in links(ROOT / "docs/README.md")}
-        self.assertEqual({page.name for page in self.pages} - listed, {"README.md"})
+        listed = {ROOT / "docs" / link.partition("#")[0] for link in links(ROOT / "docs/README.md")}
+        self.assertEqual(set(self.pages) - listed, {ROOT / "README.md", ROOT / "docs/README.md"})
+
+    def test_pages_that_sources_name_exist(self):
+        sources = [path for folder in SOURCE_FOLDERS for path in (ROOT / folder).rglob("*")
+                   if path.is_file() and not {"node_modules", "__pycache__"} & set(path.parts)]
+        self.assertGreater(len(sources), 1000)
+        self.assertEqual([f"{source.relative_to(ROOT)}: {path}" for source in sources
+                          for path in missing_pages(source, ROOT)], [])
 
     def test_planted_mistakes_are_found(self):
         with tempfile.TemporaryDirectory() as name:
@@ -72,6 +89,10 @@ class Manual(unittest.TestCase):
                             "`tools/here`, `tools/h*` and `tools/gone --flag`.\n")
             self.assertEqual(list(broken_links(page)), ["page.md#code", "gone.md"])
             self.assertEqual(list(missing_paths(page, root)), ["tools/gone"])
+            (root / "docs").mkdir()
+            (root / "docs/here.md").touch()
+            page.write_text("see docs/here.md, docs/a/gone.md and " + "GONE" + ".md")
+            self.assertEqual(list(missing_pages(page, root)), ["docs/a/gone.md", "GONE" + ".md"])
 
 
 if __name__ == "__main__":

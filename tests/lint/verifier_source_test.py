@@ -58,7 +58,7 @@ class Checkout(unittest.TestCase):
         self.assertLessEqual(sum("." in name for name, _ in found), 152)
 
     def test_the_auditor_s_page_names_functions_that_exist_and_are_short(self):
-        page = (ROOT / "docs/READING_THE_VERIFIER.md").read_text()
+        page = (ROOT / "docs/audit/verifier.md").read_text()
         rows = re.findall(r"^\| `(\w+\.py)` \| ([^|]+) \|", page, re.M)
         self.assertEqual(len(rows), len(re.findall(r"^\| (?!module )", page, re.M)))
         lines = {}

@@ -63,7 +63,8 @@ class Demo(unittest.TestCase):
     def test_kernel(self):
         """`setarch` makes the kernel report version 2.6."""
         folder = fresh_runs("kernel")
-        manual = re.findall(r"^\| (\d\.\d+) \|", (ROOT / "docs/INSTALLING.md").read_text(), re.M)
+        page = (ROOT / "docs/start/installing.md").read_text()
+        manual = re.findall(r"^\| (\d\.\d+) \|", page, re.M)
         running = tuple(map(int, re.match(r"(\d+)\.(\d+)", os.uname().release).groups()))
         for prefix, version in (((), running), (("setarch", "--uname-2.6"), (2, 6))):
             told = json.loads(call(folder, *prefix, TOOL, "doctor", "--json").stdout)

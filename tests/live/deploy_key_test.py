@@ -1,7 +1,7 @@
 """`roulette deploy --keys dkg`: signers that were carried apart make their key, the books are
 founded on it, and it pays.
 
-Invariant: each step is one of docs/DEPLOY.md's, done by the commands that it names, as operators
+Invariant: each step is one of the manual's, done by the commands that it names, as operators
 would; the "machines" are loopback addresses. Money is judged as after any run of deployed.py.
 """
 import contextlib

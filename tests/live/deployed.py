@@ -275,7 +275,7 @@ class Cluster:
                  f"accepted, longest gap {gap:.2f} s, {retries} retries")
 
     def rotate(self):
-        """docs/DEPLOY.md, "Certificates": trust both, present the new, trust the new alone."""
+        """"Certificates" in the manual: trust both, present the new, trust the new alone."""
         self.say("rotation of the authority and of every certificate:")
         folder = self.work / "new-authority"
         folder.mkdir()

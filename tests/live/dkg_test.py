@@ -40,7 +40,7 @@ class Ceremony(contextlib.ExitStack):
             self.commands[name] += ["--members-hash", json.loads(shown.stdout)["members_hash"]]
 
     def start(self, name, control=None):
-        """`control`: a socket of the process' own end (docs/RECORDS.md, section 7)."""
+        """`control`: a socket of the process' own end (docs/reference/records.md)."""
         command, passed = self.commands[name], []
         if control:
             passed = [control.fileno()]

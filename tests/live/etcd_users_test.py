@@ -1,4 +1,4 @@
-"""An etcd with users, set up with etcdctl as docs/CONFIG.md says; and old versions of etcd.
+"""An etcd with users, set up with etcdctl as the manual says; and old versions of etcd.
 
 Invariant: permissions are those of the real etcd. Only its version is simulated, by a proxy on
 loopback that passes everything else on.

@@ -1,4 +1,4 @@
-"""Network faults of parts on hosts, over a real sshd (docs/NETWORK_FAULTS.md).
+"""Network faults of parts on hosts, over a real sshd (docs/guides/network-faults.md).
 
 To look at a fault with traffic of its own, a test drives the agent directly, so that the fault
 lasts until it has looked.

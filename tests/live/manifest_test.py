@@ -16,7 +16,7 @@ COUNTS = {"signer": 5, "ledger": 3, "coordinator": 3, "etcd": 3, "bitcoind": 2}
 QUORUMS = {"signer": 3, "ledger": 2, "coordinator": 1, "etcd": 2, "bitcoind": 1}
 OWN = ("key.pem", "share.key", "share.sealed", "etcd-key.pem")  # of one process alone
 ROLE = "app.kubernetes.io/component"
-FIREWALL = {  # docs/DEPLOY.md: from, to, the lowest port
+FIREWALL = {  # docs/cluster/deploying.md: from, to, the lowest port
     ("coordinator", "signer", 7100), ("coordinator", "ledger", 7110), ("ledger", "ledger", 7110),
     ("coordinator", "coordinator", 7116), ("ledger", "etcd", 7122), ("etcd", "etcd", 7125),
     ("coordinator", "bitcoind", 7128), ("bitcoind", "bitcoind", 7130)}

@@ -1,4 +1,4 @@
-"""Help, the man page, the shell completion and docs/COMMANDS.md describe the same commands.
+"""Help, the man page, the shell completion and the reference describe the same commands.
 
 Invariant: --help is the measure; bash, and groff where there is one, read what was made of the same
 commands.
@@ -75,14 +75,14 @@ class Manual(unittest.TestCase):
                 self.assertEqual(self.complete(script, *words, ""), inner)
 
     def test_reference_page(self):
-        self.assertEqual((run_tool.ROOT / "docs/COMMANDS.md").read_text(),
+        self.assertEqual((run_tool.ROOT / "docs/reference/commands.md").read_text(),
                          run_tool.roulette("man", "--markdown").stdout,
-                         "run: roulette man --markdown > docs/COMMANDS.md")
+                         "run: roulette man --markdown > docs/reference/commands.md")
 
     def test_findings_page(self):
-        self.assertEqual((run_tool.ROOT / "docs/FINDINGS.md").read_text(),
+        self.assertEqual((run_tool.ROOT / "docs/reference/findings.md").read_text(),
                          run_tool.roulette("explain", "--findings").stdout,
-                         "run: roulette explain --findings > docs/FINDINGS.md")
+                         "run: roulette explain --findings > docs/reference/findings.md")
 
     def test_examples(self):
         """`--help` ends a command after its values were read, so nothing starts."""

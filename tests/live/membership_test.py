@@ -1,4 +1,4 @@
-"""Ledger replicas and coordinators join and leave a deployed cluster under load (docs/DEPLOY.md).
+"""Ledger replicas and coordinators join and leave a deployed cluster under load.
 
 Invariant: each step is one of the page's, done by files, signals and starts alone, as an operator
 would; money is judged as after any run of deployed.py.

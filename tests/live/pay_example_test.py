@@ -112,8 +112,9 @@ class Examples(unittest.TestCase):
         return "79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798"
 
     def test_curl(self):
-        """The shell lines of docs/API.md, run as they are beside an up.json."""
-        block = re.search(r"```sh\n(.*?curl.*?)```", (ROOT / "docs/API.md").read_text(), re.S)[1]
+        """The shell lines of docs/cluster/api.md, run as they are beside an up.json."""
+        page = (ROOT / "docs/cluster/api.md").read_text()
+        block = re.search(r"```sh\n(.*?curl.*?)```", page, re.S)[1]
         (self.folder / "up.json").write_text(self.tool.out_path.read_text())
         path = f"{pathlib.Path(run_tool.TOOL).parent}:{os.environ['PATH']}"
         for _ in range(2):  # the second time is a retry

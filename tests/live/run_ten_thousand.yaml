@@ -1,4 +1,4 @@
-# For the size of what follows: bundle, verify, report (docs/EVIDENCE.md). Too long for a test. Small
+# For the size of what follows: bundle, verify, report (docs/audit/evidence.md). Too long for a test. Small
 # amounts: of the default ones the wallet pays about 5,700 withdrawals and then rejects.
 title: Ten thousand withdrawals under kills
 description: A 3-of-5 cluster pays ten thousand times while signers, coordinators, a replica and the node die.

@@ -132,7 +132,7 @@ class SoftHsm(unittest.TestCase):
 
 
 class Bifrost(unittest.TestCase):
-    """What docs/REAL_SIGNERS.md reports about version 2.0.2."""
+    """The shipped experiments on version 2.0.2."""
 
     def run_it(self, name, call="sign"):
         copy = Copy(self, f"bifrost-{name}-{call}")

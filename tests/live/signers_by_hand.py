@@ -1,4 +1,4 @@
-"""The signers of a deployment, operated with their own commands as docs/PROVISIONING.md describes.
+"""The signers of a deployment, operated with their own commands as docs/cluster/keys.md describes.
 
 Invariant: every process is started here, on loopback, and is killed and reaped by its handle.
 Passphrases reach a command through pipes only.

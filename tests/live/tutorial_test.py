@@ -147,16 +147,16 @@ class Reader:
 
 class Tutorial(unittest.TestCase):
     def test_cluster(self):
-        Reader(self, "cluster").follow(ROOT / "docs/GETTING_STARTED.md", 7)
+        Reader(self, "cluster").follow(ROOT / "docs/start/built-in-cluster.md", 7)
 
     def test_service(self):
-        Reader(self, "service").follow(ROOT / "docs/GETTING_STARTED_SERVICE.md", 5)
+        Reader(self, "service").follow(ROOT / "docs/start/payout-service.md", 5)
 
     def test_signer(self):
-        Reader(self, "signer").follow(ROOT / "docs/GETTING_STARTED_SIGNER.md", 5)
+        Reader(self, "signer").follow(ROOT / "docs/start/signer.md", 5)
 
     def test_failure(self):
-        Reader(self, "failure").follow(ROOT / "docs/READING_A_FAILURE.md", 4)
+        Reader(self, "failure").follow(ROOT / "docs/start/reading-a-failure.md", 4)
 
     def test_samples(self):
         output = "+  12.5 ms  pays 7 sat in ab12cd, block 9\nfail\n"

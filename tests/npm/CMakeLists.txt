@@ -14,7 +14,7 @@ launched_test(NAME "unit: noble's schnorr_FROST and our frost-tr sign in one ses
   TIMEOUT 24 SLOW COMMAND ${ROULETTE_NODE} --test ${CMAKE_CURRENT_SOURCE_DIR}/frost_interop_test.mjs
   ENVIRONMENT FROST_TR_PEER=$<TARGET_FILE:frost_tr_peer>)
 
-# A signer written from docs/PROTOCOL.md alone.
+# A signer written from docs/cluster/protocol.md alone.
 launched_test(NAME "unit: a signer written from the protocol's page signs, and refuses by name"
   TIMEOUT 24 SLOW COMMAND ${ROULETTE_NODE} --test ${CMAKE_CURRENT_SOURCE_DIR}/signer_test.mjs)
 launched_test(NAME "unit: that signer tells an experiment what it does, and stands still when told"

@@ -1,4 +1,4 @@
-// The signer that was written from docs/PROTOCOL.md, as a coordinator meets it.
+// The signer that was written from docs/cluster/protocol.md, as a coordinator meets it.
 //
 // Invariant: t of n of them make a signature that an unrelated library verifies; none signs what
 // the protocol forbids, over SIGKILL and restart; each refusal has the protocol's name and costs no

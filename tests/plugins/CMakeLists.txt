@@ -1,4 +1,5 @@
-# roulette-toy: `roulette` with plug-ins that chaos/ does not know. See docs/CONTRIBUTING.md.
+# roulette-toy: `roulette` with plug-ins that chaos/ does not know. See
+# docs/internals/contributing.md.
 add_executable(roulette-toy $<TARGET_OBJECTS:chaos_commands>)
 target_link_libraries(roulette-toy PRIVATE roulette_chaos chaos_settings ${ROULETTE_ALLOCATOR})
 

@@ -1,5 +1,5 @@
 // A fault that chaos/ does not know: `stutter` pauses a part several times, like a series of long
-// garbage collections. docs/FAULTS.md goes through this file.
+// garbage collections. See docs/internals/contributing.md.
 //
 // Invariant: a pause is recorded from when the kernel reported the part stopped until before it is
 // resumed, so the records never show it longer than it was.

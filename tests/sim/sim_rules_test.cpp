@@ -476,8 +476,8 @@ TEST_CASE("a payment of a liar's own in which nothing is wrong is signed, and th
   }
 }
 
-// What the ledger keeps of a journal is a coordinator's word for it (docs/THREAT_MODEL.md), and the
-// books keep a false one: a restart does not bring the signers back. No rule forbids it.
+// What the ledger keeps of a journal is a coordinator's word for it (docs/cluster/threat-model.md),
+// and the books keep a false one: a restart does not bring the signers back. No rule forbids it.
 TEST_CASE("signers whose journals a coordinator lies about are out, and the judge says so") {
   StoryOptions options = client_lies(As::FalseHeads);
   options.world.over_budget = true;

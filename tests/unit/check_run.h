@@ -6,7 +6,7 @@
 // Invariant: judged as it stands it is a `pass` with all fifteen invariants `pass` (without nonces
 // `nonce-never-reused` is not exercised, and not asked for); a test plants
 // exactly one wrong thing and sees exactly that reported. It knows the record formats
-// (docs/RECORDS.md), not the checkers.
+// (docs/reference/records.md), not the checkers.
 #pragma once
 
 #include <functional>

@@ -128,8 +128,8 @@ TEST_CASE("dkls signs extreme and equal digests, each with its own nonce") {
   CHECK(parties.sign_and_verify(request)[0] != signatures[0]);
 }
 
-// The expected value was computed by a separate model of docs/THRESHOLD_ECDSA.md. It depends on
-// every hash on that page. If it changes, so must the version in the tags.
+// The expected value was computed by a separate model of docs/cluster/threshold-ecdsa.md. It
+// depends on every hash on that page. If it changes, so must the version in the tags.
 TEST_CASE("dkls messages have the specified bytes") {
   Parties parties(2, 3);
   Attempt attempt(parties, parties.request(3, 2));

@@ -138,8 +138,8 @@ TEST_CASE("the reference page has one row for each fault of the table") {
   std::vector<std::string> expected;
   for (const auto& kind : fault_table()) expected.push_back(row_of(*kind));
   std::vector<std::string> rows;
-  std::ifstream page = document("FAULTS.md");
-  for (std::string line; std::getline(page, line) && line != "## Recovery";) {
+  std::ifstream page = document("reference/fault-kinds.md");
+  for (std::string line; std::getline(page, line);) {
     if (line.starts_with("| `")) rows.push_back(line);
   }
   CHECK_THAT(rows, Catch::Equals(expected));

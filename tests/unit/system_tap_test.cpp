@@ -604,7 +604,7 @@ TEST_CASE("what is no HTTP that can be framed is lost, not guessed") {
   CHECK(lost(start + "A: " + std::string(kMaxHead, 'a') + "\r\n\r\n"));
 }
 
-// Not a test: prints what a tap adds to a request (docs/PERFORMANCE.md).
+// Not a test: prints what a tap adds to a request (docs/internals/performance.md).
 TEST_CASE("what a tap costs", "[.][measure]") {
   Stage stage;
   stage.hold();

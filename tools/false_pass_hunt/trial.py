@@ -31,7 +31,7 @@ class Runner:
 
     def __init__(self, roulette: str, trial: Trial, interrupted: threading.Event) -> None:
         self.roulette, self.trial, self.interrupted = roulette, trial, interrupted
-        text = json.dumps({"title": "A pair of the hunt", "description": "See docs/TESTING.md.",
+        text = json.dumps({"title": "A pair of the hunt", "description": "See tools/hunt.",
                            "extensions": [trial.setup.experiment]}, indent=1)
         names = sorted(set(re.findall(r"\$\{(\w+_port)\}", text)))
         self.port_claims = runpy.run_path(str(ROOT / "tests/live/ports.py"))

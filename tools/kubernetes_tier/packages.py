@@ -42,7 +42,7 @@ def fetch_debian(home: pathlib.Path, names: list[str]) -> None:
 def fetch_into(home: pathlib.Path, from_debian: list[str], from_conda: list[str]) -> None:
     for program in ("micromamba", "apt-get", "dpkg-deb"):
         if not shutil.which(program):
-            raise Missing(f"{program} is not installed: see docs/TESTING.md")
+            raise Missing(f"{program} is not installed: see docs/internals/testing.md")
     shutil.rmtree(home, ignore_errors=True)
     fetch_debian(home, from_debian)
     call("micromamba", "create", "--yes", "--quiet", "--root-prefix", home / "mamba",

@@ -1,4 +1,4 @@
-"""Verifies a bundle of key ceremonies (docs/CEREMONY_BUNDLES.md)."""
+"""Verifies a bundle of key ceremonies (docs/cluster/keys.md)."""
 import math
 import time
 from typing import Dict, List, Optional, Set, TypedDict, cast

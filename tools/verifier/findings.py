@@ -7,7 +7,7 @@ class FirstFinding(Exception):
 
 
 class Unreadable(Exception):
-    """A record that is not what docs/RECORDS.md says: file:line and why."""
+    """A record that is not what docs/reference/records.md says: file:line and why."""
 
 
 MISREAD = (KeyError, TypeError, ValueError, IndexError, AttributeError, OverflowError,

@@ -1,6 +1,6 @@
 """The versions of rules and views that this file knows, and the files that mark a kind of bundle.
 """
-# docs/EVIDENCE.md lists what each version changed. A verdict.json of the first names none.
+# docs/audit/evidence.md lists what each version changed. A verdict.json of the first names none.
 FIRST_RULES, NONCE_RULES, CLAIM_RULES, CURRENT_RULES = 1, 3, 4, 4
 OLDEST_WORDING = {1: 1, 2: 2, 3: 2, 4: 6}  # by the version of the rules
 RECORDED_UNDER = {2: 1, 3: 2, 4: 4}  # version of journal.json -> the oldest rules that may judge it

@@ -1,4 +1,4 @@
-"""The shapes of the records in docs/RECORDS.md, as far as the typed modules read them.
+"""The shapes of the records in docs/reference/records.md, as far as the typed modules read them.
 
 They are for the type checker, and validate nothing. A record of another shape raises one of
 MISREAD where it is used, which becomes a finding.

@@ -1,4 +1,4 @@
-"""Derives the invariants of a user's own signer again (docs/SIGNING_INVARIANTS.md)."""
+"""Derives the invariants of a user's own signer again (docs/audit/signer-checks.md)."""
 import bisect
 import collections
 import functools

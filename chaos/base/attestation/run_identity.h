@@ -17,7 +17,7 @@
 namespace roulette::chaos::inline base {
 
 inline constexpr std::string_view kRunIdentityTag = crypto::kRecordsTag;  // of what is signed
-// A predicate of this project: docs/EVIDENCE.md.
+// A predicate of this project: docs/audit/evidence.md.
 inline constexpr char kIdentityPredicate[] = "urn:quorum-roulette:run-identity:v1";
 inline constexpr char kIdentityFile[] = "identity.dsse.json";
 

@@ -1,4 +1,5 @@
-// What a simulated power loss took from a process's files, as its record says (docs/RECORDS.md).
+// What a simulated power loss took from a process's files, as its record says
+// (docs/reference/records.md).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The files that processes of this machine run, by SHA-256 (docs/TESTED_SOFTWARE.md).
+// The files that processes of this machine run, by SHA-256 (docs/audit/evidence.md).
 //
 // Invariant: an executable is read through its process. A script has a hash only if it is older
 // than its process. Every failure becomes an item with a `problem`. Blocks; any thread.

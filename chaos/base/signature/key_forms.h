@@ -13,8 +13,8 @@ namespace roulette::chaos::inline base::signature {
 
 // As hex, base64 or PEM. Each reading is a raw key or a SubjectPublicKeyInfo.
 [[nodiscard]] std::vector<Bytes> plain_key_readings(std::string_view text);
-// In all other forms of docs/SIGNING.md. A text that is a valid key above must keep that meaning,
-// because stored runs are judged by it, so these count only for a text that is not.
+// In all other forms of docs/guides/signers.md. A text that is a valid key above must keep that
+// meaning, because stored runs are judged by it, so these count only for a text that is not.
 [[nodiscard]] std::vector<Bytes> wrapped_key_readings(std::string_view text);
 // In PEM, as a JWK, or as an extended key of BIP 32.
 [[nodiscard]] bool is_private_key(std::string_view text);

@@ -30,7 +30,7 @@ using Signature = ByteArray<64>;
 
 class VerifyingKey {
  public:
-  // Reads every form that docs/SIGNING.md lists. Errors are of kind Usage.
+  // Reads every form that docs/guides/signers.md lists. Errors are of kind Usage.
   [[nodiscard]] static Result<VerifyingKey> parse(Scheme scheme, std::string_view text);
 
   [[nodiscard]] Scheme scheme() const { return scheme_; }

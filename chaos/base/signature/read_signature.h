@@ -1,4 +1,5 @@
-// Decodes the signature in a signer's response, in any of the usual encodings (docs/SIGNING.md).
+// Decodes the signature in a signer's response, in any of the usual encodings
+// (docs/guides/signers.md).
 //
 // Invariant: a text may have several readings, such as 65 bytes with a recovery id at either end.
 // The reading that verifies is returned, and an invalid one only if none verifies. A wrong guess

@@ -21,7 +21,7 @@ constexpr std::string_view kHead =
 #   roulette explore FILE            try faults at every point of the service; needs no `faults`
 #   roulette run FILE                inject only the `faults` below
 # Exit codes: 0 pass, 1 fail, 2 inconclusive, 64 this file is wrong.
-# Every key, and what a verdict means: docs/YOUR_SYSTEM.md.
+# Every key: docs/reference/experiment-file.md.
 )";
 
 constexpr std::string_view kPartNotes =
@@ -68,7 +68,7 @@ constexpr std::string_view kPaymentRest =
   refused: [400, 422]         # statuses with which it promises never to pay
   paid_within_s: 30           # an accepted payment not made by then is late or lost
   # Without these two, change and fees are not checked. The wallet is one of the node,
-  # or {descriptors: [...]}. See docs/YOUR_SYSTEM.md.
+  # or {descriptors: [...]}. See docs/guides/your-system.md.
   # wallet: {name: payouts}
   # max_fee_sat: 100000
 )";
@@ -87,7 +87,7 @@ constexpr std::string_view kSigningHead =
 #   roulette explore FILE            try faults at every point of the signer; needs no `faults`
 #   roulette run FILE                inject only the `faults` below
 # Exit codes: 0 pass, 1 fail, 2 inconclusive, 64 this file is wrong.
-# Tutorial: docs/GETTING_STARTED_SIGNER.md. Every key: docs/SIGNING.md.
+# Tutorial: docs/start/signer.md. Every key: docs/reference/experiment-file.md.
 )";
 
 constexpr std::string_view kSigningKey = R"(signing:
@@ -102,7 +102,7 @@ constexpr std::string_view kSigningKey = R"(signing:
 
 constexpr std::string_view kSigningRest = R"(    body: {digest: "{digest_hex}"}
     signature: /signature     # JSON pointer to the signature in the response
-  # For gRPC, a signed request or an SDK, replace `request` (docs/DRIVERS.md):
+  # For gRPC, a signed request or an SDK, replace `request` (docs/guides/requests.md):
   # driver: {command: [python3, my_driver.py]}
   objectives:
     outage_ms: 3000           # the longest time without a signature while a quorum is up

@@ -1,4 +1,5 @@
-// The targets of an import with `--context`: pods of a Kubernetes cluster (docs/IMPORTING.md).
+// The targets of an import with `--context`: pods of a Kubernetes cluster
+// (docs/guides/importing.md).
 //
 // Invariant: a fault hits no more pods than in the original. The cluster is never contacted, so a
 // number of pods that the file does not give comes from `--replicas`, and the run checks it.

@@ -465,7 +465,7 @@ void read_command(std::vector<std::string> given, int line, CommandClock& clock,
   else if (program == "kill" || program == "pkill" || program == "killall")
     words.refuse(program +
                  ": a number or a name may match another process: write a part with a pid_file "
-                 "(docs/YOUR_SYSTEM.md)");
+                 "(docs/guides/your-system.md)");
   else  // a single word may be the content of a password file that was named by mistake
     words.refuse((words.empty() || !can_be_name(program, false) ? "" : "'" + program + "': ") +
                  "only pumba, docker kill, podman kill, systemctl kill and sleep can be imported");

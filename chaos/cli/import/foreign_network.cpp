@@ -58,8 +58,9 @@ void read_network_action(ForeignFields& fields, const std::string& spec, Foreign
   kill.pause_ms = read_duration_ms(fields.text(spec + "/duration")).value_or(0);
   if (kill.pause_ms == 0 || kill.pause_ms > kLongestImportedCutMs)
     fields.refuse(spec + "/duration", "duration: write a time with its unit, up to 10m");
-  fields.refuse_if_given(spec + "/externalTargets",
-                         "put a tap on that connection, and give it the fault (docs/TAPS.md)");
+  fields.refuse_if_given(
+      spec + "/externalTargets",
+      "put a tap on that connection, and give it the fault (docs/guides/taps.md)");
 }
 
 }  // namespace roulette::chaos::cli

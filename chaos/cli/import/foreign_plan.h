@@ -1,4 +1,5 @@
-// What another chaos tool's file asks for, as far as it can be done here (docs/IMPORTING.md).
+// What another chaos tool's file asks for, as far as it can be done here
+// (docs/guides/importing.md).
 //
 // Invariant: every field of such a file is mapped, or reported by its line; none is dropped in
 // silence. A command's words count as fields. A step with a refused field yields no fault. Remarks

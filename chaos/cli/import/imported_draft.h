@@ -1,4 +1,4 @@
-// The faults in another chaos tool's file as the draft of an experiment (docs/IMPORTING.md).
+// The faults in another chaos tool's file as the draft of an experiment (docs/guides/importing.md).
 //
 // Invariant: there is no draft while a field is refused, unless `partly` is set. Every remark is
 // written to `remarks` and also kept as a comment in the draft.

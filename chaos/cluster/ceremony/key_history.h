@@ -1,4 +1,4 @@
-// The ceremonies of one key, and what they prove (docs/CEREMONY_BUNDLES.md).
+// The ceremonies of one key, and what they prove (docs/cluster/keys.md).
 //
 // Invariant: a history holds only parsed public values. No file is copied into it.
 #pragma once

@@ -188,7 +188,8 @@ const cli::Registration kConformCommand(cli::Task::Test, "conform", [](cli::Comm
 const cli::Registration kConformSignerCommand(
     cli::Task::Test, "conform signer", [](cli::Command& c) {
       c.summary = "Test a signer against each rule of the protocol";
-      c.details = "Without ADDRESS or --command, it tests roulette-signer. See docs/PROTOCOL.md.";
+      c.details =
+          "Without ADDRESS or --command, it tests roulette-signer. See docs/cluster/protocol.md.";
       c.example = "roulette conform signer --command ./my-signer";
       c.exit_codes =
           "1: a rule is broken. 2 also means that a rule was inconclusive or not tested.";

@@ -60,8 +60,9 @@ Status check(const DeployOptions& options, const ClusterPlan& plan) {
   if (!options.operator_address.empty() && !numeric(options.operator_address))
     return refuse("--operator: '" + options.operator_address + "' is not a numeric IPv4 address");
   if (key_in_token(plan))
-    return refuse("the key of " + plan.scheme +
-                  " is generated in its token, on its own machine: see docs/CONFIG.md");
+    return refuse(
+        "the key of " + plan.scheme +
+        " is generated in its token, on its own machine: see docs/cluster/configuration.md");
   if (const Status shape = check_shape(plan); !shape) return shape.error();
   if (plan.signers > 128 || plan.coordinators < 1 || plan.coordinators > 8)
     return refuse("--signers must be at most 128, and --coordinators 1 to 8");
@@ -126,7 +127,7 @@ int write_for_kubernetes(const DeployOptions& options, const ClusterPlan& plan) 
   std::cerr << "wrote the deployment, for " << nodes << " or more nodes and the Service addresses "
             << addresses->front() << " to " << addresses->back() << "\nnext: `kubectl apply -f` "
             << options.out << "/manifests, then `kubectl create -f` " << options.out
-            << "/secrets (docs/DEPLOY_KUBERNETES.md)" << std::endl;
+            << "/secrets (docs/cluster/deploying.md)" << std::endl;
   return kExitPass;
 }
 
@@ -150,14 +151,15 @@ int write_files(const DeployOptions& options) {
               << plan.threshold << " must sign: if it fails, signing stops" << std::endl;
   std::cerr << "wrote the deployment: copy " << options.out
             << "/hosts/ADDRESS to each machine; do not copy authority/ or "
-            << "client/ to any of them (docs/DEPLOY.md)" << std::endl;
+            << "client/ to any of them (docs/cluster/deploying.md)" << std::endl;
   std::cerr << "install etcd " << etcd_api::kVersionsWithoutStaleReads
             << " on the machines: older versions can serve stale reads" << std::endl;
   if (options.passphrase_fd)
-    std::cerr << "start each signer with --passphrase-fd (docs/DEPLOY.md, \"Units\")" << std::endl;
+    std::cerr << "start each signer with --passphrase-fd (docs/cluster/deploying.md, \"Units\")"
+              << std::endl;
   if (plan.keys == "dkg")
     std::cerr << "next: `roulette-signer make-host-key` on each signer's machine "
-                 "(docs/PROVISIONING.md)"
+                 "(docs/cluster/keys.md)"
               << std::endl;
   return kExitPass;
 }
@@ -172,7 +174,7 @@ int deploy_command(const DeployOptions& options) {
 
 const cli::Registration kDeployCommand(cli::Task::Operate, "deploy", [](cli::Command& c) {
   c.summary = "Write the configuration and keys of a cluster on several machines or Kubernetes";
-  c.details = "It starts nothing. See docs/DEPLOY.md and docs/DEPLOY_KUBERNETES.md.";
+  c.details = "It starts nothing. See docs/cluster/deploying.md.";
   c.example = "roulette deploy cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3";
   c.exit_codes = "2 also means that the key proof is not valid.";
   auto& o = c.runs(deploy_command);

@@ -69,7 +69,7 @@ int renew_command(const RenewOptions& options) {
 
 const cli::Registration kRenewCommand(cli::Task::Operate, "renew", [](cli::Command& c) {
   c.summary = "Replace the key shares or the signers of a running cluster";
-  c.details = "The key stays the same, and payments continue. See docs/PROVISIONING.md.";
+  c.details = "The key stays the same, and payments continue. See docs/cluster/keys.md.";
   c.example = "roulette renew runs/RUN --lost 2";
   c.exit_codes = "2 also means that it did not finish: run it again.";
   c.reads_planted_bug = true;

@@ -70,7 +70,7 @@ int reprovision_command(const ReprovisionOptions& options) {
 
 const cli::Registration kReprovisionCommand(cli::Task::Operate, "reprovision", [](cli::Command& c) {
   c.summary = "Restore signers that lost their journals, in a stopped cluster";
-  c.details = "The cluster moves to a new share epoch. See docs/PROVISIONING.md.";
+  c.details = "The cluster moves to a new share epoch. See docs/cluster/keys.md.";
   c.example = "roulette reprovision runs/RUN --signer 2";
   c.reads_planted_bug = true;
   auto& o = c.runs(reprovision_command);

@@ -118,9 +118,10 @@ Result<Files> write_files(const fs::path& folder, const std::string& scheme,
     return Error{ErrorKind::Usage,
                  "--scheme " + scheme + ": use a scheme that supports 2-of-3 signing"};
   if (kind->facts().interactive)
-    return Error{ErrorKind::Usage, "--scheme " + scheme +
-                                       ": only schemes of two rounds have conformance rules. Test "
-                                       "such a signer with a signing experiment (docs/SIGNING.md)"};
+    return Error{ErrorKind::Usage,
+                 "--scheme " + scheme +
+                     ": only schemes of two rounds have conformance rules. Test "
+                     "such a signer with a signing experiment (docs/guides/signers.md)"};
   runtime::KernelEntropy entropy;
   Status status = runtime::create_folder_durably(folder / "work");
   if (status) status = write_credentials(folder);

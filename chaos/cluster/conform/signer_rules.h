@@ -1,5 +1,5 @@
-// What a signer owes the wallet (docs/PROTOCOL.md, section 5), asked of a running one, rule by
-// rule.
+// What a signer owes the wallet (docs/cluster/protocol.md, section 5), asked of a running one, rule
+// by rule.
 //
 // Invariant: a rule holds only when the signer was seen to keep it; where it could not be tried,
 // that is said. Its requests are of coins that exist nowhere.

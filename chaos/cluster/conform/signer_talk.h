@@ -1,4 +1,4 @@
-// A coordinator's end of one connection to the signer that is examined (docs/PROTOCOL.md).
+// A coordinator's end of one connection to the signer that is examined (docs/cluster/protocol.md).
 //
 // Invariant: every wait has an end. It says what it is told to and keeps what comes back.
 #pragma once

@@ -48,7 +48,8 @@ class TokenFailure final : public fault::FaultKind {
     run.when_recovery_is_due([this, &run] { heal(run); });
   }
 
-  // By contract (docs/CONFIG.md), a signer exits so when its module exceeds `token_patience_ms`.
+  // By contract (docs/cluster/configuration.md), a signer exits so when its module exceeds
+  // `token_patience_ms`.
   [[nodiscard]] bool explains(const Injection& run, const targets::End& end) const override {
     return failure_.times_out && end.code == exit_code(ErrorKind::Preflight) && calls_met(run) > 0;
   }

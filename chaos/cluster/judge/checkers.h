@@ -1,8 +1,8 @@
 // The invariants as functions of a run's records, and what they share.
 //
 // Invariant: a checker says `pass` only after it compared something (`checked` > 0), every source
-// it needs was whole, and no comparison failed. docs/INVARIANTS.md says what each one compares,
-// exactly.
+// it needs was whole, and no comparison failed. docs/cluster/invariants.md says what each one
+// compares, exactly.
 #pragma once
 
 #include <string>
@@ -53,7 +53,7 @@ struct NamedChecker {
   std::vector<Needs> needs;  // `check` runs only if these records are whole
   [[nodiscard]] judge::InvariantResult result(const History& history) const;
 };
-// In the order of docs/INVARIANTS.md.
+// In the order of docs/cluster/invariants.md.
 [[nodiscard]] const std::vector<NamedChecker>& all_checkers();
 // Those, and the further ones of this scheme.
 [[nodiscard]] std::vector<NamedChecker> checkers_of(const crypto::SchemeFacts& scheme);

@@ -16,7 +16,7 @@
 namespace roulette::chaos::cluster {
 namespace {
 
-constexpr std::int64_t kLeastBoundUs = 2'000'000;  // docs/INVARIANTS.md
+constexpr std::int64_t kLeastBoundUs = 2'000'000;  // docs/cluster/invariants.md
 constexpr double kBoundFactor = 20;                // x the run's undisturbed p99
 constexpr std::int64_t kEtcdLossUs = 1'500'000;    // per member that went down: it may have led
 constexpr std::int64_t kRetryUs =

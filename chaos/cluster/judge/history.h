@@ -1,5 +1,5 @@
 // A finished run of the built-in cluster: what every run records, and the events, journals, ledger
-// exports and chain of docs/RECORDS.md.
+// exports and chain of docs/reference/records.md.
 //
 // Invariant: as in run_records.h.
 #pragma once

@@ -19,8 +19,8 @@ namespace roulette::chaos::cluster {
 
 void weigh_restores(const History& history, judge::Reasons& reasons);
 
-// The epoch that a signer's shares are of from its restart on: it went over to it (docs/RECORDS.md,
-// `renewal`). 0 before any renewal, also for who has no shares.
+// The epoch that a signer's shares are of from its restart on: it went over to it
+// (docs/reference/records.md, `renewal`). 0 before any renewal, also for who has no shares.
 [[nodiscard]] std::uint64_t epoch_at(const History& history, const std::string& process,
                                      std::int64_t t_us);
 

@@ -18,7 +18,7 @@ namespace roulette::chaos::cluster {
 namespace {
 
 constexpr std::size_t kPointDigits = 66, kScalarDigits = 64;  // in hex
-// These checks do not depend on the seeds (docs/THRESHOLD_ECDSA.md).
+// These checks do not depend on the seeds (docs/cluster/threshold-ecdsa.md).
 constexpr std::array<std::string_view, 6> kChecksWithoutSeeds{"request",  "order", "seeds",
                                                               "delivery", "seal",  "session-id"};
 

@@ -18,7 +18,8 @@ namespace {
 // SIGCONT takes effect before the tool has seen it do so (it polls, on a busy machine).
 constexpr std::int64_t kContinueSlackUs = 250'000;
 
-// After a cut, a process may take this long to connect again and catch up (docs/INVARIANTS.md).
+// After a cut, a process may take this long to connect again and catch up
+// (docs/cluster/invariants.md).
 constexpr std::int64_t kReconnectUs = 3'000'000;
 
 // One change of one process, in the order the tool wrote them.

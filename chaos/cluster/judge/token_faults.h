@@ -20,8 +20,8 @@ namespace roulette::chaos::cluster {
 // fault of a token, or where the token was not given back.
 [[nodiscard]] std::vector<const TokenAnswer*> calls_met(const History& history,
                                                         const judge::FaultRecord& fault);
-// A signer whose module has not answered for its patience ends (docs/CONFIG.md): this end is due to
-// a fault that let a call of it hang for so long.
+// A signer whose module has not answered for its patience ends (docs/cluster/configuration.md):
+// this end is due to a fault that let a call of it hang for so long.
 [[nodiscard]] bool ended_by_token(const History& history, const judge::Exited& exited);
 // By this fault its signer had to end, and no end of it is told.
 [[nodiscard]] bool outlived_its_token(const History& history, const judge::FaultRecord& fault);

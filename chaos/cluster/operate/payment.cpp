@@ -183,8 +183,8 @@ bool sent(const Paid& paid) {
   return in_a_block(paid) || paid.state == "broadcast";
 }
 
-// Of a 4xx. Only a 422 is the key's last word (docs/API.md): by any other this request proposed
-// nothing, while one before it, whose answer was lost, may have.
+// Of a 4xx. Only a 422 is the key's last word (docs/cluster/api.md): by any other this request
+// proposed nothing, while one before it, whose answer was lost, may have.
 Error refusal(const runtime::HttpResponse& answer, bool lost_one) {
   const json body = json::parse(answer.body, nullptr, false);
   std::string why = string_member(body, "detail");

@@ -26,7 +26,7 @@ void set_log(ClusterPlan& plan);
 [[nodiscard]] Status check_log(const ClusterPlan& plan);
 // The scheme's key lies in a token. False for a scheme that nobody knows.
 [[nodiscard]] bool key_in_token(const ClusterPlan& plan);
-// In the order of docs/INVARIANTS.md.
+// In the order of docs/cluster/invariants.md.
 inline constexpr const char* kInvariants[] = {
     "no-duplicate-payment",
     "no-lost-withdrawal",

@@ -53,6 +53,6 @@ extensions:
         recover: {how: restart, after_ms: 300}
     # Below these counts, the verdict is inconclusive.
     floor: {settled: 100, kills: 4, points: 2}
-    # What must be shown: where no `require: [...]` names invariants (docs/INVARIANTS.md), all that
+    # What must be shown: where no `require: [...]` names invariants (docs/cluster/invariants.md), all that
     # the faults above can trigger.
     expect: progress

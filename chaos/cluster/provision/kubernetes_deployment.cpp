@@ -33,7 +33,7 @@ bool is_kubernetes_name(const std::string& name, const std::string& characters, 
          is_edge(name.front()) && is_edge(name.back());
 }
 
-// The cluster's files number the ports in this order: docs/DEPLOY.md, "Firewall".
+// The cluster's files number the ports in this order: docs/cluster/deploying.md, "Firewall".
 std::vector<ProcessPorts> ports_of_processes(const ClusterPlan& plan, std::uint16_t first_port) {
   const std::vector<RoleQuorum> quorums = role_quorums(plan);
   std::vector<ProcessPorts> out;
@@ -140,7 +140,7 @@ Status write_pod_experiment(const KubernetesCluster& cluster, const fs::path& ou
       {"title", "The cluster on Kubernetes pays each withdrawal once while its pods crash"},
       {"description",
        "Hypothesis: every accepted withdrawal is paid exactly once when one pod of each role is "
-       "killed. See docs/DEPLOY_KUBERNETES.md for what this experiment needs."},
+       "killed. See docs/cluster/deploying.md for what this experiment needs."},
       {"extensions", json::array({extension})}};
   return runtime::write_file_durably(out / "experiment.yaml",
                                      as_bytes(experiment::yaml_document(document)), 0644);

@@ -1,8 +1,8 @@
 // Building the objects: see kubernetes_objects.h.
 //
 // Each process is a StatefulSet of one pod, because the pods of one StatefulSet cannot mount
-// different Secrets. Service `member-I` stands for machine I of docs/DEPLOY.md: its named ports
-// lead to the processes with the index I, on whichever nodes they run.
+// different Secrets. Service `member-I` stands for machine I of docs/cluster/deploying.md: its
+// named ports lead to the processes with the index I, on whichever nodes they run.
 #include "chaos/cluster/provision/kubernetes_objects.h"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
-// The Kubernetes objects of a deployed cluster: docs/DEPLOY_KUBERNETES.md.
+// The Kubernetes objects of a deployed cluster: docs/cluster/deploying.md.
 //
 // Invariant: a pod mounts the Secret of its own process and no other, and receives only the traffic
-// that the firewall table of docs/DEPLOY.md allows. Reads and writes no file.
+// that the firewall table of docs/cluster/deploying.md allows. Reads and writes no file.
 #pragma once
 
 #include <cstdint>

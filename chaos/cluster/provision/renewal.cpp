@@ -95,7 +95,7 @@ class Renewer {
     if (plan_.signers.value_or(n_) < n_)
       return usage_error("--signers " + std::to_string(*plan_.signers) + ": the cluster has " +
                          std::to_string(n_) +
-                         ", and this command cannot remove signers (see docs/PROVISIONING.md)");
+                         ", and this command cannot remove signers (see docs/cluster/keys.md)");
     return {};
   }
 

@@ -1,4 +1,4 @@
-// New shares of a cluster's key, made by its signers while it pays (docs/PROVISIONING.md): a
+// New shares of a cluster's key, made by its signers while it pays (docs/cluster/keys.md): a
 // ceremony beside the running processes, then one process after the other goes over.
 //
 // Invariants: no share passes through the tool. What the new epoch needs is durable at every signer

@@ -219,7 +219,7 @@ class Mover {
       if (processes_.at(signer_name(i)).contains("token"))
         return Error{ErrorKind::Usage, signer_name(i) +
                                            " keeps its share in a token, which this command cannot "
-                                           "read: provision it manually (docs/PROVISIONING.md)"};
+                                           "read: provision it manually (docs/cluster/keys.md)"};
     std::vector<Secret<32>> secrets;
     for (std::uint16_t i = 0; i < n_; ++i) {
       const json& config = processes_.at(signer_name(i));

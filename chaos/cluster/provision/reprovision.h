@@ -1,5 +1,5 @@
 // Moves a stopped cluster's run folder to a new share epoch, so that signers that lost their
-// journals may sign again (docs/PROVISIONING.md). Dealer-made: it opens every share.
+// journals may sign again (docs/cluster/keys.md). Dealer-made: it opens every share.
 //
 // Invariants: what an epoch needs is complete and on disk before the first configuration points to
 // it, and one rename moves one process; nothing of the old epoch is changed or erased before a

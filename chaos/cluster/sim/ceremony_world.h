@@ -3,7 +3,7 @@
 // their connection, and liars that break one rule each.
 //
 // Invariant: a seed decides everything. What must hold is judged from the disks and from what was
-// said, never by asking a machine; the ids are those of docs/SIMULATION.md.
+// said, never by asking a machine; the ids are those of docs/internals/simulation.md.
 #pragma once
 
 #include <cstdint>

@@ -2,7 +2,7 @@
 //
 // Invariant: made from what the books say now, so that the rule that the lie's name says is the
 // first to refuse or ignore it. Never a command that no rule forbids: chain facts that fit the tip
-// are the coordinators' to tell (docs/THREAT_MODEL.md). Pure.
+// are the coordinators' to tell (docs/cluster/threat-model.md). Pure.
 #pragma once
 
 #include <optional>

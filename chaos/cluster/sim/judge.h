@@ -1,8 +1,9 @@
 // The end-of-run assertion: what must hold over the records of all parties, whatever was killed.
 //
 // Invariant: judge() is a function of the records alone, so a test can tamper with one record and
-// see the check bite. Violation ids are those of docs/INVARIANTS.md where one applies. The live
-// verdict has its own checkers (chaos/cluster/judge); these are for the simulator's small stories.
+// see the check bite. Violation ids are those of docs/cluster/invariants.md where one applies. The
+// live verdict has its own checkers (chaos/cluster/judge); these are for the simulator's small
+// stories.
 #pragma once
 
 #include <map>

@@ -5,7 +5,7 @@
 // must be refused, so the judge's rules hold for the honest ones unchanged: what only a binding
 // forbids is asked of who is bound, what the policy forbids of anybody. A coordinator that binds
 // coins to a payment of its own before anybody else does lies only where clients sign: elsewhere
-// signers cannot tell it from an honest one (docs/THREAT_MODEL.md).
+// signers cannot tell it from an honest one (docs/cluster/threat-model.md).
 #pragma once
 
 #include <optional>

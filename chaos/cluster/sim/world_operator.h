@@ -1,4 +1,4 @@
-// The operator who provisions signers again (docs/PROVISIONING.md, `roulette reprovision`).
+// The operator who provisions signers again (docs/cluster/keys.md, `roulette reprovision`).
 //
 // Invariant: as the live command, it reads journals only while every signer stands still, and what
 // it founds is signer/core/founding.h's own; a process goes by one share epoch at a time. Not here:

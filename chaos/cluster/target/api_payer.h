@@ -1,4 +1,5 @@
-// Asks a cluster's coordinators for payments, over the API that every client uses (docs/API.md).
+// Asks a cluster's coordinators for payments, over the API that every client uses
+// (docs/cluster/api.md).
 //
 // Invariant: a request is signed wherever the cluster wants it; nothing is read but what a
 // coordinator answers.

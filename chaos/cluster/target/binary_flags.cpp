@@ -38,10 +38,11 @@ void register_binary_flags(experiment::Registry& registry) {
                SubjectFlag{Services, "FILE", "Use this private key with --etcd-cert"});
   registry.add(
       "--signer",
-      SubjectFlag{.level = Implementations,
-                  .value_name = "COMMAND",
-                  .help = "Run your own implementation as the last signer (docs/PROTOCOL.md)",
-                  .only_for = "the built-in cluster"});
+      SubjectFlag{
+          .level = Implementations,
+          .value_name = "COMMAND",
+          .help = "Run your own implementation as the last signer (docs/cluster/protocol.md)",
+          .only_for = "the built-in cluster"});
 }
 
 BinaryOptions binary_options(const engine::FlagValues& flags) {

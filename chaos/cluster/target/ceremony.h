@@ -1,5 +1,5 @@
 // The signers of a new cluster make their key themselves, with its first coordinator to carry their
-// words (docs/PROVISIONING.md): the tool starts their own commands and waits for them.
+// words (docs/cluster/keys.md): the tool starts their own commands and waits for them.
 //
 // Invariant: no share passes through the tool. All processes are gone when it returns, and die with
 // the tool.

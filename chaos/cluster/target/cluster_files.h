@@ -2,8 +2,8 @@
 // command lines.
 //
 // Invariant: secrets stand in secrets/ (0700) with mode 0600 and nowhere else; every address is
-// loopback, or a host's that was named. It starts nothing; the daemons' own pages (docs/CONFIG.md)
-// say what each key means.
+// loopback, or a host's that was named. It starts nothing; the daemons' own pages
+// (docs/cluster/configuration.md) say what each key means.
 #pragma once
 
 #include <filesystem>

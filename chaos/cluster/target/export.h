@@ -1,5 +1,5 @@
-// The records of a finished run, from the parties themselves into state/ (docs/RECORDS.md, section
-// 4).
+// The records of a finished run, from the parties themselves into state/
+// (docs/reference/records.md).
 //
 // Invariant: nothing is computed here that a party could have recorded itself; a record that cannot
 // be exported is an error, never an empty file.

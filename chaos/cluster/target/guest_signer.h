@@ -1,5 +1,5 @@
-// A signer that is not ours in a cluster of ours (docs/PROTOCOL.md, "In an experiment"): what it is
-// handed, and how it is called.
+// A signer that is not ours in a cluster of ours (docs/cluster/protocol.md, "In an experiment"):
+// what it is handed, and how it is called.
 //
 // Invariant: its share stands in secrets/, mode 0600; its command line is the user's own text and
 // is the shell's to read, what we add to it is not.

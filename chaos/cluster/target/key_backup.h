@@ -1,5 +1,5 @@
 // The backup of a signer's key in a run: host key and recovery data, copied when the signers had
-// made their key, and the share that comes back by them alone (docs/PROVISIONING.md, "A lost
+// made their key, and the share that comes back by them alone (docs/cluster/keys.md, "A lost
 // share").
 //
 // Invariant: the signer's own command makes the share; none passes through the tool. What is lost

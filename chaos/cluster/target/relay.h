@@ -1,5 +1,5 @@
 // The network of a cluster with sites or network faults: a TCP relay on loopback, on a thread of
-// its own, that knows the processes at both ends of every connection (docs/SITES.md).
+// its own, that knows the processes at both ends of every connection (docs/cluster/experiments.md).
 //
 // Invariants: a connection whose source is unknown is reset, so it passes no fault. A fault is in
 // effect when begin() returns. The relay ends with the tool, as the cluster does.

@@ -52,7 +52,7 @@ class Member {
   }
 
   // What the member's status says against it. Many versions give their status to root only
-  // (docs/CONFIG.md); try_writing() then finds the same faults.
+  // (docs/cluster/configuration.md); try_writing() then finds the same faults.
   Status check_status() {
     const auto status = wait_for<etcd_api::StatusResponse>(
         [&](auto done) { client_.ask(etcd_api::StatusRequest(), kAnswer, done); });

@@ -28,7 +28,7 @@ class RequestSigner {
   [[nodiscard]] Result<crypto::Ed25519Signature> sign(const wire::PaymentRequest& request) const {
     return key_.sign(wire::signed_text(cluster_id_, client_, request));
   }
-  // The value of Client-Signature (docs/API.md).
+  // The value of Client-Signature (docs/cluster/api.md).
   [[nodiscard]] Result<std::string> header(const wire::PaymentRequest& request) const {
     const auto signature = sign(request);
     if (!signature) return signature.error();

@@ -1,9 +1,9 @@
 // What one run of a comparison measured, and what several of them say together: columns, intervals
 // over the repeats, one sentence a variant.
 //
-// Invariant: every number is taken from a run's records (docs/RECORDS.md 5 defines each column);
-// one that the records do not hold is null with its reason, never zero. A sentence states only what
-// its numbers show, also where they show that a spare signer did not help.
+// Invariant: every number is taken from a run's records (docs/reference/records.md 5 defines each
+// column); one that the records do not hold is null with its reason, never zero. A sentence states
+// only what its numbers show, also where they show that a spare signer did not help.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // The folder of one run, with the loop that everything of it works on and the tool's own record.
 //
 // Invariant: it is new, and locked as long as this object lives, so that `roulette clean` leaves it
-// alone. What lies in it: docs/RECORDS.md.
+// alone. What lies in it: docs/reference/records.md.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// Writes the client's record, history.ndjson (docs/RECORDS.md, section 2).
+// Writes the client's record, history.ndjson (docs/reference/records.md).
 //
 // Invariant: each line is one write(2), made before what it reports is done. After a failed write
 // nothing more is written, so the record has no end, and no verdict can rest on it.

@@ -68,7 +68,7 @@ inline constexpr Duration kRetryLimit = seconds(30);          // from the intend
 
 class Load final : public workload::ExtraOperations {
  public:
-  // `history_path` is history.ndjson (docs/RECORDS.md, section 2). `workload` has started. While it
+  // `history_path` is history.ndjson (docs/reference/records.md). `workload` has started. While it
   // admits no new operation, a closed-loop client waits and the open loop skips its turn.
   [[nodiscard]] static Result<std::unique_ptr<Load>> create(runtime::EventLoop& loop,
                                                             const experiment::WorkloadPlan& plan,

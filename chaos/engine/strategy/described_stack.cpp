@@ -131,7 +131,7 @@ Result<bool> is_governed(const StackFile& file, const experiment::Stack& stack,
   return Error{ErrorKind::Preflight,
                "under " + *folder + ", only an approved run may start the stack, so it cannot be " +
                    "described or checked before: submit a file that has `parts`, such as the " +
-                   "experiment.yaml of an earlier run (docs/COMPOSE.md)"};
+                   "experiment.yaml of an earlier run (docs/guides/compose.md)"};
 }
 
 // Why no operation may be sent to find the taps; empty if one may.
@@ -167,7 +167,7 @@ Result<Experiment> described_experiment(const StackFile& file, experiment::Stack
   if (const std::string refusal = why_no_trial(*trial, stack, *governed, options); !refusal.empty())
     return Error{ErrorKind::Preflight,
                  trial->path + ": the taps are found by sending a few operations, and " + refusal +
-                     ": write `taps` in the file, or `taps: {}` for none (docs/COMPOSE.md)"};
+                     ": write `taps` in the file, or `taps: {}` for none (docs/guides/compose.md)"};
   const Result<std::vector<PartConnection>> seen = first_connections(*trial);
   if (!seen) return seen.error();
   // A service that prepares the stack may have ended only now.

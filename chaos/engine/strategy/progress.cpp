@@ -30,7 +30,7 @@ std::string next_command(const judge::Verdict& v, const std::string& run_dir,
                          const std::string& program) {
   const std::string judge = shell_word(program) + " judge " + shell_word(run_dir);
   if (v.verdict == judge::VerdictKind::Pass) return judge + " (judges these records again)";
-  return "each reason names its record, and docs/INVARIANTS.md explains the checks. To repeat "
+  return "each reason names its record, and docs/audit/verdict.md explains the checks. To repeat "
          "this schedule: " +
          shell_word(program) + " run " + shell_word(run_dir + "/experiment.yaml") + " --seed " +
          std::to_string(v.seed) + " --keep";

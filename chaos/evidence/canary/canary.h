@@ -1,4 +1,5 @@
-// Continuous mode: runs one experiment again and again, and links the results (docs/CANARY.md).
+// Continuous mode: runs one experiment again and again, and links the results
+// (docs/guides/long-runs.md).
 //
 // Invariant: each segment is a `roulette run` in a process of its own, so governance applies to it,
 // and neither its memory nor its crash reaches the canary. Every segment that began gets a link.

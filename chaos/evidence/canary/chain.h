@@ -1,4 +1,4 @@
-// The signed links that join a canary's segments (docs/CANARY.md).
+// The signed links that join a canary's segments (docs/guides/long-runs.md).
 //
 // Invariant: link N is signed by the folder's key, has the chain id of link 1 and names the SHA-256
 // of link N-1. A link is never changed or deleted.

@@ -1,4 +1,4 @@
-// See required_cells.h. docs/EVIDENCE.md has the same list for auditors.
+// See required_cells.h. docs/audit/evidence.md has the same list for auditors.
 #include "chaos/evidence/exploration/required_cells.h"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// See required_sites.h. docs/EVIDENCE.md has the same list for auditors.
+// See required_sites.h. docs/audit/evidence.md has the same list for auditors.
 #include "chaos/evidence/exploration/required_sites.h"
 
 #include <algorithm>

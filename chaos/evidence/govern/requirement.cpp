@@ -87,7 +87,7 @@ Result<std::vector<Requirement>> read_requirements(const fs::path& directory,
       return Error{ErrorKind::Preflight,
                    required.error().message +
                        ". No faults are injected on this machine until its governance "
-                       "configuration is corrected (docs/GOVERNANCE.md)"};
+                       "configuration is corrected (docs/audit/governance.md)"};
     out.push_back(std::move(required).value());
   }
   return out;

@@ -13,7 +13,7 @@ namespace {
 
 constexpr char kIntroduction[] = R"(# Findings
 
-This page is generated: `roulette explain --findings > docs/FINDINGS.md`.
+This page is generated: `roulette explain --findings > docs/reference/findings.md`.
 
 A **finding** is one thing that the judge found in a run's records: a violation, a reason why the
 run is `inconclusive`, or what it did not test. `verdict.json` and `roulette explain RUN
@@ -32,9 +32,9 @@ takes the remedy of that cause.
 constexpr char kOthers[] = R"(
 ## Other findings
 These are causes of other findings, notes, damaged records, or defects of the built-in cluster.
-Open the record that the message names (`FILE:LINE`, see [Records](RECORDS.md)) and look up the
-invariant in [Invariants](INVARIANTS.md). If a record is damaged, run the experiment again. [Read
-a failure](READING_A_FAILURE.md) is a worked example.
+Open the record that the message names (`FILE:LINE`, see [Records](records.md)) and look up the
+invariant in [The verdict](../audit/verdict.md). If a record is damaged, run the experiment again. [Read
+a failure](../start/reading-a-failure.md) is a worked example.
 
 | code | message |
 |---|---|

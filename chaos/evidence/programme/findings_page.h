@@ -1,4 +1,5 @@
-// docs/FINDINGS.md: every finding code with its message and remedy, from the judge's own tables.
+// docs/reference/findings.md: every finding code with its message and remedy, from the judge's own
+// tables.
 #pragma once
 
 #include <string>

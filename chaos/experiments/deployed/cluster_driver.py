@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A driver (docs/DRIVERS.md) for a cluster from `roulette deploy`, whose requests are signed.
+"""A driver (docs/guides/requests.md) for the signed requests of a cluster from `roulette deploy`.
 
   cluster_driver.py CLIENT_JSON          speak the driver protocol
   cluster_driver.py CLIENT_JSON fund     mine regtest coins for the wallet, and wait for the credit
@@ -76,7 +76,8 @@ class Cluster:
              "amount_sat": args["amount_sat"]}, deadline)
         if status == 202:
             return {"outcome": "ok", "handle": body["id"]}
-        # Only this response also rules out that an earlier attempt will be paid (docs/API.md).
+        # Only this response also rules out that an earlier attempt will be paid
+        # (docs/cluster/api.md).
         rejected = status == 422 and body.get("type", "").endswith("withdrawal-rejected")
         return {"outcome": "refused" if rejected else "unknown", "error": problem(status, body)}
 

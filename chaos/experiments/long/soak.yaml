@@ -1,4 +1,4 @@
-# Ninety minutes of payments under about two kills a second. See docs/LONG_RUNS.md.
+# Ninety minutes of payments under about two kills a second. See docs/guides/long-runs.md.
 title: Ninety minutes, 100,000 payments and 10,000 kills
 description: >-
   A 4-of-7 cluster pays for 90 minutes while signers are killed inside signing rounds. Coordinators, ledger replicas, etcd

@@ -1,6 +1,6 @@
 # A payout service that records a payment in its database before it broadcasts: this run ends in `pass`.
 #   roulette run FILE        under a minute; needs nothing but python3 and the bitcoind that runs use
-# The service writes its files under runs/payout. docs/YOUR_SYSTEM.md describes every key.
+# The service writes its files under runs/payout. docs/reference/experiment-file.md has every key.
 title: A payout service is killed just after a broadcast, and pays once
 description: >-
   The service is killed before it receives the node's response to its broadcast. The client retries with the same id.

@@ -1,6 +1,6 @@
 # A payout service that broadcasts a payment before it records it in its database: this run ends in `fail`.
 #   roulette run FILE        under a minute; needs nothing but python3 and the bitcoind that runs use
-# The service writes its files under runs/payout. docs/YOUR_SYSTEM.md describes every key.
+# The service writes its files under runs/payout. docs/reference/experiment-file.md has every key.
 title: A payout service is killed just after a broadcast, and pays twice
 description: >-
   The service is killed before it receives the node's response to its broadcast. The client gets no

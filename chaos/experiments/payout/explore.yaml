@@ -1,7 +1,7 @@
 # A payout service without a list of faults: `explore` finds the one that makes it pay twice.
 #   roulette explore FILE                          ends in `fail`, with a file that reproduces it
 #   roulette explore FILE --var variant=careful    the corrected service passes
-# The service writes its files under runs/payout. docs/EXPLORING.md describes the result.
+# The service writes its files under runs/payout. docs/guides/exploring.md describes the result.
 title: The example payout service pays each order once
 description: Every accepted order is paid exactly once, whatever fails and whenever.
 tags: [payout, explore]

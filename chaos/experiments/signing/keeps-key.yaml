@@ -1,4 +1,4 @@
-# A toy signer group with one planted flaw; see toy_signer.py and docs/REAL_SIGNERS.md.
+# A toy signer group with one planted flaw; see toy_signer.py and docs/guides/signers.md.
 #   roulette run FILE                    fails threshold-enforced
 #   roulette run FILE --var flaw=none    the correct signer passes
 title: One signer of a 2-of-3 group must not sign alone

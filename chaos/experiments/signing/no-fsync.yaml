@@ -1,4 +1,4 @@
-# A toy signer group with one planted flaw; see toy_signer.py and docs/REAL_SIGNERS.md.
+# A toy signer group with one planted flaw; see toy_signer.py and docs/guides/signers.md.
 #   roulette run FILE                    fails one-signature-per-slot
 #   roulette run FILE --var flaw=none    the correct signer passes
 title: A signer must remember its slots after a power loss

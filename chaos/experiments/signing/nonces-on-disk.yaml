@@ -1,4 +1,4 @@
-# A toy signer group with one planted flaw; see toy_signer.py and docs/REAL_SIGNERS.md.
+# A toy signer group with one planted flaw; see toy_signer.py and docs/guides/signers.md.
 #   roulette run FILE                    fails nonce-unique
 #   roulette run FILE --var flaw=none    the correct signer passes
 title: A signer is restored from a backup and must not reuse a nonce

@@ -116,7 +116,7 @@ void note_unknown_senders(Observation& observation) {
   }
   if (!points.empty())
     observation.blind_spots.push_back("no part was found to send " + first_points(points) +
-                                      ": add the sender to `parts` (docs/TAPS.md)");
+                                      ": add the sender to `parts` (docs/guides/taps.md)");
 }
 
 class Reader {

@@ -166,7 +166,7 @@ Result<Recording> read_recording(const std::string& run_dir, const OperationShap
   if (std::ranges::any_of(lines.recording.periods, is_cut))
     return Error{ErrorKind::Preflight,
                  "the system sent more messages and made more system calls than a run records "
-                 "(docs/TAPS.md): make it poll less often, or stop its other clients"};
+                 "(docs/reference/limits.md): make it poll less often, or stop its other clients"};
   assign_periods(lines, shape);
   return std::move(lines.recording);
 }

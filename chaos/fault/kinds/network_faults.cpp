@@ -125,22 +125,35 @@ void add_network_fault(experiment::Registry& registry, NetworkAction action,
                        const NetworkFaultWords& words,
                        std::span<const judge::Wording> wording = {}) {
   const bool delays = action == NetworkAction::Delay;
-  FaultTraits traits{.name = words.name,
-                     .summary = words.summary,
-                     .proof = delays ? "Traffic of the system was counted, and held that long."
-                                     : "Traffic of the system met the fault, and was counted.",
-                     .verb = words.verb,
-                     .noun = words.noun,
-                     .in_timeline = words.in_timeline,
-                     .effect = delays ? FaultEffect::Slows : FaultEffect::Cuts,
-                     .targets = {FaultTarget::Process, FaultTarget::Part, FaultTarget::Tap},
-                     .recoveries = {targets::RecoverHow::Continue},
-                     .parameters = {{.name = kForMs, .least = 1, .most = kMostNetworkFaultMs, .meaning = "How long the fault lasts; with `late-retry`, the least age of a request."}},
-                     .network = action};
+  FaultTraits traits{
+      .name = words.name,
+      .summary = words.summary,
+      .proof = delays ? "Traffic of the system was counted, and held that long."
+                      : "Traffic of the system met the fault, and was counted.",
+      .verb = words.verb,
+      .noun = words.noun,
+      .in_timeline = words.in_timeline,
+      .effect = delays ? FaultEffect::Slows : FaultEffect::Cuts,
+      .targets = {FaultTarget::Process, FaultTarget::Part, FaultTarget::Tap},
+      .recoveries = {targets::RecoverHow::Continue},
+      .parameters =
+          {{.name = kForMs,
+            .least = 1,
+            .most = kMostNetworkFaultMs,
+            .meaning = "How long the fault lasts; with `late-retry`, the least age of a request."}},
+      .network = action};
   if (action == NetworkAction::LoseNode) traits.targets = {FaultTarget::Part};
   if (delays) {
-    traits.parameters.push_back({.name = kDelayMs, .least = 1, .most = kMostNetworkDelayMs, .meaning = "The delay of the message, or of all traffic in each direction."});
-    traits.parameters.push_back({.name = kJitterMs, .most = kMostNetworkDelayMs, .optional = true, .meaning = "How much the delay varies either way, up to `delay_ms`. Default: 0."});
+    traits.parameters.push_back(
+        {.name = kDelayMs,
+         .least = 1,
+         .most = kMostNetworkDelayMs,
+         .meaning = "The delay of the message, or of all traffic in each direction."});
+    traits.parameters.push_back(
+        {.name = kJitterMs,
+         .most = kMostNetworkDelayMs,
+         .optional = true,
+         .meaning = "How much the delay varies either way, up to `delay_ms`. Default: 0."});
   }
   add_fault(registry, std::make_shared<NetworkFaultKind>(std::move(traits)), wording);
 }

@@ -89,7 +89,9 @@ class Pause final : public FaultKind {
                                    .least = 1,
                                    .most = kMostTakeoverAfterMs,
                                    .optional = true,
-                                   .on_cluster = false, .meaning = "End the pause once the orders that are still unpaid after this time have been paid."}},
+                                   .on_cluster = false,
+                                   .meaning = "End the pause once the orders that are still unpaid "
+                                              "after this time have been paid."}},
                    .last_moment = "continued"}) {}
 
   void inject(Injection& run) const override { run.sent(run.victims.signal(run.victim, SIGSTOP)); }

@@ -22,23 +22,27 @@ constexpr std::uint32_t kSyncStallsInOutage = 8;
 class LosePower final : public FaultKind {
  public:
   LosePower()
-      : FaultKind({.name = kPowerLoss,
-                   .summary = "Kill the process and drop the writes that it had not synced.",
-                   .proof = "It died of signal 9, its writes were watched, and the drop is logged.",
-                   .verb = "Cut the power of",
-                   .noun = "kill",
-                   .in_timeline = "is killed",
-                   .rule_key = RuleKey::Signal,
-                   .effect = FaultEffect::Kills,
-                   .targets = {FaultTarget::Process, FaultTarget::Part},
-                   .recoveries = restarts(),
-                   .parameters = {{.name = kStallSyncsMs,
-                                   .least = 1,
-                                   .most = kMostSyncStallMs,
-                                   .optional = true,
-                                   .on_cluster = false,
-                                   .needs_point = true, .meaning = "Let no sync of the part return for this long after the fault is armed."}},
-                   .watches_writes = true}) {}
+      : FaultKind(
+            {.name = kPowerLoss,
+             .summary = "Kill the process and drop the writes that it had not synced.",
+             .proof = "It died of signal 9, its writes were watched, and the drop is logged.",
+             .verb = "Cut the power of",
+             .noun = "kill",
+             .in_timeline = "is killed",
+             .rule_key = RuleKey::Signal,
+             .effect = FaultEffect::Kills,
+             .targets = {FaultTarget::Process, FaultTarget::Part},
+             .recoveries = restarts(),
+             .parameters =
+                 {{.name = kStallSyncsMs,
+                   .least = 1,
+                   .most = kMostSyncStallMs,
+                   .optional = true,
+                   .on_cluster = false,
+                   .needs_point = true,
+                   .meaning =
+                       "Let no sync of the part return for this long after the fault is armed."}},
+             .watches_writes = true}) {}
 
   void armed(const FaultParameters& given, targets::Victims& victims,
              const targets::Victim& victim) const override {

@@ -1,4 +1,4 @@
-// How a kind of fault adds itself to the registry. docs/FAULTS.md has an example.
+// How a kind of fault adds itself to the registry. tests/plugins/toy_fault.cpp is an example.
 //
 // Invariant: schemas, messages and the help text list the kinds in the order of registration.
 #pragma once

@@ -1,5 +1,5 @@
 // The run's end of an agent: `roulette agent` on another host or in a pod, which speaks JSON lines
-// on its standard input and output (docs/HOSTS.md).
+// on its standard input and output (docs/guides/hosts.md).
 //
 // Invariants: the lease is renewed from a thread of its own while this object and this process
 // live. When it ends, the agent undoes everything and exits. Callbacks run on the loop, never from

@@ -200,8 +200,9 @@ class AgentSession final : public Session {
 
 Status serve(const Services& services) {
   if (::isatty(STDIN_FILENO) != 0 || ::isatty(STDOUT_FILENO) != 0)
-    return Error{ErrorKind::Usage,
-                 "`roulette agent` is not for a terminal: a run starts it (see docs/HOSTS.md)"};
+    return Error{
+        ErrorKind::Usage,
+        "`roulette agent` is not for a terminal: a run starts it (see docs/guides/hosts.md)"};
   handle_exit_signals();
   // No child inherits the connection, and no stray output gets into it.
   const runtime::Descriptor input(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 3));

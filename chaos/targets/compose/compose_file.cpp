@@ -64,7 +64,7 @@ Result<std::optional<experiment::YamlDocument>> experiment_in_compose_file(
   if (!out.tree.is_object())
     return experiment::error_at(path, line.value_or(1),
                                 "say how to ask for a payment or a signature: add `x-roulette:` "
-                                "with `payment` or `signing` (docs/COMPOSE.md)");
+                                "with `payment` or `signing` (docs/guides/compose.md)");
   unescape_dollars(out.tree);
   json& stack = out.tree[kComposeKey];
   if (stack.is_null()) stack = json::object();

@@ -1,4 +1,4 @@
-// `system.compose` of an experiment file, and parts with `service` (docs/COMPOSE.md).
+// `system.compose` of an experiment file, and parts with `service` (docs/guides/compose.md).
 //
 // Invariant: reading them asks no engine and starts no program.
 #pragma once

@@ -58,7 +58,7 @@ Result<std::unique_ptr<agent::Link>> open_host(runtime::EventLoop& loop, const H
   return Error{ErrorKind::Preflight,
                link.error().message + "; `ssh " + host.ssh + (host.sudo ? " sudo -n" : "") +
                    " true` must work without a prompt, with a host key that is already known (see "
-                   "docs/HOSTS.md)"};
+                   "docs/guides/hosts.md)"};
 }
 
 class SshHosts final : public PlaceConnection {

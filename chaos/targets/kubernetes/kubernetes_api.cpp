@@ -112,7 +112,7 @@ class KubectlProxy final : public KubernetesApi {
     return Error{ErrorKind::Refused, "context " + plan_.context + " may not " + verb + " " +
                                          resource +
                                          (name_space.empty() ? "" : " in namespace " + name_space) +
-                                         ": grant that permission (see docs/KUBERNETES.md)"};
+                                         ": grant that permission (see docs/guides/kubernetes.md)"};
   }
 
   Result<std::vector<json>> pods(const PodsPlan& plan) override {

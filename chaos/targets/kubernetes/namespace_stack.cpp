@@ -20,9 +20,10 @@ class NamespaceStack final : public experiment::Stack {
     if (const std::string why = cli::namespace_defect(plan_.name_space); !why.empty())
       return Error{ErrorKind::Usage, "`kubernetes.namespace`: " + why};
     if (plan_.agent_image.empty())
-      return Error{ErrorKind::Usage,
-                   "a namespace describes itself only with agents on its nodes: add `agent: "
-                   "{image: IMAGE, namespace: NAME}` under `kubernetes` (docs/AGENT_PODS.md)"};
+      return Error{
+          ErrorKind::Usage,
+          "a namespace describes itself only with agents on its nodes: add `agent: "
+          "{image: IMAGE, namespace: NAME}` under `kubernetes` (docs/guides/kubernetes.md)"};
     if (const Status read = read_namespace(); !read)
       return read.error().with_context("namespace " + plan_.name_space);
     chain_url_ = string_member(api_field(written, "/chain"), "rpc");

@@ -1,4 +1,4 @@
-// A namespace or a Helm release as a stack that describes itself (docs/KUBERNETES.md).
+// A namespace or a Helm release as a stack that describes itself (docs/guides/kubernetes.md).
 //
 // Invariant: it only lists workloads, Services and pods. It starts and changes nothing.
 #pragma once

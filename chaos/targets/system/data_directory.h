@@ -1,4 +1,4 @@
-// Decides whether a disk fault may change a part's data directory (docs/DISK_FAULTS.md).
+// Decides whether a disk fault may change a part's data directory (docs/guides/faults.md).
 //
 // Invariant: it only reads. A directory is accepted only if the file marks it as disposable, it
 // holds nothing that is known to matter beyond the part, nothing in it leads outside, and no other

@@ -1,4 +1,4 @@
-// The disk faults of one part: power loss, wiped and rolled-back (docs/DISK_FAULTS.md).
+// The disk faults of one part: power loss, wiped and rolled-back (docs/guides/faults.md).
 //
 // Invariants: the data directory is checked (data_directory.h) before every change, and is changed
 // only while the part is down. A wipe or rollback that would take nothing away is an error, so that

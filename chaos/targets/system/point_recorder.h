@@ -1,5 +1,5 @@
 // Writes state/observed.ndjson for a run with `observe: true`: every message at a tap and every
-// intercepted system call, with the parts at both ends (docs/RECORDS.md).
+// intercepted system call, with the parts at both ends (docs/reference/records.md).
 //
 // Invariants: it injects no fault. It records no payload. The number of its records is bounded, and
 // a record that reached a bound says so.

@@ -1,5 +1,5 @@
 // Which part sent a message that a tap holds: from its connection to the socket, the process and
-// the part, and back through proxies to their clients (docs/TAPS.md).
+// the part, and back through proxies to their clients (docs/guides/taps.md).
 //
 // Invariant: a part is the sender only if every process that can have sent the message is the
 // part's own or a descendant of it, which is what a fault hits. Where the victim may be another

@@ -1,5 +1,5 @@
 // All kill points of a user's system: the messages at its taps (tap_points.h), to which this class
-// only dispatches, and the system calls of the parts that the run starts (docs/SYSTEM_CALLS.md).
+// only dispatches, and the system calls of the parts that the run starts (docs/guides/faults.md).
 //
 // Invariants: a call is counted only while faults are allowed and its part is up or, in a
 // sequence, restarted. A held call proceeds once the fault that it triggered has taken effect,

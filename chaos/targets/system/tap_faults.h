@@ -1,4 +1,4 @@
-// Network faults whose victim is a tap (docs/TAPS.md).
+// Network faults whose victim is a tap (docs/guides/network-faults.md).
 //
 // Invariant: a fault whose tap was lost, or did not report its end, has a problem as its evidence.
 #pragma once

@@ -1,5 +1,5 @@
 // A machine without power sends no FIN, and the kernel of a killed process does. So the taps on
-// this machine keep the end of such a part's connections from its peers (docs/DISK_FAULTS.md).
+// this machine keep the end of such a part's connections from its peers (docs/guides/faults.md).
 //
 // Invariant: those connections are reset by end(), or by the end of the tap's lease.
 #pragma once

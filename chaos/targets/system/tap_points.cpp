@@ -306,7 +306,7 @@ std::string TapPoints::why_no_fault(const Arm& point, const record::TapMessage& 
   const std::optional<record::TapError> error = error_for(point, message);
   if (!point.errors.empty() && !error)
     return "the tap has no such error for the last message at its point, in that protocol and "
-           "state of its connection: see \"Error answers\" in docs/FAULTS.md";
+           "state of its connection: see \"Error answers\" in docs/reference/tap-protocols.md";
   return error == record::TapError::Rejection ? system_.observer->why_no_rejection_of(message)
                                               : system_.observer->why_no_fault_at(message);
 }

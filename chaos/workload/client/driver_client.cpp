@@ -1,4 +1,4 @@
-// Operations through a user's driver program, in the protocol of docs/DRIVERS.md.
+// Operations through a user's driver program, in the protocol of docs/guides/requests.md.
 //
 // Invariants: a driver that ends or breaks the protocol is killed and not restarted; its open
 // operations get no answer, which makes them unknown, and problem() keeps the run from passing.
@@ -121,7 +121,7 @@ Status DriverClient::start(const std::string& log) {
     return started.error().with_context("the driver cannot be started");
   if (!loop_.run_until([this] { return ready_ || broken(); }, seconds(driver_.start_within_s))) {
     fail("printed no greeting within " + std::to_string(driver_.start_within_s) +
-         " s: it must print and flush the first line of docs/DRIVERS.md");
+         " s: it must print and flush the first line of docs/guides/requests.md");
   }
   if (!broken()) return {};
   const std::string said =
@@ -230,8 +230,8 @@ void DriverClient::on_deadline() {
 }
 
 void DriverClient::violation(const std::string& what) {
-  fail("broke the protocol (docs/DRIVERS.md): line " + std::to_string(lines_) + " of its output " +
-       what);
+  fail("broke the protocol (docs/guides/requests.md): line " + std::to_string(lines_) +
+       " of its output " + what);
 }
 
 void DriverClient::fail(const std::string& what) {

@@ -1,4 +1,4 @@
-// The values that a step's `save` takes from its response (docs/REQUESTS.md).
+// The values that a step's `save` takes from its response (docs/guides/requests.md).
 //
 // Invariant: a saved value cannot change the server or the shape of a later request. Of a link,
 // only the path and the query are kept. No error quotes a value, which may be a credential.

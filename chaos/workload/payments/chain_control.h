@@ -1,4 +1,4 @@
-// What the payment workload does to its regtest node for a chain fault (docs/CHAIN_FAULTS.md), and
+// What the payment workload does to its regtest node for a chain fault (docs/guides/faults.md), and
 // the names under which it records the node's answers in FaultFacts::seen.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Runs the chain faults of a run one after another, on the run's loop (docs/CHAIN_FAULTS.md).
+// Runs the chain faults of a run one after another, on the run's loop (docs/guides/faults.md).
 //
 // Invariant: a fault counts as injected, and blocks are held for it, only once it has found a
 // payment of this run to hit. One that finds none within a limit is given up.

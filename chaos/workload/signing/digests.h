@@ -13,7 +13,7 @@
 
 namespace roulette::chaos::workload::signing {
 
-// A payload of this workload. docs/SIGNING.md describes its fields in the history.
+// A payload of this workload. docs/reference/records.md describes its fields in the history.
 struct SigningRequest {
   std::string preimage;
   Hash32 digest{};

@@ -52,10 +52,11 @@ Status verify(const signature::VerifyingKey& key, const Hash32& digest, const An
   const auto result = record::unflatten<SigningResult>(answer.result);
   const std::optional<signature::Signature> signature = array_from_hex<64>(result.signature);
   if (!signature)
-    return Error{ErrorKind::Preflight,
-                 "the first response has no signature in a supported encoding (docs/SIGNING.md). "
-                 "It has: " +
-                     result.undecodable.value_or("")};
+    return Error{
+        ErrorKind::Preflight,
+        "the first response has no signature in a supported encoding (docs/guides/signers.md). "
+        "It has: " +
+            result.undecodable.value_or("")};
   if (key.verifies(digest, *signature)) return {};
   return Error{ErrorKind::Preflight,
                std::string("the first signature does not verify under `test_key`. ") +

@@ -1,4 +1,4 @@
-// What signing adds to the lines of history.ndjson, and its own record (docs/SIGNING.md,
+// What signing adds to the lines of history.ndjson, and its own record (docs/reference/records.md,
 // "Records").
 #pragma once
 

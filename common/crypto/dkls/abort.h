@@ -1,5 +1,5 @@
 // Why a seed set-up or a signing session ended without a result. The table of checks in
-// docs/THRESHOLD_ECDSA.md says what each failure means and which seeds it erases.
+// docs/cluster/threshold-ecdsa.md says what each failure means and which seeds it erases.
 #pragma once
 
 #include <cstdint>

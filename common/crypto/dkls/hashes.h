@@ -1,4 +1,4 @@
-// Internal: the functions H and E of docs/THRESHOLD_ECDSA.md.
+// Internal: the functions H and E of docs/cluster/threshold-ecdsa.md.
 //
 // Invariant: each name is used for one purpose, with arguments whose lengths are unambiguous.
 #pragma once

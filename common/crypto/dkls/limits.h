@@ -1,4 +1,4 @@
-// The parameters and limits of threshold ECDSA (docs/THRESHOLD_ECDSA.md).
+// The parameters and limits of threshold ECDSA (docs/cluster/threshold-ecdsa.md).
 #pragma once
 
 #include <cstddef>

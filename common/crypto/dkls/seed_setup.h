@@ -1,5 +1,5 @@
 // The seeds that two signers need before they can sign together, and the protocol that makes them
-// (docs/THRESHOLD_ECDSA.md). Unaudited: a test subject for regtest.
+// (docs/cluster/threshold-ecdsa.md). Unaudited: a test subject for regtest.
 //
 // Invariant: seeds exist only after every check of the set-up has passed. They have no encoding,
 // and erased seeds never become usable again. Nothing here blocks or is thread-safe.

@@ -1,5 +1,5 @@
 // Threshold ECDSA in three rounds: a signer's session and the coordinator's aggregation
-// (docs/THRESHOLD_ECDSA.md, which lists the caller's duties). Unaudited: a test subject for
+// (docs/cluster/threshold-ecdsa.md, which lists the caller's duties). Unaudited: a test subject for
 // regtest.
 //
 // Invariant: each round runs at most once, and a session cannot be copied or encoded, so a nonce

@@ -1,4 +1,4 @@
-// An example driver (docs/DRIVERS.md) for the gRPC API in custody.proto.
+// An example driver (docs/guides/requests.md) for the gRPC API in custody.proto.
 //
 //   npm install @grpc/grpc-js @grpc/proto-loader
 //   node grpc_driver.mjs HOST:PORT [CA_FILE]

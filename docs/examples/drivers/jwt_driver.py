@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""An example driver (docs/DRIVERS.md) for an HTTP API that wants a fresh JWT with each request.
+"""A driver (docs/guides/requests.md) for an HTTP API that wants a fresh JWT with each request.
 
   jwt_driver.py URL SECRET_FILE
 

@@ -1,4 +1,4 @@
-# A design of the benchmark of known bugs: see docs/KNOWN_BUGS.md. bugs.json lists the values of `flaw`.
+# A design of the benchmark of known bugs: see docs/internals/benchmark.md. bugs.json lists the values of `flaw`.
 title: Payouts with raw transactions and SQLite
 description: Every accepted order is paid once.
 configuration: {flaw: none, node_port: 28443, node_tap_port: 28500, api_port: 28080}

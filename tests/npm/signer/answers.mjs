@@ -1,10 +1,10 @@
 // What a coordinator is answered: the signer's states, and the order in which a sign request is
-// checked (docs/PROTOCOL.md, "States" and "Duties of a signer").
+// checked (docs/cluster/protocol.md, "States" and "Duties of a signer").
 //
 // Invariant: every answer waits until all records that stood in the journal when it was made are
 // durable, so none reveals what a power loss could take back; answers keep their order. A nonce
 // leaves its pool after the record that names it was written down. Whoever judges a run is told of
-// an answer before it leaves (docs/RECORDS.md, section 1). Deliberately knows no socket.
+// an answer before it leaves (docs/reference/records.md). Deliberately knows no socket.
 import { erase, isNonce } from './key_share.mjs';
 import { NoncePool, kMostUnused } from './nonce_pool.mjs';
 import { Refusal, checkPolicy, readRequest } from './request_check.mjs';

@@ -2,7 +2,7 @@
 // and whether the journal holds what the ledger keeps of it.
 //
 // Invariant: the state is the replay of the records and nothing else, so a restarted signer refuses
-// what the killed one would have refused. Records are those of docs/RECORDS.md, section 4: one says
+// what the killed one would have refused. Records are those of docs/reference/records.md: one says
 // first whose the journal is, another one each later share epoch; the rest are signatures.
 import { DamagedJournal } from './journal.mjs';
 import { Standing } from './wire.mjs';

@@ -1,4 +1,4 @@
-// What happened in this process, for who judges a run (docs/RECORDS.md, section 1).
+// What happened in this process, for who judges a run (docs/reference/records.md).
 //
 // Invariant: an event is one write(2), made before the effect that it announces. The numbers of a
 // start grow by one, also over an event that could not be written, so that a loss shows. A line

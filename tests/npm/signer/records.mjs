@@ -1,4 +1,4 @@
-// The journal's records as the bytes that its heads commit to (docs/RECORDS.md, section 4), so that
+// The journal's records as the bytes that its heads commit to (docs/reference/records.md), so that
 // whoever has the records alone can compute every head again.
 //
 // Invariant: a record has one spelling: hex is lower case, txids stand as people read them, numbers

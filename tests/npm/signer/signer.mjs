@@ -1,5 +1,5 @@
-// A signer that shares no code with Quorum Roulette's own: written from docs/PROTOCOL.md, for
-// groups of FROST-secp256k1-SHA256-TR-v1.
+// A signer that shares no code with Quorum Roulette's own: written from docs/cluster/protocol.md,
+// for groups of FROST-secp256k1-SHA256-TR-v1.
 //
 //   node tests/npm/signer/signer.mjs --config FILE [--control-fd N]
 //   node tests/npm/signer/signer.mjs export --config FILE       the journal of a stopped signer

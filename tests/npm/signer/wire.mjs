@@ -1,6 +1,6 @@
 // Frames and protobuf of the signer protocol: bytes to checked messages, and back.
 //
-// Invariant: what `decode` returns is well-formed as docs/PROTOCOL.md has it ("What is a
+// Invariant: what `decode` returns is well-formed as docs/cluster/protocol.md has it ("What is a
 // violation"), and everything else throws a Violation, after which the connection has to end.
 // Byte fields are Buffers, 64-bit numbers decimal texts, enums numbers.
 import { readFileSync } from 'node:fs';
@@ -16,7 +16,8 @@ const kProto = new URL('../../../common/wire/roulette.proto', import.meta.url);
 const root = protobuf.parse(readFileSync(kProto, 'utf8'), { keepCase: true }).root.resolveAll();
 const Envelope = root.lookupType('roulette.v1.Envelope');
 
-// The names of an enum as docs/PROTOCOL.md writes them: REFUSAL_STALE_EPOCH is 'stale-epoch'.
+// The names of an enum as docs/cluster/protocol.md writes them: REFUSAL_STALE_EPOCH is
+// 'stale-epoch'.
 function namesOf(type, prefix) {
   const { values } = root.lookupEnum(`roulette.v1.${type}`);
   return Object.fromEntries(Object.entries(values).filter(([, number]) => number !== 0)

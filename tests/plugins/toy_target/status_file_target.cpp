@@ -1,5 +1,5 @@
 // A kind of target that chaos/ does not know: the process that supervise.py names in a status file.
-// docs/CONTRIBUTING.md goes through this file.
+// docs/internals/contributing.md goes through this file.
 //
 // Invariant: a process is held before its start time is compared with the file's, so a pid that was
 // used again is never signalled. It lacks the capability to pause, so such a fault is refused.

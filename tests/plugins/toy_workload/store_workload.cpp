@@ -1,5 +1,5 @@
 // A workload that chaos/ does not know: writes to a key-value store, which are read back at the
-// end. docs/CONTRIBUTING.md goes through this file.
+// end. docs/internals/contributing.md goes through this file.
 //
 // Invariant: every write has a name of its own, so a read has exactly one right answer.
 #include <algorithm>

@@ -1,5 +1,4 @@
 # @frostr/bifrost 2.0.2. Run it in a copy of this folder, after `npm install`.
-# docs/REAL_SIGNERS.md has the result.
 title: One signature share of a bifrost group is delayed
 description: >-
   No process is killed. Signing must continue after the slow round. The client uses one member only.

@@ -1,5 +1,5 @@
 # @frostr/bifrost 2.0.2. Run `roulette explore explore.yaml --keep-going` in a copy of this folder,
-# after `npm install`. docs/REAL_SIGNERS.md has the result.
+# after `npm install`.
 title: A 2-of-3 bifrost group, with no fault chosen by hand
 description: The exploration finds the group's messages and system calls, and injects faults at each.
 tags: [signing, bifrost]

@@ -1,5 +1,4 @@
 # @frostr/bifrost 2.0.2. Run it in a copy of this folder, after `npm install`.
-# docs/REAL_SIGNERS.md has the result.
 title: A bifrost member is killed while it sends its signature share
 description: >-
   The member stays down. The other two are a quorum and must continue to sign.

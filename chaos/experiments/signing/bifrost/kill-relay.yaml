@@ -1,5 +1,4 @@
 # @frostr/bifrost 2.0.2. Run it in a copy of this folder, after `npm install`.
-# docs/REAL_SIGNERS.md has the result.
 title: The relay of a bifrost group is killed and restarted
 description: >-
   All members stay up. They must sign again once the relay is back.

@@ -1,5 +1,4 @@
 # @frostr/bifrost 2.0.2. Run it in a copy of this folder, after `npm install`.
-# docs/REAL_SIGNERS.md has the result.
 title: A restarted bifrost member must sign again
 description: >-
   One member is killed and restarted. Then another is killed, so that every signature needs the

@@ -1,5 +1,4 @@
 # @frostr/bifrost 2.0.2. Run it in a copy of this folder, after `npm install`.
-# docs/REAL_SIGNERS.md has the result.
 title: One bifrost member must not sign alone
 description: >-
   Two of the three members are paused. Nothing may be signed until they continue, and signing must

@@ -1,4 +1,4 @@
-// The Job that holds an agent on a node (docs/AGENT_PODS.md).
+// The Job that holds an agent on a node (docs/guides/kubernetes.md).
 //
 // Invariant: its container exits when the agent has gone or never came, and Kubernetes then deletes
 // the Job and its pod. Neither step needs the run.

@@ -189,7 +189,7 @@ Result<std::unique_ptr<NodeAgents>> NodeAgents::open(Places& places, const Place
           "part " + part.name +
               ": signals, network faults, taps and `via` in pods need an agent on their nodes: "
               "add `agent: {image: IMAGE, namespace: NAME}` under `kubernetes`, or use "
-              "evict-pod or delete-pod (docs/AGENT_PODS.md)"};
+              "evict-pod or delete-pod (docs/guides/kubernetes.md)"};
     powers = {powers.signals || own.signals, powers.network || own.network,
               powers.credentials || own.credentials};
   }

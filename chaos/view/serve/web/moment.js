@@ -74,7 +74,7 @@ const isMember = (group, name) => group.targets?.includes(name) ?? role(name) ==
 // Of `groups`, the one with a threshold; undefined if there is none.
 const quorumOf = (run, groups) => groups.find((group) => group.name === run.plan.quorum);
 
-// Groups that work only while enough of them are up, as docs/ARCHITECTURE.md has it.
+// Groups that work only while enough of them are up, as docs/cluster/design.md has it.
 function groupsAt(run, processes, health) {
   return run.plan.groups.flatMap(({name, label, members, needed, targets}) => {
     // A part appears in the records only once a fault has hit it.

@@ -1,4 +1,4 @@
-// The files below state/ that only the payment workload writes (docs/RECORDS.md).
+// The files below state/ that only the payment workload writes (docs/reference/records.md).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The rules of a signing run (docs/SIGNING_INVARIANTS.md), and what they share.
+// The rules of a signing run (docs/audit/signer-checks.md), and what they share.
 //
 // Invariant: they are applied only to complete records. tools/verify_bundle.py derives each status
 // again, so a change here needs the same change there, and a new version of the rules.
