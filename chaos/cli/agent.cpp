@@ -18,7 +18,7 @@ Result<int> agent_command() {
   return served ? Result<int>(kExitPass) : served.error();
 }
 
-const Registration kAgentCommand(Task::Write, "agent", [](Command& c) {
+const Registration kAgentCommand(Task::Install, "agent", [](Command& c) {
   c.summary = "Act for a run on another host or node; the run starts this by itself";
   c.example = "roulette agent";
   c.action = agent_command;

@@ -42,6 +42,8 @@ Result<int> canary_command(const CanaryOptions& options) {
   evidence::canary::CanaryPlan plan = options.plan;
   plan.folder = std::filesystem::absolute(plan.folder);
   plan.experiment_text = experiment->text;
+  plan.experiment_name =
+      std::filesystem::path(options.file).filename().string() + " (" + experiment->title + ")";
   plan.run_arguments = run_arguments(options);
   return evidence::canary::run_canary(plan);
 }

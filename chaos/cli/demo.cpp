@@ -21,8 +21,8 @@
 #include "chaos/cli/report.h"
 #include "chaos/cli/setup.h"
 #include "chaos/engine/folder/run_folder.h"
-#include "chaos/engine/strategy/progress.h"
 #include "chaos/engine/strategy/strategy.h"
+#include "chaos/engine/strategy/verdict_text.h"
 #include "common/runtime/environment.h"
 #include "common/runtime/ports.h"
 

@@ -7,7 +7,7 @@ namespace {
 
 const Registration kEscalateCommand(Task::Run, "escalate", [](Command& c) {
   c.summary = "Find the most severe faults under which a service meets its objectives";
-  c.example = "roulette escalate chaos/experiments/signer-escalation.yaml --p99-ms 500";
+  c.example = "roulette escalate chaos/experiments/compare-signer-kill.yaml --p99-ms 500";
   c.exit_codes = "1: an invariant was violated, or no step met the objectives.";
   c.reads_planted_bug = true;
   auto& o = c.runs(engine::escalate_command);

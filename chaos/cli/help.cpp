@@ -1,10 +1,12 @@
 // See help.h.
 #include "chaos/cli/help.h"
 
+#include <algorithm>
 #include <array>
-#include <sstream>
+#include <string_view>
 #include <utility>
 
+#include "chaos/base/text/wrapped_text.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::cli {
@@ -13,18 +15,23 @@ namespace {
 constexpr std::size_t kColumns = 100;
 constexpr std::size_t kCommandColumn = 20, kTextColumn = 26;
 
-// `text` after `head`, wrapped, with every line of it starting at column `indent`.
+// What a newcomer needs, in the order of need. They head the list of commands.
+constexpr std::array<std::string_view, 5> kFirstCommands{"demo", "init", "explore", "run",
+                                                         "report"};
+
 std::string wrapped(std::string head, const std::string& text, std::size_t indent) {
-  std::string out;
-  if (!head.empty() && head.size() + 2 > indent) out = std::exchange(head, "") + "\n";
-  head.resize(indent, ' ');
-  std::istringstream words(text);
-  for (std::string word; words >> word;) {
-    if (head.size() + 1 + word.size() > kColumns)
-      out += std::exchange(head, std::string(indent, ' ')) + "\n";
-    head += (head.size() > indent ? " " : "") + word;
-  }
-  return out + head + "\n";
+  return wrapped_text(std::move(head), text, indent, kColumns);
+}
+
+std::string command_row(const Command& command) {
+  return wrapped("  " + last_word(command), command.summary, kCommandColumn);
+}
+
+std::string first_commands(const Manual& manual) {
+  std::string out = "\nStart here:\n";
+  for (const std::string_view name : kFirstCommands)
+    out += command_row(*std::ranges::find(manual, name, &Command::name));
+  return out;
 }
 
 std::string term_of(const Flag& flag) {
@@ -52,11 +59,11 @@ std::string flag_description(const Flag& flag) {
 Manual whole_manual() {
   Command program;
   program.summary =
-      "Inject faults into a payout service or signing cluster and check every payment";
+      "Inject faults into a payout service or a signer, and check every payment or signature";
   program.details =
       "Quorum Roulette kills processes while they pay, then checks from independent records that "
       "no payment was lost, partial or made twice.";
-  program.example = "roulette run --help";
+  program.example = "roulette demo";
   program.exit_codes =
       "0: success or pass. 1: fail. 2: inconclusive, or a prerequisite is missing. 64: invalid "
       "file or flag. 70: internal error, or stdout could not be written.";
@@ -129,13 +136,20 @@ std::vector<HelpRow> argument_rows(const Command& command) {
   return rows;
 }
 
+std::string first_steps_text(const Manual& manual) {
+  return wrapped("", description(manual.front()), 0) + first_commands(manual) +
+         "\n`roulette --help` lists all commands, and `roulette COMMAND --help` describes one.\n";
+}
+
 std::string help_text(const Manual& manual, const Command& command) {
   std::string out = wrapped("", description(command), 0) + "\nUsage: " + usage(command) + "\n";
+  if (command.name.empty()) out += first_commands(manual);
   std::string heading;
   for (const Command* inner : subcommands(manual, command)) {
+    if (std::ranges::count(kFirstCommands, inner->name) > 0) continue;
     const std::string wanted = command.name.empty() ? title(inner->task) : "Commands";
     if (std::exchange(heading, wanted) != wanted) out += "\n" + heading + ":\n";
-    out += wrapped("  " + last_word(*inner), inner->summary, kCommandColumn);
+    out += command_row(*inner);
   }
   out += "\nOptions:\n";
   for (const HelpRow& row : argument_rows(command))

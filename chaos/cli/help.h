@@ -29,5 +29,7 @@ using Manual = std::vector<Command>;
 [[nodiscard]] std::vector<HelpRow> argument_rows(const Command& command);
 
 [[nodiscard]] std::string help_text(const Manual& manual, const Command& command);
+// For `roulette` without an argument: what it is, and the commands that a newcomer needs.
+[[nodiscard]] std::string first_steps_text(const Manual& manual);
 
 }  // namespace roulette::chaos::cli

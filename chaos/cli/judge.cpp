@@ -5,7 +5,7 @@
 #include <sstream>
 
 #include "chaos/cli/command.h"
-#include "chaos/engine/strategy/progress.h"
+#include "chaos/engine/strategy/verdict_text.h"
 #include "chaos/judge/judged_run.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/stated_verdict.h"
@@ -31,11 +31,11 @@ Result<int> judge_command(const JudgeOptions& options) {
   if (!verdict) return verdict.error();
   const std::string text = judge::verdict_json(*verdict);
   if (options.json) std::cout << text << std::flush;
-  engine::print_verdict(*verdict, run_dir, program_name());
+  engine::print_final_verdict(*verdict, run_dir, program_name());
   std::ostringstream recorded;
   if (std::ifstream file(run_dir + "/verdict.json", std::ios::binary); file)
     recorded << file.rdbuf();
-  // Today's worse result replaces the recorded one, and print_verdict() has named both.
+  // Today's worse result replaces the recorded one, and the closing lines name both.
   const bool superseded = verdict->other && verdict->other->rules < verdict->rules;
   const judge::Match match = judge::compare_stated(recorded.str(), *verdict).match;
   if (!superseded && match != judge::Match::Identical && match != judge::Match::OlderWording)

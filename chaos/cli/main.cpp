@@ -109,6 +109,10 @@ Status refuse_empty_assignments(const Manual& manual, const std::vector<std::str
 
 int dispatch(int argc, char** argv) {
   const Manual manual = whole_manual();
+  if (argc < 2) {
+    std::cerr << first_steps_text(manual);
+    return kExitUsage;
+  }
   CLI::App program;
   program.set_version_flag("--version", "roulette " ROULETTE_VERSION);
   std::map<std::string, CLI::App*> parsers{{"", &program}};
@@ -137,7 +141,7 @@ int dispatch(int argc, char** argv) {
   const Status bug = command.reads_planted_bug ? runtime::choose_planted_bug() : Status();
   const Result<int> code = bug ? command.action() : bug.error();
   const int exit_status = code ? *code : report_error(code.error());
-  print_noted_cleanup();
+  print_noted_ending();
   return exit_status;
 }
 

@@ -32,6 +32,7 @@ using Say = std::function<void(const std::string& line)>;
 struct QuorumStatus {
   std::string who;  // "signers"
   std::uint32_t up = 0, all = 0, needed = 0;
+  bool has_threshold = true;  // false: the system has no quorum, and simply needs all
 };
 
 // What it saw of itself over the run, for the run's journal.

@@ -15,8 +15,7 @@
 namespace roulette::chaos::workload {
 
 inline constexpr WorkloadLabels kPaymentLabels{
-    "waiting until every accepted withdrawal is settled",
-    "not every accepted withdrawal settled within the heal bound",
+    "waiting until every accepted payment is settled", "not every accepted payment settled in time",
     "the quorum is gone for good: what was signed settles, the rest stays"};
 
 struct PayerOrder {

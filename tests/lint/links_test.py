@@ -57,6 +57,7 @@ def missing_paths(page, root):
 
 
 class Manual(unittest.TestCase):
+    maxDiff = None
     pages = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
 
     def test_links_lead_somewhere(self):

@@ -55,6 +55,7 @@ class Receiver(http.server.HTTPServer):
                 if "event" not in body:
                     status = 413
                 elif status == 200:
+                    assert body["experiment"] in body["text"], body
                     receiver.events.append((body["segment"], body["event"]))
                 else:
                     receiver.refused += 1

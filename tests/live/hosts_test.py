@@ -191,7 +191,7 @@ class Crashes(Signers):
             wait_for(lambda: state_of(paused()) in "RS", "the paused part to continue")
             self.assertNotEqual(tool.wait(), 0, tool.errors())
         self.assertIn("the agent on host a was lost", tool.out_path.read_text() + tool.errors())
-        left = tool.errors().splitlines()[-1].partition("; left: ")[2]
+        left = re.search("^cleanup: .*; left: (.*)", tool.errors(), re.MULTILINE)[1]
         self.assertEqual(re.findall(r"the state of (\S+) is unknown", left),
                          ["signer-1", "signer-2"], left)
         self.assertNotIn("by hand", tool.errors())

@@ -103,6 +103,27 @@ class Manual(unittest.TestCase):
                 for page in re.findall(r"docs/[\w/-]+\.md", text):
                     self.assertTrue((run_tool.ROOT / page).exists(), page)
 
+    def test_examples_pass_their_own_dry_run(self):
+        tried = set()
+        for words, flags in all_commands().items():
+            text = run_tool.roulette(*words, "--help").stdout
+            typed = shlex.split(re.search(r"\nExample:\n.*?roulette ([^|)\n]*)", text)[1])
+            if "--dry-run" not in flags or not any(word.startswith("chaos/") for word in typed):
+                continue
+            typed = [run_tool.ROOT / word if word.startswith("chaos/") else word for word in typed]
+            # 2 is a lack of this machine, such as a port in use. 64 is a mistake in the example.
+            done = run_tool.roulette(*typed, "--dry-run", "--runs", run_tool.fresh_runs("example"))
+            self.assertIn(done.returncode, (0, 2), done.stderr)
+            tried.add(words[0])
+        self.assertLessEqual({"run", "explore", "compare", "escalate"}, tried)
+
+    def test_first_commands(self):
+        first = ["demo", "init", "explore", "run", "report"]
+        names = help_of()[0]
+        self.assertEqual((names[:5], len(names)), (first, len(set(names))))
+        done = run_tool.roulette()
+        self.assertEqual((done.returncode, re.findall(r"^  (\w+)", done.stderr, re.M)), (64, first))
+
     def test_defaults(self):
         self.assertIn(("--keep", "N", "Keep this many of the newest runs (default: 10)"),
                       options_of("clean"))

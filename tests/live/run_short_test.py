@@ -95,9 +95,9 @@ class ShortRun(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         verdict = self.verdict()
         self.assertEqual(json.loads(done.stdout), verdict, "stdout is the verdict and nothing else")
-        self.assertRegex(done.stderr, r"\ncleanup: .*; left: nothing\n\Z")
+        self.assertRegex(done.stderr, r"\ncleanup: .*; left: nothing\n\nrecords: ")
         self.assertIn(str(run_folder(FOLDER)), done.stderr)
-        self.assertRegex(done.stderr, f"\n{self.headline()}.* of fault\npass\n")
+        self.assertRegex(done.stderr, f"\n{self.headline()}.* of fault\npass\n\\Z")
         print(f"run and verdict took {time.monotonic() - began:.0f} s")
         for member in (run_folder(FOLDER) / "work").iterdir():
             if member.name.startswith("etcd-"):

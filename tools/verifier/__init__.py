@@ -4,8 +4,8 @@
                    [--audit-log FOLDER] [--min-rules N] [--first]
   verify_bundle.py CANARY-FOLDER [--head SHA256] [the same options]
 
-Every hash, curve, parser and invariant below is implemented in this file, from docs/audit/evidence.md,
-docs/reference/records.md and docs/audit/verdict.md, so it shares no code with the tool that it checks. --first
+Every hash, curve, parser and invariant below is implemented in this file, from the manual's pages
+on evidence, records and invariants, so it shares no code with the tool that it checks. --first
 stops at the first finding. --min-rules refuses a verdict under an older version of the rules.
 --audit-log reports the explored runs and key renewals of that log which the bundle leaves out.
 Large bundles need temporary space in $TMPDIR or /var/tmp.

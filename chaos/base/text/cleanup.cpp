@@ -16,6 +16,11 @@ std::optional<Cleanup>& cleanup_of_process() {
   return noted;
 }
 
+std::string& closing_lines_of_process() {
+  static std::string noted;
+  return noted;
+}
+
 }  // namespace
 
 void Cleanup::add(const Cleanup& later) {
@@ -45,9 +50,14 @@ void note_cleanup(const Cleanup& cleanup) {
   (all ? *all : all.emplace()).add(cleanup);
 }
 
-void print_noted_cleanup() {
+void note_closing_lines(const std::string& text) {
+  closing_lines_of_process() += text;
+}
+
+void print_noted_ending() {
   if (const std::optional<Cleanup>& all = cleanup_of_process())
     std::cerr << all->line() << std::endl;
+  std::cerr << closing_lines_of_process() << std::flush;
 }
 
 }  // namespace roulette::chaos::inline base

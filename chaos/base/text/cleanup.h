@@ -1,4 +1,4 @@
-// What a command has undone and what it leaves behind, for the last line of its output.
+// What a command has undone and what it leaves behind, for the end of its output.
 //
 // Invariant: it states only what was seen. What could not be looked at is left as "unknown".
 #pragma once
@@ -23,7 +23,9 @@ struct Cleanup {
 
 // Adds to the record of this process. Main thread only.
 void note_cleanup(const Cleanup& cleanup);
-// Its line on stderr, if anything was noted.
-void print_noted_cleanup();
+// Text that must stay last, such as the verdict. It ends with a line end.
+void note_closing_lines(const std::string& text);
+// On stderr: the line on the cleanup, if anything was noted, and then the closing lines.
+void print_noted_ending();
 
 }  // namespace roulette::chaos::inline base

@@ -12,6 +12,7 @@
 #include "chaos/engine/strategy/dry_run.h"
 #include "chaos/engine/strategy/progress.h"
 #include "chaos/engine/strategy/strategy.h"
+#include "chaos/engine/strategy/verdict_text.h"
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/experiment/outline.h"
 #include "chaos/experiment/variables.h"

@@ -9,6 +9,7 @@
 #include "chaos/base/process/own_files.h"
 #include "chaos/engine/strategy/described_stack.h"
 #include "chaos/engine/strategy/progress.h"
+#include "chaos/engine/strategy/verdict_text.h"
 #include "chaos/evidence/govern/governed.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/request_checks.h"
@@ -104,13 +105,13 @@ Result<RunEnd> run_experiment(const experiment::Experiment& experiment, const Ru
   return run_once(experiment, options).end;
 }
 
-int report_run(const RunResult& run, const RunOptions& options) {
+int report_run(const RunResult& run, const RunOptions& options, bool ends_command) {
   if (!run.end) return exit_code(run.end.error().kind);
   const RunEnd& end = *run.end;
   if (options.json) std::cout << judge::verdict_json(end.verdict) << std::endl;
   print_operator_key();
   for (const std::string& death : run.deaths) std::cerr << "\n" << death << "\n";
-  print_verdict(end.verdict, end.run_dir, options.program);
+  (ends_command ? print_final_verdict : print_verdict)(end.verdict, end.run_dir, options.program);
   return judge::verdict_exit_code(end.verdict.verdict);
 }
 

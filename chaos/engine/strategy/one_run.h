@@ -62,6 +62,6 @@ struct RunResult {
                                             const RunOptions& options);
 
 // Prints the result as `roulette run` does, apart from an error's text, and returns its exit code.
-[[nodiscard]] int report_run(const RunResult& run, const RunOptions& options);
+[[nodiscard]] int report_run(const RunResult& run, const RunOptions& options, bool ends_command);
 
 }  // namespace roulette::chaos::engine

@@ -2,8 +2,7 @@
 // elsewhere; all on stderr.
 //
 // Invariant: `roulette serve` reads record::kRunFolderLine, and no program reads any other line. A
-// run ends with its verdict, the reasons, its folder and the next command. The command's last
-// line is that of chaos/base/text/cleanup.h.
+// run ends with the lines of verdict_text.h.
 #pragma once
 
 #include <cstdint>
@@ -59,9 +58,5 @@ class Progress final : public RunWatcher {
   std::uint64_t last_acknowledged_ = 0;
   bool alarmed_ = false;
 };
-
-// `program` is the tool as it was called.
-void print_verdict(const judge::Verdict& verdict, const std::string& run_dir,
-                   const std::string& program);
 
 }  // namespace roulette::chaos::engine

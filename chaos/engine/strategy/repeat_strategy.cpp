@@ -219,8 +219,8 @@ class Repeat final : public Strategy {
 
   Status record(const RunResult& run) override {
     runs_.push_back(run);
-    code_ =
-        gravest(code_, report_run(run, options_));
+    const bool ends_command = wanted_ == 1 && options_.baselines.empty();
+    code_ = gravest(code_, report_run(run, options_, ends_command));
     if (run.end) finished_.push_back(run.end->run_dir);
     const bool last_repeat = runs_.size() % options_.repeat == 0;
     if (last_repeat && !run.stopped && !options_.baselines.empty())

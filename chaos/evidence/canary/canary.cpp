@@ -53,7 +53,8 @@ class Canary {
     if (!plan_.webhook_file.empty()) {
       const auto target = read_webhook(plan_.webhook_file);
       if (!target) return target.error();
-      webhook_.emplace(loop_, *target, root_ / "outbox");
+      webhook_.emplace(loop_, *target, root_ / "outbox",
+                       visible_line(plan_.experiment_name.substr(0, kMaxReasonBytes)));
     }
     const Result<fs::path> path = plan_.key.empty() ? default_key_path() : fs::path(plan_.key);
     if (!path) return path.error();

@@ -17,7 +17,7 @@ namespace roulette::chaos::evidence::canary {
 struct CanaryPlan {
   std::string folder, key, govern, metrics, webhook_file;
   std::vector<std::string> run_arguments;  // the file, and flags of `roulette run`
-  std::string experiment_text;
+  std::string experiment_text, experiment_name;
   std::optional<std::uint32_t> segments;
   std::uint32_t pause_s = 5, keep = 100, max_disk_mib = 10'240;
   bool stop_on_failure = false;

@@ -63,11 +63,13 @@ Result<CurlRequest> read_webhook(const fs::path& file) {
   return request;
 }
 
-Webhook::Webhook(runtime::EventLoop& loop, CurlRequest target, fs::path outbox)
+Webhook::Webhook(runtime::EventLoop& loop, CurlRequest target, fs::path outbox,
+                 std::string experiment)
     : loop_(loop),
       client_(loop),
       target_(std::move(target)),
       outbox_(std::move(outbox)),
+      experiment_(std::move(experiment)),
       retry_(loop, [this] { send_next(); }) {}
 
 void Webhook::notify(const SegmentLink& link, const std::string& event, const std::string& text) {
@@ -77,10 +79,11 @@ void Webhook::notify(const SegmentLink& link, const std::string& event, const st
       .add("version", 1)
       .add("id", link.chain + "-" + name)
       .add("event", event)
+      .add("experiment", experiment_)
       .add("segment", link.segment)
       .add("seed", link.seed)
       .add("previous", link.previous)
-      .add("text", "Quorum Roulette canary, " + without_markup(text));
+      .add("text", without_markup("Quorum Roulette canary of " + experiment_ + ", " + text));
   Status saved = runtime::create_folder_durably(outbox_);
   if (saved)
     saved = runtime::write_file_durably(outbox_ / (name + ".json"), as_bytes(body.object()));

@@ -17,7 +17,8 @@ namespace roulette::chaos::evidence::canary {
 
 class Webhook {
  public:
-  Webhook(runtime::EventLoop& loop, CurlRequest target, fs::path outbox);
+  // `experiment` is its name for people, which every notification has.
+  Webhook(runtime::EventLoop& loop, CurlRequest target, fs::path outbox, std::string experiment);
 
   // `event` is a word. A second notification of the same segment and event replaces the first.
   void notify(const SegmentLink& link, const std::string& event, const std::string& text);
@@ -35,6 +36,7 @@ class Webhook {
   CurlClient client_;
   CurlRequest target_;
   fs::path outbox_;
+  std::string experiment_;
   std::optional<std::string> unsaved_;  // a full disk must not silence the report of it
   runtime::Timer retry_;
   std::set<fs::path> rejected_;  // for their content; they must not hold up the others

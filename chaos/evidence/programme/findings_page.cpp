@@ -33,8 +33,8 @@ constexpr char kOthers[] = R"(
 ## Other findings
 These are causes of other findings, notes, damaged records, or defects of the built-in cluster.
 Open the record that the message names (`FILE:LINE`, see [Records](records.md)) and look up the
-invariant in [The verdict](../audit/verdict.md). If a record is damaged, run the experiment again. [Read
-a failure](../start/reading-a-failure.md) is a worked example.
+invariant in [The verdict](../audit/verdict.md). If a record is damaged, run the experiment
+again. [Read a failure](../start/reading-a-failure.md) is a worked example.
 
 | code | message |
 |---|---|

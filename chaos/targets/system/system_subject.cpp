@@ -122,7 +122,7 @@ QuorumStatus SystemSubject::quorum_status() const {
   }
   const auto all = static_cast<std::uint32_t>(parts_.members().size());
   const auto up = std::ranges::count_if(parts_.members(), [](auto& one) { return one.second.up; });
-  return {"parts", static_cast<std::uint32_t>(up), all, all};
+  return {"parts", static_cast<std::uint32_t>(up), all, all, false};
 }
 
 bool SystemSubject::is_disturbed() const {
