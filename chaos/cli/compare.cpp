@@ -31,7 +31,7 @@ const Registration kCompareCommand(Task::Run, "compare", [](Command& c) {
   c.toggle("--json", o.json, "Print compare.json");
   c.toggle("--csv", o.csv, "Print compare.csv").excludes({"--json"});
   c.toggle("--keep", o.keep, "Keep work/ of every run");
-  c.text("--out FOLDER", o.out_dir, "Write compare.json, compare.csv and compare.txt here")
+  c.text("--out FOLDER", o.out_dir, "Write report.html and compare.json, .csv and .txt here")
       .by_default("a new folder in --runs");
   add_runs_folder(c, o.runs_dir);
   add_subject_flags(c, o.subject_flags, engine::FlagLevel::Programs);

@@ -27,6 +27,8 @@ const Registration kRunCommand(Task::Run, "run", [](Command& c) {
            "Print the fault schedule and check the setup, without injecting a fault. A signer is "
            "also asked for one signature");
   c.toggle("--json", o.json, "Print verdict.json");
+  c.text("--junit FILE", o.junit,
+         "Write each run's verdict and invariants to this file as JUnit XML");
   c.toggle("--keep", o.keep, "Keep work/, the processes' folders and logs, after the run");
   c.text("--baseline PATH", o.baselines,
          "Fail if slower or less resilient than this bundle, run or folder of them")

@@ -282,6 +282,7 @@ Json latency_json(const Facts& facts, const RunSpan& span) {
   const judge::Phases phases = judge::phases_of(facts.records.log());
   std::map<std::string, std::vector<double>> by_phase;
   std::map<std::int64_t, std::vector<double>> by_second;
+  std::map<std::int64_t, std::uint64_t> answered;  // by the second of the answer
   const std::int64_t bar_s = span.bar_s();
   const std::optional<std::int64_t> last_fault = last_fault_us(facts.records);
   for (const judge::Wait& wait : facts.details.waits) {
@@ -290,6 +291,7 @@ Json latency_json(const Facts& facts, const RunSpan& span) {
     else if (last_fault && wait.start_us > *last_fault) phase = "after";
     by_phase[phase].push_back(wait.ms());
     by_second[(wait.start_us - span.begin) / 1'000'000 / bar_s * bar_s].push_back(wait.ms());
+    if (!wait.unanswered) ++answered[(wait.end_us - span.begin) / 1'000'000 / bar_s * bar_s];
   }
   Json curves = Json::object(), figures = Json::object(), seconds = Json::array();
   for (const auto& [phase, values] : by_phase) figures[phase] = phase_figures(values);
@@ -298,7 +300,10 @@ Json latency_json(const Facts& facts, const RunSpan& span) {
     const judge::Quantiles q = judge::quantiles(values);
     seconds.push_back({second, q.n, q.p50, q.p99, q.max});
   }
-  return {{"curves", std::move(curves)},
+  Json rates = Json::array();
+  for (const auto& [second, count] : answered) rates.push_back({second, count});
+  return {{"answered", std::move(rates)},
+          {"curves", std::move(curves)},
           {"phases", std::move(figures)},
           {"seconds", std::move(seconds)}};
 }
@@ -380,6 +385,7 @@ Result<std::string> report_json(const Facts& facts, const files::Producer& event
     lanes.push_back(lane_json(facts, lane, span));
   Json faults = faults_json(facts.records, span);
   if (const Status filled = fill_in_hashes(events, lanes, faults); !filled) return filled.error();
+  const html::FirstScreen first = first_screen_of(facts.verdict);
   Json out = {{"format", "roulette-report"},
               {"version", 1},
               {"run", facts.run},
@@ -402,6 +408,8 @@ Result<std::string> report_json(const Facts& facts, const files::Producer& event
               {"attached", attached_json(attached)},
               {"controls", parsed(control_mapping_json(facts.verdict, facts.records))},
               {"tested", tested_json(facts.environment)},
+              {"first_screen",
+               {{"happened", first.happened}, {"strength", first.strength}, {"next", first.next}}},
               {"summary", facts.verdict.summary},
               {"headline", facts.verdict.headline},
               {"objectives", judge::objective_lines(facts.verdict)},

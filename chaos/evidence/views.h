@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "chaos/base/files/pieces.h"
+#include "chaos/base/html/page.h"
+#include "chaos/base/text/junit_text.h"
 #include "chaos/evidence/attached.h"
 #include "chaos/judge/judged_run.h"
 #include "chaos/judge/wording.h"
@@ -40,8 +42,12 @@ struct View {
 
 // ---- one a file (view_*.cpp) ----
 // A case for each invariant and each fault: failed, skipped (not exercised, inconclusive, not
-// fired), or passed. Source: the JUnit XML of Ant as Jenkins' xunit schema has it.
+// fired), or passed.
 void junit_xml(const Facts& facts, const files::Sink& out);
+// Its suites without that of the faults, which needs the records.
+[[nodiscard]] std::vector<JunitSuite> junit_suites(const judge::Verdict& verdict);
+// What a report says first, for a reader who does not know the tool.
+[[nodiscard]] html::FirstScreen first_screen_of(const judge::Verdict& verdict);
 // report.json: all that a report shows (`{format: "roulette-report", version: 1, ...}`, one line).
 // A long run is condensed, so that a browser can open it. `attached` has passed check_attached().
 [[nodiscard]] Result<std::string> report_json(const Facts& facts, const files::Producer& events,

@@ -4,8 +4,7 @@
 #include <array>
 #include <map>
 
-#include "chaos/base/text/xml_text.h"
-#include "common/base/strings.h"
+#include "chaos/base/text/junit_text.h"
 
 namespace roulette::chaos::record {
 namespace {
@@ -18,21 +17,20 @@ constexpr std::array<CellStatusRow, 6> kCellStatusRows{
      {CellStatus::Suspected, 'S', "suspected", "not repeated"},
      {CellStatus::Failed, 'F', "failed", "violated"}}};
 
-// The child of a test case; empty for one that succeeded.
-std::string_view junit_element(CellStatus status) {
+JunitResult junit_result(CellStatus status) {
   switch (status) {
     case CellStatus::Exercised:
-      return "";
+      return JunitResult::Passed;
     case CellStatus::NotRun:
     case CellStatus::Unreachable:
-      return "skipped";
+      return JunitResult::Skipped;
     case CellStatus::Unproven:
-      return "error";
+      return JunitResult::Error;
     case CellStatus::Suspected:
     case CellStatus::Failed:
       break;
   }
-  return "failure";
+  return JunitResult::Failure;
 }
 
 }  // namespace
@@ -55,30 +53,14 @@ std::size_t count_cells(std::span<const CellResult> cells, CellStatus status) {
 
 std::string cells_junit(const std::string& title, std::span<const CellResult> cells,
                         std::string (*name_of)(const CellResult&)) {
-  std::map<std::string, std::vector<const CellResult*>> suites;
-  for (const CellResult& cell : cells) suites[cell.point].push_back(&cell);
-  std::string out = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
-  out += "<testsuites name=\"" + xml_text(title) + "\">\n";
-  for (const auto& [point, suite] : suites) {
-    const auto with = [&all = suite](std::string_view element) {
-      return std::ranges::count_if(
-          all, [&](const CellResult* cell) { return junit_element(cell->status) == element; });
-    };
-    out += formatted(
-        " <testsuite name=\"%s\" tests=\"%zu\" failures=\"%td\" errors=\"%td\" skipped=\"%td\">\n",
-        xml_text(point).c_str(), suite.size(), with("failure"), with("error"), with("skipped"));
-    for (const CellResult* cell : suite) {
-      out += "  <testcase classname=\"" + xml_text(point) + "\" name=\"" +
-             xml_text(name_of(*cell)) + "\" time=\"" + formatted("%.3f", cell->took_ms / 1000) +
-             "\"";
-      const std::string element(junit_element(cell->status));
-      out += element.empty()
-                 ? "/>\n"
-                 : "><" + element + " message=\"" + xml_text(cell->reason) + "\"/></testcase>\n";
-    }
-    out += " </testsuite>\n";
-  }
-  return out + "</testsuites>\n";
+  std::map<std::string, std::vector<JunitCase>> by_point;
+  for (const CellResult& cell : cells)
+    by_point[cell.point].push_back(
+        {name_of(cell), junit_result(cell.status), cell.reason, cell.took_ms / 1000});
+  std::vector<JunitSuite> suites;
+  suites.reserve(by_point.size());
+  for (auto& [point, cases] : by_point) suites.push_back({point, std::move(cases)});
+  return junit_text(title, suites);
 }
 
 }  // namespace roulette::chaos::record

@@ -11,6 +11,7 @@ import re
 import shutil
 import subprocess
 import unittest
+from xml.etree import ElementTree
 
 import manual_test
 import run_tool
@@ -94,7 +95,9 @@ class Cli(unittest.TestCase):
         for name in ("first", "second"):
             (folder / f"{name}.yaml").write_text(TEXT)
         nothing = ["run", folder, "--etcd", "/nonexistent", "--runs", folder / "runs"]
-        done = roulette(*nothing)
+        done = roulette(*nothing, "--junit", folder / "runs.xml")
+        cases = ElementTree.parse(folder / "runs.xml").findall(".//testcase")
+        self.assertEqual([case[0].tag for case in cases], ["error"] * 3)  # the command, each run
         self.assertEqual(done.returncode, 2, done.stderr)
         *table, last = done.stderr[done.stderr.index("\nexperiment "):].splitlines()[2:]
         self.assertRegex(last, "^cleanup: .*left: nothing$")

@@ -91,10 +91,14 @@ class ShortRun(unittest.TestCase):
     def run_ends_pass(self):
         run_tool.fresh_runs("short")
         began = time.monotonic()
-        done = roulette("run", EXPERIMENT, "--runs", FOLDER, "--keep", "--json", timeout=150)
+        done = roulette("run", EXPERIMENT, "--runs", FOLDER, "--keep", "--json",
+                        "--junit", FOLDER / "junit.xml", timeout=150)
         self.assertEqual(done.returncode, 0, done.stderr)
         verdict = self.verdict()
         self.assertEqual(json.loads(done.stdout), verdict, "stdout is the verdict and nothing else")
+        junit = (FOLDER / "junit.xml").read_text()
+        self.assertIn('name="no-duplicate-payment"/>', junit)
+        self.assertNotRegex(junit, "<failure|<error")
         self.assertRegex(done.stderr, r"\ncleanup: .*; left: nothing\n\nrecords: ")
         self.assertIn(str(run_folder(FOLDER)), done.stderr)
         self.assertRegex(done.stderr, f"\n{self.headline()}.* of fault\npass\n\\Z")

@@ -1,4 +1,5 @@
-// A report in a real browser: no error, no request, complete without JavaScript, accessible, quick.
+// A page of results in a real browser: no error, no request, complete without JavaScript,
+// accessible, quick, and understood from its first screen.
 // `node report_test.mjs REPORT.html SCREENSHOT-FOLDER`: exit 0 when all holds; each line says what.
 //
 // Invariant: judges what the browser shows, not the page's source; screenshots are left for people.
@@ -40,6 +41,8 @@ async function live(browser) {
   const {page, problems, took} = await open(browser, {});
   check("no error and no request", problems.length === 0, problems.join("; "));
   await first_screen(page, {width: 1200, height: 1000});
+  await page.screenshot({path: `${folder}/first-page.png`});
+  await unfold(page);
   await legends_stand_apart(page, {width: 1200});
   check(`opens within ${OPENS_WITHIN_MS} ms (${took.toFixed(0)} ms)`, took <= OPENS_WITHIN_MS);
   const figures = page.locator("figure[data-chart]");
@@ -60,13 +63,27 @@ async function live(browser) {
   check("axe finds nothing serious", grave.length === 0, grave.map((one) =>
       `${one.id} (${one.nodes.length}: ${one.nodes[0].target})`).join("; "));
   await page.evaluate(() => window.scrollTo(0, 0));  // axe scrolls
-  await page.screenshot({path: `${folder}/first-page.png`});
   await page.screenshot({path: `${folder}/whole.png`, fullPage: true});
   await page.pdf({path: `${folder}/report.pdf`, format: "A4"});
 }
 
-// What a reader sees without scrolling: the start of a failure's timeline, or else the overview.
+const is_of_a_run = async (page) => await page.locator("#report-data").count() > 0;
+
+async function unfold(page) {
+  for (const summary of await page.locator("section > details > summary").all()) await summary.click();
+}
+
+// What a reader sees without scrolling: the three answers, and for a run on a desktop also the
+// start of a failure's timeline, or else the overview.
 async function first_screen(page, size) {
+  const verdict = page.locator(".verdict").first(), answers = await verdict.locator("dd").allInnerTexts();
+  const place = await verdict.boundingBox();
+  check(`${size.width} px: the first screen says what happened, how strong the test was and what to do`,
+        answers.length === 3 && answers.every((text) => text.length > 20) && place.y + place.height <= size.height,
+        JSON.stringify({answers, place}));
+  check(`${size.width} px: its amounts are in BTC`, !/\d sat\b(?!\/)/.test(answers[0]), answers[0]);
+  check(`${size.width} px: the rest is folded`, await page.locator("section > details:not([open])").count() > 0);
+  if (size.width < 600 || !await is_of_a_run(page)) return;
   const steps = page.locator(".story tbody tr");
   const failed_run = await steps.count() > 0;
   const box = await (failed_run ? steps.first() : page.locator('figure[data-chart="overview"] svg'))
@@ -110,6 +127,7 @@ async function phone(browser) {
   check("on a phone: no error", problems.length === 0, problems.join("; "));
   await first_screen(page, size);
   await page.screenshot({path: `${folder}/phone.png`});
+  await unfold(page);
   await legends_stand_apart(page, size);
   const wide = await page.evaluate(() => document.documentElement.scrollWidth);
   check("on a phone: the page is no wider than the screen", wide <= size.width, `${wide} px`);
@@ -121,6 +139,8 @@ async function phone(browser) {
 async function without_scripts(browser) {
   const {page, problems} = await open(browser, {javaScriptEnabled: false});
   check("without JavaScript: no error", problems.length === 0, problems.join("; "));
+  if (!await is_of_a_run(page)) return;
+  await unfold(page);
   const charts = page.locator("figure[data-chart] svg");
   check("without JavaScript: every chart is there",
         await charts.count() === await page.locator("figure[data-chart]").count() &&

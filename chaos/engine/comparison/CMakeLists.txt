@@ -1,2 +1,3 @@
 # The variants of one experiment, and their metrics side by side. Pure.
-chaos_module(compare.cpp comparison.cpp comparison_report.cpp system_variants.cpp)
+chaos_module(compare.cpp comparison.cpp comparison_page.cpp comparison_report.cpp
+  system_variants.cpp)

@@ -99,6 +99,7 @@ struct Comparison {
 [[nodiscard]] std::string comparison_json(const Comparison& comparison);
 [[nodiscard]] std::string comparison_csv(const Comparison& comparison);
 [[nodiscard]] std::string comparison_table(const Comparison& comparison);
+[[nodiscard]] std::string comparison_page(const Comparison& comparison);  // HTML
 [[nodiscard]] std::string sentence_of(const Comparison& comparison, const VariantFigures& variant);
 // The gravest over all runs: fail, then inconclusive.
 [[nodiscard]] judge::VerdictKind comparison_verdict(const Comparison& comparison);

@@ -76,7 +76,8 @@ class Compare final : public Strategy {
     const std::string json = comparison_json(out_), csv = comparison_csv(out_),
                       table = comparison_table(out_);
     const Status written = write_files(
-        folder_, {{"compare.json", json}, {"compare.csv", csv}, {"compare.txt", table}});
+        folder_, {{"compare.json", json}, {"compare.csv", csv}, {"compare.txt", table},
+                  {"report.html", comparison_page(out_)}});
     if (!written) return written.error();
     std::cout << (options_.json ? json : options_.csv ? csv : table) << std::flush;
     const judge::VerdictKind verdict = comparison_verdict(out_);

@@ -25,6 +25,7 @@ struct RunOptions : RunSettings {
   std::uint32_t repeat = 1;            // each experiment so many times
   std::vector<std::string> baselines;  // bundles or runs to compare it with
   std::optional<std::string> trust;    // whose bundles: a fingerprint or a key's file
+  std::string junit;                   // a file for the results of all runs
   std::string program = "roulette";    // as it was called, for the suggested next command
   std::string govern, key;             // a governance folder and who acts; empty: governed.h says
   // Nothing: the command starts no stack to complete its file (described_stack.h).

@@ -20,8 +20,10 @@
 #include "chaos/evidence/govern/governed.h"
 #include "chaos/evidence/programme/evidence_run.h"
 #include "chaos/evidence/programme/regression.h"
+#include "chaos/evidence/views.h"
 #include "chaos/experiment/desktop_files.h"
 #include "chaos/judge/verdict_summary.h"
+#include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::engine {
 namespace {
@@ -200,6 +202,21 @@ Result<Baselines> baselines_for(const std::vector<experiment::Experiment>& exper
   return out;
 }
 
+JunitSuite command_suite(int exit_code) {
+  const JunitResult result = exit_code == kExitPass   ? JunitResult::Passed
+                             : exit_code == kExitFail ? JunitResult::Failure
+                                                      : JunitResult::Error;
+  return {"roulette run", {{"exit code", result, "not every run passed: see the output"}}};
+}
+
+Status write_junit(const RunOptions& options, const std::vector<JunitSuite>& suites) {
+  if (options.junit.empty() || options.dry_run) return {};
+  const Status written = runtime::write_file_durably(
+      options.junit, as_bytes(junit_text("roulette run", suites)), 0644);
+  if (written) return {};
+  return Error{ErrorKind::Preflight, "--junit: " + written.error().message};
+}
+
 class Repeat final : public Strategy {
  public:
   Repeat(const std::vector<experiment::Experiment>& experiments, const Baselines& baselines,
@@ -226,6 +243,24 @@ class Repeat final : public Strategy {
     if (last_repeat && !run.stopped && !options_.baselines.empty())
       code_ = gravest(code_, compare_with(baselines_, std::exchange(finished_, {})));
     return {};
+  }
+
+  // Also a case for the whole command, so that a slower build or a run that did not take place is
+  // never green.
+  [[nodiscard]] std::vector<JunitSuite> junit_suites(int exit_code) const {
+    std::vector<JunitSuite> out{command_suite(exit_code)};
+    for (std::size_t i = 0; i < runs_.size(); ++i) {
+      const std::string name = std::to_string(i + 1) + " " + experiment_of_run(i).path + ": ";
+      const Result<RunEnd>& end = runs_[i].end;
+      for (JunitSuite& suite :
+           end ? evidence::junit_suites(end->verdict)
+               : std::vector<JunitSuite>{
+                     {"verdict", {{"verdict", JunitResult::Error, end.error().message}}}}) {
+        suite.name.insert(0, name);
+        out.push_back(std::move(suite));
+      }
+    }
+    return out;
   }
 
   Result<int> conclude() override {
@@ -273,6 +308,9 @@ class Repeat final : public Strategy {
 }  // namespace
 
 Result<int> run_command(const RunOptions& options) {
+  // First, so that no earlier result stays in the file, however this command ends.
+  if (const Status begun = write_junit(options, {command_suite(kExitInconclusive)}); !begun)
+    return begun.error();
   const auto files = experiment_files(options.paths);
   if (!files) return files.error();
   int code = kExitPass;
@@ -302,7 +340,11 @@ Result<int> run_command(const RunOptions& options) {
     return code;
   }
   Repeat repeat(experiments, *baselines, options);
-  return run_series(repeat, options);
+  Result<int> result = run_series(repeat, options);
+  const Status written =
+      write_junit(options, repeat.junit_suites(result ? *result : kExitInconclusive));
+  if (written || !result) return result;
+  return gravest(*result, report_error(written.error()));
 }
 
 }  // namespace roulette::chaos::engine

@@ -3,6 +3,10 @@
 // Invariant: every text is escaped where it is written (cell(), xml_text()): names, reasons and
 // titles come from people and from bundles of others. The page loads nothing.
 
+#include <algorithm>
+#include <set>
+
+#include "chaos/base/html/page.h"
 #include "chaos/base/text/xml_text.h"
 #include "chaos/evidence/programme/programme.h"
 #include "chaos/judge/wording.h"
@@ -12,55 +16,6 @@ namespace roulette::chaos::evidence::programme {
 namespace {
 
 using judge::seconds_text;
-
-constexpr char kHead[] = R"(<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-<style>
-:root { color-scheme: light dark; }
-body { font: 16px/1.5 system-ui, sans-serif; max-width: 72rem; margin: 0 auto; padding: 1rem; }
-h1 { line-height: 1.2; }
-.wide { overflow-x: auto; }
-table { border-collapse: collapse; width: 100%; font-size: 0.9rem; }
-caption, .caption { font-size: 0.9rem; margin: 0; text-align: left; padding: 0.3rem 0; }
-th, td { text-align: left; vertical-align: top; padding: 0.35rem 0.6rem 0.35rem 0;
-  border-bottom: 1px solid color-mix(in srgb, currentColor 25%, transparent);
-  overflow-wrap: break-word; }
-thead th { white-space: nowrap; }
-.bad { font-weight: 700; }
-.bad::before { content: "\26A0\00A0"; }
-code { font-size: 0.85em; }
-code, .long { overflow-wrap: anywhere; }
-td.long { width: 55%; }
-li, h1 { overflow-wrap: break-word; }
-td ul { margin: 0; padding-left: 1rem; }
-.day { white-space: nowrap; }
-.timeline { table-layout: fixed; min-width: 50rem; }
-.timeline th { width: 11rem; vertical-align: middle; padding: 0; }
-.timeline td { padding: 0 0.5rem; line-height: 0; }
-svg { overflow: visible; fill: currentColor; font-size: 11px; }
-.pass { fill: #1a8a4a; }
-.fail { fill: #d63030; }
-.closed { fill: #888; }
-.doubt { fill: Canvas; stroke: #b87400; stroke-width: 2; }
-.grid { stroke: #8885; }
-.now { stroke: currentColor; stroke-dasharray: 3 3; }
-.due { stroke: currentColor; stroke-width: 2; }
-@page { size: A4 landscape; margin: 14mm;
-  @bottom-right { content: counter(page) " / " counter(pages); font: 8pt sans-serif; } }
-@media print {
-  :root { color-scheme: light; }
-  body { max-width: none; padding: 0; font-size: 10pt; line-height: 1.35; }
-  table, caption, .caption { font-size: 8pt; }
-  .wide { overflow: visible; }
-  h2, caption, .caption { break-after: avoid; }
-  tr, li, .timeline { break-inside: avoid; }
-}
-</style>
-)";
 
 // A text with a very long word may be broken anywhere, so that its table fits the paper.
 std::string breakable(const std::string& raw) {
@@ -116,60 +71,104 @@ std::string changes_cell(const FindingRow& finding) {
   return list_cell(lines);
 }
 
+std::string strength_of(const Programme& programme) {
+  std::set<std::string> services;
+  std::size_t counting = 0;
+  for (const TestRow& test : programme.tests) {
+    if (!test.counts) continue;
+    services.insert(test.entry.service);
+    ++counting;
+  }
+  return counted(counting, "verified test") + " of " + std::to_string(services.size()) + " of " +
+         counted(programme.services.size(), "service") + ". " +
+         (programme.pinned ? "Each bundle was signed by a key that the programme trusts."
+                           : "The programme names no trusted key: each bundle is consistent, but "
+                             "its signer was not checked.") +
+         (programme.limits.empty()
+              ? ""
+              : " This report has " + counted(programme.limits.size(), "limit") + ".");
+}
+
+html::FirstScreen first_screen(const Programme& programme) {
+  const auto failed = static_cast<std::size_t>(
+      std::ranges::count(programme.tests, judge::VerdictKind::Fail, &TestRow::verdict));
+  html::FirstScreen out{
+      .tone = html::Tone::Pass,
+      .result = "no action",
+      .happened = std::to_string(failed) + " of " + counted(programme.tests.size(), "test") +
+                  " failed, with " + counted(programme.findings.size(), "recorded finding") + ".",
+      .strength = strength_of(programme),
+      .next = programme.limits.empty()
+                  ? "Nothing: every service was tested in time and met its objective."
+                  : "Nothing in the bundles that were given, within the limits below."};
+  if (programme.concerns.empty()) return out;
+  const bool acts = programme.count(Gravity::Finding) > 0;
+  const Concern& first =
+      acts ? *std::ranges::find(programme.concerns, Gravity::Finding, &Concern::gravity)
+           : programme.concerns.front();
+  out.tone = acts ? html::Tone::Fail : html::Tone::Open;
+  out.result = acts ? "action needed" : "evidence missing";
+  out.next = "Resolve " + counted(programme.concerns.size(), "item") +
+             ", first: " + (first.service.empty() ? "" : first.service + ": ") + first.what;
+  return out;
+}
+
 class Page {
  public:
   explicit Page(const Programme& programme) : p_(programme) {}
 
   std::string make() {
-    out_ = std::string(kHead) + "<title>" + xml_text(p_.title) + "</title>\n</head>\n<body>\n<h1>" +
-           xml_text(p_.title) + "</h1>\n<p>" + day_text(p_.from) + " to " + day_text(p_.to) +
-           ", as of " + day_text(p_.as_of) + ". " + counted(p_.tests.size(), "verified test") +
-           ", " + counted(p_.findings.size(), "recorded finding") + ". " +
-           (p_.pinned ? "Each bundle was signed by a key that the programme trusts."
-                      : "The programme names no trusted key: each bundle is consistent, but its "
-                        "signer was not checked.") +
-           "</p>\n";
     concerns();
-    if (!p_.limits.empty())
-      out_ += "<h2>Limits of this report</h2>\n<ul>" + items(p_.limits) + "</ul>\n";
-    out_ += timeline_html(p_);
+    if (!p_.limits.empty()) {
+      begin_section("Limits of this report", false);
+      body() += "<ul>" + items(p_.limits) + "</ul>\n";
+    }
+    begin_section("Timeline", false);
+    body() += timeline_html(p_);
     services();
     tests();
     findings();
     audit_logs();
     bundles();
     controls();
-    return out_ + "</body>\n</html>\n";
+    return html::page_text({.kind = "programme",
+                            .title = p_.title,
+                            .note_html = day_text(p_.from) + " to " + day_text(p_.to) + ", as of " +
+                                         day_text(p_.as_of) + ".",
+                            .first = first_screen(p_),
+                            .sections = sections_,
+                            .source = "programme.yaml and its bundles"});
   }
 
  private:
+  void begin_section(const std::string& title, bool is_folded = true) {
+    sections_.push_back({"section-" + std::to_string(sections_.size() + 1), title, "", is_folded});
+  }
+  std::string& body() { return sections_.back().html; }
+
   void table(const std::string& title, const std::string& caption,
              std::initializer_list<const char*> columns) {
-    out_ += "<h2>" + title + "</h2>\n<p class=\"caption\">" + caption +
-            "</p>\n<div class=\"wide\"><table>\n<thead><tr>";
-    for (const char* column : columns) out_ += "<th scope=\"col\">" + std::string(column) + "</th>";
-    out_ += "</tr></thead>\n<tbody>\n";
+    begin_section(title);
+    body() += "<p class=\"caption\">" + caption + "</p>\n<div class=\"wide\"><table>\n<thead><tr>";
+    for (const char* column : columns)
+      body() += "<th scope=\"col\">" + std::string(column) + "</th>";
+    body() += "</tr></thead>\n<tbody>\n";
   }
   void row(const std::string& heading, const std::string& cells) {
-    out_ += "<tr><th scope=\"row\">" + breakable(heading) + "</th>" + cells + "</tr>\n";
+    body() += "<tr><th scope=\"row\">" + breakable(heading) + "</th>" + cells + "</tr>\n";
   }
-  void end_table() { out_ += "</tbody></table></div>\n"; }
+  void end_table() { body() += "</tbody></table></div>\n"; }
 
   void concerns() {
-    out_ += "<h2>What needs action</h2>\n";
-    if (p_.concerns.empty()) {
-      out_ += p_.limits.empty()
-                  ? "<p>Nothing: every service was tested in time and met its objective.</p>\n"
-                  : "<p>Nothing in the bundles that were given, within the limits below.</p>\n";
-      return;
-    }
-    out_ += "<ul>\n";
+    if (p_.concerns.empty()) return;
+    begin_section("What needs action", false);
+    body() += "<ul>\n";
     for (const Concern& concern : p_.concerns)
-      out_ += "<li><strong>" +
-              std::string(concern.gravity == Gravity::Finding ? "Finding" : "Not shown") +
-              "</strong> " + (concern.service.empty() ? "" : xml_text(concern.service) + ": ") +
-              xml_text(concern.what) + "</li>\n";
-    out_ += "</ul>\n";
+      body() += "<li><strong>" +
+                std::string(concern.gravity == Gravity::Finding ? "Finding" : "Not shown") +
+                "</strong> " + (concern.service.empty() ? "" : xml_text(concern.service) + ": ") +
+                xml_text(concern.what) + "</li>\n";
+    body() += "</ul>\n";
   }
 
   void services() {
@@ -204,14 +203,14 @@ class Page {
           {"Day", "Service", "Scenario", "Reason", "Tested by", "Approved by", "Verdict",
            "Recovery", "Bundle"});
     for (const TestRow& test : p_.tests) {
-      out_ += "<tr><th scope=\"row\" class=\"day\">" + day_text(test.day) +
-              (test.date_confirmed ? "<br><small>time-stamped</small>" : "") + "</th>" +
-              cell(test.entry.service) + cell(test.scenario) + cell(test.entry.reason) +
-              testers_cell(test) + approval_cell(test) + verdict_cell(test) +
-              (test.never_back
-                   ? cell("not recovered when the run ended", true)
-                   : cell(test.recovery_ms ? seconds_text(*test.recovery_ms) : "none needed")) +
-              cell(test.entry.bundle) + "</tr>\n";
+      body() += "<tr><th scope=\"row\" class=\"day\">" + day_text(test.day) +
+                (test.date_confirmed ? "<br><small>time-stamped</small>" : "") + "</th>" +
+                cell(test.entry.service) + cell(test.scenario) + cell(test.entry.reason) +
+                testers_cell(test) + approval_cell(test) + verdict_cell(test) +
+                (test.never_back
+                     ? cell("not recovered when the run ended", true)
+                     : cell(test.recovery_ms ? seconds_text(*test.recovery_ms) : "none needed")) +
+                cell(test.entry.bundle) + "</tr>\n";
     }
     end_table();
   }
@@ -252,7 +251,8 @@ class Page {
 
   void findings() {
     if (p_.findings.empty()) {
-      out_ += "<h2>Findings</h2>\n<p>None was recorded.</p>\n";
+      begin_section("Findings");
+      body() += "<p>None was recorded.</p>\n";
       return;
     }
     table("Findings", "A retest is a later run with the same faults that passed.",
@@ -287,7 +287,7 @@ class Page {
   }
 
   const Programme& p_;
-  std::string out_;
+  std::vector<html::Section> sections_;
 };
 
 }  // namespace

@@ -55,7 +55,7 @@ class YearChart {
     for (const Symbol& symbol : kSymbols)
       legend += R"(<svg width="16" height="12">)" + drawn(symbol, "7", 7, symbol.name) + "</svg> " +
                 symbol.name + " &emsp;";
-    return "<h2>Timeline</h2>\n<div class=\"wide\"><table class=\"timeline\">\n<caption>" + legend +
+    return "<div class=\"wide\"><table class=\"timeline\">\n<caption>" + legend +
            "<br>A bar lasts from a finding to its retest, and a tick marks its deadline. A dashed "
            "line marks the day of this report.</caption>\n" +
            lanes_ + "</table></div>\n";

@@ -212,14 +212,23 @@ function quorumSeries(data) {
 // In a long run, a row of `latency.seconds` covers several seconds.
 const rowSeconds = (data) => data.latency.row_s ?? 1;
 const middleOf = (data, row) => row[0] * 1000 + rowSeconds(data) * 500;
-const rates = (data) => data.latency.seconds.map((row) => [middleOf(data, row), row[1] / rowSeconds(data)]);
+// By the time of the answer, so that an outage is a gap.
+const rates = (data) => data.latency.answered.map((row) => [middleOf(data, row), row[1] / rowSeconds(data)]);
+
+// From each fault until it was over. One that lasted no time, such as a lost message, is a line.
+function faultBands(data) {
+  const end = (fault) => fault.ready_ms ?? (fault.of_message ? fault.sent_ms : data.duration_ms);
+  return {silent: true, itemStyle: {color: "rgba(179, 0, 27, 0.12)", borderColor: "rgba(179, 0, 27, 0.3)", borderWidth: 0.5},
+          data: data.faults.filter((fault) => fault.fired && fault.sent_ms !== null)
+              .map((fault) => [{xAxis: fault.sent_ms}, {xAxis: Math.min(end(fault), data.duration_ms)}])};
+}
 
 // Operations by the second, with the faults above them.
 function overview(data, size) {
   const struck = data.faults.filter((fault) => fault.fired && fault.sent_ms !== null);
   const series = [
     {type: "bar", name: `${data.labels.operations} ${data.labels.done} per second`, itemStyle: {color: "#56b4e9"}, barMaxWidth: 40,
-     data: rates(data)},
+     data: rates(data), markArea: faultBands(data)},
     ...[[true, "kills"], [false, "other faults"]].map(([kills, name]) => ({
       type: "scatter", name, yAxisIndex: 1, symbolSize: 10, itemStyle: {color: BAD}, z: 5,
       symbol: kills ? SIGNAL_SHAPES.SIGKILL : OTHER_SHAPE,
@@ -318,17 +327,12 @@ function pace(data, size) {
   const line = (name, index, colour, type) =>
       ({type: "line", name, xAxisIndex: 0, yAxisIndex: 0, symbol: "circle", symbolSize: 4,
         itemStyle: {color: colour}, lineStyle: {color: colour, type, width: 1.5}, data: at(index)});
-  const faults = data.faults.filter((fault) => fault.fired && fault.sent_ms !== null)
-      .map((fault) => ({xAxis: fault.sent_ms}));
-  const p99 = line("p99, ms", 3, "#b3001b", "solid");
-  p99.markLine = {symbol: "none", silent: true, label: {show: false},
-                  lineStyle: {color: "rgba(179, 0, 27, 0.35)", type: "solid", width: 1},
-                  data: faults};
+  const p99 = {...line("p99, ms", 3, "#b3001b", "solid"), markArea: faultBands(data)};
   const series = [
     line("p50, ms", 2, "#0072b2", "solid"), p99,
     {type: "bar", name: `${data.labels.operations} per second`, xAxisIndex: 1, yAxisIndex: 1,
      itemStyle: {color: "#56b4e9"}, barMaxWidth: 12,
-     data: rates(data)}];
+     data: rates(data), markArea: faultBands(data)}];
   const {legend, room} = legendOf(series, size.width);
   return {
     animation: false, textStyle: {fontFamily: FONT}, legend,

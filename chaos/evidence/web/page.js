@@ -4,11 +4,6 @@
 // names the command that makes them. Nothing is rounded into looking better than it is. All that is
 // particular to the system under test comes from `data.labels`.
 
-const MEANING = {
-  pass: "Every planned fault was injected and proven, and the load reached its minimum.",
-  fail: "",
-  inconclusive: "Evidence is missing. This is not a pass.",
-};
 const STATUS_SIGNS = {"pass": "✔", "fail": "✖", "inconclusive": "?", "not-exercised": "–"};
 
 const escape = (value) => String(value ?? "").replaceAll("&", "&amp;").replaceAll("<", "&lt;")
@@ -64,14 +59,6 @@ function condensed(data) {
   return faults + rows === "" ? "" : `<p><b>This page condenses a long run.</b> ${faults}${rows}</p>`;
 }
 
-// For a reader who knows neither the tool nor its terms.
-function summary(data) {
-  const {load, faults} = data.verdict, {subject, completed} = data.labels;
-  return `${subject} was asked for ${counted(load.requested, data.operation)} while faults were injected. ` +
-      `Faults injected and proven: ${whole(faults.proven)} of ${whole(faults.requested)} planned. ` +
-      `${capital(completed)}: ${whole(load.settled)}.`;
-}
-
 // Without the invariant's own sentence, which would read as if it had been shown.
 function notShown(one) {
   return `\`${one.id}\` was ${one.status.replace("-", " ")}${one.note ? `: ${one.note}` : ""}`;
@@ -94,12 +81,12 @@ function withCode(text) {
       .map((part, i) => i % 2 === 0 ? escape(part) : coded(part)).join("");
 }
 
-// The timeline of each operation that went wrong, and what to change. Only the first is unfolded.
+// The timeline of each operation that went wrong. The first is unfolded, and its remedy is above.
 function stories(data) {
   const [first, ...others] = data.stories.map((story, i) => {
     const rows = story.steps.map((step) => [step.ms === null ? "" : `${inSeconds(step.ms)} s`, escape(step.who),
                                             withCode(step.what), code(step.record)]);
-    const remedy = story.remedy === "" ? "" : `<p class="remedy"><b>To fix it:</b> ${withCode(story.remedy)}</p>`;
+    const remedy = story.remedy === "" || i === 0 ? "" : `<p class="remedy"><b>To fix it:</b> ${withCode(story.remedy)}</p>`;
     return `<section class="story" aria-labelledby="story-${i}"><h3 id="story-${i}">${
         withCode(capital(story.title))} (${withCode(story.subject)})</h3>${
         table(`Timeline ${i + 1}, in seconds since the load began`, ["#time", "actor", "event", "record"], rows)}${
@@ -118,29 +105,37 @@ function otherRules(data) {
       escape(both)}.</b></p>${list(reasons)}</div>`;
 }
 
-function verdictPage(data, tools) {
+// The same markup as chaos/base/html/page.cpp.
+function firstScreen(data, tools) {
+  const word = data.verdict.verdict, {happened, strength, next} = data.first_screen;
+  const answers = [["What happened", happened], ["How strong the test was", strength], ["What to do next", next]];
+  return `<div class="verdict ${tone(word)}"><strong>${STATUS_SIGNS[word]} ${escape(word)}</strong><dl>${
+      answers.map(([question, text]) => `<dt>${question}</dt><dd>${withCode(text)}</dd>`).join("")}</dl></div>` +
+      otherRules(data) +
+      (stayedAway(data).length === 0 ? "" : `<p><b>Never ready again after its last fault: ${
+          escape(stayedAway(data).join(", "))}.</b> The verdict covers the run without it.</p>`) +
+      stories(data) +
+      chart("overview", tools, `${capital(data.labels.operations)} in each second of the run, and ${
+                counted(data.faults.length, "fault")}; the fault log below lists each`,
+            `${capital(data.labels.operations)} by the second in which they were ${data.labels.done}. A shaded band ` +
+            "lasts from a fault until it was over.") +
+      condensed(data);
+}
+
+function result(data) {
   const {verdict} = data;
   const failed = byStatus(data, "fail"), open = [...byStatus(data, "inconclusive"),
                                                  ...byStatus(data, "not-exercised")];
   const held = byStatus(data, "pass");
   const unexercised = byStatus(data, "not-exercised");
   const word = verdict.verdict;
-  return `<div class="verdict ${tone(word)}"><strong>${STATUS_SIGNS[word]} ${escape(word)}</strong>` +
-      `<p><b>${withCode(data.summary)}.</b><br>${escape(data.headline)}. ${escape(MEANING[word])}</p></div>` +
-      otherRules(data) + stories(data) +
-      chart("overview", tools, `${capital(data.labels.operations)} in each second of the run, and ${
-                counted(data.faults.length, "fault")}; the fault log below lists each`,
-            `${capital(data.labels.operations)} by the second in which they were requested. The marks above ` +
-            "show when each fault was injected.") +
-      condensed(data) + `<p>${escape(summary(data))}</p>` +
+  return `<p>${withCode(data.summary)}. ${escape(data.headline)}.</p>` +
       (verdict.reasons.length === 0 ? "" : `<h3>Why the verdict is ${escape(word)}</h3>${list(verdict.reasons)}`) +
       `<ul class="facts"><li><b>${whole(verdict.load.settled)}</b>${escape(data.labels.completed)}</li>` +
       `<li><b>${verdict.faults.proven} / ${verdict.faults.requested}</b>faults proven / planned</li>` +
       `<li><b>${held.length} / ${verdict.invariants.length - unexercised.length}</b>invariants held / exercised</li>` +
       `<li><b>${figures(verdict.availability * 100, 2)} %</b>of new requests succeeded within 1 s, including retries</li>` +
       `<li><b>${whole(data.indeterminate.total)}</b>requests with an unknown outcome at first</li></ul>` +
-      (stayedAway(data).length === 0 ? "" : `<p><b>Never ready again after its last fault: ${
-          escape(stayedAway(data).join(", "))}.</b> The verdict covers the run without it.</p>`) +
       (data.objectives.length === 0 ? "" : `<h3>Objectives</h3>${list(data.objectives)}`) +
       `<h3>Coverage (rules ${escape(verdict.rules)})</h3>${list(data.coverage)}` +
       '<div class="columns"><section><h3>What held</h3>' +
@@ -405,7 +400,7 @@ function latency(data, tools) {
                `From a request's scheduled start to the ${until}, so an outage counts for every ` +
                "request that had to wait.") +
       chart("pace", tools, `Latency quantiles and ${operations} for each second of the run`,
-            "By the second of the scheduled start; red lines are faults.") +
+            "Latency by the second of the scheduled start, and the rate by that of the answer. Bands are faults.") +
       table(`Request to ${until} in ms, before, during and after the faults. A process that never recovered ` +
             `is still down afterwards. With fewer than 100 ${operations}, p99 is the slowest one.`,
             ["phase", `#${operations}`, "#p50", "#p99", "#max", "#% within 1 s"], phases) +
@@ -508,6 +503,7 @@ function attachments(data, tools) {
 
 export function page(data, tools) {
   const sections = [
+    ["result", "Reasons, coverage and limits", result(data)],
     ["hypothesis", "Hypothesis and steady state", hypothesis(data)],
     ["system", "System under test", system(data)],
     ["preflight", "Pre-flight and shutdown", preflight(data)],
@@ -524,9 +520,9 @@ export function page(data, tools) {
     ["controls", "Control mapping", controls(data)],
     ["verify", "How to reproduce and verify", verifying(data)],
   ];
-  const contents = sections.map(([id, title]) => `<li><a href="#${id}">${escape(title)}</a></li>`);
   const body = sections.map(([id, title, html]) =>
-      `<section aria-labelledby="${id}"><h2 id="${id}">${escape(title)}</h2>\n${html}</section>`);
+      `<section aria-labelledby="${id}"><details><summary><h2 id="${id}">${escape(title)}</h2></summary>\n${
+        html}</details></section>`);
   const version = data.environment?.programs?.roulette?.version;
   const title = `${data.verdict.verdict}: ${data.plan.title}`;
   return `<!doctype html>
@@ -539,8 +535,7 @@ export function page(data, tools) {
 <p class="note">Run ${code(data.run)}, ${escape(utc(data.journal.start))} to ${
   escape(utc(data.journal.end))}, seed ${escape(data.verdict.seed)}${
   version ? `, ${escape(version)}` : ""}.</p></header>
-<main><div id="verdict-page">${verdictPage(data, tools)}</div>
-<nav aria-label="Contents"><h2>Contents</h2><ol>${contents.join("")}</ol></nav>
+<main><div id="verdict-page">${firstScreen(data, tools)}</div>
 ${body.join("\n")}</main>
 <footer><p class="note">Generated by Quorum Roulette from the run's records. This page loads nothing from the network.</p></footer>
 <script type="application/json" id="report-data">${tools.embedded}</script>

@@ -30,6 +30,7 @@ struct Row {
   std::string label;
   std::uint32_t at_ms = 0;
   bool irreversible = false, answer = false, some_operations = false, hand_over = false;
+  std::string point = {};
 };
 
 struct Diagram {
@@ -73,7 +74,7 @@ Row row_of(const Step& step, Diagram& diagram) {
   if (!step.receivers.empty()) receiver = step.receivers.front();
   Row row{diagram.lane(sender), diagram.lane(receiver), label_of(step),
           step.at_ms,           step.irreversible,      step.kind == StepKind::Answer,
-          step.some_operations, step.hand_over};
+          step.some_operations, step.hand_over,         step.point};
   if (row.answer) std::swap(row.from, row.to);
   if (step.senders.size() > 1) row.label += " of " + joined(step.senders, ", ");
   return row;
@@ -169,12 +170,20 @@ constexpr std::size_t kLanePx = 120;
 constexpr std::size_t kRowPx = 22;
 constexpr std::size_t kTopPx = 44;
 constexpr std::size_t kCharacterPx = 8;
+constexpr std::size_t kMarkPx = 100;
 constexpr std::size_t kLongestLabel = 80;
 constexpr const char* kWarningColour = "#d9480f";  // readable on white and on black
 
 std::string svg_text(std::size_t x, std::size_t y, const char* anchor, const std::string& text) {
   return formatted(R"(<text x="%zu" y="%zu" text-anchor="%s" stroke="none">)", x, y, anchor) +
          xml_text(text) + "</text>";
+}
+
+// A band behind a row, with its words at the right end.
+std::string svg_mark(const std::string& words, std::size_t y, std::size_t width) {
+  return formatted(R"(<g class="mark"><rect y="%zu" width="%zu" height="%zu"/>)", y - kRowPx / 2,
+                   width, kRowPx) +
+         svg_text(width - kCharacterPx, y + 4, "end", "✖ " + words) + "</g>\n";
 }
 
 std::string svg_row(const Row& row, std::size_t y, std::size_t label_x) {
@@ -212,14 +221,14 @@ std::string diagram_text(const Observation& observation) {
   return out + lists_text(observation);
 }
 
-std::string diagram_svg(const Observation& observation) {
+std::string diagram_svg(const Observation& observation, const DiagramMarks& marks) {
   const Diagram diagram = diagram_of(observation);
   if (diagram.rows.empty()) return "";
   const std::size_t label_x = kLeftPx + (diagram.lanes.size() - 1) * kLanePx + kLanePx / 2;
   std::size_t longest = 0;
   for (const Row& row : diagram.rows)
     longest = std::max(longest, shortened(row.label, kLongestLabel).size() + note_of(row).size());
-  const std::size_t width = label_x + longest * kCharacterPx;
+  const std::size_t width = label_x + longest * kCharacterPx + (marks.empty() ? 0 : kMarkPx);
   const std::size_t height = kTopPx + diagram.rows.size() * kRowPx;
   std::string out = formatted(
       R"(<svg role="img" aria-label="Sequence diagram of one operation" width="%zu" height="%zu" )"
@@ -233,7 +242,11 @@ std::string diagram_svg(const Observation& observation) {
                      kRowPx + 4, height);
   }
   std::size_t y = kTopPx;
-  for (const Row& row : diagram.rows) out += svg_row(row, std::exchange(y, y + kRowPx), label_x);
+  for (const Row& row : diagram.rows) {
+    if (const auto mark = marks.find(row.point); mark != marks.end())
+      out += svg_mark(mark->second, y, width);
+    out += svg_row(row, std::exchange(y, y + kRowPx), label_x);
+  }
   return out + "</svg>\n";
 }
 

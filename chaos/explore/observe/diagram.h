@@ -3,6 +3,7 @@
 // Invariant: names from the system under test stay text, in both forms.
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "chaos/explore/observe/observation.h"
@@ -14,6 +15,9 @@ namespace roulette::chaos::explore {
 
 // One <svg> element with the diagram alone, without scripts, styles or links. It is drawn in the
 // page's text colour. Empty if there is nothing to draw.
-[[nodiscard]] std::string diagram_svg(const Observation& observation);
+// `marks` has a few words for the steps to point out, by their point.
+using DiagramMarks = std::map<std::string, std::string>;
+[[nodiscard]] std::string diagram_svg(const Observation& observation,
+                                      const DiagramMarks& marks = {});
 
 }  // namespace roulette::chaos::explore

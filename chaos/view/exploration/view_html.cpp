@@ -2,74 +2,27 @@
 #include <algorithm>
 #include <map>
 
+#include "chaos/base/html/markup.h"
+#include "chaos/base/html/page.h"
 #include "chaos/base/text/duration_text.h"
-#include "chaos/base/text/terminal_text.h"
-#include "chaos/base/text/xml_text.h"
 #include "chaos/explore/observe/diagram.h"
 #include "chaos/explore/record/grid.h"
-#include "chaos/view/exploration/report_style.h"
 #include "chaos/view/exploration/views.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::view {
 namespace {
 
+using html::attribute;
+using html::bullet_list;
+using html::code;
+using html::escaped;
+using html::prose;
+using html::scrolling;
+using html::styled;
+using html::table_of;
+using html::tag;
 using record::CellStatus;
-
-std::string escaped(std::string_view text) {
-  return xml_text(visible_line(text));
-}
-
-// `html` is escaped already.
-std::string tag(const std::string& name, const std::string& html,
-                const std::string& attributes = "") {
-  return "<" + name + (attributes.empty() ? "" : " " + attributes) + ">" + html + "</" + name + ">";
-}
-
-std::string attribute(const std::string& name, std::string_view value) {
-  return name + "=\"" + escaped(value) + "\"";
-}
-
-std::string styled(std::string_view classes) {
-  return attribute("class", classes);
-}
-
-std::string code(std::string_view text) {
-  return tag("code", escaped(text));
-}
-
-// Escapes a text, and sets `this` as code.
-std::string prose(std::string_view text) {
-  std::string out;
-  for (;;) {
-    const std::size_t open = text.find('`');
-    const std::size_t close = open == std::string_view::npos ? open : text.find('`', open + 1);
-    if (close == std::string_view::npos) return out + escaped(text);
-    out += escaped(text.substr(0, open)) + code(text.substr(open + 1, close - open - 1));
-    text.remove_prefix(close + 1);
-  }
-}
-
-std::string bullet_list(const std::vector<std::string>& texts) {
-  if (texts.empty()) return "";
-  return tag("ul",
-             joined(texts, "\n", [](const std::string& one) { return tag("li", prose(one)); }));
-}
-
-std::string scrolling(const std::string& label, const std::string& html) {
-  return tag("div", html,
-             R"(class="wide" tabindex="0" role="region" )" + attribute("aria-label", label));
-}
-
-std::string table_of(const std::string& caption, const std::vector<std::string>& heads,
-                     const std::string& rows, const std::string& style = "rows") {
-  const std::string head =
-      joined(heads, "", [](const std::string& one) { return tag("th", one, "scope=\"col\""); });
-  return scrolling(caption, tag("table",
-                                tag("caption", escaped(caption)) + tag("thead", tag("tr", head)) +
-                                    tag("tbody", "\n" + rows),
-                                styled(style)));
-}
 
 struct Look {
   std::string tone, sign;  // a class of the style sheet, and what the colour only repeats
@@ -112,22 +65,39 @@ std::string run_link(const explore::Exploration& exploration, const std::string&
 
 // ---- sections ----
 
-std::string verdict_section(const explore::Exploration& exploration) {
+std::string next_step(const explore::Exploration& exploration) {
+  switch (explore::verdict_of(exploration)) {
+    case judge::VerdictKind::Pass:
+      return "Read what was not covered, below. To keep this result as evidence, sign it with "
+             "`roulette bundle`.";
+    case judge::VerdictKind::Inconclusive:
+      return "This is not a pass. Call `roulette explore` again to continue. The cells below say "
+             "what to change where a fault could not be tried.";
+    case judge::VerdictKind::Fail:
+      break;
+  }
+  const bool has_remedy = !exploration.findings.empty() && !exploration.findings[0].remedy.empty();
+  return (has_remedy ? explore::as_sentence(exploration.findings[0].remedy)
+                     : "Read the failure below, and fix its cause.") +
+         " Then explore again.";
+}
+
+html::FirstScreen first_screen(const explore::Exploration& exploration) {
   const std::string word = judge::verdict_name(explore::verdict_of(exploration));
-  const Look look = look_of(word);
   const std::vector<record::CellResult> cells = explore::results_of(exploration);
-  std::string facts;
+  std::vector<std::string> counts;
   for (const record::CellStatusRow& row : record::cell_statuses()) {
     if (const std::size_t count = count_cells(cells, row.status); count > 0)
-      facts += tag("li", tag("b", std::to_string(count)) + escaped(row.word),
-                   styled(look_of(row.status).tone));
+      counts.push_back(std::to_string(count) + " " + std::string(row.word));
   }
-  const std::string text = tag("b", escaped(explore::summary_of(exploration)) + ".") + "<br>" +
-                           prose(explore::effort_of(exploration)) +
-                           (word == "inconclusive" ? " This is not a pass." : "");
-  return tag("div", tag("strong", look.sign + " " + word) + tag("p", text),
-             styled("verdict " + look.tone)) +
-         tag("ul", facts, styled("facts"));
+  const std::string planned =
+      "The plan has " + counted(cells.size(), "cell") +
+      ", each one fault at one step of an operation: " + joined(counts, ", ") + ". ";
+  return {.tone = html::tone_of(word),
+          .result = word,
+          .happened = html::with_amounts_in_btc(explore::summary_of(exploration)) + ".",
+          .strength = (cells.empty() ? "" : planned) + explore::effort_of(exploration),
+          .next = next_step(exploration)};
 }
 
 std::string command_block(const std::string& words, const std::string& command,
@@ -165,9 +135,23 @@ std::string findings_section(const explore::Exploration& exploration) {
   return out;
 }
 
-std::string operation_section(const explore::Observation& observation) {
+// The points at which the cells of a finding injected their faults.
+explore::DiagramMarks finding_marks(const explore::Exploration& exploration) {
+  explore::DiagramMarks marks;
+  for (std::size_t i = 0; i < exploration.findings.size(); ++i) {
+    for (const explore::Cell& cell : exploration.cells) {
+      if (std::ranges::count(exploration.findings[i].cells, cell.result.id) > 0)
+        marks.try_emplace(cell.result.point, formatted("finding %zu", i + 1));
+    }
+  }
+  return marks;
+}
+
+std::string operation_section(const explore::Exploration& exploration) {
+  const explore::Observation& observation = exploration.observation;
+  const std::string diagram = explore::diagram_svg(observation, finding_marks(exploration));
   std::string out;
-  if (const std::string diagram = explore::diagram_svg(observation); !diagram.empty())
+  if (!diagram.empty())
     out = tag("p", "The points that an operation passes, from " +
                        counted(observation.operations, "operation") +
                        " without faults. A process can crash between any two of them.") +
@@ -285,49 +269,27 @@ std::string gaps_section(const explore::Exploration& exploration) {
              "other faults, other combinations of faults, or a heavier load.");
 }
 
-std::string section(const std::string& id, const std::string& title, const std::string& html) {
-  if (html.empty()) return "";
-  return tag("section", tag("h2", title, attribute("id", id)) + "\n" + html,
-             attribute("aria-labelledby", id)) +
-         "\n";
-}
-
 }  // namespace
 
 std::string exploration_html(const explore::Exploration& exploration) {
-  const std::string head =
-      "<meta charset=\"utf-8\">" +
-      tag("title", std::string(judge::verdict_name(explore::verdict_of(exploration))) + ": " +
-                       escaped(exploration.title)) +
-      "\n<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
-      "<meta http-equiv=\"Content-Security-Policy\" "
-      "content=\"default-src 'none'; style-src 'unsafe-inline'\">\n" +
-      tag("style", kReportStyle);
-  const std::string header =
-      tag("h1", escaped(exploration.title)) +
-      tag("p",
-          "Exploration " + code(exploration.id) + ", seed " + std::to_string(exploration.seed) +
-              ", of the experiment with SHA-256 " + code(exploration.experiment_sha256) + ".",
-          styled("note"));
-  const std::string content =
-      verdict_section(exploration) + "\n" +
-      section("findings", "Findings", findings_section(exploration)) +
-      section("operation", "One operation", operation_section(exploration.observation)) +
-      section("grid", "What was tried", grid_section(exploration, explore::grid_of(exploration))) +
-      section("not-covered", "What was not covered", gaps_section(exploration)) +
-      section("time", "Where the time went", bullet_list(explore::time_uses_of(exploration))) +
-      section("runs", "Runs", runs_section(exploration)) +
-      section("cells", "Cells", cells_section(exploration));
-  const std::string footer = tag(
-      "p",
-      "Generated by Quorum Roulette from explore.json. This page loads nothing from the network.",
-      styled("note"));
-  return "<!doctype html>\n" +
-         tag("html",
-             tag("head", head) + tag("body", tag("header", header) + "\n" + tag("main", content) +
-                                                 tag("footer", footer)),
-             "lang=\"en\"") +
-         "\n";
+  const bool has_finding = !exploration.findings.empty();
+  return html::page_text(
+      {.kind = "exploration",
+       .title = exploration.title,
+       .note_html = "Exploration " + code(exploration.id) + ", seed " +
+                    std::to_string(exploration.seed) + ", of the experiment with SHA-256 " +
+                    code(exploration.experiment_sha256) + ".",
+       .first = first_screen(exploration),
+       .sections = {{"findings", "Findings", findings_section(exploration), false},
+                    {"operation", "One operation", operation_section(exploration), !has_finding},
+                    {"grid", "What was tried",
+                     grid_section(exploration, explore::grid_of(exploration)), has_finding},
+                    {"not-covered", "What was not covered", gaps_section(exploration)},
+                    {"time", "Where the time went",
+                     bullet_list(explore::time_uses_of(exploration))},
+                    {"runs", "Runs", runs_section(exploration)},
+                    {"cells", "Cells", cells_section(exploration)}},
+       .source = "explore.json"});
 }
 
 }  // namespace roulette::chaos::view
