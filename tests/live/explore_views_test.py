@@ -73,7 +73,11 @@ class ExploreViews(unittest.TestCase):
             folder = make_exploration(runs, "")
             file, path = folder / "explore.json", "/v1/explorations/explore-payout"
             self.assertEqual(server.json("GET", f"/v1/runs/{RUN}/verdict")["verdict"], "fail")
+            named_like_a_run = runs / "20260101T000000Z-explore-payout-1a2b"
+            named_like_a_run.mkdir()
+            shutil.copy(file, named_like_a_run)
             self.assertEqual(server.json("GET", "/v1/runs")["runs"], [])
+            shutil.rmtree(named_like_a_run)
             for changed_s, state in ((2 ** 31 - 1, "live"), (1, "broken")):
                 os.utime(file, (changed_s, changed_s))
                 self.assertEqual(server.json("GET", path)["state"], state)

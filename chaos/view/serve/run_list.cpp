@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "chaos/base/text/shallow_json.h"
+#include "chaos/explore/record/exploration.h"
 #include "chaos/record/event_lines.h"
 #include "chaos/record/growing_file.h"
 #include "chaos/record/tolerant_reader.h"
@@ -153,6 +154,7 @@ Status RunList::refresh() {
   for (fs::directory_iterator at(dir_, failed), end; !failed && at != end; at.increment(failed)) {
     std::error_code unused;
     const std::string name = at->path().filename().string();
+    if (fs::exists(at->path() / explore::kExplorationFile, unused)) continue;  // listed apart
     // One that is still empty was made a moment ago.
     if (is_run_name(name) && !at->is_symlink(unused) && at->is_directory(unused) &&
         (runs_.contains(name) || !fs::is_empty(at->path(), unused)))

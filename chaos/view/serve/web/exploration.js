@@ -23,13 +23,22 @@ const runLink = (id, words) => id ? element("a", {href: runAddress(id)}, words) 
 const prose = (text) => shortHashes(text).split(/`([^`]+)`/)
                             .map((part, i) => i % 2 === 0 ? part : element("code", {}, part));
 
+function progressOf({state, cells = []}) {
+  if (state !== "live" || cells.length === 0) return null;
+  const tried = cells.filter(({status}) => status !== "not tried").length;
+  const words = `${tried} of ${cells.length} cells tried`;
+  return element(
+      "p", {}, element("progress", {value: tried, max: cells.length, "aria-label": words}),
+      ` ${words}`);
+}
+
 function resultTile(exploration) {
   const {level, word} = explorationOutcome(exploration);
   const {state, summary, effort, current_run} = exploration;
   const stopped = state === "broken" ? " It is not running. `roulette explore` continues it." : "";
   return element(
       "section", {class: `tile result ${level}`}, element("h2", {}, capital(word)),
-      element("p", {}, element("strong", {}, summary)),
+      element("p", {}, element("strong", {}, summary)), progressOf(exploration),
       element(
           "span", {class: "detail"}, prose(`${effort ?? ""}${stopped} `),
           runLink(current_run, "Watch the current run")));
