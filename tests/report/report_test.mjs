@@ -70,19 +70,22 @@ async function live(browser) {
 const is_of_a_run = async (page) => await page.locator("#report-data").count() > 0;
 
 async function unfold(page) {
-  for (const summary of await page.locator("section > details > summary").all()) await summary.click();
+  for (const summary of await page.locator("section > details > summary").all())
+    await summary.click();
 }
 
 // What a reader sees without scrolling: the three answers, and for a run on a desktop also the
 // start of a failure's timeline, or else the overview.
 async function first_screen(page, size) {
-  const verdict = page.locator(".verdict").first(), answers = await verdict.locator("dd").allInnerTexts();
+  const verdict = page.locator(".verdict").first();
+  const answers = await verdict.locator("dd").allInnerTexts();
   const place = await verdict.boundingBox();
-  check(`${size.width} px: the first screen says what happened, how strong the test was and what to do`,
-        answers.length === 3 && answers.every((text) => text.length > 20) && place.y + place.height <= size.height,
-        JSON.stringify({answers, place}));
+  check(`${size.width} px: the first screen says what happened, how strong it was and what to do`,
+        answers.length === 3 && answers.every((text) => text.length > 20) &&
+            place.y + place.height <= size.height, JSON.stringify({answers, place}));
   check(`${size.width} px: its amounts are in BTC`, !/\d sat\b(?!\/)/.test(answers[0]), answers[0]);
-  check(`${size.width} px: the rest is folded`, await page.locator("section > details:not([open])").count() > 0);
+  check(`${size.width} px: the rest is folded`,
+        await page.locator("section > details:not([open])").count() > 0);
   if (size.width < 600 || !await is_of_a_run(page)) return;
   const steps = page.locator(".story tbody tr");
   const failed_run = await steps.count() > 0;
