@@ -50,6 +50,13 @@ class Fault(TypedDict, total=False):
     stays_away: bool
 
 
+class MessageTerms(TypedDict, total=False):
+    hash: str
+    slot_after_hex: str  # this and the following only where the file has them
+    slot_encoding: str
+    cosigner_keys: List[str]
+
+
 class SigningTerms(TypedDict, total=False):
     scheme: str
     protocol: str
@@ -63,6 +70,7 @@ class SigningTerms(TypedDict, total=False):
     success_percent: int
     member_error: str
     least_commitments: int
+    real_messages: MessageTerms
 
 
 class SequenceTerms(TypedDict):

@@ -11,7 +11,7 @@ def nonce_point_parity(key: Curve, request: SignRequest) -> int:
     """Of R = (z G + r Q) / s, on secp256k1. For a valid signature, that is not infinity."""
     r, s = (int.from_bytes(request.signature[at:at + 32], "big") for at in (0, 32))
     inverse = pow(s, -1, N)
-    point = key.sum(int(request.digest, 16) * inverse % N, r * inverse % N)
+    point = key.sum(int.from_bytes(request.signed, "big") * inverse % N, r * inverse % N)
     return to_affine([cast(Jacobian, point)])[0][1] % 2
 
 
@@ -21,7 +21,8 @@ def state_of_form(signing: SigningTerms, valid: Iterable[SignRequest]) -> str:
     key = Curve(decompress(bytes.fromhex(signing["public_key"]), curve), curve)
     lower_id, state = signing["form"].get("recovery_id"), "shown"
     for one in valid:
-        if signing["form"]["low_s"] and int.from_bytes(one.signature[32:], "big") > curve.n // 2:
+        if signing["form"]["low_s"] and any(int.from_bytes(each[32:], "big") > curve.n // 2
+                                            for each in one.answer.signatures):
             return "violated"
         if lower_id is None:
             continue

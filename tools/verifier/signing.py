@@ -20,8 +20,8 @@ from .scratch import (Groups, Sorted, Spool, Table, as_key, earliest_end, first_
                       remembered)
 from .signature_batch import SignatureBatch
 from .signature_form import state_of_form
-from .signing_records import (Digest, SignRequest, commitments_in, digest_of_preimage,
-                              is_own_answer, signature_check)
+from .signing_records import (Digest, SignedAnswer, SignRequest, answer_check, commitments_in,
+                              digest_of_preimage, is_own_answer, signed_answer, signed_input)
 
 SIGNING_INVARIANTS = ["signature-valid", "nonce-unique", "threshold-enforced", "member-rejoins",
                       "quorum-continuity", "one-signature-per-slot", "parts-return"]
@@ -170,16 +170,15 @@ class Signer(OwnSystem):
         """The signatures of earlier runs that share a nonce or a slot with this one."""
         if EARLIER_RECORD not in self.archive.files:
             return
-        verifies = signature_check(self.signing["scheme"],
-                                   bytes.fromhex(self.signing["public_key"]))
+        is_valid = answer_check(self.signing)
         for where, record in self.ended(EARLIER_RECORD, "roulette-signatures"):
             if record["record"] == "totals":
                 self.follows_a_run = integer(record, "compared") > 0
                 continue
-            digest, signature = digest_of_preimage(record), bytes.fromhex(text(record, "signature"))
-            if record["record"] != "signature" or not verifies(digest, signature):
+            digest, answer = digest_of_preimage(record), signed_answer(record)
+            if record["record"] != "signature" or not is_valid(digest, record.get("slot"), answer):
                 raise Unreadable(where + ": not a valid signature")
-            for used in [*self.nonces_of(signature, commitments_in(record)), record.get("slot")]:
+            for used in [*self.nonces_of(answer, commitments_in(record)), record.get("slot")]:
                 self.earlier.setdefault(used, digest.hex())
 
     def take_schedule_line(self, record: Record) -> None:
@@ -196,19 +195,19 @@ class Signer(OwnSystem):
             self.late.append((integer(record, "t_us"), integer(record, "longest_us")))
 
     def verify_requests(self) -> None:
-        verifies = signature_check(self.signing["scheme"],
-                                   bytes.fromhex(self.signing["public_key"]))
-        places: Table[Tuple[bytes, bytes], int] = Table()
+        places: Table[Tuple[bytes, Optional[int], SignedAnswer], int] = Table()
         self.invoked: Sorted[float] = Sorted(one.invoked for one in self.operations.values())
         for one in self.operations.values():
             if one.signature:
-                places.setdefault((bytes.fromhex(one.digest), one.signature), len(places))
-        with SignatureBatch(verifies, Spool(places)) as batch:
+                places.setdefault((bytes.fromhex(one.digest), one.slot, one.answer), len(places))
+        with SignatureBatch(answer_check(self.signing), Spool(places)) as batch:
             valid = bytes(batch.results())
         for one, next_sent in zip(self.operations.values(),
                                   itertools.chain(self.invoked[1:], [FOREVER])):
             one.next_sent, one.valid = next_sent, bool(
-                one.signature and valid[places[bytes.fromhex(one.digest), one.signature]])
+                one.signature and valid[places[bytes.fromhex(one.digest), one.slot, one.answer]])
+            if one.valid:
+                one.signed = signed_input(self.signing, bytes.fromhex(one.digest), one.answer)
             self.requests.append(one)
 
     def sum_up_digests(self) -> None:
@@ -484,33 +483,35 @@ class Signer(OwnSystem):
                 if not one.valid:
                     outcome.violations.append(one.answer_where + ": no valid signature")
 
-    def nonces_of(self, signature: bytes, commitments: List[str]) -> List[Sequence[object]]:
-        """Without their signs. The first is that of the signature, in bytes."""
-        nonce = signature[:32]  # -R has the same x; in Ed25519, another highest bit
-        if self.signing["scheme"] == "ed25519":
-            nonce = nonce[:31] + bytes([nonce[31] & 0x7F])
-        return [nonce, *sorted({one[at + 2:at + 66] if len(one) in (66, 132) else one
-                                for one in commitments for at in range(0, len(one), 66)})]
+    def nonces_of(self, answer: SignedAnswer, commitments: List[str]) -> List[Sequence[object]]:
+        """Without their signs. Those of the signatures come first, in bytes."""
+        nonces = [one[:32] for one in answer.signatures]  # -R has the same x
+        if self.signing["scheme"] == "ed25519":  # here it has another highest bit
+            nonces = [nonce[:31] + bytes([nonce[31] & 0x7F]) for nonce in nonces]
+        return [*nonces, *sorted({one[at + 2:at + 66] if len(one) in (66, 132) else one
+                                  for one in commitments for at in range(0, len(one), 66)})]
 
     def for_series(self) -> Iterator[Tuple[str, object, str]]:
         """See Report.signed. Runs of older rules began again at `first_slot`."""
         for one in (one for one in self.requests if one.valid):
             slots = [one.slot] if one.slot is not None and self.rules >= CLAIM_RULES else []
-            for used in [*self.nonces_of(one.signature, one.commitments), *slots]:
+            for used in [*self.nonces_of(one.answer, one.commitments), *slots]:
                 yield one.answer_where, (self.signing["public_key"], used), one.digest
 
     def nonce_unique(self, outcome: Outcome) -> None:
         valid = Spool(one for one in self.requests if one.valid)
-        first: Table[Sequence[object], Tuple[str, bytes]] = Table()
+        first: Table[Sequence[object], Tuple[bytes, bytes]] = Table()
+        # There, a retry may be signed by other members.
+        is_multisig = "cosigner_keys" in self.signing.get("real_messages", {})
         for one in valid:
-            nonces, signing = self.nonces_of(one.signature, one.commitments), \
-                (one.digest, one.signature[:32])
+            nonces, signing = self.nonces_of(one.answer, one.commitments), \
+                (one.signed, b"" if is_multisig else one.signature[:32])
             if any(first.setdefault(used, signing) != signing for used in nonces):
                 outcome.violations.append(one.answer_where + ": its nonce was used before")
             if any(self.earlier.get(used, one.digest) != one.digest for used in nonces):
                 outcome.violations.append(one.answer_where + ": an earlier run had its nonce")
             listed = sum(2 if len(each) == 132 else 1 for each in one.commitments)
-            if self.rules >= CLAIM_RULES and len(nonces[1:]) < listed:
+            if self.rules >= CLAIM_RULES and len(nonces) - len(one.answer.signatures) < listed:
                 outcome.doubts.append(one.answer_where + ": it has one commitment twice")
         outcome.checked = len(valid)
         protocol = self.signing["protocol"] or ("single" if len(self.members) == 1 else "")
@@ -841,6 +842,8 @@ class Signer(OwnSystem):
                 continue
             if first.setdefault(digest.slot, digest) is not digest:
                 outcome.violations.append(digest.where + ": its slot was signed before")
+            if len({one.signed for one in digest.requests if one.valid}) > 1:
+                outcome.violations.append(digest.where + ": a retry got another message signed")
             if self.earlier.get(digest.slot, digest.hex) != digest.hex:
                 outcome.violations.append(digest.where + ": an earlier run had its slot signed")
         outcome.checked = len(outcome.violations)

@@ -1,7 +1,7 @@
 """The digests and requests of a signing run, and the check of one signature."""
 import functools
 import re
-from typing import Callable, List, Optional
+from typing import Callable, List, NamedTuple, Optional, Tuple
 
 from .bip340_ecdsa import Curve
 from .curves import P256, SECP256K1, decompress
@@ -9,8 +9,9 @@ from .ed25519 import ed25519_verify
 from .hashes import tagged_hash
 from .history import Request
 from .own_system import FOREVER
+from .real_messages import hex_list, is_bound, message_input
 from .record_fields import GETS, integer, text
-from .record_types import Record
+from .record_types import Record, SigningTerms
 from .signature_batch import WINDOW
 
 
@@ -25,6 +26,42 @@ def signature_check(scheme: str, key: bytes) -> Callable[..., bool]:
     verifier = Curve(decompress(key, curve), curve)
     return lambda digest, both, window=WINDOW: verifier.ecdsa_numbers(
         digest, int.from_bytes(both[:32], "big"), int.from_bytes(both[32:], "big"), window)
+
+
+class SignedAnswer(NamedTuple):
+    signatures: Tuple[bytes, ...] = (b"",)  # several only in a multisig
+    message: bytes = b""  # this and the next only with `real_messages`
+    inner: Tuple[bytes, ...] = ()
+
+
+def signed_answer(record: Record) -> SignedAnswer:
+    return SignedAnswer(
+        (bytes.fromhex(record.get("signature") or ""), *hex_list(record, "cosignatures")),
+        bytes.fromhex(record.get("message") or ""), tuple(hex_list(record, "inner")))
+
+
+def signed_input(signing: SigningTerms, digest: bytes, answer: SignedAnswer) -> bytes:
+    terms = signing.get("real_messages")
+    return message_input(terms, answer.message) if terms else digest
+
+
+def answer_check(signing: SigningTerms) -> Callable[..., bool]:
+    """A function of a request's digest and slot, its answer and a window."""
+    terms = signing.get("real_messages")
+    cosigners = terms.get("cosigner_keys", []) if terms else []
+    keys = {key: signature_check(signing["scheme"], bytes.fromhex(key))
+            for key in (signing["public_key"], *cosigners)}
+
+    def is_valid(digest: bytes, slot: Optional[int], answer: SignedAnswer,
+                 window: int = WINDOW) -> bool:
+        signed = signed_input(signing, digest, answer)
+        signers = {next((key for key, verifies in keys.items()
+                         if len(one) == 64 and verifies(signed, one, window)), None)
+                   for one in answer.signatures}
+        if None in signers or cosigners and len(signers) < signing["threshold"]:
+            return False
+        return not terms or is_bound(terms, answer.message, list(answer.inner), digest, slot)
+    return is_valid
 
 
 def digest_of_preimage(record: Record) -> bytes:
@@ -75,6 +112,7 @@ class SignRequest(Request):
         self.signature, self.undecodable, self.commitments, self.valid = b"", "", [], False
         self.next_sent = FOREVER  # when the next request of any digest was sent
         self.recovery_id: Optional[int] = None
+        self.answer, self.signed = SignedAnswer(), b""  # see signed_input(); set if it is valid
 
     def end(self, where: str, record: Record) -> None:
         super().end(where, record)
@@ -85,7 +123,8 @@ class SignRequest(Request):
         if record.get("signature") is not None:
             if not re.match(r"[0-9a-f]{128}\Z", record["signature"]):
                 raise ValueError("the signature is not 64 bytes of hex")
-            self.signature = bytes.fromhex(record["signature"])
+            self.answer = signed_answer(record)
+            self.signature = self.answer.signatures[0]
         if record.get("recovery_id") is not None:
             self.recovery_id = integer(record, "recovery_id")
         self.undecodable = record.get("undecodable") or ""

@@ -161,4 +161,10 @@ bool VerifyingKey::verifies(const Hash32& digest, const Signature& signature) co
   return crypto::verify_ed25519(key, digest, signature);
 }
 
+bool VerifyingKey::verifies_bytes(ByteSpan input, const Signature& signature) const {
+  if (const auto digest = to_array<32>(input)) return verifies(*digest, signature);
+  const auto key = to_array<32>(bytes_);
+  return scheme_ == Scheme::Ed25519 && key && crypto::verify_ed25519(*key, input, signature);
+}
+
 }  // namespace roulette::chaos::inline base::signature

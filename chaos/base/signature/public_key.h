@@ -39,6 +39,8 @@ class VerifyingKey {
   // ECDSA takes `digest` as the hash, and accepts a high s. The other schemes take it as the
   // message.
   [[nodiscard]] bool verifies(const Hash32& digest, const Signature& signature) const;
+  // The same, but Ed25519 takes a message of any length.
+  [[nodiscard]] bool verifies_bytes(ByteSpan input, const Signature& signature) const;
 
  private:
   VerifyingKey(Scheme scheme, Bytes bytes);

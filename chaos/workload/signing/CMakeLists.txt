@@ -1,10 +1,11 @@
 # The signing workload, on a user's own signer. Its checkers, in judge/, are pure.
 chaos_embed(kSigningSchema schema.json)
-chaos_module(digests.cpp endpoint_rounds.cpp first_signature.cpp heartbeat_pace.cpp
+chaos_module(answer_check.cpp digests.cpp endpoint_rounds.cpp first_signature.cpp heartbeat_pace.cpp
   key_source.cpp nonces.cpp
   plug_in.cpp probes.cpp recovery_watch.cpp series_memory.cpp signer_client.cpp signing_plan.cpp
   signing_watch.cpp signing_workload.cpp slot_conflicts.cpp standby_hold.cpp system_signing.cpp
   explore/signing_cells.cpp
+  messages/binding.cpp messages/driver_message.cpp messages/message_plan.cpp
   judge/continuity_rule.cpp judge/cut_rules.cpp judge/earlier_runs.cpp judge/endpoint_rule.cpp
   judge/first_attempts.cpp judge/form_rule.cpp
   judge/probe_rules.cpp judge/quorum_timeline.cpp judge/recovery_rule.cpp judge/request_states.cpp

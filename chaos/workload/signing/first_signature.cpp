@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "chaos/workload/signing/messages/driver_message.h"
 #include "chaos/workload/signing/signing_lines.h"
 #include "common/crypto/hash.h"
 
@@ -48,7 +49,7 @@ const char* likely_cause(const signature::VerifyingKey& key, const Hash32& diges
          "`test_key`, `scheme` and the address of the signer";
 }
 
-Status verify(const signature::VerifyingKey& key, const Hash32& digest, const Answer& answer) {
+Status verify(const AnswerCheck& check, const SigningRequest& request, const Answer& answer) {
   const auto result = record::unflatten<SigningResult>(answer.result);
   const std::optional<signature::Signature> signature = array_from_hex<64>(result.signature);
   if (!signature)
@@ -56,10 +57,13 @@ Status verify(const signature::VerifyingKey& key, const Hash32& digest, const An
                  "the first response has no signature in a supported encoding (docs/SIGNING.md). "
                  "It has: " +
                      result.undecodable.value_or("")};
-  if (key.verifies(digest, *signature)) return {};
+  const AnswerDefect defect =
+      check.defect(request.digest, request.slot, result.signature, result.message);
+  if (defect == AnswerDefect::None) return {};
+  if (check.has_messages()) return Error{ErrorKind::Preflight, message_advice(defect)};
   return Error{ErrorKind::Preflight,
                std::string("the first signature does not verify under `test_key`. ") +
-                   likely_cause(key, digest, *signature)};
+                   likely_cause(check.keys().front(), request.digest, *signature)};
 }
 
 struct Attempt {
@@ -92,7 +96,7 @@ Status check_others(const FirstSignature& first, std::size_t verified, Duration 
     if (endpoint == verified) continue;
     const Attempt one = ask(first, endpoint, limit, cancelled);
     if (!one.accepted()) continue;
-    if (const Status valid = verify(first.key, one.request.digest, *one.answer); !valid)
+    if (const Status valid = verify(first.check, one.request, *one.answer); !valid)
       return valid.error().with_context("URL " + std::to_string(endpoint + 1) + " of `urls`");
   }
   return cancelled() ? Error{ErrorKind::Preflight, "interrupted"} : Status{};
@@ -106,7 +110,7 @@ Result<Duration> FirstSignature::obtain(const std::function<bool()>& cancelled) 
   for (std::size_t endpoint = 0;; endpoint = (endpoint + 1) % endpoints) {
     const Attempt one = ask(*this, endpoint, limit, cancelled);
     if (one.accepted()) {
-      Status valid = verify(key, one.request.digest, *one.answer);
+      Status valid = verify(check, one.request, *one.answer);
       if (valid)
         valid = check_others(*this, endpoint, one.took * 2 + kOtherEndpointLimit, cancelled);
       if (!valid) return valid.error();

@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <functional>
 
-#include "chaos/base/signature/public_key.h"
+#include "chaos/workload/signing/answer_check.h"
 #include "chaos/workload/signing/digests.h"
 #include "common/runtime/event_loop.h"
 
@@ -15,7 +15,7 @@ namespace roulette::chaos::workload::signing {
 
 struct FirstSignature {
   runtime::EventLoop& loop;
-  const signature::VerifyingKey& key;
+  const AnswerCheck& check;
   Digests& digests;
   ExtraOperations& extra;
   std::size_t endpoints;

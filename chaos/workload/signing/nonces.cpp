@@ -39,7 +39,7 @@ bool repeats_a_nonce(const std::vector<std::string>& commitments) {
   return nonces_in(commitments).size() < listed;
 }
 
-std::vector<std::string> listed_commitments(const std::string& text) {
+std::vector<std::string> listed_hex(const std::string& text) {
   std::vector<std::string> out = split_at(lower_case(text), ',');
   std::erase(out, "");
   return out;

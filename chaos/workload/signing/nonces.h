@@ -19,7 +19,7 @@ inline constexpr std::size_t kScalarDigits = 64;
 [[nodiscard]] std::set<std::string> nonces_in(const std::vector<std::string>& commitments);
 // Among the commitments of one signature.
 [[nodiscard]] bool repeats_a_nonce(const std::vector<std::string>& commitments);
-// Of SigningResult::commitments.
-[[nodiscard]] std::vector<std::string> listed_commitments(const std::string& text);
+// Of a record's field that has hex strings with commas between them.
+[[nodiscard]] std::vector<std::string> listed_hex(const std::string& text);
 
 }  // namespace roulette::chaos::workload::signing

@@ -43,13 +43,13 @@ void add_once(std::vector<Value>& values, const Value& value) {
 SeriesMemory::SeriesMemory(const SigningPlan& plan, signature::VerifyingKey key,
                            std::string run_dir)
     : plan_(plan),
-      key_(std::move(key)),
+      check_(std::move(key), plan),
       run_dir_(std::move(run_dir)),
       run_name_(fs::path(run_dir_).filename()) {}
 
 Status SeriesMemory::open(const fs::path& series) {
   const fs::path folder =
-      series / ("signatures-" + to_hex(key_.bytes()).substr(0, kKeyDigitsInName));
+      series / ("signatures-" + to_hex(check_.keys().front().bytes()).substr(0, kKeyDigitsInName));
   auto files = series_files(folder);
   if (!files) return files.error();
   earlier_ = std::move(files).value();
@@ -78,7 +78,7 @@ void SeriesMemory::note(const SigningRequest& request, const SigningResult& resu
   if (result.signature.empty()) return;
   own_.write(SeriesSignature::kKind, 0,
              SeriesSignature{run_name_, request.preimage, result.signature,
-                             result.commitments.value_or(""), request.slot});
+                             result.commitments.value_or(""), request.slot, result.message});
 }
 
 void SeriesMemory::note_answer(std::size_t endpoint, const Result<Answer>& answer) {
@@ -105,16 +105,18 @@ void SeriesMemory::add_own_endpoints(SeriesTotals& totals) const {
 // Hashes of its nonces and its slot. A false match only gives the judge one more signature.
 std::vector<std::size_t> SeriesMemory::marks_of(const SeriesSignature& one) const {
   const std::hash<std::string> hash;
-  std::vector<std::size_t> out{hash(nonce_of(plan_, one.signature))};
-  for (const std::string& nonce : nonces_in(listed_commitments(one.commitments)))
+  std::vector<std::size_t> out;
+  for (const std::string& given : all_signatures(one.signature, one.message))
+    out.push_back(hash(nonce_of(plan_, given)));
+  for (const std::string& nonce : nonces_in(listed_hex(one.commitments)))
     out.push_back(hash(nonce));
   if (one.slot) out.push_back(hash(std::to_string(*one.slot)));
   return out;
 }
 
 bool SeriesMemory::is_valid(const SeriesSignature& one) const {
-  const auto given = array_from_hex<64>(one.signature);
-  return given && key_.verifies(signature::test_digest(one.preimage), *given);
+  return check_.defect(signature::test_digest(one.preimage), one.slot, one.signature,
+                       one.message) == AnswerDefect::None;
 }
 
 Status SeriesMemory::close(std::optional<std::int64_t> next_slot,

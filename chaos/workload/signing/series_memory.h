@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "chaos/record/record_writer.h"
+#include "chaos/workload/signing/answer_check.h"
 #include "chaos/workload/signing/digests.h"
 #include "chaos/workload/signing/signing_lines.h"
 #include "chaos/workload/signing/signing_plan.h"
@@ -55,7 +56,7 @@ class SeriesMemory {
   [[nodiscard]] bool is_valid(const SeriesSignature& one) const;
 
   const SigningPlan& plan_;
-  signature::VerifyingKey key_;
+  AnswerCheck check_;
   std::string run_dir_, run_name_;
   std::vector<std::filesystem::path> earlier_;  // the newest first
   std::filesystem::path own_path_;

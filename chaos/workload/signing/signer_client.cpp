@@ -10,6 +10,7 @@
 #include "chaos/base/signature/signature_json.h"
 #include "chaos/base/signature/test_digest.h"
 #include "chaos/workload/signing/digests.h"
+#include "chaos/workload/signing/messages/driver_message.h"
 #include "common/base/base64.h"
 #include "common/base/strings.h"
 
@@ -90,6 +91,7 @@ SignerClient::SignerClient(std::unique_ptr<ServiceClient> service, const Signing
       pointers_text_(joined(plan.signature_at, " and ",
                             [](const std::string& pointer) { return "\"" + pointer + "\""; })),
       key_(std::move(key)),
+      check_(key_, plan),
       has_driver_(plan.client.driver.has_value()) {
   for (const std::string& pointer : plan.signature_at) pointers_.emplace_back(pointer);
   if (plan.form && !plan.form->recovery_id_at.empty())
@@ -99,13 +101,15 @@ SignerClient::SignerClient(std::unique_ptr<ServiceClient> service, const Signing
 void SignerClient::submit(std::size_t endpoint, const Operation& operation, Answered done) {
   const SigningRequest request = request_of(operation.payload);
   ServiceCall call = call_of(operation.key, request);
+  // They show the preimage, from which a driver could predict later digests and sign them early.
+  if (check_.has_messages())
+    std::erase_if(call.values, [](const auto& one) { return one.first.starts_with("message_"); });
   call.own_connection = operation.own_connection;
-  service_->submit(
-      endpoint, call,
-      [this, digest = request.digest, done = std::move(done)](const Result<Reply>& reply) {
-        if (!reply) return done(reply.error());
-        done(answer_of(*reply, digest));
-      });
+  service_->submit(endpoint, call,
+                   [this, request, done = std::move(done)](const Result<Reply>& reply) {
+                     if (!reply) return done(reply.error());
+                     done(answer_of(*reply, request));
+                   });
 }
 
 void SignerClient::query(std::size_t /*endpoint*/, const std::string& /*key*/,
@@ -113,10 +117,24 @@ void SignerClient::query(std::size_t /*endpoint*/, const std::string& /*key*/,
   ROULETTE_ASSERT(!"the load does not query Immediate operations");
 }
 
-Answer SignerClient::answer_of(const Reply& reply, const Hash32& digest) {
-  SigningResult result = result_of(reply, digest);
+Answer SignerClient::answer_of(const Reply& reply, const SigningRequest& request) {
+  SigningResult result =
+      check_.has_messages() ? message_result_of(reply, request) : result_of(reply, request.digest);
   const ReplyOutcome outcome = result.signature.empty() ? reply.outcome : ReplyOutcome::Accepted;
   return {outcome, reply.status, reply.handle, "", reply.problem, record::flatten(result)};
+}
+
+SigningResult SignerClient::message_result_of(const Reply& reply, const SigningRequest& request) {
+  SigningResult result = read_driver_message(check_, reply.result);
+  if (reply.outcome != ReplyOutcome::Accepted &&
+      check_.defect(request.digest, request.slot, result.signature, result.message) !=
+          AnswerDefect::None)
+    return {};
+  if (const auto found = array_from_hex<64>(result.signature)) {
+    result.recovery_id = recovery_id_in(reply, reply.result.at("signature"), *found);
+    result.commitments = commitments_in(reply.result);
+  }
+  return result;
 }
 
 SigningResult SignerClient::result_of(const Reply& reply, const Hash32& digest) {

@@ -13,6 +13,8 @@
 
 #include "chaos/workload/client/service_client.h"
 #include "chaos/workload/operation.h"
+#include "chaos/workload/signing/answer_check.h"
+#include "chaos/workload/signing/digests.h"
 #include "chaos/workload/signing/signing_lines.h"
 #include "chaos/workload/signing/signing_plan.h"
 
@@ -34,7 +36,8 @@ class SignerClient final : public Client {
   [[nodiscard]] bool broken() const { return service_->broken(); }
 
  private:
-  [[nodiscard]] Answer answer_of(const Reply& reply, const Hash32& digest);
+  [[nodiscard]] Answer answer_of(const Reply& reply, const SigningRequest& request);
+  [[nodiscard]] SigningResult message_result_of(const Reply& reply, const SigningRequest& request);
   [[nodiscard]] SigningResult result_of(const Reply& reply, const Hash32& digest);
   [[nodiscard]] std::optional<std::int64_t> recovery_id_in(const Reply& reply, const json& value,
                                                            const signature::Signature& found) const;
@@ -46,6 +49,7 @@ class SignerClient final : public Client {
   std::optional<json::json_pointer> recovery_id_at_;
   std::string pointers_text_;
   signature::VerifyingKey key_;
+  AnswerCheck check_;
   bool has_driver_;
   bool bad_commitments_ = false;
 };

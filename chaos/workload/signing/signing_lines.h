@@ -31,16 +31,30 @@ struct SigningPayload {
   }
 };
 
+// Only with `real_messages`. All is in hex, and a list has commas between its items.
+struct SignedMessage {
+  std::string bytes = {};
+  std::string inner = {};         // what the message covers only through a hash
+  std::string cosignatures = {};  // the further signatures of a multisig
+  void fields(record::FieldVisitor& field) {
+    field("message", &bytes, record::kIfSet.hex());
+    field("inner", &inner, record::kIfSet);
+    field("cosignatures", &cosignatures, record::kIfSet);
+  }
+};
+
 struct SigningResult {
   std::string signature = {};
   std::optional<std::string> undecodable = {};   // what a success had instead of a signature
   std::optional<std::string> commitments = {};   // hex strings with commas between them
   std::optional<std::int64_t> recovery_id = {};  // as the signer gave it
+  SignedMessage message = {};
   void fields(record::FieldVisitor& field) {
     field("signature", &signature, record::kIfSet.hex(64));
     field("undecodable", &undecodable, record::kIfSet);
     field("commitments", &commitments, record::kIfSet);
     field("recovery_id", &recovery_id, record::kIfSet.not_negative());
+    message.fields(field);
   }
 };
 
@@ -54,12 +68,14 @@ struct SeriesSignature {
   std::string run = {};  // the name of its folder
   std::string preimage = {}, signature = {}, commitments = {};
   std::optional<std::int64_t> slot = {};
+  SignedMessage message = {};
   void fields(record::FieldVisitor& field) {
     field("run", &run);
     field("preimage", &preimage);
     field("signature", &signature, record::kRequired.hex(64));
     field("commitments", &commitments, record::kIfSet);
     field("slot", &slot, record::kIfSet);
+    message.fields(field);
   }
 };
 

@@ -170,8 +170,12 @@ std::shared_ptr<experiment::SystemWorkload> read_signing(const json& system) {
   if (object.contains("first_slot")) out.first_slot = object.at("first_slot").get<std::int64_t>();
   const Placeholders placeholders{
       {"id", "digest_hex", "digest_base64", "message_hex", "message_base64", "slot"}, {"slot"}};
-  out.client =
-      experiment::read_client_plan(object, {"sign", placeholders, true, true, "signing request"});
+  if (object.contains("real_messages"))
+    out.real_messages = read_message_plan(object.at("real_messages"));
+  // Another name, so that a driver builds a real message only for a file that has opted in.
+  const char* const operation = out.real_messages ? "sign_message" : "sign";
+  out.client = experiment::read_client_plan(
+      object, {operation, placeholders, true, true, "signing request"});
   const json request = object.value("request", json::object());
   if (request.contains("signature"))
     out.signature_at = read_signature_pointers(request.at("signature"));
@@ -194,10 +198,14 @@ bool SigningPlan::uses_slots() const {
   return client.driver ? conflicting_slots || first_slot.has_value() : client.uses("slot");
 }
 
-Result<signature::VerifyingKey> test_key_of(const SigningPlan& plan) {
+Result<signature::VerifyingKey> public_key_of(const SigningPlan& plan, const std::string& text) {
   const std::optional<signature::Scheme> scheme = signature::scheme_named(plan.scheme);
   if (!scheme) return Error{ErrorKind::Usage, "unknown signature scheme '" + plan.scheme + "'"};
-  return signature::VerifyingKey::parse(*scheme, plan.test_key);
+  return signature::VerifyingKey::parse(*scheme, text);
+}
+
+Result<signature::VerifyingKey> test_key_of(const SigningPlan& plan) {
+  return public_key_of(plan, plan.test_key);
 }
 
 void SigningPlan::set_load_defaults(experiment::WorkloadPlan& load) const {
@@ -218,6 +226,7 @@ std::optional<PlanDefect> SigningPlan::plan_defect(const experiment::SystemPlan&
   const std::optional<signature::Scheme> named = signature::scheme_named(scheme);
   if (!named) return PlanDefect{"/signing/scheme", "unknown signature scheme '" + scheme + "'"};
   if (auto defect = form_defect(*this, *named)) return defect;
+  if (auto defect = real_messages ? message_plan_defect(*this) : std::nullopt) return defect;
   if (auto defect = signing_request_defect(*this)) return defect;
   if (auto defect = first_slot_defect(system)) return defect;
   std::set<std::string> seen;
@@ -288,6 +297,7 @@ std::string signing_terms_json(const SigningPlan& plan) {
   if (plan.objectives.success_percent) out["success_percent"] = *plan.objectives.success_percent;
   if (!plan.member_error.empty()) out["member_error"] = plan.member_error;
   if (plan.least_commitments) out["least_commitments"] = *plan.least_commitments;
+  if (plan.real_messages) out["real_messages"] = message_terms(plan);
   if (plan.form) out["form"]["low_s"] = plan.form->low_s;
   if (plan.form && plan.form->recovery_id) out["form"]["recovery_id"] = *plan.form->recovery_id;
   return out.dump();

@@ -13,6 +13,7 @@
 
 #include "chaos/base/signature/public_key.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/workload/signing/messages/message_plan.h"
 
 namespace roulette::chaos::workload::signing {
 
@@ -48,6 +49,7 @@ struct SigningPlan final : experiment::SystemWorkload {
   std::string scheme;    // "bip340", "ecdsa-secp256k1", "ecdsa-p256", "ed25519"
   std::string test_key;  // the public key, as the file has it, or in hex once it has been read
   std::optional<KeySource> key_source;
+  std::optional<MessagePlan> real_messages;  // nothing: the signer signs the test digests
   std::string protocol;  // "single", "threshold-ecdsa", "frost", "musig2"; empty: not stated
   QuorumPlan quorum;
   SigningObjectives objectives;
@@ -63,6 +65,9 @@ struct SigningPlan final : experiment::SystemWorkload {
 
   // Whether requests have a slot.
   [[nodiscard]] bool uses_slots() const;
+  [[nodiscard]] bool is_multisig() const {
+    return real_messages && !real_messages->cosigner_keys.empty();
+  }
 
   const experiment::ClientPlan& client_plan() const override { return client; }
   const QuorumPlan* quorum_plan() const override { return &quorum; }
@@ -85,6 +90,8 @@ struct SigningPlan final : experiment::SystemWorkload {
 
 [[nodiscard]] experiment::WorkloadKind signing_kind();
 
+[[nodiscard]] Result<signature::VerifyingKey> public_key_of(const SigningPlan& plan,
+                                                            const std::string& text);
 // Never an error for a plan without a defect, unless its key has yet to be read.
 [[nodiscard]] Result<signature::VerifyingKey> test_key_of(const SigningPlan& plan);
 // `signing` of terms_json(), as a JSON object.

@@ -17,7 +17,7 @@ constexpr std::size_t kNonceDigits = 64;
 
 class SigningCheck {
  public:
-  explicit SigningCheck(signature::VerifyingKey key) : key_(std::move(key)) {}
+  explicit SigningCheck(AnswerCheck answers) : answers_(std::move(answers)) {}
 
   void operator()(std::string_view text, const record::Raise& raise) {
     record::FieldReader line = parser_->parse(text);
@@ -25,7 +25,7 @@ class SigningCheck {
     if (type == record::InvokeLine::kType) {
       const auto payload = line.read<SigningPayload>();
       if (const auto digest = array_from_hex<32>(payload.digest))
-        open_[line.read<record::InvokeLine>().op] = {*digest, payload.slot.value_or(-1)};
+        open_[line.read<record::InvokeLine>().op] = {*digest, payload.slot};
     } else if (type == record::AnswerLine::kType || type == record::NoAnswerLine::kType) {
       const auto request = open_.extract(line.read<record::RequestEnd>().op);
       if (request && line.read<record::AnswerLine>().outcome == "accepted")
@@ -36,28 +36,30 @@ class SigningCheck {
  private:
   struct Request {
     Hash32 digest{};
-    std::int64_t slot = -1;
+    std::optional<std::int64_t> slot;
   };
 
   void check(const Request& request, const SigningResult& result, const record::Raise& raise) {
-    const std::string digest = to_hex(request.digest);
-    const std::string_view hex = result.signature;
-    const auto signature = array_from_hex<64>(hex);
-    if (!signature || !key_.verifies(request.digest, *signature))
-      return raise({"invalid-signature", "the signature of digest " + digest + " does not verify"});
-    const std::string nonce(hex.substr(0, kNonceDigits));
-    if (!nonces_.agrees(nonce, digest))
-      raise({"nonce-reused", "nonce " + nonce + " signed two digests"});
+    if (answers_.defect(request.digest, request.slot, result.signature, result.message) !=
+        AnswerDefect::None)
+      return raise({"invalid-signature",
+                    "the signature of digest " + to_hex(request.digest) + " does not verify"});
+    const std::string digest = to_hex(answers_.signed_hash(request.digest, result.message));
+    for (const std::string& signature : all_signatures(result.signature, result.message)) {
+      if (const std::string one = signature.substr(0, kNonceDigits); !nonces_.agrees(one, digest))
+        raise({"nonce-reused", "nonce " + one + " signed two digests"});
+    }
+    const std::string nonce = result.signature.substr(0, kNonceDigits);
     for (const std::string& commitment : split_at(result.commitments.value_or(""), ',')) {
       if (!commitment.empty() && !commitments_.agrees(commitment, digest + nonce))
         raise({"nonce-reused", "commitment " + commitment + " is in two signatures"});
     }
-    const std::string slot = std::to_string(request.slot);
-    if (request.slot >= 0 && !slots_.agrees(slot, digest))
+    const std::string slot = std::to_string(request.slot.value_or(0));
+    if (request.slot && !slots_.agrees(slot, digest))
       raise({"conflicting-signature", "slot " + slot + " was signed for two digests"});
   }
 
-  signature::VerifyingKey key_;
+  AnswerCheck answers_;
   std::shared_ptr<record::LineParser> parser_ =
       std::make_shared<record::LineParser>();  // a LineCheck is copyable
   std::map<std::uint64_t, Request> open_;      // the load bounds the requests in flight
@@ -66,8 +68,8 @@ class SigningCheck {
 
 }  // namespace
 
-record::LineCheck signing_check(signature::VerifyingKey key) {
-  return SigningCheck(std::move(key));
+record::LineCheck signing_check(AnswerCheck check) {
+  return SigningCheck(std::move(check));
 }
 
 }  // namespace roulette::chaos::workload::signing

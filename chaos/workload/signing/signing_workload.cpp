@@ -27,6 +27,10 @@ const signature::VerifyingKey& SigningWorkload::test_key() const {
   return *setup_.key;
 }
 
+const AnswerCheck& SigningWorkload::answer_check() const {
+  return check_ ? *check_ : check_.emplace(test_key(), setup_.plan);
+}
+
 Status SigningWorkload::join_series(const std::string& folder) {
   Status opened = series_.emplace(setup_.plan, test_key(), setup_.run_dir).open(folder);
   digests_.skip_to_slot(series_->next_slot());
@@ -65,7 +69,7 @@ Status SigningWorkload::first_operation(ExtraOperations& extra, const targets::S
   const Duration limit = std::max({kFirstSignatureLimit, answer_limit(), setup_.longest_start});
   ask_for_earlier_slot(extra, cancelled);
   const Result<Duration> took =
-      FirstSignature{loop_, test_key(), digests_, extra, count, limit}.obtain(cancelled);
+      FirstSignature{loop_, answer_check(), digests_, extra, count, limit}.obtain(cancelled);
   if (!took) return took.error();
   say(formatted("signing: the first signature verifies under the test key (%s, %.0f ms)",
                 setup_.plan.scheme.c_str(), static_cast<double>(took->us) / 1000));
@@ -130,7 +134,7 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
   ++requests_in_flight_;
   if (setup_.in_sequence) first_sent_.emplace(request.digest, sent);
   signer().submit(endpoint, operation,
-                  [this, endpoint, sent, slot = request.slot, digest = request.digest,
+                  [this, endpoint, sent, slot = request.slot, request,
                    done = std::move(done)](const Result<Answer>& answer) {
                     --requests_in_flight_;
                     const bool is_signed = answer.ok() && answer->outcome == ReplyOutcome::Accepted;
@@ -139,7 +143,7 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
                     recovery_.note_ended(sent, is_signed);
                     if (is_signed) rounds_.note_signed(endpoint, sent);
                     if (is_signed) note_signature(sent);
-                    if (is_signed) verify(digest, *answer);
+                    if (is_signed) verify(request, *answer);
                     done(answer);
                   });
 }
@@ -158,15 +162,13 @@ void SigningWorkload::note_signature(Instant sent) {
   if (conflicts_) conflicts_->note_resumed(!is_disturbed());
 }
 
-void SigningWorkload::verify(const Hash32& digest, const Answer& answer) {
-  const auto first = first_sent_.extract(digest);
-  const std::string hex = record::unflatten<SigningResult>(answer.result).signature;
-  if (!first || hex.empty()) return;
-  const Bytes bytes = from_hex(hex).value_or(Bytes{});
-  signature::Signature found{};
-  std::copy_n(bytes.begin(), std::min(bytes.size(), found.size()), found.begin());
+void SigningWorkload::verify(const SigningRequest& request, const Answer& answer) {
+  const auto first = first_sent_.extract(request.digest);
+  const auto result = record::unflatten<SigningResult>(answer.result);
+  if (!first || result.signature.empty()) return;
   std::optional<Instant>& newest = outcomes_.newest_success;
-  if (test_key().verifies(digest, found))
+  if (answer_check().defect(request.digest, request.slot, result.signature, result.message) ==
+      AnswerDefect::None)
     newest = std::max(newest.value_or(Instant{}), first.mapped());
   else if (extra_ != nullptr)
     outcomes_.violation = "the signer returned an invalid signature";

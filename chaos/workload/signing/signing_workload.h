@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/workload/signing/answer_check.h"
 #include "chaos/workload/signing/digests.h"
 #include "chaos/workload/signing/endpoint_rounds.h"
 #include "chaos/workload/signing/heartbeat_pace.h"
@@ -64,6 +65,7 @@ class SigningWorkload : public Workload, private Client {
  protected:
   [[nodiscard]] const SigningWorkloadSetup& setup() const { return setup_; }
   [[nodiscard]] const signature::VerifyingKey& test_key() const;
+  [[nodiscard]] const AnswerCheck& answer_check() const;
   // If the setup has none: before join_series() and first_operation().
   void set_test_key(signature::VerifyingKey key) { setup_.key = std::move(key); }
   // Exists once start() has succeeded.
@@ -90,7 +92,7 @@ class SigningWorkload : public Workload, private Client {
              Answered done) override;
 
   void note_signature(Instant sent);
-  void verify(const Hash32& digest, const Answer& answer);
+  void verify(const SigningRequest& request, const Answer& answer);
   void weigh_new_kill();
   void tick();
   [[nodiscard]] bool needs_heartbeat() const;
@@ -102,6 +104,7 @@ class SigningWorkload : public Workload, private Client {
 
   runtime::EventLoop& loop_;
   SigningWorkloadSetup setup_;
+  mutable std::optional<AnswerCheck> check_;  // made at its first use, when the key is known
   Digests digests_;
   ExtraOperations* extra_ = nullptr;  // once the first signature has verified
   std::optional<SlotConflicts> conflicts_;

@@ -57,7 +57,7 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
     SigningWorkload::begin();
     system_.allow_faults();
   }
-  record::LineCheck history_check() const override { return signing_check(test_key()); }
+  record::LineCheck history_check() const override { return signing_check(answer_check()); }
   std::optional<std::string> hopeless(bool /*rejecting*/) override {
     return signer_->broken() ? std::optional(signer_->problem()) : std::nullopt;
   }

@@ -19,9 +19,11 @@ namespace roulette::chaos::workload::signing {
 namespace {
 
 std::set<std::string> all_nonces(const SigningPlan& plan, const std::string& signature,
+                                 const SignedMessage& message,
                                  const std::vector<std::string>& commitments) {
   std::set<std::string> out = nonces_in(commitments);
-  out.insert("R=" + nonce_of(plan, signature));
+  for (const std::string& one : all_signatures(signature, message))
+    out.insert("R=" + nonce_of(plan, one));
   return out;
 }
 
@@ -50,7 +52,7 @@ class SigningSeries {
       if (!request.valid) continue;
       const Digest& digest = history.digests[request.digest];
       for (const std::string& nonce :
-           all_nonces(history.plan(), request.signature, request.commitments)) {
+           all_nonces(history.plan(), request.signature, request.message, request.commitments)) {
         if (const std::string* first = earlier_run_with(nonce, digest))
           out.push_back({"nonce-of-earlier-run", {{"nonce", nonce}, {"run", *first}}});
       }
@@ -104,15 +106,15 @@ void check_earlier_nonces(SigningJudgement& judged, judge::Findings& findings) {
     judged.out.state(judge::Claim::shown("earlier-runs-compared", history.series.compared));
   std::map<std::string, const EarlierSignature*> used;
   for (const EarlierSignature& one : history.earlier) {
-    for (const std::string& nonce :
-         all_nonces(history.plan(), one.line.signature, listed_commitments(one.line.commitments)))
+    for (const std::string& nonce : all_nonces(history.plan(), one.line.signature, one.line.message,
+                                               listed_hex(one.line.commitments)))
       used.emplace(nonce, &one);
   }
   for (std::size_t number = 0; !used.empty() && number < history.requests.size(); ++number) {
     const SignRequest& request = history.requests[number];
     if (!request.valid) continue;
     for (const std::string& nonce :
-         all_nonces(history.plan(), request.signature, request.commitments)) {
+         all_nonces(history.plan(), request.signature, request.message, request.commitments)) {
       const auto first = used.find(nonce);
       if (first == used.end() || first->second->digest == history.digests[request.digest].hex)
         continue;

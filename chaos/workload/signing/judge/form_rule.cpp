@@ -36,10 +36,15 @@ class FormCheck {
  private:
   [[nodiscard]] SeenForm form_of(const SignRequest& request) const {
     const auto given = array_from_hex<64>(request.signature).value_or(signature::Signature{});
-    SeenForm out{signature::has_high_s(key_.scheme(), given), {}};
-    if (!request.recovery_id || key_.scheme() != signature::Scheme::EcdsaSecp256k1) return out;
-    const auto digest = array_from_hex<32>(history_.digests[request.digest].hex).value_or(Hash32{});
-    out.odd_point = signature::has_odd_nonce_point(key_, digest, given);
+    SeenForm out;
+    for (const std::string& hex : all_signatures(request.signature, request.message))
+      out.high_s = out.high_s ||
+                   signature::has_high_s(key_.scheme(), array_from_hex<64>(hex).value_or(given));
+    // In a multisig, the id may be that of another key.
+    if (!request.recovery_id || key_.scheme() != signature::Scheme::EcdsaSecp256k1 ||
+        history_.plan().is_multisig())
+      return out;
+    out.odd_point = signature::has_odd_nonce_point(key_, request.signed_hash, given);
     return out;
   }
 

@@ -11,10 +11,24 @@
 namespace roulette::chaos::workload::signing {
 namespace {
 
-// The same digest and R is a retry, also with -s instead of s (ECDSA).
-bool same_signing(const SignRequest& a, const SignRequest& b) {
-  return a.digest == b.digest &&
-         a.signature.compare(0, kScalarDigits, b.signature, 0, kScalarDigits) == 0;
+// The same message and R is a retry, also with -s instead of s (ECDSA). In a multisig, the retry
+// may be signed by other members, and so begin with another R.
+bool same_signing(const SigningPlan& plan, const SignRequest& a, const SignRequest& b) {
+  return a.signed_hash == b.signed_hash &&
+         (plan.is_multisig() ||
+          a.signature.compare(0, kScalarDigits, b.signature, 0, kScalarDigits) == 0);
+}
+
+judge::Finding invalid_answer(const SignRequest& request, const Digest& digest) {
+  if (request.signature.empty())
+    return {"signature-missing", {{"digest", digest.hex}, {"text", request.undecodable}}};
+  if (request.defect == AnswerDefect::NoDigest)
+    return {"message-without-digest", {{"digest", digest.hex}}};
+  if (request.defect == AnswerDefect::NoSlot)
+    return {"message-without-slot", {{"digest", digest.hex}, {"slot", digest.slot.value_or(0)}}};
+  if (request.defect == AnswerDefect::TooFewKeys)
+    return {"message-with-too-few-keys", {{"digest", digest.hex}}};
+  return {"signature-does-not-verify", {{"digest", digest.hex}}};
 }
 
 // In FROST and MuSig2, R depends on the message, so a member's reused nonce gives a new R.
@@ -54,10 +68,10 @@ class NonceUses {
     const SigningHistory& history = judged_.history;
     const std::size_t earlier = first_.emplace(nonce, number).first->second;
     const SignRequest &first = history.requests[earlier], &again = history.requests[number];
-    if (same_signing(first, again)) return false;
+    if (same_signing(history.plan(), first, again)) return false;
     const judge::Finding found(code, {{"nonce", nonce},
-                                      {"digest", history.digests[again.digest].hex},
-                                      {"first_digest", history.digests[first.digest].hex},
+                                      {"digest", to_hex(again.signed_hash)},
+                                      {"first_digest", to_hex(first.signed_hash)},
                                       {"first", history.ref(first.answer_at)},
                                       {"at", history.ref(again.answer_at)}});
     judged_.violated(findings_, {found,
@@ -95,10 +109,7 @@ void signature_valid(SigningJudgement& judged, judge::Findings& findings) {
     if (request.valid) continue;
     const std::string& digest = history.digests[request.digest].hex;
     const bool missing = request.signature.empty();
-    judge::Finding found = missing
-                               ? judge::Finding("signature-missing",
-                                                {{"digest", digest}, {"text", request.undecodable}})
-                               : judge::Finding("signature-does-not-verify", {{"digest", digest}});
+    judge::Finding found = invalid_answer(request, history.digests[request.digest]);
     found.records["at"] = history.ref(request.answer_at);
     if (const auto other = valid.find(request.signature); other != valid.end())
       found.records["other"] = history.ref(other->second->answer_at);
@@ -108,6 +119,9 @@ void signature_valid(SigningJudgement& judged, judge::Findings& findings) {
                                {number},
                                between(request, request)});
   }
+  if (const auto& messages = history.plan().real_messages)
+    judged.out.state(judge::Claim::noted(
+        "signature-valid", judge::Finding("messages-from-driver", {{"hash", messages->hash}})));
 }
 
 void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
@@ -124,8 +138,9 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
     digests.insert(request.digest);
     all_committed = all_committed && !request.commitments.empty();
     if (shared == nullptr && repeats_a_nonce(request.commitments)) shared = &request;
-    bool reused =
-        in_signatures.note(nonce_of(plan, request.signature), number, "signing-nonce-reused");
+    bool reused = false;
+    for (const std::string& given : all_signatures(request.signature, request.message))
+      reused = reused || in_signatures.note(nonce_of(plan, given), number, "signing-nonce-reused");
     for (const std::string& nonce : nonces_in(request.commitments))
       reused = reused || in_commitments.note(nonce, number, "commitment-reused");
     findings.checked();

@@ -14,7 +14,6 @@
 #include "chaos/record/history_lines.h"
 #include "chaos/workload/signing/nonces.h"
 #include "chaos/workload/signing/signing_lines.h"
-#include "common/base/assert.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 
@@ -84,8 +83,9 @@ class SigningReader final : public judge::ClientReader {
     auto result = fields.read<SigningResult>();
     out.signature = std::move(result.signature);
     out.recovery_id = result.recovery_id;
+    out.message = std::move(result.message);
     out.undecodable = std::move(result.undecodable).value_or("");
-    out.commitments = listed_commitments(result.commitments.value_or(""));
+    out.commitments = listed_hex(result.commitments.value_or(""));
   }
 
   bool take_other(judge::Fields& fields, const std::string& type) override {
@@ -116,17 +116,14 @@ class SigningReader final : public judge::ClientReader {
 };
 
 void verify_signatures(SigningHistory& history) {
-  const SigningPlan& plan = history.plan();
-  const auto scheme = signature::scheme_named(plan.scheme);
-  ROULETTE_ASSERT(scheme.has_value());
-  const Result<signature::VerifyingKey> key =
-      signature::VerifyingKey::parse(*scheme, plan.test_key);
-  ROULETTE_ASSERT(key.ok());  // the experiment was refused otherwise
+  const AnswerCheck check(test_key_of(history.plan()).value(), history.plan());
   for (SignRequest& request : history.requests) {
     if (!request.answered) continue;
-    const auto digest = array_from_hex<32>(history.digests[request.digest].hex);
-    const auto given = array_from_hex<64>(request.signature);
-    request.valid = digest && given && key->verifies(*digest, *given);
+    const Digest& asked = history.digests[request.digest];
+    const Hash32 digest = array_from_hex<32>(asked.hex).value_or(Hash32{});
+    request.signed_hash = check.signed_hash(digest, request.message);
+    request.defect = check.defect(digest, asked.slot, request.signature, request.message);
+    request.valid = request.defect == AnswerDefect::None;
     if (request.valid) history.signed_us[request.coordinator.str()].push_back(request.answered_us);
   }
   for (auto& [endpoint, times_us] : history.signed_us) std::ranges::sort(times_us);
@@ -134,7 +131,7 @@ void verify_signatures(SigningHistory& history) {
 
 void read_earlier_signatures(const std::string& run_dir, SigningHistory& history) {
   if (!files::record_exists(run_dir + "/" + kEarlierSignaturesRecord.path)) return;
-  const signature::VerifyingKey key = test_key_of(history.plan()).value();
+  const AnswerCheck check(test_key_of(history.plan()).value(), history.plan());
   const auto take = [&](judge::Fields& fields, const std::string& kind, std::int64_t /*t_us*/) {
     if (kind == SeriesTotals::kKind) {
       history.series = fields.read<SeriesTotals>();
@@ -143,8 +140,8 @@ void read_earlier_signatures(const std::string& run_dir, SigningHistory& history
     if (kind != SeriesSignature::kKind) return fields.fail("unknown record '" + kind + "'");
     auto line = fields.read<SeriesSignature>();
     const Hash32 digest = signature::test_digest(line.preimage);
-    const auto given = array_from_hex<64>(line.signature);
-    if (!given || !key.verifies(digest, *given)) fields.fail("the signature does not verify");
+    if (check.defect(digest, line.slot, line.signature, line.message) != AnswerDefect::None)
+      fields.fail("the signature does not verify");
     judge::keep(fields, history.earlier, {fields.at(), to_hex(digest), std::move(line)});
   };
   judge::read_counted_file(run_dir, kEarlierSignaturesRecord, history, take);

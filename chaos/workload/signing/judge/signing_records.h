@@ -17,6 +17,7 @@
 #include "chaos/judge/client_record.h"
 #include "chaos/judge/run_judge.h"
 #include "chaos/judge/wording.h"
+#include "chaos/workload/signing/answer_check.h"
 #include "chaos/workload/signing/signing_lines.h"
 #include "chaos/workload/signing/signing_plan.h"
 
@@ -30,6 +31,9 @@ struct SignRequest : judge::ClientRequest {
   std::string undecodable;               // what a success had instead
   std::vector<std::string> commitments;  // to the members' nonces, where a driver reports them
   std::optional<std::int64_t> recovery_id;
+  SignedMessage message;
+  Hash32 signed_hash{};  // the digest, or AnswerCheck::signed_hash() of a real message
+  AnswerDefect defect = AnswerDefect::Signature;
   bool valid = false;
 };
 

@@ -38,26 +38,38 @@ bool refused_after_kill(const SigningHistory& history, const Digest& signed_firs
   });
 }
 
+void report_slot(SigningJudgement& judged, judge::Findings& findings, std::int64_t slot,
+                 std::size_t first, std::size_t second) {
+  const SigningHistory& history = judged.history;
+  const SignRequest &one = history.requests[first], &other = history.requests[second];
+  findings.checked();
+  judged.violated(findings,
+                  {judge::Finding("slot-signed-twice", {{"slot", slot},
+                                                        {"digest", to_hex(other.signed_hash)},
+                                                        {"first_digest", to_hex(one.signed_hash)},
+                                                        {"first", history.ref(one.answer_at)},
+                                                        {"at", history.ref(other.answer_at)}}),
+                   "slot " + std::to_string(slot),
+                   "signed for two different digests",
+                   {first, second},
+                   between(one, other)});
+}
+
 SignedSlots signed_slots(SigningJudgement& judged, judge::Findings& findings) {
   const SigningHistory& history = judged.history;
   SignedSlots out;
   for (const Digest* digest : history.wanted) {
     if (!digest->slot || !digest->signed_by) continue;
     const Digest* first = out.emplace(*digest->slot, digest).first->second;
-    if (first == digest) continue;
-    const SignRequest &one = history.requests[*first->signed_by],
-                      &other = history.requests[*digest->signed_by];
-    findings.checked();
-    judged.violated(findings,
-                    {judge::Finding("slot-signed-twice", {{"slot", *digest->slot},
-                                                          {"digest", digest->hex},
-                                                          {"first_digest", first->hex},
-                                                          {"first", history.ref(one.answer_at)},
-                                                          {"at", history.ref(other.answer_at)}}),
-                     "slot " + std::to_string(*digest->slot),
-                     "signed for two different digests",
-                     {*first->signed_by, *digest->signed_by},
-                     between(one, other)});
+    if (first != digest)
+      report_slot(judged, findings, *digest->slot, *first->signed_by, *digest->signed_by);
+    // The retry of a real message can differ from it, for example in a time stamp.
+    const Hash32& signed_first = history.requests[*digest->signed_by].signed_hash;
+    const auto other = std::ranges::find_if(digest->requests, [&](std::size_t number) {
+      return history.requests[number].valid && history.requests[number].signed_hash != signed_first;
+    });
+    if (other != digest->requests.end())
+      report_slot(judged, findings, *digest->slot, *digest->signed_by, *other);
   }
   return out;
 }

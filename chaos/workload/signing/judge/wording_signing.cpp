@@ -15,6 +15,19 @@ std::span<const judge::Wording> signing_wording() {
        "the signer reported success for digest {digest}, but returned no signature[: {text}]",
        "Report success only together with a signature. If this response means an error, say so "
        "with `accepted` or `unknown` in the experiment file."},
+      {"message-without-digest",
+       "the signed message that was returned for digest {digest} does not contain that digest[; "
+       "its signature is that of another request ({other})]",
+       "Make the driver put the request's digest into each message, and never return a stored "
+       "message for another request."},
+      {"message-without-slot",
+       "the signed message that was returned for digest {digest} does not contain its slot {slot}",
+       "Make the driver and the signer use the requested slot. Check also `slot` under "
+       "`real_messages` in the experiment file."},
+      {"message-with-too-few-keys",
+       "the message for digest {digest} was reported as signed, but by fewer different keys than "
+       "the threshold",
+       "Report success only when enough members have signed, and count each key once."},
       {"signing-nonce-reused",
        "nonce {nonce} signed digest {digest}, and also digest {first_digest} ({first}). The two "
        "signatures reveal the private key",
@@ -276,6 +289,9 @@ std::span<const judge::Wording> signing_wording() {
       {"member-nonces-unseen",
        "only the combined nonce of each signature was compared, so reuse by a single member would "
        "not be seen"},
+      {"messages-from-driver",
+       "a driver built the signed messages (hash: {hash}); the judge verified them, but cannot "
+       "check the driver's refusals or that it returned every signature"},
       {"commitments-trusted",
        "the members' nonces were compared as the driver reported them; the judge cannot check them "
        "against the signatures"},
