@@ -35,3 +35,13 @@ tool_test(NAME "a high s and a wrong recovery id fail where the chain needs thei
   TIMEOUT 150 COMMAND signer_accounts_test.py Service.test_forms)
 tool_test(NAME "a nonce or a slot of an earlier run of the series fails the later one"
   TIMEOUT 150 COMMAND signer_accounts_test.py Service.test_series)
+tool_test(NAME "the Ethereum driver's messages verify, and a nonce signed again after a kill fails"
+  TIMEOUT 100 COMMAND real_messages_test.py Ethereum.test_shipped_driver)
+tool_test(NAME "a run of real messages does not start without the opt-in, or with a wrong hash"
+  TIMEOUT 100 SLOW COMMAND real_messages_test.py Ethereum.test_first_request)
+tool_test(NAME "a driver that replays a message, changes the slot or hangs does not pass"
+  TIMEOUT 150 SLOW COMMAND real_messages_test.py Ethereum.test_lying_driver)
+tool_test(NAME "explore finds a height that is signed again after a crash, and passes the twin"
+  TIMEOUT 900 SLOW COMMAND real_messages_test.py Explored.test_votes)
+tool_test(NAME "explore passes three wallets of bitcoind as a 2-of-3 PSBT multisig"
+  TIMEOUT 900 SLOW COMMAND real_messages_test.py Explored.test_multisig)

@@ -14,6 +14,8 @@ python_test("unit: both verifiers want a control for each refusal of a signer"
 python_test("unit: a signer's URLs and forms, and the tool's own time, are accounted for"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_signing_accounts_test.py $<TARGET_FILE:roulette>
   Recovery Forms OwnTime)
+python_test("unit: both verifiers hash real messages, and bind each one to its request"
+  ${CMAKE_CURRENT_SOURCE_DIR}/verify_messages_test.py $<TARGET_FILE:roulette>)
 
 python_test("unit: both verifiers judge the nonces of a payout service, and one that stays down"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_rules_test.py $<TARGET_FILE:small_bundle>

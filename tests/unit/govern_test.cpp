@@ -516,6 +516,19 @@ TEST_CASE("an approved exploration allows no other file and no heavier load") {
                 "does not allow faults in db");
 }
 
+TEST_CASE("an approved exploration of a signer does not cover real messages that it lacked") {
+  json file = signer_file();
+  json& signing = file["extensions"][0]["system"]["signing"];
+  signing.erase("request");
+  signing["driver"]["command"] = json::array({"driver"});
+  const Exploration plan(file);
+  signing["real_messages"] = {{"worthless", true}, {"hash", "sha256"}};
+  check_refused(plan.folder, valid(experiment::parse_experiment(file.dump(), "payout.yaml")),
+                "explores another file");
+  const Exploration wider(file);
+  CHECK(wider.allows(wider.run(pause("a", 1000))));
+}
+
 TEST_CASE("an approved exploration of a signer binds probes, recoveries and the blast radius") {
   const Exploration plan(signer_file());
   CHECK(plan.allows(plan.run(at_turn({{"probe", "member-rejoins"}}))));
