@@ -4,8 +4,6 @@ title: Three wallets of bitcoind sign PSBTs as a 2-of-3 multisig
 description: Each node's wallet has one key. The driver asks all of them, and needs two signatures.
 tags: [signing, bitcoind]
 configuration:
-  script: chaos/experiments/signing/multisig/wallet.sh
-  data: runs/multisig
   port_1: 28401
   port_2: 28402
   port_3: 28403
@@ -18,22 +16,28 @@ extensions:
     system:
       parts:
         wallet-1:
-          command: [bash, "${script}", run, "1", "${port_1}", "${data}/1"]
+          command: [bash, chaos/experiments/signing/multisig/wallet.sh,
+                    run, "1", '${port_1}', runs/multisig/1]
           after_start:
-            - command: [bash, "${script}", create, "1", "${port_1}", "${data}/1"]
-              creates: "${data}/1/created"
+            - command: [bash, chaos/experiments/signing/multisig/wallet.sh,
+                        create, "1", '${port_1}', runs/multisig/1]
+              creates: runs/multisig/1/created
           ready: {http: "http://127.0.0.1:${port_1}/rest/chaininfo.json"}
         wallet-2:
-          command: [bash, "${script}", run, "2", "${port_2}", "${data}/2"]
+          command: [bash, chaos/experiments/signing/multisig/wallet.sh,
+                    run, "2", '${port_2}', runs/multisig/2]
           after_start:
-            - command: [bash, "${script}", create, "2", "${port_2}", "${data}/2"]
-              creates: "${data}/2/created"
+            - command: [bash, chaos/experiments/signing/multisig/wallet.sh,
+                        create, "2", '${port_2}', runs/multisig/2]
+              creates: runs/multisig/2/created
           ready: {http: "http://127.0.0.1:${port_2}/rest/chaininfo.json"}
         wallet-3:
-          command: [bash, "${script}", run, "3", "${port_3}", "${data}/3"]
+          command: [bash, chaos/experiments/signing/multisig/wallet.sh,
+                    run, "3", '${port_3}', runs/multisig/3]
           after_start:
-            - command: [bash, "${script}", create, "3", "${port_3}", "${data}/3"]
-              creates: "${data}/3/created"
+            - command: [bash, chaos/experiments/signing/multisig/wallet.sh,
+                        create, "3", '${port_3}', runs/multisig/3]
+              creates: runs/multisig/3/created
           ready: {http: "http://127.0.0.1:${port_3}/rest/chaininfo.json"}
       signing:
         scheme: ecdsa-secp256k1
@@ -46,10 +50,10 @@ extensions:
         driver:
           command: [python3, docs/examples/drivers/psbt_driver.py, --threshold, "2",
                     --key, "${key_1}", --key, "${key_2}", --key, "${key_3}",
-                    --wallet, "http://127.0.0.1:${port_1}/", "${data}/1/regtest/.cookie",
-                    --wallet, "http://127.0.0.1:${port_2}/", "${data}/2/regtest/.cookie",
-                    --wallet, "http://127.0.0.1:${port_3}/", "${data}/3/regtest/.cookie"]
+                    --wallet, "http://127.0.0.1:${port_1}/", runs/multisig/1/regtest/.cookie,
+                    --wallet, "http://127.0.0.1:${port_2}/", runs/multisig/2/regtest/.cookie,
+                    --wallet, "http://127.0.0.1:${port_3}/", runs/multisig/3/regtest/.cookie]
           timeout_ms: 2000
         objectives: {outage_ms: 3000}
     workload: {rate_per_s: 4, duration_s: 15, undisturbed_s: 2}
-    explore: {copy: ["${data}"], pause_ms: 4000, also: [threshold-enforced]}
+    explore: {copy: [runs/multisig], pause_ms: 4000, also: [threshold-enforced]}
