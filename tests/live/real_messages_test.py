@@ -108,11 +108,26 @@ class Explored(unittest.TestCase):
                          self.copy.output)
         self.assertEqual(self.votes("none")["verdict"], "pass", self.copy.output)
 
-    def test_multisig(self):
+
+class Multisig(unittest.TestCase):
+    def setUp(self):
         os.environ["PATH"] = f"{ROOT / '.deps/bin'}:{os.environ['PATH']}"
-        copy = Checkout(self, "multisig")
-        ports = dict(zip(("port_1", "port_2", "port_3"), free_ports(3)))
-        self.assertEqual(copy.explore(MULTISIG, **ports)["verdict"], "pass", copy.output)
+        self.copy = Checkout(self, self.id())
+        self.ports = dict(zip(("port_1", "port_2", "port_3"), free_ports(3)))
+
+    def test_explored(self):
+        self.assertEqual(self.copy.explore(MULTISIG, **self.ports)["verdict"], "pass",
+                         self.copy.output)
+
+    def test_wallets_with_every_key(self):
+        script = MULTISIG.replace("explore.yaml", "wallet.sh")
+        (self.copy.folder / "wallet.sh").write_text((ROOT / script).read_text().replace(
+            "keys[index]=${private[index]}", 'keys=("${private[@]}")'))
+        (self.copy.folder / "e.yaml").write_text(
+            (ROOT / MULTISIG).read_text().replace(script, "wallet.sh") +
+            "    faults: [{probe: threshold-enforced, trigger: {at_ms: 3000}}]\n")
+        self.copy.run("e.yaml", *(f"--var={name}={port}" for name, port in self.ports.items()))
+        self.copy.expect("threshold-enforced")
 
 
 if __name__ == "__main__":
