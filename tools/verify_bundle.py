@@ -233,6 +233,13 @@ class Fault(TypedDict, total=False):
     stays_away: bool
 
 
+class MessageTerms(TypedDict, total=False):
+    hash: str
+    slot_after_hex: str  # this and the following only where the file has them
+    slot_encoding: str
+    cosigner_keys: List[str]
+
+
 class SigningTerms(TypedDict, total=False):
     scheme: str
     protocol: str
@@ -246,6 +253,7 @@ class SigningTerms(TypedDict, total=False):
     success_percent: int
     member_error: str
     least_commitments: int
+    real_messages: MessageTerms
 
 
 class SequenceTerms(TypedDict):
@@ -5880,6 +5888,98 @@ def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
     return None
 
 
+# ---- verifier/keccak.py --------------------------------------------------------------------------
+# Keccak-256, as Ethereum uses it. hashlib has only SHA3-256, whose padding differs.
+KECCAK_RATE = 136  # bytes
+
+
+def keccak_rotate(lane: int, by: int) -> int:
+    return (lane << by | lane >> (64 - by)) & 0xFFFFFFFFFFFFFFFF
+
+
+def keccak_permute(lanes: List[int]) -> List[int]:
+    """FIPS 202, section 3.2. The lane (x, y) is at x + 5 y."""
+    register = 1  # yields the bits of the round constants
+    for _ in range(24):
+        parity = [lanes[x] ^ lanes[x + 5] ^ lanes[x + 10] ^ lanes[x + 15] ^ lanes[x + 20]
+                  for x in range(5)]
+        effect = [parity[x - 1] ^ keccak_rotate(parity[(x + 1) % 5], 1) for x in range(5)]
+        lanes = [lane ^ effect[i % 5] for i, lane in enumerate(lanes)]  # theta
+        x, y, moving = 1, 0, lanes[1]
+        for t in range(24):  # rho and pi
+            x, y = y, (2 * x + 3 * y) % 5
+            moving, lanes[x + 5 * y] = \
+                lanes[x + 5 * y], keccak_rotate(moving, (t + 1) * (t + 2) // 2 % 64)
+        lanes = [lanes[row + x] ^ ~lanes[row + (x + 1) % 5] & lanes[row + (x + 2) % 5]
+                 for row in range(0, 25, 5) for x in range(5)]  # chi
+        for j in range(7):  # iota
+            lanes[0] ^= (register & 1) << (2 ** j - 1)
+            register = register << 1 ^ (register >> 7) * 0x171
+    return lanes
+
+
+def keccak256(data: bytes) -> bytes:
+    padded = bytearray(data + b"\x01" + bytes(-(len(data) + 1) % KECCAK_RATE))
+    padded[-1] |= 0x80
+    lanes = [0] * 25
+    for at in range(0, len(padded), KECCAK_RATE):
+        for i in range(KECCAK_RATE // 8):
+            lanes[i] ^= int.from_bytes(padded[at + 8 * i:at + 8 * i + 8], "little")
+        lanes = keccak_permute(lanes)
+    return b"".join(lane.to_bytes(8, "little") for lane in lanes[:4])
+
+
+# ---- verifier/real_messages.py -------------------------------------------------------------------
+# Messages that a driver built: their hashes, and what binds each one to its request.
+MESSAGE_HASHES: Dict[str, Callable[[bytes], bytes]] = {
+    "sha256": sha256, "sha256d": lambda data: sha256(sha256(data)), "keccak256": keccak256}
+
+
+def hex_list(record: Record, name: str) -> List[bytes]:
+    return [bytes.fromhex(one) for one in (record.get(name) or "").split(",") if one]
+
+
+def encoded_slot(encoding: str, slot: int) -> Optional[bytes]:
+    """None if the encoding has no room for it."""
+    if encoding == "decimal":
+        return b"%d" % slot
+    if encoding == "varint":
+        return bytes(slot >> at & 0x7F | (0x80 if slot >> at > 0x7F else 0)
+                     for at in range(0, max(1, slot.bit_length()), 7))
+    digits = slot.to_bytes((slot.bit_length() + 7) // 8, "big")
+    if encoding == "rlp":
+        return digits if 0 < slot < 0x80 else bytes([0x80 + len(digits)]) + digits
+    width = 4 if encoding.startswith("uint32") else 8
+    return None if len(digits) > width else \
+        slot.to_bytes(width, "little" if encoding.endswith("-le") else "big")
+
+
+def has_slot(terms: MessageTerms, covered: List[bytes], slot: int) -> bool:
+    encoded = encoded_slot(terms["slot_encoding"], slot) if slot >= 0 else None
+    if encoded is None:
+        return False
+    pattern = (re.escape(bytes.fromhex(terms["slot_after_hex"])) or rb"\A") + re.escape(encoded)
+    pattern += b"(?![0-9])" if terms["slot_encoding"] == "decimal" else b""
+    return any(re.search(pattern, one) for one in covered)
+
+
+def message_input(terms: MessageTerms, message: bytes) -> bytes:
+    """What the signature scheme takes."""
+    return message if terms["hash"] == "none" else MESSAGE_HASHES[terms["hash"]](message)
+
+
+def is_bound(terms: MessageTerms, message: bytes, inner: List[bytes], digest: bytes,
+             slot: Optional[int]) -> bool:
+    """The signature covers the request's digest and slot, directly or through inner hashes."""
+    covered = [message]
+    for data in inner:
+        hashes = (function(data) for function in MESSAGE_HASHES.values())
+        if any(hashed in one for hashed in hashes for one in covered):
+            covered.append(data)
+    return any(digest in one or digest.hex().encode() in one for one in covered) and \
+        (slot is None or "slot_encoding" not in terms or has_slot(terms, covered, slot))
+
+
 # ---- verifier/signing_records.py -----------------------------------------------------------------
 # The digests and requests of a signing run, and the check of one signature.
 
@@ -5894,6 +5994,42 @@ def signature_check(scheme: str, key: bytes) -> Callable[..., bool]:
     verifier = Curve(decompress(key, curve), curve)
     return lambda digest, both, window=WINDOW: verifier.ecdsa_numbers(
         digest, int.from_bytes(both[:32], "big"), int.from_bytes(both[32:], "big"), window)
+
+
+class SignedAnswer(NamedTuple):
+    signatures: Tuple[bytes, ...] = (b"",)  # several only in a multisig
+    message: bytes = b""  # this and the next only with `real_messages`
+    inner: Tuple[bytes, ...] = ()
+
+
+def signed_answer(record: Record) -> SignedAnswer:
+    return SignedAnswer(
+        (bytes.fromhex(record.get("signature") or ""), *hex_list(record, "cosignatures")),
+        bytes.fromhex(record.get("message") or ""), tuple(hex_list(record, "inner")))
+
+
+def signed_input(signing: SigningTerms, digest: bytes, answer: SignedAnswer) -> bytes:
+    terms = signing.get("real_messages")
+    return message_input(terms, answer.message) if terms else digest
+
+
+def answer_check(signing: SigningTerms) -> Callable[..., bool]:
+    """A function of a request's digest and slot, its answer and a window."""
+    terms = signing.get("real_messages")
+    cosigners = terms.get("cosigner_keys", []) if terms else []
+    keys = {key: signature_check(signing["scheme"], bytes.fromhex(key))
+            for key in (signing["public_key"], *cosigners)}
+
+    def is_valid(digest: bytes, slot: Optional[int], answer: SignedAnswer,
+                 window: int = WINDOW) -> bool:
+        signed = signed_input(signing, digest, answer)
+        signers = {next((key for key, verifies in keys.items()
+                         if len(one) == 64 and verifies(signed, one, window)), None)
+                   for one in answer.signatures}
+        if None in signers or cosigners and len(signers) < signing["threshold"]:
+            return False
+        return not terms or is_bound(terms, answer.message, list(answer.inner), digest, slot)
+    return is_valid
 
 
 def digest_of_preimage(record: Record) -> bytes:
@@ -5944,6 +6080,7 @@ class SignRequest(Request):
         self.signature, self.undecodable, self.commitments, self.valid = b"", "", [], False
         self.next_sent = FOREVER  # when the next request of any digest was sent
         self.recovery_id: Optional[int] = None
+        self.answer, self.signed = SignedAnswer(), b""  # see signed_input(); set if it is valid
 
     def end(self, where: str, record: Record) -> None:
         super().end(where, record)
@@ -5954,7 +6091,8 @@ class SignRequest(Request):
         if record.get("signature") is not None:
             if not re.match(r"[0-9a-f]{128}\Z", record["signature"]):
                 raise ValueError("the signature is not 64 bytes of hex")
-            self.signature = bytes.fromhex(record["signature"])
+            self.answer = signed_answer(record)
+            self.signature = self.answer.signatures[0]
         if record.get("recovery_id") is not None:
             self.recovery_id = integer(record, "recovery_id")
         self.undecodable = record.get("undecodable") or ""
@@ -5973,7 +6111,7 @@ def nonce_point_parity(key: Curve, request: SignRequest) -> int:
     """Of R = (z G + r Q) / s, on secp256k1. For a valid signature, that is not infinity."""
     r, s = (int.from_bytes(request.signature[at:at + 32], "big") for at in (0, 32))
     inverse = pow(s, -1, N)
-    point = key.sum(int(request.digest, 16) * inverse % N, r * inverse % N)
+    point = key.sum(int.from_bytes(request.signed, "big") * inverse % N, r * inverse % N)
     return to_affine([cast(Jacobian, point)])[0][1] % 2
 
 
@@ -5983,7 +6121,8 @@ def state_of_form(signing: SigningTerms, valid: Iterable[SignRequest]) -> str:
     key = Curve(decompress(bytes.fromhex(signing["public_key"]), curve), curve)
     lower_id, state = signing["form"].get("recovery_id"), "shown"
     for one in valid:
-        if signing["form"]["low_s"] and int.from_bytes(one.signature[32:], "big") > curve.n // 2:
+        if signing["form"]["low_s"] and any(int.from_bytes(each[32:], "big") > curve.n // 2
+                                            for each in one.answer.signatures):
             return "violated"
         if lower_id is None:
             continue
@@ -6143,16 +6282,15 @@ class Signer(OwnSystem):
         """The signatures of earlier runs that share a nonce or a slot with this one."""
         if EARLIER_RECORD not in self.archive.files:
             return
-        verifies = signature_check(self.signing["scheme"],
-                                   bytes.fromhex(self.signing["public_key"]))
+        is_valid = answer_check(self.signing)
         for where, record in self.ended(EARLIER_RECORD, "roulette-signatures"):
             if record["record"] == "totals":
                 self.follows_a_run = integer(record, "compared") > 0
                 continue
-            digest, signature = digest_of_preimage(record), bytes.fromhex(text(record, "signature"))
-            if record["record"] != "signature" or not verifies(digest, signature):
+            digest, answer = digest_of_preimage(record), signed_answer(record)
+            if record["record"] != "signature" or not is_valid(digest, record.get("slot"), answer):
                 raise Unreadable(where + ": not a valid signature")
-            for used in [*self.nonces_of(signature, commitments_in(record)), record.get("slot")]:
+            for used in [*self.nonces_of(answer, commitments_in(record)), record.get("slot")]:
                 self.earlier.setdefault(used, digest.hex())
 
     def take_schedule_line(self, record: Record) -> None:
@@ -6169,19 +6307,19 @@ class Signer(OwnSystem):
             self.late.append((integer(record, "t_us"), integer(record, "longest_us")))
 
     def verify_requests(self) -> None:
-        verifies = signature_check(self.signing["scheme"],
-                                   bytes.fromhex(self.signing["public_key"]))
-        places: Table[Tuple[bytes, bytes], int] = Table()
+        places: Table[Tuple[bytes, Optional[int], SignedAnswer], int] = Table()
         self.invoked: Sorted[float] = Sorted(one.invoked for one in self.operations.values())
         for one in self.operations.values():
             if one.signature:
-                places.setdefault((bytes.fromhex(one.digest), one.signature), len(places))
-        with SignatureBatch(verifies, Spool(places)) as batch:
+                places.setdefault((bytes.fromhex(one.digest), one.slot, one.answer), len(places))
+        with SignatureBatch(answer_check(self.signing), Spool(places)) as batch:
             valid = bytes(batch.results())
         for one, next_sent in zip(self.operations.values(),
                                   itertools.chain(self.invoked[1:], [FOREVER])):
             one.next_sent, one.valid = next_sent, bool(
-                one.signature and valid[places[bytes.fromhex(one.digest), one.signature]])
+                one.signature and valid[places[bytes.fromhex(one.digest), one.slot, one.answer]])
+            if one.valid:
+                one.signed = signed_input(self.signing, bytes.fromhex(one.digest), one.answer)
             self.requests.append(one)
 
     def sum_up_digests(self) -> None:
@@ -6457,33 +6595,35 @@ class Signer(OwnSystem):
                 if not one.valid:
                     outcome.violations.append(one.answer_where + ": no valid signature")
 
-    def nonces_of(self, signature: bytes, commitments: List[str]) -> List[Sequence[object]]:
-        """Without their signs. The first is that of the signature, in bytes."""
-        nonce = signature[:32]  # -R has the same x; in Ed25519, another highest bit
-        if self.signing["scheme"] == "ed25519":
-            nonce = nonce[:31] + bytes([nonce[31] & 0x7F])
-        return [nonce, *sorted({one[at + 2:at + 66] if len(one) in (66, 132) else one
-                                for one in commitments for at in range(0, len(one), 66)})]
+    def nonces_of(self, answer: SignedAnswer, commitments: List[str]) -> List[Sequence[object]]:
+        """Without their signs. Those of the signatures come first, in bytes."""
+        nonces = [one[:32] for one in answer.signatures]  # -R has the same x
+        if self.signing["scheme"] == "ed25519":  # here it has another highest bit
+            nonces = [nonce[:31] + bytes([nonce[31] & 0x7F]) for nonce in nonces]
+        return [*nonces, *sorted({one[at + 2:at + 66] if len(one) in (66, 132) else one
+                                  for one in commitments for at in range(0, len(one), 66)})]
 
     def for_series(self) -> Iterator[Tuple[str, object, str]]:
         """See Report.signed. Runs of older rules began again at `first_slot`."""
         for one in (one for one in self.requests if one.valid):
             slots = [one.slot] if one.slot is not None and self.rules >= CLAIM_RULES else []
-            for used in [*self.nonces_of(one.signature, one.commitments), *slots]:
+            for used in [*self.nonces_of(one.answer, one.commitments), *slots]:
                 yield one.answer_where, (self.signing["public_key"], used), one.digest
 
     def nonce_unique(self, outcome: Outcome) -> None:
         valid = Spool(one for one in self.requests if one.valid)
-        first: Table[Sequence[object], Tuple[str, bytes]] = Table()
+        first: Table[Sequence[object], Tuple[bytes, bytes]] = Table()
+        # There, a retry may be signed by other members.
+        is_multisig = "cosigner_keys" in self.signing.get("real_messages", {})
         for one in valid:
-            nonces, signing = self.nonces_of(one.signature, one.commitments), \
-                (one.digest, one.signature[:32])
+            nonces, signing = self.nonces_of(one.answer, one.commitments), \
+                (one.signed, b"" if is_multisig else one.signature[:32])
             if any(first.setdefault(used, signing) != signing for used in nonces):
                 outcome.violations.append(one.answer_where + ": its nonce was used before")
             if any(self.earlier.get(used, one.digest) != one.digest for used in nonces):
                 outcome.violations.append(one.answer_where + ": an earlier run had its nonce")
             listed = sum(2 if len(each) == 132 else 1 for each in one.commitments)
-            if self.rules >= CLAIM_RULES and len(nonces[1:]) < listed:
+            if self.rules >= CLAIM_RULES and len(nonces) - len(one.answer.signatures) < listed:
                 outcome.doubts.append(one.answer_where + ": it has one commitment twice")
         outcome.checked = len(valid)
         protocol = self.signing["protocol"] or ("single" if len(self.members) == 1 else "")
@@ -6814,6 +6954,8 @@ class Signer(OwnSystem):
                 continue
             if first.setdefault(digest.slot, digest) is not digest:
                 outcome.violations.append(digest.where + ": its slot was signed before")
+            if len({one.signed for one in digest.requests if one.valid}) > 1:
+                outcome.violations.append(digest.where + ": a retry got another message signed")
             if self.earlier.get(digest.slot, digest.hex) != digest.hex:
                 outcome.violations.append(digest.where + ": an earlier run had its slot signed")
         outcome.checked = len(outcome.violations)
