@@ -80,6 +80,9 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
   const ExploreTerms terms = system.workload->explore_terms(experiment);
   for (const PartPlan& part : system.parts) out.parts.push_back(part.name);
   if (auto defect = names_defect(object, "parts", out.parts)) return defect;
+  for (const PartPlan& part : system.parts) {
+    if (terms.spares_witness && system.workload->is_witness(part)) std::erase(out.parts, part.name);
+  }
   read_key(object, "parts", out.parts);
   const Names skip = object.value("skip", Names{});
   const Names also = object.value("also", Names{});

@@ -31,6 +31,17 @@ struct PaymentPayload {
   }
 };
 
+// In its place where a chain driver reads the chain. The amount has decimal digits.
+struct ListedPayload {
+  std::string_view account = {}, address = {}, amount = {};
+  FieldRule rule = kRequired;
+  void fields(FieldVisitor& field) {
+    field("account", &account, rule);
+    field("address", &address, rule);
+    field("amount", &amount, rule);
+  }
+};
+
 struct PaymentResult {
   std::string_view txid = {};
   void fields(FieldVisitor& field) { field("txid", &txid, kOptional); }

@@ -38,7 +38,7 @@ void list_name(std::string& list, std::string_view name);
 
 // Whether the answer to this JSON-RPC method may name a transaction that it has sent.
 [[nodiscard]] inline bool may_send_transaction(std::string_view method) {
-  return method.starts_with("send");
+  return method.starts_with("send") || method.starts_with("eth_send");
 }
 
 // Whether `text` looks like an identifier that a programmer chose, rather than an id or a token.

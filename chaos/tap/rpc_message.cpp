@@ -61,7 +61,9 @@ class RpcReader final : public nlohmann::json::json_sax_t {
   bool on_string(std::string_view value) {
     const bool in_result =
         depth_ == field_depth() + 1 && field_ == "result"sv && inner_ == "txid"sv;
-    if ((is_field("result") || in_result) && array_from_hex<32>(value)) entries.back().txid = value;
+    const std::string_view digits = value.substr(value.starts_with("0x"sv) ? 2 : 0);
+    if ((is_field("result") || in_result) && array_from_hex<32>(digits))
+      entries.back().txid = digits;
     if (field_ == "params"sv && value.size() >= kMinTransactionHex && value.size() % 2 == 0 &&
         consists_of(value, "0123456789abcdefABCDEF"))
       entries.back().hex_params.push_back(lower_case(value));

@@ -376,7 +376,7 @@ TEST_CASE("sequence: an order succeeds by its payment, and 20 may be unconfirmed
   CHECK(outcomes.look().unfinished.size() == 1);
   CHECK_FALSE(outcomes.look().newest_success);
   SECTION("paid") {
-    state.offered_sat = 1000;
+    state.offered = 1000;
     CHECK(outcomes.look().newest_success == Instant{5});
     orders.resize(20, orders.front());
     CHECK_FALSE(outcomes.look().admits_fault);
@@ -384,7 +384,7 @@ TEST_CASE("sequence: an order succeeds by its payment, and 20 may be unconfirmed
     state.in_block = true;
     CHECK(outcomes.look().admits_fault);
     CHECK(outcomes.look().violation.empty());
-    state.offered_sat = 2000;
+    state.offered = 2000;
     now = now + seconds(1);
     CHECK(outcomes.look().violation == "order a was paid more than its amount");
   }
@@ -418,16 +418,16 @@ TEST_CASE("sequence: a service gets no more orders than it can pay in half of it
   };
   CHECK(admitted_after(0) == 2);
   SECTION("one at a time, slowly") {
-    states[0].offered_sat = 1000;
+    states[0].offered = 1000;
     CHECK(admitted_after(8) == 1);
     CHECK(admitted_after(15) == 0);
   }
   SECTION("one at a time, quickly") {
-    states[0].offered_sat = 1000;
+    states[0].offered = 1000;
     CHECK(admitted_after(2) == 4);
   }
   SECTION("all at once, on a slow timer") {
-    states[0].offered_sat = states[1].offered_sat = 1000;
+    states[0].offered = states[1].offered = 1000;
     CHECK(admitted_after(8) == 16);  // until the hold has no more room
   }
   SECTION("declined ones are no work") {

@@ -58,7 +58,8 @@ bitcoin::Transaction TestChain::pay(const std::vector<chaos::workload::payments:
   bitcoin::Transaction tx;
   tx.inputs.push_back({{numbered('i', ++drawn_), 0}, {}, bitcoin::kSequenceFinal, {}});
   for (const chaos::workload::payments::Order& output : outputs) {
-    tx.outputs.push_back({output.amount_sat, bitcoin::order_script(output.address).value()});
+    tx.outputs.push_back(
+        {output.amount.small().value(), bitcoin::order_script(output.address).value()});
   }
   tx.outputs.push_back({1'000 + static_cast<std::int64_t>(drawn_), Bytes{0x51}});  // change
   return tx;

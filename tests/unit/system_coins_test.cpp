@@ -63,7 +63,7 @@ TEST_CASE("batches, consolidations, fee bumps and other users of the node are or
   story.spend({});
   story.spend({story.ask(19'300)}, 20'000, 20 * kUsualFeeSat);
   story.mine(story.blocks.pay({stranger(), stranger()}), 20'000, 1'000'000);
-  if (has_bound) story.terms.max_fee_sat = 5'000;
+  if (has_bound) story.terms.max_fee = 5'000;
   const CoinAccount coins = story.coins();
   CHECK(is_clear(coins.outputs));
   CHECK(is_clear(coins.fees));
@@ -78,7 +78,7 @@ TEST_CASE("a named wallet may pay only orders, itself and declared destinations"
   TransactionFacts& facts = story.spend(outputs, GENERATE(5'000, 20'000));
   CHECK(has_finding(story.coins().outputs.violations,
                     {"output-to-stranger", {{"vout", 0}, {"to", stranger().address}}}));
-  CHECK(story.coins().stray_sat == stranger().amount_sat);
+  CHECK(story.coins().stray_sat == stranger().amount);
   facts.declared = {0};
   CHECK(story.coins().outputs.state() == judge::ClaimState::Shown);
   facts.own.clear();  // the change went astray
@@ -153,9 +153,9 @@ TEST_CASE("a fee is held against max_fee_sat, or else against the fees before th
   CoinStory story(GENERATE(WalletUse::Named, WalletUse::Unnamed, WalletUse::Shared));
   story.spend({story.ask(19'000)}, 20'000, 500'000);
   CHECK(has_finding(story.coins().fees.doubts, {"fee-unexplained", {{"count", 1}}}));
-  story.terms.max_fee_sat = 500'000;
+  story.terms.max_fee = 500'000;
   CHECK(story.coins().fees.state() == judge::ClaimState::Shown);
-  story.terms.max_fee_sat = 499'999;
+  story.terms.max_fee = 499'999;
   CHECK(has_finding(story.coins().fees.violations, {"fee-above-bound", {{"fee_sat", 500'000}}}));
 }
 
@@ -212,7 +212,7 @@ TEST_CASE("the payment of an earlier run's order is compared with payments") {
 TEST_CASE("the fee of a consolidation is bounded only for a named wallet") {
   const auto state_with = [](WalletUse wallet) {
     CoinStory story(wallet);
-    story.terms.max_fee_sat = 1'000;
+    story.terms.max_fee = 1'000;
     story.spend({}, 20'000, 500'000);
     return story.coins().fees.state();
   };

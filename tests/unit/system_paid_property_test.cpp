@@ -103,8 +103,10 @@ struct World {
     for (std::size_t i = 0; i < behaviour.transactions.size(); ++i) {
       std::vector<Order> outputs;
       for (const double share : behaviour.transactions[i]) {
-        const auto part = static_cast<std::int64_t>(share * static_cast<double>(order.amount_sat));
-        const std::int64_t fee = fees && part == order.amount_sat ? draw.between(0, kFee) : 0;
+        const auto part =
+            static_cast<std::int64_t>(share * static_cast<double>(order.amount.small().value()));
+        const std::int64_t fee =
+            fees && part == order.amount.small().value() ? draw.between(0, kFee) : 0;
         outputs.push_back({"", order.address, part - fee});
       }
       const bool last = i + 1 == behaviour.transactions.size();
@@ -156,7 +158,7 @@ TEST_CASE("the judge finds exactly what a payout service did wrong, over reorgan
     world.mine();
     Terms terms;
     terms.paid_within_us = 30 * kSecondUs;
-    terms.fee_from_amount_sat = fees ? kFee : 0;
+    terms.fee_from_amount = fees ? kFee : 0;
     const Judgement judged = judge_payments(world.payments, terms);
 
     std::map<std::string, std::set<Wrong>> found;

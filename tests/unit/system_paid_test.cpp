@@ -95,7 +95,7 @@ TEST_CASE("a second transaction to an order's address is paid twice, and both ar
   const PaymentFinding& finding = judged.findings[0];
   CHECK(finding.rule == Wrong::PaidTwice);
   CHECK(finding.order == "pay-1");
-  CHECK(finding.paid_sat == 2 * kAmount);
+  CHECK(finding.paid == 2 * kAmount);
   REQUIRE(finding.arrivals.size() == 2);
   for (const auto& tx : {first, second})
     CHECK(has_finding(finding.stated.causes,
@@ -220,15 +220,15 @@ TEST_CASE("another amount is a finding unless the file says that a fee is taken 
   CHECK(Case().pay(kAmount - 100).found() == "other-amount");
   CHECK(Case().pay(kAmount + 1).found() == "other-amount");
   Case fee;
-  fee.terms.fee_from_amount_sat = 100;
+  fee.terms.fee_from_amount = 100;
   // NOLINTNEXTLINE(readability-container-size-empty): a failure shows the value
   CHECK(fee.pay(kAmount - 100).found() == "");
   CHECK(fee.pay(kAmount - 100).found() == "paid-twice");
   Case more;
-  more.terms.fee_from_amount_sat = 100;
+  more.terms.fee_from_amount = 100;
   CHECK(more.pay(kAmount - 101).found() == "other-amount");
   Case all;
-  all.terms.fee_from_amount_sat = kAmount / 2;
+  all.terms.fee_from_amount = kAmount / 2;
   CHECK(is_finding(all.pay().doubted(), "order-too-small"));
 }
 

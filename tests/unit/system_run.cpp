@@ -54,7 +54,7 @@ json key_of(const Order& order, std::int64_t at_ms) {
           {"client", 0},
           {"account", "service"},
           {"address", order.address},
-          {"amount_sat", order.amount_sat}};
+          {"amount_sat", order.amount.small().value()}};
 }
 
 json invoke_of(const Order& order, int op, const char* intent, std::int64_t at_ms) {
@@ -68,7 +68,7 @@ json invoke_of(const Order& order, int op, const char* intent, std::int64_t at_m
           {"intended_us", ms(at_ms)},
           {"account", "service"},
           {"address", order.address},
-          {"amount_sat", order.amount_sat}};
+          {"amount_sat", order.amount.small().value()}};
 }
 
 json answer_to(int op, std::int64_t at_ms) {

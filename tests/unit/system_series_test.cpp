@@ -47,7 +47,7 @@ class Series {
     for (const Order& one : orders) {
       payments.attempts.push_back({one.id, outcome});
       own.push_back(
-          {name, one.id, one.address, outcome == AttemptOutcome::Refused ? 0 : one.amount_sat});
+          {name, one.id, one.address, outcome == AttemptOutcome::Refused ? 0 : one.amount});
     }
     auto kept = SeriesOrders::open(folder_.path() + "/series", name);
     REQUIRE(kept.ok());

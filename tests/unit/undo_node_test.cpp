@@ -13,8 +13,10 @@
 #include <vector>
 
 #include "chaos/base/regtest/block_pace.h"
+#include "chaos/workload/payments/bitcoin_node.h"
+#include "chaos/workload/payments/kept_chain.h"
+#include "chaos/workload/payments/mined_chain.h"
 #include "chaos/workload/payments/node_fault.h"
-#include "chaos/workload/payments/regtest_chain.h"
 #include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
 #include "tests/unit/scripted_server.h"
@@ -158,6 +160,12 @@ class ModelNode {
   ScriptedServer server_{[this](std::size_t /*number*/) { return reply(); }};
 };
 
+std::unique_ptr<MinedChain> open_chain(const chaos::workload::payments::ChainPlan& plan) {
+  return std::make_unique<MinedChain>(
+      chaos::workload::payments::open_bitcoin_node(plan, seconds(60)).value(),
+      milliseconds(plan.mine_every_ms));
+}
+
 // The node has one payment in its newest block, and one in its mempool. The test takes the place
 // of the chain's thread.
 struct FaultyChain {
@@ -166,7 +174,7 @@ struct FaultyChain {
     plan.rpc = node.url();
     plan.cookie = (folder / "cookie").string();
     std::ofstream(plan.cookie) << "user:password";
-    chain = RegtestChain::open(plan, seconds(60)).value();
+    chain = open_chain(plan);
     mined = node.add_payment();
     node.mine();
     tip = node.tip();
@@ -188,7 +196,7 @@ struct FaultyChain {
 
   runtime::test::TemporaryFolder folder;
   ModelNode node;
-  std::unique_ptr<RegtestChain> chain;
+  std::unique_ptr<MinedChain> chain;
   std::shared_ptr<NodeFault> fault;
   std::string mined, waiting, tip;
 };
@@ -285,7 +293,7 @@ TEST_CASE_METHOD(FaultyChain, "a run's chain can start where that of an earlier 
   plan.cookie = (folder / "cookie").string();
   const ChainPoint earlier = chain->start();
   chain.reset();  // the node serves one connection at a time
-  const std::unique_ptr<RegtestChain> later = RegtestChain::open(plan, seconds(60)).value();
+  const std::unique_ptr<MinedChain> later = open_chain(plan);
   CHECK(later->start_at({earlier.height, Hash32{1}}).ok());  // of another chain
   node.fail("getblock");
   CHECK_FALSE(later->start_at(earlier).ok());

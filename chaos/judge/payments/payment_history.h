@@ -44,6 +44,9 @@ struct RecordedOperation : ClientRequest {
 struct PaymentHistory : RunRecords {
   std::uint16_t client = 0;   // the source
   bool clients_sign = false;  // by the experiment; set it before read_client()
+  // By key. Set it before read_client() if the payloads are record::ListedPayload. An address is
+  // then any text, and every `amount_sat` is 0.
+  std::optional<std::map<std::string, std::string>> listed_amounts;
   std::optional<RequestingClient> client_key;
   scratch::Stored<RecordedKey> keys;
   scratch::Stored<RecordedOperation> operations;  // in the order of their invokes

@@ -45,7 +45,8 @@ class PaymentReader final : public ClientReader {
   void take_key(Fields& fields, const std::string& name) override {
     record::KeyLine line;
     fields.read_only(line, line.t_us);
-    const auto payload = fields.read<record::PaymentPayload>();
+    const auto payload = history_.listed_amounts ? read_listed(fields, name, record::kRequired)
+                                                 : fields.read<record::PaymentPayload>();
     if (!fields.good()) return;
     RecordedKey key;
     key.at = fields.at();
@@ -54,7 +55,8 @@ class PaymentReader final : public ClientReader {
     key.account = scratch::Text(payload.account);
     key.address = scratch::Text(payload.address);
     key.amount_sat = *payload.amount_sat;
-    const Result<Bytes> script = bitcoin::order_script(key.address);
+    const Result<Bytes> script =
+        history_.listed_amounts ? Bytes{} : bitcoin::order_script(key.address);
     if (!script)
       return fields.fail("address '" + key.address.str() + "': " + script.error().message);
     key.script = to_hex(*script);
@@ -69,11 +71,26 @@ class PaymentReader final : public ClientReader {
     history_.keys.push_back(key);
   }
 
+  // The first payload of a key gives its amount, and every later one must repeat it.
+  record::PaymentPayload read_listed(Fields& fields, const std::string& key,
+                                     record::FieldRule rule) {
+    record::ListedPayload listed{.rule = rule};
+    listed.fields(fields);
+    if (listed.amount.empty() && rule.check != record::FieldRule::Check::Required)
+      return {listed.account, listed.address};
+    if (history_.listed_amounts->emplace(key, listed.amount).first->second != listed.amount)
+      fields.fail("the amount is not that of its key");
+    return {listed.account, listed.address, 0};
+  }
+
   // What it replaces was made before, for the same payment, by a client that uses no keys.
   bool same_order(const RecordedKey& key) const {
     const auto before = keys_.find(key.replaces);
     if (before == keys_.end() || history_.experiment.workload.idempotency) return false;
     const RecordedKey& old = history_.keys[before->second];
+    if (const auto& listed = history_.listed_amounts;
+        listed && listed->at(old.key) != listed->at(key.key))
+      return false;
     return old.account == key.account && old.amount_sat == key.amount_sat;
   }
 
@@ -81,7 +98,10 @@ class PaymentReader final : public ClientReader {
     RecordedOperation op;
     static_cast<ClientRequest&>(op) = sent;
     record::PaymentPayload payload{.rule = record::kOptional};
-    fields.read_only(payload, payload.amount_sat, payload.address, payload.account);
+    if (history_.listed_amounts)
+      payload = read_listed(fields, op.key, record::kOptional);
+    else
+      fields.read_only(payload, payload.amount_sat, payload.address, payload.account);
     op.amount_sat = payload.amount_sat;
     op.address = scratch::Text(payload.address);
     op.account = scratch::Text(payload.account);

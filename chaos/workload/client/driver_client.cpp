@@ -10,6 +10,7 @@
 
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/base/text/secret_text.h"
+#include "chaos/workload/client/driver_calls.h"
 #include "chaos/workload/client/driver_process.h"
 #include "chaos/workload/client/limits.h"
 #include "chaos/workload/client/response_meaning.h"
@@ -25,9 +26,9 @@ constexpr int kDriverProtocolVersion = 1;
 constexpr std::size_t kQuotedErrorLines = 5;
 
 struct OpenCall {
-  std::string key;
+  std::string key = {};
   bool is_status = false;
-  Instant deadline;
+  Instant deadline = {};
   std::uint64_t position = 0;  // of its end in the driver's input
   ServiceClient::Replied done;
 };
@@ -61,7 +62,7 @@ std::string answer_defect(const json& answer, bool is_status) {
   return "";
 }
 
-class DriverClient final : public ServiceClient {
+class DriverClient final : public DriverCalls {
  public:
   DriverClient(runtime::EventLoop& loop, const experiment::ClientPlan& plan,
                experiment::DriverPlan driver)
@@ -81,6 +82,12 @@ class DriverClient final : public ServiceClient {
       return not_sent_.report(why, std::move(done));
     send("status", call, std::move(done));
   }
+  void invoke(const std::string& operation, json arguments, Replied done) override {
+    if (const std::string why = why_not_now(); !why.empty())
+      return not_sent_.report(why, std::move(done));
+    send_request(operation, std::move(arguments), {.done = std::move(done)});
+  }
+  pid_t pid() const override { return process_.pid(); }
   std::string problem() const override;
   bool broken() const override { return !failure_.empty(); }
   std::string quote(const std::string& text) override {
@@ -90,6 +97,7 @@ class DriverClient final : public ServiceClient {
  private:
   std::string why_not_now() const;
   void send(const std::string& operation, const ServiceCall& call, Replied done);
+  void send_request(const std::string& operation, json arguments, OpenCall open);
   void on_line(std::string_view line);
   void on_greeting(const json& greeting);
   void on_answer(json& answer);
@@ -154,16 +162,22 @@ void DriverClient::submit(std::size_t /*endpoint*/, const ServiceCall& call, Rep
 }
 
 void DriverClient::send(const std::string& operation, const ServiceCall& call, Replied done) {
-  json request{{"id", ++last_id_}, {"op", operation}, {"timeout_ms", driver_.timeout_ms}};
-  json& arguments = request["args"];
+  json arguments;
   arguments["id"] = call.key;
   for (const auto& [name, value] : call.values)
     std::visit([&place = arguments[name]](const auto& one) { place = one; }, value);
   if (const auto handle = handles_.find(call.key); handle != handles_.end())
     arguments["handle"] = handle->second;
-  const Instant deadline = loop_.now() + milliseconds(driver_.timeout_ms) + kDriverGrace;
-  open_[last_id_] = {call.key, operation != operation_, deadline, process_.send(request.dump()),
-                     std::move(done)};
+  send_request(operation, std::move(arguments),
+               {.key = call.key, .is_status = operation != operation_, .done = std::move(done)});
+}
+
+void DriverClient::send_request(const std::string& operation, json arguments, OpenCall open) {
+  json request{{"id", ++last_id_}, {"op", operation}, {"timeout_ms", driver_.timeout_ms}};
+  request["args"] = std::move(arguments);
+  open.deadline = loop_.now() + milliseconds(driver_.timeout_ms) + kDriverGrace;
+  open.position = process_.send(request.dump());
+  open_[last_id_] = std::move(open);
   if (!deadline_.armed()) deadline_.arm(open_.begin()->second.deadline);
 }
 
@@ -250,6 +264,14 @@ Result<std::unique_ptr<ServiceClient>> open_driver(runtime::EventLoop& loop,
       std::make_unique<DriverClient>(loop, plan, plan.driver.value_or(experiment::DriverPlan{}));
   if (const Status started = client->start(options.driver_log); !started) return started.error();
   return std::unique_ptr<ServiceClient>(std::move(client));
+}
+
+Result<std::unique_ptr<DriverCalls>> open_driver_calls(runtime::EventLoop& loop,
+                                                       const experiment::DriverPlan& plan,
+                                                       const std::string& log) {
+  auto client = std::make_unique<DriverClient>(loop, experiment::ClientPlan{}, plan);
+  if (const Status started = client->start(log); !started) return started.error();
+  return std::unique_ptr<DriverCalls>(std::move(client));
 }
 
 }  // namespace roulette::chaos::workload

@@ -37,6 +37,7 @@ class DriverProcess {
   // Queues the line. Returns its end in the stream, for is_written().
   std::uint64_t send(const std::string& line);
   [[nodiscard]] bool is_written(std::uint64_t position) const { return position <= written_; }
+  [[nodiscard]] pid_t pid() const { return pid_; }
   // Kills its process group.
   void stop();
   // The last complete lines of its standard error, secrets included.

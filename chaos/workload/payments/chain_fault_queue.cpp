@@ -7,7 +7,6 @@
 
 #include "chaos/fault/injection.h"
 #include "chaos/workload/payments/node_fault.h"
-#include "common/bitcoin/order_address.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -25,7 +24,7 @@ constexpr Duration kTimeToBroadcast = milliseconds(200);  // for the orders that
 
 }  // namespace
 
-ChainFaultQueue::ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain,
+ChainFaultQueue::ChainFaultQueue(runtime::EventLoop& loop, MinedChain& chain,
                                  const PayoutPlan& plan, Duration least_search, View view)
     : loop_(loop),
       chain_(chain),
@@ -60,8 +59,7 @@ void ChainFaultQueue::look() {
   }
   for (const std::vector<Order>& asked = view_.asked(); turn.orders < asked.size(); ++turn.orders) {
     const Order& order = asked[turn.orders];
-    if (const Result<Bytes> script = bitcoin::order_script(order.address))
-      turn.at_node->add_order(*script, order.id);
+    turn.at_node->add_order(chain_.script_of(order.address), order.id);
   }
   switch (turn.at_node->stage()) {
     case Stage::Searching:

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "chaos/workload/payments/chain_control.h"
+#include "chaos/workload/payments/mined_chain.h"
 #include "chaos/workload/payments/payment_plan.h"
-#include "chaos/workload/payments/regtest_chain.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::workload::payments {
@@ -27,7 +27,7 @@ class ChainFaultQueue final : public ChainControl {
     std::function<void()> allow_order;   // one more, if blocks are held
   };
   // `least_search`: how long a fault waits for a payment at least, if the load waits for it.
-  ChainFaultQueue(runtime::EventLoop& loop, RegtestChain& chain, const PayoutPlan& plan,
+  ChainFaultQueue(runtime::EventLoop& loop, MinedChain& chain, const PayoutPlan& plan,
                   Duration least_search, View view);
 
   void inject(const ChainFault& fault, fault::Injection& run) override;
@@ -53,7 +53,7 @@ class ChainFaultQueue final : public ChainControl {
   void end_turn();
 
   runtime::EventLoop& loop_;
-  RegtestChain& chain_;
+  MinedChain& chain_;
   View view_;
   Duration search_limit_;
   std::deque<Turn> turns_;

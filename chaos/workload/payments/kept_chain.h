@@ -15,16 +15,13 @@
 #include <string>
 #include <vector>
 
+#include "chaos/workload/payments/chain_node.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
 #include "chaos/workload/payments/node_rpc.h"
 #include "chaos/workload/payments/sightings.h"
 #include "common/bitcoin/chain_facts.h"
 
 namespace roulette::chaos::workload::payments {
-
-using Txids = std::set<std::string>;
-
-inline constexpr std::size_t kMostNewBlocks = 100'000;  // between two looks at the node
 
 struct KeptBlock {
   std::string hash;
@@ -56,7 +53,7 @@ class KeptChain {
   // How far the chain's time was ahead of the clock at the last follow().
   [[nodiscard]] Duration lead() const { return lead_; }
 
-  // ---- any thread; see RegtestChain ----
+  // ---- any thread; see MinedChain ----
   [[nodiscard]] const ChainPoint& start() const { return start_; }
   [[nodiscard]] std::int64_t arrived(const Bytes& script) const;
   [[nodiscard]] std::int64_t offered(const Bytes& script) const;

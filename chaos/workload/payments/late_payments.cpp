@@ -29,11 +29,20 @@ Status each_line(const fs::path& file, const std::function<Status(const std::str
   return in.eof() ? Status{} : Error{ErrorKind::Io, file.string() + " cannot be read"};
 }
 
+void add_listed_payees(const ListedBlock& block, std::map<std::string, Hash32>& txids) {
+  for (const ListedTransaction& tx : block.transactions) {
+    for (const auto& [address, sum] : paid_by(tx.transfers))
+      txids.emplace(address, bitcoin::txid_from_hex(tx.txid).value_or(Hash32{}));
+  }
+}
+
 Status read_payees(const fs::path& blocks, std::map<std::string, Hash32>& txids) {
   record::LineParser parser;
   return each_line(blocks, [&](const std::string& text) -> Status {
     record::FieldReader line = parser.parse(text);
-    if (line.read<record::StateLineHead>().kind != BlockLine::kKind) return {};
+    const std::string_view kind = line.read<record::StateLineHead>().kind;
+    if (kind == ListedBlock::kKind) add_listed_payees(line.read<ListedBlock>(), txids);
+    if (kind != BlockLine::kKind) return {};
     const auto block = bitcoin::parse_block_hex(line.read<BlockLine>().hex);
     if (!block) return block.error();
     for (std::size_t i = 0; i < block->txids.size(); ++i) {

@@ -9,6 +9,7 @@
 #include <map>
 #include <string>
 
+#include "chaos/workload/payments/chain_node.h"
 #include "chaos/workload/payments/kept_chain.h"
 #include "common/json/json.h"
 
@@ -20,10 +21,7 @@ class NodeControls {
 
   [[nodiscard]] Status mine(std::uint32_t count);
 
-  // What the mempool held right before and right after a change. Set also after an error.
-  struct Mempools {
-    Txids before, after;
-  };
+  using Mempools = ChainNode::Mempools;
   // Lets every transaction in the mempool expire.
   [[nodiscard]] Status empty_mempool(Mempools& seen);
   // Gives the node `count` empty blocks on top of the block `parent`. If they make the longest

@@ -10,7 +10,6 @@
 #include "chaos/workload/payments/wallet_addresses.h"
 #include "common/base/json_text.h"
 #include "common/bitcoin/chain_facts.h"
-#include "common/bitcoin/order_address.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::workload::payments {
@@ -84,23 +83,40 @@ Status find_owners(WalletAddresses& wallet, const std::vector<Order>& orders,
   return {};
 }
 
-// `facts` has the transactions of the blocks.
-void note_arrivals(const std::vector<Order>& orders, std::int64_t fee_sat,
-                   const Sightings& sightings, NodeFacts& facts) {
-  const auto is_mined = [&](const std::string& txid) { return facts.transactions.contains(txid); };
+void note_arrivals(const std::vector<Order>& orders, const Amount& fee, const RecordedChain& chain,
+                   const Sightings& sightings,
+                   const std::function<bool(const std::string& txid)>& is_mined, NodeFacts& facts) {
   for (const Order& order : orders) {
-    const Bytes script = bitcoin::order_script(order.address).value();
-    if (const auto seen = sightings.payment_of(script, order.amount_sat - fee_sat))
+    const Bytes script = chain.script_of(order.address).value();
+    if (const auto seen = sightings.payment_of(script, order.amount - fee))
       facts.arrivals.emplace(order.id, *seen);
     if (std::vector<Lapse> lapses = sightings.lapses_of(script, is_mined); !lapses.empty())
       facts.lapses.emplace(order.id, std::move(lapses));
   }
 }
 
+// A transaction that has failed in its block is gone like one that was replaced.
+NodeFacts listed_facts(const PayoutPlan& plan, const std::vector<Order>& orders,
+                       const RecordedChain& chain, const Sightings& sightings) {
+  NodeFacts out;
+  std::set<std::string> paying;
+  for (const ListedBlock& block : chain.listing.value().blocks) {
+    for (const ListedTransaction& tx : block.transactions) {
+      out.transactions[tx.txid].seen_us = sightings.first_seen_us(tx.txid).value_or(0);
+      if (!paid_by(tx.transfers).empty()) paying.insert(tx.txid);
+    }
+  }
+  note_arrivals(
+      orders, plan.payment.fee_from_amount, chain, sightings,
+      [&](const std::string& txid) { return paying.contains(txid); }, out);
+  return out;
+}
+
 }  // namespace
 
 AskedFacts ask_node_facts(const PayoutPlan& plan, const std::vector<Order>& orders,
                           const RecordedChain& chain, const Sightings& sightings) {
+  if (chain.listing) return {listed_facts(plan, orders, chain, sightings), {}};
   AskedFacts out;
   WalletAddresses wallet(plan);
   AddressedTransactions transactions;
@@ -115,7 +131,9 @@ AskedFacts ask_node_facts(const PayoutPlan& plan, const std::vector<Order>& orde
         "getblock", json::array({bitcoin::txid_to_hex(block.hash), kWithSpentOutputs}));
     out.complete = described ? read_spends(*described, out.facts, transactions) : described.error();
   }
-  note_arrivals(orders, plan.payment.fee_from_amount_sat, sightings, out.facts);
+  note_arrivals(
+      orders, plan.payment.fee_from_amount, chain, sightings,
+      [&](const std::string& txid) { return out.facts.transactions.contains(txid); }, out.facts);
   if (out.complete) out.complete = find_owners(wallet, orders, transactions, out.facts);
   return out;
 }

@@ -6,8 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "common/json/json.h"
-
 namespace roulette::chaos::workload::payments {
 namespace {
 
@@ -25,11 +23,6 @@ std::vector<std::string> those_in(const std::vector<std::string>& txids, const T
   return out;
 }
 
-void add_transactions(const KeptBlock& kept, Txids& out) {
-  for (std::size_t i = 1; i < kept.block.txids.size(); ++i)  // without the coinbase
-    out.insert(bitcoin::txid_to_hex(kept.block.txids[i]));
-}
-
 }  // namespace
 
 void NodeFault::add_order(const Bytes& script, const std::string& id) {
@@ -41,7 +34,7 @@ Txids NodeFault::orders_paid_by(const Txids& txids) const {
   const std::lock_guard lock(orders_mutex_);
   Txids out;
   for (const std::string& txid : txids) {
-    for (const Bytes& script : kept_.scripts_of(txid)) {
+    for (const Bytes& script : node_.scripts_of(txid)) {
       if (orders_.contains(script)) out.insert(orders_.at(script));
     }
   }
@@ -54,30 +47,23 @@ Txids NodeFault::payments_among(const Txids& txids) const {
   return out;
 }
 
-Txids NodeFault::in_last_blocks(std::size_t count) const {
-  Txids out;
-  const std::vector<KeptBlock>& blocks = kept_.blocks();
-  for (std::size_t i = blocks.size() - count; i < blocks.size(); ++i)
-    add_transactions(blocks[i], out);
-  return out;
-}
-
 // A service is most likely to be watching a payment that has just had its first confirmation.
 bool NodeFault::aim(const Txids& mempool) {
-  if (kept_.blocks().size() < undone_blocks()) {
+  if (node_.block_count() < undone_blocks()) {
     accept_old_blocks();  // the missing ones are mined at once, and may be empty
     return false;
   }
   const bool any_block = old_blocks_;
-  if (changes_blocks() && !any_block && kept_.height() <= first_height_) return false;
+  if (changes_blocks() && !any_block && node_.height() <= first_height_) return false;
   const Txids candidates =
-      changes_blocks() ? in_last_blocks(any_block ? fault_.depth : 1) : mempool;
+      changes_blocks() ? node_.mined_from(node_.block_count() - (any_block ? fault_.depth : 1))
+                       : mempool;
   return !payments_among(candidates).empty() && advance(Stage::Searching, Stage::Aimed);
 }
 
 bool NodeFault::wants_block(const Txids& mempool) const {
   return changes_blocks() &&
-         (kept_.blocks().size() < fault_.depth || !payments_among(mempool).empty());
+         (node_.block_count() < fault_.depth || !payments_among(mempool).empty());
 }
 
 Status NodeFault::step() {
@@ -99,24 +85,15 @@ Status NodeFault::step() {
 }
 
 Status NodeFault::ask_node(std::optional<Answers>& out) {
-  const Result<json> info = node_.ask("getblockchaininfo", json::array());
-  Result<Txids> mempool = info ? kept_.read_mempool() : info.error();
-  if (!mempool) return mempool.error();
-  Answers answers{info->value("bestblockhash", ""), info->value("blocks", std::int64_t{0}),
-                  std::move(mempool).value(), Txids{}};
-  const std::vector<KeptBlock>& blocks = kept_.blocks();
-  for (std::size_t i = fork_; i < blocks.size(); ++i) {
-    const Result<json> header = node_.ask("getblockheader", json::array({blocks[i].hash}));
-    if (!header) return header.error();
-    if (header->value("confirmations", 0) > 0) add_transactions(blocks[i], answers.mined);
-  }
-  out = std::move(answers);
+  Result<Answers> answers = node_.answers(fork_);
+  if (!answers) return answers.error();
+  out = std::move(answers).value();
   return {};
 }
 
 Status NodeFault::inject() {
-  if (Status followed = kept_.follow(); !followed) return followed;
-  fork_ = kept_.blocks().size() - undone_blocks();
+  if (Status followed = node_.follow(false); !followed) return followed;
+  fork_ = node_.block_count() - undone_blocks();
   if (Status asked = ask_node(before_); !asked) return asked;
   hit_ = payments_among(changes_blocks() ? before_->mined : before_->mempool);
   if (fault_.action == ChainAction::Confirm) return confirm();
@@ -125,15 +102,15 @@ Status NodeFault::inject() {
       fault_.action != ChainAction::HoldBlocks && fault_.action != ChainAction::Reorganise;
   if (fault_.action != ChainAction::Reorganise) affected_.merge(Txids(before_->mempool));
 
-  NodeControls::Mempools mempools{before_->mempool, {}};
+  ChainNode::Mempools mempools{before_->mempool, {}};
   const Status changed = change_node(mempools);
   if (drops) affected_.merge(Txids(mempools.before));
   mempools.before.merge(Txids(affected_));
   // Also after an error: whatever the node has lost must come back.
-  Status marked = kept_.mark_dropped(mempools.before);
+  Status marked = node_.mark_dropped(mempools.before);
   if (!changed) return changed;
   if (fault_.action == ChainAction::Orphan)
-    kept_.forget(payments_among(affected_));
+    node_.forget(payments_among(affected_));
   else if (!marked)
     return marked;
 
@@ -148,35 +125,34 @@ Status NodeFault::inject() {
 // The node is asked after the first block, so that the proof shows the depth of the payments.
 Status NodeFault::confirm() {
   affected_ = hit_;
-  if (Status mined = controls_.mine(1); !mined) return mined;
-  if (Status followed = kept_.follow(); !followed) return followed;
+  if (Status mined = node_.mine(1); !mined) return mined;
+  if (Status followed = node_.follow(false); !followed) return followed;
   if (Status asked = ask_node(during_); !asked) return asked;
-  return fault_.depth > 1 ? controls_.mine(fault_.depth - 1) : Status{};
+  return fault_.depth > 1 ? node_.mine(fault_.depth - 1) : Status{};
 }
 
-Status NodeFault::change_node(NodeControls::Mempools& mempools) {
+Status NodeFault::change_node(ChainNode::Mempools& mempools) {
   switch (fault_.action) {
     case ChainAction::HoldBlocks:
     case ChainAction::Confirm:
       break;
     case ChainAction::Evict:
-      return controls_.empty_mempool(mempools);
+      return node_.empty_mempool(mempools);
     case ChainAction::Reorganise:
       return replace_blocks();
     case ChainAction::Orphan:
       if (Status replaced = replace_blocks(); !replaced) return replaced;
-      return controls_.empty_mempool(mempools);
+      return node_.empty_mempool(mempools);
     case ChainAction::Lag:
-      return controls_.hide_blocks(kept_.blocks().at(fork_).hash, mempools);
+      return node_.hide_blocks(fork_, mempools);
   }
   return {};
 }
 
 Status NodeFault::replace_blocks() {
   replacing_ = true;
-  const std::string parent = bitcoin::txid_to_hex(kept_.blocks().at(fork_).block.prev);
-  if (Status sent = controls_.submit_branch(parent, fault_.depth + 1); !sent) return sent;
-  Status followed = kept_.follow(true);
+  if (Status sent = node_.replace_blocks(fork_); !sent) return sent;
+  Status followed = node_.follow(true);
   replacing_ = !followed;
   return followed;
 }
@@ -185,22 +161,22 @@ Status NodeFault::replace_blocks() {
 Status NodeFault::watch() {
   const bool in_effect = during_.has_value();
   if (!in_effect || fault_.action != ChainAction::Lag) {
-    if (Status followed = kept_.follow(); !followed) return followed;
+    if (Status followed = node_.follow(false); !followed) return followed;
   }
-  Result<Txids> mempool = kept_.read_mempool();
+  Result<Txids> mempool = node_.read_mempool({});
   if (!mempool) return mempool.error();
   if (in_effect && fault_.action == ChainAction::HoldBlocks) affected_.merge(Txids(*mempool));
   const bool withholds = fault_.action == ChainAction::Evict || fault_.action == ChainAction::Lag;
-  if (!in_effect || !withholds) kept_.give_back(*mempool);
+  if (!in_effect || !withholds) node_.give_back(*mempool);
   return {};
 }
 
 Status NodeFault::restore() {
-  if (Status shown = controls_.show_blocks(); !shown) return shown;
-  if (Status followed = kept_.follow(replacing_); !followed) return followed;
-  Result<Txids> mempool = kept_.read_mempool();
+  if (Status shown = node_.show_blocks(); !shown) return shown;
+  if (Status followed = node_.follow(replacing_); !followed) return followed;
+  Result<Txids> mempool = node_.read_mempool({});
   if (!mempool) return mempool.error();
-  kept_.give_back(*mempool);
+  node_.give_back(*mempool);
   return ask_node(after_);
 }
 

@@ -14,8 +14,7 @@
 
 #include "chaos/fault/fault_facts.h"
 #include "chaos/workload/payments/chain_control.h"
-#include "chaos/workload/payments/kept_chain.h"
-#include "chaos/workload/payments/node_controls.h"
+#include "chaos/workload/payments/chain_node.h"
 
 namespace roulette::chaos::workload::payments {
 
@@ -29,12 +28,8 @@ class NodeFault {
     Ending,     // the thread, once the node is restored
     Over
   };
-  NodeFault(const ChainFault& fault, NodeRpc& node, KeptChain& kept, NodeControls& controls)
-      : fault_(fault),
-        node_(node),
-        kept_(kept),
-        controls_(controls),
-        first_height_(kept.height()) {}
+  NodeFault(const ChainFault& fault, ChainNode& node)
+      : fault_(fault), node_(node), first_height_(node.height()) {}
 
   // ---- any thread ----
   [[nodiscard]] Stage stage() const { return stage_; }
@@ -56,30 +51,23 @@ class NodeFault {
   [[nodiscard]] Status step();
 
  private:
-  struct Answers {
-    std::string tip;
-    std::int64_t height = 0;
-    Txids mempool, mined;
-  };
+  using Answers = ChainNode::Answers;
 
   [[nodiscard]] std::uint32_t undone_blocks() const {
     return fault_.action == ChainAction::Confirm ? 0 : fault_.depth;
   }
   [[nodiscard]] Txids orders_paid_by(const Txids& txids) const;
   [[nodiscard]] Txids payments_among(const Txids& txids) const;
-  [[nodiscard]] Txids in_last_blocks(std::size_t count) const;
   [[nodiscard]] Status ask_node(std::optional<Answers>& out);
   [[nodiscard]] Status inject();
   [[nodiscard]] Status confirm();
-  [[nodiscard]] Status change_node(NodeControls::Mempools& mempools);
+  [[nodiscard]] Status change_node(ChainNode::Mempools& mempools);
   [[nodiscard]] Status replace_blocks();
   [[nodiscard]] Status watch();
   [[nodiscard]] Status restore();
 
   const ChainFault fault_;
-  NodeRpc& node_;
-  KeptChain& kept_;
-  NodeControls& controls_;
+  ChainNode& node_;
   const std::int64_t first_height_;
   std::atomic<Stage> stage_ = Stage::Searching;
   std::atomic<bool> old_blocks_ = false;

@@ -41,7 +41,7 @@ Outcomes OrderOutcomes::look() {
     Followed& followed = followed_[i];
     if (followed.settled && !full) continue;
     const State state = view_.state(orders[i]);
-    const bool paid = state.offered_sat > 0;
+    const bool paid = state.offered > 0;
     const bool failed = state.reported == PaymentStatus::Failed;
     const bool owed = state.accepted && !failed && !paid;
     const bool unreported =
@@ -75,9 +75,9 @@ void OrderOutcomes::note_first_payment(Instant requested) {
 
 void OrderOutcomes::check(const Order& order, const State& state, const Followed& followed) {
   const std::string name = "order " + order.id;
-  if (state.offered_sat > order.amount_sat) {
+  if (state.offered > order.amount) {
     violation_ = name + " was paid more than its amount";
-  } else if (state.offered_sat > 0 && state.reported == PaymentStatus::Failed) {
+  } else if (state.offered > 0 && state.reported == PaymentStatus::Failed) {
     violation_ = name + " was paid, and reported as failed";
   } else if (followed.owed_since && lost_after_ &&
              view_.fault_free_since(std::max(*followed.owed_since, late_payment_)) >=

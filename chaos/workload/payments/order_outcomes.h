@@ -23,7 +23,7 @@ class OrderOutcomes {
     Instant requested{};
     bool accepted = false, in_block = false;
     std::optional<PaymentStatus> reported = {};  // the newest answer of `status`
-    std::int64_t offered_sat = 0;                // in blocks and in the mempool
+    Amount offered = {};                         // in blocks and in the mempool
     bool declined = false;                       // refused, or reported as failed
   };
   struct View {

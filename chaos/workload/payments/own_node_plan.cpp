@@ -46,6 +46,7 @@ std::string OwnNodePlan::direct_rpc() const {
 }
 
 void complete_short_chain(json& system) {
+  if (system.contains(json::json_pointer("/chain/driver"))) return;
   const json parts = system.value("parts", json::object());
   const auto is_local_command = [](const json& part) {
     return part.contains("command") && !part.contains("host");

@@ -11,6 +11,7 @@
 #include "chaos/experiment/read_key.h"
 #include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/chain_faults.h"
+#include "chaos/workload/payments/driver/driver_keys.h"
 #include "chaos/workload/payments/schema.json.h"
 
 namespace roulette::chaos::workload::payments {
@@ -32,6 +33,7 @@ ChainPlan read_chain_plan(const json& object) {
   const json fund = object.value("fund", json(false));
   out.funds_wallets = fund == true;
   if (fund.is_array()) fund.get_to(out.funded_addresses);
+  if (object.contains("driver")) out.driver = read_chain_driver(object.at("driver"));
   return out;
 }
 
@@ -39,6 +41,7 @@ WalletPlan read_wallet_plan(const json& object) {
   WalletPlan out;
   experiment::read_key(object, "name", out.name);
   experiment::read_key(object, "descriptors", out.descriptors);
+  experiment::read_key(object, "addresses", out.addresses);
   experiment::read_key(object, "shared", out.shared);
   experiment::read_key(object, "destinations", out.destinations);
   experiment::read_key(object, "range", out.range);
@@ -56,6 +59,8 @@ bool has_private_key(std::string descriptor) {
 }
 
 Found wallet_defect(const WalletPlan& wallet) {
+  if (!wallet.addresses.empty() && wallet.shared)
+    return PlanDefect{"/payment/wallet", "give only one of `addresses` and `shared`"};
   if ((wallet.name ? 1 : 0) + (wallet.descriptors.empty() ? 0 : 1) + (wallet.shared ? 1 : 0) > 1)
     return PlanDefect{"/payment/wallet", "give only one of `name`, `descriptors` and `shared`"};
   if (std::ranges::none_of(wallet.descriptors, has_private_key) &&
@@ -71,7 +76,7 @@ std::shared_ptr<experiment::SystemWorkload> read_payout(const json& system) {
   out->chain = read_chain_plan(system.at("chain"));
   if (system.at("chain").contains("node"))
     out->chain.rpc = out->chain.node.emplace(read_own_node(system)).direct_rpc();
-  out->payment = read_payment(system.at("payment"));
+  out->payment = read_payment(system.at("payment"), out->chain.driver.has_value());
   out->payment.node_cookie = out->chain.cookie;
   return out;
 }
@@ -82,6 +87,7 @@ Found chain_keys_defect(const json& extension) {
     return PlanDefect{"/system",
                       "`chain` is missing: payments are judged from a regtest node's blocks. Name "
                       "yours with `rpc` and `cookie`, or add `node` to have the run start one"};
+  if (Found defect = driver_keys_defect(extension)) return defect;
   Found defect = system.at("chain").contains("node") ? own_node_defect(system) : Found{};
   if (defect) defect->pointer.insert(0, "/system");
   return defect;
@@ -117,7 +123,7 @@ experiment::WorkloadKind payment_kind() {
 
 WalletUse WalletPlan::use() const {
   if (shared) return WalletUse::Shared;
-  return name || !descriptors.empty() ? WalletUse::Named : WalletUse::Unnamed;
+  return name || !descriptors.empty() || !addresses.empty() ? WalletUse::Named : WalletUse::Unnamed;
 }
 
 bool PayoutPlan::is_witness(const experiment::PartPlan& part) const {
@@ -127,7 +133,8 @@ bool PayoutPlan::is_witness(const experiment::PartPlan& part) const {
 }
 
 std::map<std::string, std::string> PayoutPlan::own_targets() const {
-  return {{kChainVictim, "regtest node at " + without_secrets(chain.rpc)}};
+  return {{kChainVictim, (chain.driver ? "development node at " : "regtest node at ") +
+                             without_secrets(chain.rpc)}};
 }
 
 void PayoutPlan::add_own_parts(experiment::SystemPlan& system) const {
@@ -142,7 +149,7 @@ Found PayoutPlan::plan_defect(const experiment::SystemPlan& /*system*/) const {
 }
 
 Found PayoutPlan::load_defect(const experiment::WorkloadPlan& load) const {
-  if (load.min_amount_sat > 2 * payment.fee_from_amount_sat) return std::nullopt;
+  if (load.min_amount_sat > 2 * fee_from_amount_sat()) return std::nullopt;
   return PlanDefect{"/min_amount_sat",
                     "it must be more than twice fee_from_amount_sat, or one payment cannot be "
                     "distinguished from two"};
@@ -159,7 +166,7 @@ std::string PayoutPlan::own_terms(const experiment::SystemPlan& /*system*/) cons
   json out{{"accepted", payment.accepted},
            {"refused", payment.refused},
            {"confirmations", chain.confirmations},
-           {"fee_from_amount_sat", payment.fee_from_amount_sat},
+           {"fee_from_amount_sat", fee_from_amount_sat()},
            {"paid_within_us", nullptr},
            {"status", payment.status.has_value()}};
   if (chain.hold_blocks_s != kDefaultHoldBlocksS)  // older records lack the key
@@ -167,7 +174,12 @@ std::string PayoutPlan::own_terms(const experiment::SystemPlan& /*system*/) cons
   if (payment.paid_within_s)
     out["paid_within_us"] = std::int64_t{*payment.paid_within_s} * 1'000'000;
   if (payment.success_percent) out["success_percent"] = *payment.success_percent;
-  if (payment.max_fee_sat) out["max_fee_sat"] = *payment.max_fee_sat;
+  if (chain.driver) {
+    out["chain_driver"]["fee_from_amount"] = payment.fee_from_amount.text();
+    if (payment.max_fee) out["chain_driver"]["max_fee"] = payment.max_fee->text();
+  } else if (payment.max_fee) {
+    out["max_fee_sat"] = payment.max_fee->small().value_or(0);
+  }
   if (payment.wallet.use() != WalletUse::Unnamed)
     out["wallet"] = payment.wallet.shared ? "shared" : "named";
   return out.dump();
@@ -179,21 +191,26 @@ experiment::ExploreTerms PayoutPlan::explore_terms(const experiment::Experiment&
   if (chain.node) out.copied_folders.push_back(chain.node->folder);
   // The manual asks for a hold that is longer than any lease, so it is the best guess.
   if (chain.hold_blocks_s > 0) out.pause_ms = chain.hold_blocks_s * 1000;
+  if (chain.driver) return with_chain_driver(std::move(out));
   out.max_amount_sat = static_cast<std::uint64_t>(explored.workload.max_amount_sat);
   return out;
 }
 
-PaymentPlan read_payment(const json& object) {
-  const Placeholders placeholders{{"id", "address", "amount_btc", "amount_sat"},
-                                  {"amount_sat", "amount_btc"}};
+PaymentPlan read_payment(const json& object, bool has_chain_driver) {
+  const Placeholders placeholders =
+      has_chain_driver ? Placeholders{{"id", "address", "amount", "amount_decimal"},
+                                      {"amount", "amount_decimal"}}
+                       : Placeholders{{"id", "address", "amount_btc", "amount_sat"},
+                                      {"amount_sat", "amount_btc"}};
   PaymentPlan out;
   static_cast<experiment::ClientPlan&>(out) =
       experiment::read_client_plan(object, {"pay", placeholders, false});
   experiment::read_key(object, "paid_within_s", out.paid_within_s);
   experiment::read_key(object, "wait_for_open_s", out.wait_for_open_s);
-  experiment::read_key(object, "fee_from_amount_sat", out.fee_from_amount_sat);
+  out.fee_from_amount = object.value("fee_from_amount_sat", std::int64_t{0});
   experiment::read_key(object, "success_percent", out.success_percent);
-  experiment::read_key(object, "max_fee_sat", out.max_fee_sat);
+  if (object.contains("max_fee_sat")) out.max_fee = object.at("max_fee_sat").get<std::int64_t>();
+  if (has_chain_driver) read_driver_amounts(object, out);
   if (object.contains("wallet")) out.wallet = read_wallet_plan(object.at("wallet"));
   using enum bitcoin::ScriptType;
   for (const bitcoin::ScriptType type : {P2pkh, P2sh, P2wpkh, P2wsh, P2tr}) {

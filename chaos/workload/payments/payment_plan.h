@@ -30,12 +30,14 @@ struct ChainPlan {
   std::optional<OwnNodePlan> node = {};               // `rpc` is then its direct_rpc()
   bool funds_wallets = false;                         // see funding.h
   std::vector<std::string> funded_addresses = {};
+  std::optional<experiment::DriverPlan> driver = {};  // it reads the chain, which is not Bitcoin's
 };
 
-// At most one of `name`, `descriptors` and `shared` is set.
+// At most one of `name`, `descriptors`, `addresses` and `shared` is set.
 struct WalletPlan {
   std::optional<std::string> name;  // of a wallet of the node
   std::vector<std::string> descriptors;
+  std::vector<std::string> addresses;  // with a chain driver
   bool shared = false;
   std::vector<std::string> destinations;  // addresses or descriptors that it may also pay
   std::uint32_t range = 10'000;           // addresses of each ranged descriptor
@@ -46,10 +48,11 @@ struct WalletPlan {
 struct PaymentPlan : experiment::ClientPlan {
   std::string node_cookie;  // of ChainPlan: the service's errors can quote it
   std::optional<std::uint32_t> paid_within_s;
-  std::uint32_t wait_for_open_s = 120;   // after the load, for orders that are still open
-  std::int64_t fee_from_amount_sat = 0;  // most that the service may keep back
+  std::uint32_t wait_for_open_s = 120;  // after the load, for orders that are still open
+  Amount fee_from_amount;               // most that the service may keep back
   std::optional<std::uint32_t> success_percent;
-  std::optional<std::int64_t> max_fee_sat;
+  std::optional<Amount> max_fee;
+  Amount min_amount, max_amount;  // of an order, with a chain driver
   WalletPlan wallet;
   std::optional<bitcoin::ScriptType> address_type;
 };
@@ -57,6 +60,11 @@ struct PaymentPlan : experiment::ClientPlan {
 struct PayoutPlan final : experiment::SystemWorkload {
   ChainPlan chain;
   PaymentPlan payment;
+
+  // 0 with a chain driver.
+  [[nodiscard]] std::int64_t fee_from_amount_sat() const {
+    return chain.driver ? 0 : payment.fee_from_amount.small().value_or(0);
+  }
 
   const experiment::ClientPlan& client_plan() const override { return payment; }
   std::string witness_url() const override { return chain.rpc; }
@@ -78,7 +86,7 @@ struct PayoutPlan final : experiment::SystemWorkload {
 [[nodiscard]] experiment::WorkloadKind payment_kind();
 
 // Of an object that the schema accepted.
-[[nodiscard]] PaymentPlan read_payment(const json& object);
+[[nodiscard]] PaymentPlan read_payment(const json& object, bool has_chain_driver = false);
 // The pointer starts at `system`.
 [[nodiscard]] std::optional<PlanDefect> payment_defect(const PaymentPlan& plan);
 

@@ -39,6 +39,16 @@ void write_node_facts(record::RecordWriter& payments, std::int64_t at_us, const 
     payments.write(EarlierSignature::kKind, at_us, EarlierSignature(signature));
 }
 
+void write_listing(record::RecordWriter& blocks, std::int64_t at_us, const ChainListing& listing) {
+  blocks.write(DriverLine::kKind, at_us, DriverLine(listing.driver));
+  for (const ListedBlock& block : listing.blocks)
+    blocks.write(ListedBlock::kKind, at_us, ListedBlock(block));
+  for (const BalanceLine& balance : listing.balances)
+    blocks.write(BalanceLine::kKind, at_us, BalanceLine(balance));
+  for (const std::string& txid : listing.dropped)
+    blocks.write(kDroppedKind, at_us, UnminedLine{txid});
+}
+
 }  // namespace
 
 void write_point(record::RecordWriter& file, std::string_view kind, std::int64_t at_us,
@@ -78,6 +88,7 @@ void Recorder::message(const record::TapMessage& message) {
 Status Recorder::close(const RecordedChain& chain, const NodeFacts& node, std::int64_t at_us) {
   record::RecordWriter& blocks = state_->blocks;
   write_point(blocks, ChainPointLine::kStart, at_us, chain.start);
+  if (chain.listing) write_listing(blocks, at_us, *chain.listing);
   for (const Bytes& raw : chain.blocks)
     blocks.write(BlockLine::kKind, at_us, BlockLine{to_hex(raw)});
   for (const std::string& txid : chain.unmined)

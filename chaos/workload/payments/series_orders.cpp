@@ -35,11 +35,11 @@ void begin_order_file(record::RecordWriter& file, const ChainPoint& start, const
   write_point(file, ChainPointLine::kStart, 0, start);
 }
 
-std::int64_t newly_paid_sat(const EarlierOrder& order, const std::vector<Payee>& payees) {
-  std::int64_t out = 0;
+Amount newly_paid(const EarlierOrder& order, const std::vector<Payee>& payees) {
+  Amount out;
   for (const Payee& payee : payees) {
     if (payee.address == order.address && std::ranges::count(order.txids, payee.txid) == 0)
-      out += payee.sat;
+      out += payee.amount;
   }
   return out;
 }
@@ -51,9 +51,9 @@ Status take_from_old_chain(std::vector<EarlierOrder> orders, const std::vector<P
                            NodeFacts& facts) {
   Status out;
   for (EarlierOrder& order : orders) {
-    const std::int64_t paid_sat = newly_paid_sat(order, payees);
-    if (paid_sat > order.owed_sat && !order.txids.empty()) {
-      order.owed_sat = paid_sat;
+    const Amount paid = newly_paid(order, payees);
+    if (paid > order.owed && !order.txids.empty()) {
+      order.owed = paid;
       out = Error{ErrorKind::Corrupt,
                   "order " + order.id + " of " + order.run +
                       " was paid again after the node had lost blocks: keep the node's chain "
@@ -92,8 +92,7 @@ Status SeriesOrders::note(const Order& order, const ChainPoint& start) {
     begun = sent_.emplace().create(folder_, {name.c_str(), kSeriesFormat});
     begin_order_file(*sent_, start, start);
   }
-  sent_->write(EarlierOrder::kKind, 0,
-               EarlierOrder{run_, order.id, order.address, order.amount_sat});
+  sent_->write(EarlierOrder::kKind, 0, EarlierOrder{run_, order.id, order.address, order.amount});
   return begun ? sent_->status() : begun;
 }
 
@@ -142,7 +141,7 @@ Status SeriesOrders::close(const std::vector<EarlierOrder>& own, const RecordedC
   OrderBook book;
   for (const EarlierOrder& order : facts.earlier) book.add(order);
   for (const EarlierOrder& order : own) book.add(order);
-  book.pay(run_, payees);
+  book.pay(run_, chain);
   const Status written = write(chain, book);
   if (!read) return read;
   return written ? settled : written;

@@ -4,22 +4,23 @@
 #include <algorithm>
 #include <utility>
 
+#include "chaos/record/flat_fields.h"
+#include "chaos/record/payment_lines.h"
 #include "chaos/workload/payments/payment_answer.h"
-#include "common/base/strings.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
 
 constexpr std::size_t kStatesAtOnce = 8;
-constexpr std::int64_t kSatPerBitcoin = 100'000'000;
+constexpr std::size_t kBitcoinDecimals = 8;
 
-ServiceCall call_for(const Order& order) {
-  const std::string amount_btc =
-      formatted("%lld.%08lld", static_cast<long long>(order.amount_sat / kSatPerBitcoin),
-                static_cast<long long>(order.amount_sat % kSatPerBitcoin));
-  return {
-      order.id,
-      {{"address", order.address}, {"amount_sat", order.amount_sat}, {"amount_btc", amount_btc}}};
+Order ordered_by(const Operation& operation, bool is_listed) {
+  if (!is_listed) {
+    const workload::PayerOrder wanted = order_of(operation);
+    return {wanted.key, wanted.address, wanted.amount_sat};
+  }
+  const auto payload = record::unflatten<record::ListedPayload>(operation.payload);
+  return {operation.key, std::string(payload.address), Amount::parse(payload.amount).value()};
 }
 
 bool is_not_found(const Reply& reply) {
@@ -46,15 +47,28 @@ Result<std::unique_ptr<ServicePayer>> ServicePayer::create(runtime::EventLoop& l
                                                            const PaymentPlan& plan,
                                                            const std::string& driver_log) {
   RequestTemplate node;
-  node.headers = {{"Authorization", {HeaderValue::From::Cookie, plan.node_cookie}}};
+  if (!plan.node_cookie.empty())
+    node.headers = {{"Authorization", {HeaderValue::From::Cookie, plan.node_cookie}}};
   Result<std::unique_ptr<ServiceClient>> service = open_client(loop, plan, {driver_log, {node}});
   if (!service) return service.error();
   return std::unique_ptr<ServicePayer>(new ServicePayer(loop, plan, std::move(service).value()));
 }
 
+ServiceCall ServicePayer::call_for(const Order& order) const {
+  if (listed_decimals_) {
+    return {order.id,
+            {{"address", order.address},
+             {"amount", order.amount.text()},
+             {"amount_decimal", order.amount.with_decimals(*listed_decimals_)}}};
+  }
+  return {order.id,
+          {{"address", order.address},
+           {"amount_sat", order.amount.small().value()},
+           {"amount_btc", order.amount.with_decimals(kBitcoinDecimals)}}};
+}
+
 void ServicePayer::submit(std::size_t endpoint, const Operation& operation, Answered done) {
-  const workload::PayerOrder wanted = order_of(operation);
-  const Order order{wanted.key, wanted.address, wanted.amount_sat};
+  const Order order = ordered_by(operation, listed_decimals_.has_value());
   if (listed_.emplace(order.id, asked_.size()).second) {
     asked_.push_back(order);
     requested_.push_back(loop_.now());

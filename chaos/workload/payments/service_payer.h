@@ -35,6 +35,8 @@ class ServicePayer final : public Client {
   void query(std::size_t endpoint, const std::string& key, const std::string& id,
              Answered done) override;
 
+  // Before the first order, if a chain driver makes them: the decimals of its asset.
+  void pay_listed(std::size_t decimals) { listed_decimals_ = decimals; }
   // `take` gets each order before its first request.
   void on_new_order(std::function<void(const Order&)> take) { on_new_order_ = std::move(take); }
   // What was asked for, and what of it was accepted, each once.
@@ -62,6 +64,7 @@ class ServicePayer final : public Client {
  private:
   struct Round;
   ServicePayer(runtime::EventLoop& loop, PaymentPlan plan, std::unique_ptr<ServiceClient> service);
+  [[nodiscard]] ServiceCall call_for(const Order& order) const;
   void ask_state(std::size_t endpoint, const Order& order, Answered done);
   void ask_in_round(const std::shared_ptr<Round>& round, const Order& order, std::size_t endpoint,
                     std::size_t tries_left);
@@ -71,6 +74,7 @@ class ServicePayer final : public Client {
   PaymentPlan plan_;
   std::unique_ptr<ServiceClient> service_;  // its callbacks end with it
   std::vector<std::string> endpoints_;
+  std::optional<std::size_t> listed_decimals_;
   std::function<void(const Order&)> on_new_order_;
   std::vector<Order> asked_, accepted_;
   std::vector<Instant> requested_;                   // of each of `asked_`

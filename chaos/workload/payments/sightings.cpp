@@ -26,10 +26,15 @@ void Sightings::listed(const std::set<std::string>& mempool, std::int64_t asked_
 void Sightings::fetched(const std::string& txid, const bitcoin::Transaction& transaction,
                         std::int64_t now_us) {
   if (transaction.is_coinbase()) return;
-  see(txid, now_us);
-  std::map<Bytes, std::int64_t> sums;
+  std::map<Bytes, Amount> sums;
   for (const bitcoin::TxOut& output : transaction.outputs) sums[output.script] += output.amount_sat;
-  for (const auto& [script, sat] : sums) paid_sat_[script][txid] = sat;
+  fetched(txid, sums, now_us);
+}
+
+void Sightings::fetched(const std::string& txid, const std::map<Bytes, Amount>& sums,
+                        std::int64_t now_us) {
+  see(txid, now_us);
+  for (const auto& [script, amount] : sums) paid_[script][txid] = amount;
 }
 
 void Sightings::forget(const std::string& txid) {
@@ -38,19 +43,20 @@ void Sightings::forget(const std::string& txid) {
 
 std::vector<Sightings::PayingTransaction> Sightings::paying(const Bytes& script) const {
   std::vector<PayingTransaction> out;
-  const auto paid = paid_sat_.find(script);
-  if (paid == paid_sat_.end()) return out;
-  for (const auto& [txid, sat] : paid->second) {
-    if (current_.contains(txid)) out.push_back({current_.at(txid), txid, sat});
+  const auto paid = paid_.find(script);
+  if (paid == paid_.end()) return out;
+  for (const auto& [txid, amount] : paid->second) {
+    if (current_.contains(txid)) out.push_back({current_.at(txid), txid, amount});
   }
   std::ranges::sort(out, {}, [](const PayingTransaction& one) { return one.sighting.seen_us; });
   return out;
 }
 
-std::optional<Sighting> Sightings::payment_of(const Bytes& script, std::int64_t least_sat) const {
+std::optional<Sighting> Sightings::payment_of(const Bytes& script, const Amount& least) const {
+  Amount sum;
   for (const PayingTransaction& one : paying(script)) {
-    least_sat -= one.sat;
-    if (least_sat <= 0) return one.sighting;
+    sum += one.amount;
+    if (sum >= least) return one.sighting;
   }
   return std::nullopt;
 }

@@ -25,13 +25,14 @@ class Sightings {
   // The run has the bytes of a transaction, from the mempool or a block.
   void fetched(const std::string& txid, const bitcoin::Transaction& transaction,
                std::int64_t now_us);
+  // Likewise, with what it pays to each script.
+  void fetched(const std::string& txid, const std::map<Bytes, Amount>& sums, std::int64_t now_us);
   // The run took it from the node for good. It counts again from when the node next has it.
   void forget(const std::string& txid);
 
   // When transactions that pay at least so much to the script had reached the node. One that was
   // replaced counts, so a fee bump does not make a payment late.
-  [[nodiscard]] std::optional<Sighting> payment_of(const Bytes& script,
-                                                   std::int64_t least_sat) const;
+  [[nodiscard]] std::optional<Sighting> payment_of(const Bytes& script, const Amount& least) const;
   // The times in which the node had none of the transactions that pay the script, between two of
   // them. They end with the first one that `is_mined`: any other has left the node for good.
   [[nodiscard]] std::vector<Lapse> lapses_of(
@@ -43,7 +44,7 @@ class Sightings {
   struct PayingTransaction {
     Sighting sighting;
     std::string txid;
-    std::int64_t sat = 0;
+    Amount amount = {};
   };
 
   void see(const std::string& txid, std::int64_t now_us);
@@ -55,7 +56,7 @@ class Sightings {
   std::map<std::string, Sighting> current_;
   std::set<std::string> present_;                // in the last listing, or fetched since
   std::map<std::string, std::int64_t> gone_us_;  // of the others: the listing that first lacked it
-  std::map<Bytes, std::map<std::string, std::int64_t>> paid_sat_;  // by script and txid
+  std::map<Bytes, std::map<std::string, Amount>> paid_;  // by script and txid
 };
 
 }  // namespace roulette::chaos::workload::payments

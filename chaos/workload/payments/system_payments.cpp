@@ -8,28 +8,31 @@
 #include <set>
 #include <utility>
 
+#include "chaos/base/process/command_check.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/base/text/secret_text.h"
 #include "chaos/record/system_files.h"
 #include "chaos/targets/system/system_subject.h"
 #include "chaos/workload/payments/answer_hold.h"
+#include "chaos/workload/payments/bitcoin_node.h"
 #include "chaos/workload/payments/block_hold.h"
 #include "chaos/workload/payments/broadcast_log.h"
 #include "chaos/workload/payments/chain_fault_queue.h"
+#include "chaos/workload/payments/driver/driver_node.h"
+#include "chaos/workload/payments/driver/listed_orders.h"
 #include "chaos/workload/payments/funding.h"
 #include "chaos/workload/payments/judge/after_faults.h"
+#include "chaos/workload/payments/mined_chain.h"
 #include "chaos/workload/payments/node_facts.h"
 #include "chaos/workload/payments/open_orders.h"
 #include "chaos/workload/payments/order_outcomes.h"
 #include "chaos/workload/payments/recorder.h"
-#include "chaos/workload/payments/regtest_chain.h"
 #include "chaos/workload/payments/series_coins.h"
 #include "chaos/workload/payments/series_nonces.h"
 #include "chaos/workload/payments/series_orders.h"
 #include "chaos/workload/payments/service_payer.h"
 #include "chaos/workload/payments/wallet_addresses.h"
 #include "chaos/workload/payments/which_node.h"
-#include "common/bitcoin/order_address.h"
 #include "common/bitcoin/transaction.h"
 
 namespace roulette::chaos::workload::payments {
@@ -79,6 +82,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   }
   std::optional<std::string> hopeless(bool rejecting) override {
     if (payer_->service().broken()) return payer_->service().problem();
+    if (std::string failure = chain_->failure(); !failure.empty()) return failure;
     return orders_->hopeless(rejecting);
   }
   std::vector<std::string> waiting(Instant requested_by) const override;
@@ -127,6 +131,11 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
  private:
   bool is_in_block(const Order& order) const { return chain_->arrived(order.address) > 0; }
   bool pays_order(const std::vector<Bytes>& scripts) const;
+  Status open_regtest(const targets::Say& say, Duration limit);
+  Status open_by_driver(const targets::Say& say, Duration limit);
+  void keep_chain(std::unique_ptr<ChainNode> node, const std::string& network,
+                  const targets::Say& say);
+  bool lacks_addresses() const { return driver_ != nullptr && !driver_->has_addresses(); }
   void continue_series();
   void watch_orders();
   void stop_mining();
@@ -147,14 +156,15 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   std::optional<SeriesOrders> series_;
   std::string series_folder_;
   Status series_status_;  // its first error; the export returns it, so that no stop excuses it
-  std::unique_ptr<RegtestChain> chain_;  // these seven exist once it has started
+  std::unique_ptr<MinedChain> chain_;  // these seven exist once it has started
   std::unique_ptr<ServicePayer> payer_;
-  std::optional<PaymentGenerator> generator_;
+  std::unique_ptr<Generator> generator_;
   std::optional<BlockHold> hold_;
   std::optional<OpenOrders> orders_;
   std::optional<OrderOutcomes> outcomes_;
   std::optional<ChainFaultQueue> chain_faults_;
   std::optional<AnswerHold> answer_hold_;  // then, if blocks are held around faults
+  DriverNode* driver_ = nullptr;           // the node of `chain_`, if a driver reads it
   std::set<std::string> delivered_;        // transactions that the service has heard of
   BroadcastLog broadcasts_;
   std::uint64_t faults_ = 0;
@@ -175,33 +185,56 @@ Status SystemPayments::join_series(const std::string& folder) {
   return {};
 }
 
-Status SystemPayments::start(const targets::Say& say) {
-  const Duration longest_start = seconds(experiment::longest_start_s(system_.plan().parts));
-  Result<std::unique_ptr<RegtestChain>> chain =
-      RegtestChain::open(plan_.chain, std::max(targets::kSystemStartLimit, longest_start));
-  if (!chain) return chain.error();
+Status SystemPayments::open_regtest(const targets::Say& say, Duration limit) {
+  Result<std::unique_ptr<ChainNode>> node = open_bitcoin_node(plan_.chain, limit);
+  if (!node) return node.error();
   const Result<bool> funded = fund_service(plan_.chain);
   if (!funded) return funded.error();
   if (*funded) {
     say("chain: the service had no coins, so some were mined for it");
-    chain = RegtestChain::open(plan_.chain, std::max(targets::kSystemStartLimit, longest_start));
-    if (!chain) return chain.error();
+    node = open_bitcoin_node(plan_.chain, limit);
+    if (!node) return node.error();
   }
-  chain_ = std::move(chain).value();
-  say("chain: regtest at " + without_secrets(plan_.chain.rpc) + ", block " +
-      std::to_string(chain_->start().height));
+  keep_chain(std::move(node).value(), "regtest", say);
   if (Status noted = plan_.chain.node ? note_chain_in_use(*plan_.chain.node) : Status{}; !noted)
     return noted;
-  if (Status valid = WalletAddresses(plan_).check_descriptors(); !valid) return valid;
+  generator_ = std::make_unique<PaymentGenerator>(
+      experiment_.workload, seed_, std::vector<std::string>{record::kServiceEndpoint},
+      plan_.payment.address_type);
+  return WalletAddresses(plan_).check_descriptors();
+}
+
+Status SystemPayments::open_by_driver(const targets::Say& say, Duration limit) {
+  Result<std::unique_ptr<DriverNode>> node =
+      DriverNode::open(plan_, seed_, run_dir_ + kChainDriverLog, limit);
+  if (!node) return node.error();
+  driver_ = node->get();
+  keep_chain(std::move(node).value(), driver_->network(), say);
+  generator_ =
+      std::make_unique<ListedOrders>(plan_.payment, [this] { return driver_->take_address(); });
+  return driver_->check_faults(experiment_.faults);
+}
+
+void SystemPayments::keep_chain(std::unique_ptr<ChainNode> node, const std::string& network,
+                                const targets::Say& say) {
+  chain_ = std::make_unique<MinedChain>(std::move(node), milliseconds(plan_.chain.mine_every_ms));
+  say("chain: " + network + " at " + without_secrets(plan_.chain.rpc) + ", block " +
+      std::to_string(chain_->start().height));
+}
+
+Status SystemPayments::start(const targets::Say& say) {
+  const Duration limit = std::max(targets::kSystemStartLimit,
+                                  seconds(experiment::longest_start_s(system_.plan().parts)));
+  if (Status opened = plan_.chain.driver ? open_by_driver(say, limit) : open_regtest(say, limit);
+      !opened)
+    return opened;
   // Only now: a request may need the node's cookie, which it writes after it has opened its port.
   Result<std::unique_ptr<ServicePayer>> payer =
       ServicePayer::create(loop_, plan_.payment, run_dir_ + kDriverLog);
   if (!payer) return payer.error();
   payer_ = std::move(payer).value();
+  if (driver_ != nullptr) payer_->pay_listed(driver_->decimals());
   if (series_) continue_series();
-  generator_.emplace(experiment_.workload, seed_,
-                     std::vector<std::string>{record::kServiceEndpoint},
-                     plan_.payment.address_type);
   watch_orders();
   const auto until_fault = [this](const record::TapMessage& request) {
     return system_.answers_until_fault(request);
@@ -268,7 +301,7 @@ void SystemPayments::stop_mining() {
 
 // The orders that a hold has room for are left to a sequence.
 bool SystemPayments::admit() {
-  if (chain_faults_->pauses_orders() || is_saturated()) return false;
+  if (chain_faults_->pauses_orders() || is_saturated() || lacks_addresses()) return false;
   if (experiment_.sequence &&
       (hold_->active() || !outcomes_->has_room() || outcomes_->has_backlog()))
     return false;
@@ -277,7 +310,7 @@ bool SystemPayments::admit() {
 
 // A question about an older order could pass a point that is armed for this one.
 bool SystemPayments::admit_extra() {
-  if (chain_faults_->pauses_orders() || is_saturated()) return false;
+  if (chain_faults_->pauses_orders() || is_saturated() || lacks_addresses()) return false;
   if (!outcomes_->has_room() || (!hold_->active() && !hold_->admit_order())) return false;
   no_questions_until_ = loop_.now() + kOrderLook;
   return true;
@@ -413,8 +446,7 @@ std::string SystemPayments::why_no_rejection_of(const record::TapMessage& broadc
 bool SystemPayments::pays_order(const std::vector<Bytes>& scripts) const {
   const std::vector<Order>& orders = payer_->asked();
   return std::any_of(orders.rbegin(), orders.rend(), [&](const Order& order) {
-    const Result<Bytes> script = bitcoin::order_script(order.address);
-    return script && std::ranges::find(scripts, *script) != scripts.end();
+    return std::ranges::find(scripts, chain_->script_of(order.address)) != scripts.end();
   });
 }
 
@@ -433,7 +465,8 @@ void SystemPayments::ask_complete(std::function<void(Result<bool>)> done) {
   }
   // The first round asks about every order: one without an answer may be open at the service.
   if (!look.over && ask_open(asked_all_ ? look.open : payer_->asked())) asked_all_ = true;
-  const bool over = (look.over || payer_->service().broken()) && !hold_->active();
+  const bool over =
+      ((look.over || payer_->service().broken()) && !hold_->active()) || !chain_->failure().empty();
   loop_.post([over, done = std::move(done)] { done(over); });
 }
 
@@ -495,14 +528,15 @@ Status SystemPayments::export_records(const targets::Say& say) {
 Status SystemPayments::leave_series(const RecordedChain& chain, NodeFacts& facts) {
   std::vector<EarlierOrder> own;
   for (const Order& order : payer_->asked()) {
-    own.push_back({series_->run(), order.id, order.address,
-                   payer_->is_declined(order) ? 0 : order.amount_sat});
+    own.push_back(
+        {series_->run(), order.id, order.address, payer_->is_declined(order) ? 0 : order.amount});
   }
   const Status compared = compare_series_nonces(series_folder_, series_->run(), chain, facts);
   if (!compared && series_status_)
     series_status_ = compared.error().with_context("the nonces of the series were not compared");
-  const Status shared =
-      share_usual_coins(series_folder_, series_->run(), payer_->asked(), chain, facts);
+  const Status shared = chain.listing ? Status{}
+                                      : share_usual_coins(series_folder_, series_->run(),
+                                                          payer_->asked(), chain, facts);
   if (!shared && series_status_)
     series_status_ = shared.error().with_context("the coins of the series were not compared");
   const Status closed = series_->close(own, chain, facts);
@@ -539,6 +573,11 @@ targets::Checked check_payment_setup(runtime::EventLoop& /*loop*/,
 
 targets::Checked check_chain(runtime::EventLoop& /*loop*/, const experiment::SystemPlan& system) {
   const PayoutPlan& plan = payout_plan(system);
+  if (const std::optional<experiment::DriverPlan>& driver = plan.chain.driver) {
+    const Status found = check_command_line(driver->command);
+    if (!found) return targets::unless_started(system, found.error().with_context("chain driver"));
+    return "the run would start the chain driver " + quoted_command(driver->command);
+  }
   if (const std::optional<OwnNodePlan>& node = plan.chain.node) {
     if (const Status startable = check_own_node(*node); !startable) return startable.error();
     return "the run would start a regtest node in " + node->folder + ", at " + node->rpc;
@@ -547,7 +586,7 @@ targets::Checked check_chain(runtime::EventLoop& /*loop*/, const experiment::Sys
     return quoted_command({plan.chain.rpc}) + ", of a part that would be started";
   if (targets::is_beyond_dry_run(plan.chain.rpc))
     return quoted_command({plan.chain.rpc}) + targets::kNeedsAgent;
-  const auto chain = RegtestChain::open(plan.chain, {});
+  const auto chain = open_bitcoin_node(plan.chain, {});
   if (!chain) return chain.error();
   if (const Status valid = WalletAddresses(plan).check_descriptors(); !valid) return valid.error();
   return "regtest at " + quoted_command({plan.chain.rpc}) + ", block " +

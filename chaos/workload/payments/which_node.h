@@ -1,7 +1,7 @@
 // Which part of somebody's system is the Bitcoin node.
 //
 // Invariant: by what is meant, not by how the file spells it. A node that is missed here forgets
-// blocks at its kill, which RegtestChain::lost_blocks() tells.
+// blocks at its kill, which MinedChain::lost_blocks() tells.
 #pragma once
 
 #include <string>

@@ -31,8 +31,9 @@ double time_after_cells_s(const PayoutPlan& plan) {
 // What the file waives in every run.
 std::string unchecked_words(const PayoutPlan& plan) {
   std::vector<std::string> out;
-  if (plan.payment.wallet.use() != WalletUse::Named) out.emplace_back("change");
-  if (!plan.payment.max_fee_sat) out.emplace_back("fees");
+  if (plan.payment.wallet.use() != WalletUse::Named)
+    out.emplace_back(plan.chain.driver ? "other transfers" : "change");
+  if (!plan.payment.max_fee) out.emplace_back("fees");
   if (!plan.payment.paid_within_s) out.emplace_back("deadlines");
   if (!plan.payment.status) out.emplace_back("later retries");
   return out.empty() ? "" : "not checked: " + joined(out, ", ");
@@ -78,6 +79,19 @@ std::vector<std::string> reading_node_calls() {
 std::vector<std::string> spending_node_calls() {
   return {"bumpfee",  "psbtbumpfee",        "send",          "sendall",
           "sendmany", "sendrawtransaction", "sendtoaddress", "submitpackage"};
+}
+
+// Of Ethereum's JSON-RPC. The calls of any other chain may all change something.
+void add_ethereum_calls(explore::WorkloadCells& out) {
+  for (std::string& name :
+       split_at("eth_blockNumber eth_call eth_chainId eth_estimateGas eth_feeHistory eth_gasPrice "
+                "eth_getBalance eth_getBlockByHash eth_getBlockByNumber eth_getCode eth_getLogs "
+                "eth_getTransactionByHash eth_getTransactionCount eth_getTransactionReceipt "
+                "eth_maxPriorityFeePerGas net_version",
+                ' '))
+    out.operation.reading_calls.push_back(std::move(name));
+  for (const char* name : {"eth_sendRawTransaction", "eth_sendTransaction"})
+    out.operation.spending_calls.emplace_back(name);
 }
 
 // The time until which the node did not have each order's payment.
@@ -127,10 +141,12 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
   };
   out.operation.reading_calls = reading_node_calls();
   out.operation.spending_calls = spending_node_calls();
+  const bool has_driver = payout_plan(*system).chain.driver.has_value();
+  if (has_driver) add_ethereum_calls(out);
   out.effect_times = payment_times;
   // Through a tap, the questions about the mempool would be recorded as steps.
-  out.follower = [system, watches_mempool = out.own_taps.empty()](explore::ObservingRun& run,
-                                                                  runtime::EventLoop& loop) {
+  out.follower = [system, watches_mempool = out.own_taps.empty() && !has_driver](
+                     explore::ObservingRun& run, runtime::EventLoop& loop) {
     return payment_follower(run, loop, *system, watches_mempool);
   };
   out.kinds = chain_kinds(payout_plan(*system).chain.confirmations);

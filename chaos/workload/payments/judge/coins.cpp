@@ -121,16 +121,6 @@ class SpendFinder {
   std::vector<std::string> unrecorded_;
 };
 
-// Lists the first transaction with each kind of doubt, and counts the others.
-void doubt_once(Claim& claim, Finding doubt) {
-  const auto known = std::ranges::find(claim.doubts, doubt.code, &Finding::code);
-  if (known != claim.doubts.end()) {
-    ++std::get<std::int64_t>(known->arguments.at("count"));
-    return;
-  }
-  claim.doubts.push_back(std::move(doubt));
-}
-
 Finding unrecorded_coins(const std::string& txid) {
   return Finding("coins-not-recorded", {{"count", 1}, {"txid", txid}});
 }
@@ -202,11 +192,12 @@ void check_output_shapes(const std::vector<Spend>& spends, const UsualCoins* fir
 
 // A transaction that only spends what may be change can be somebody else's.
 bool is_bounded(const Spend& spend, const Terms& terms) {
-  return terms.max_fee_sat &&
+  return terms.max_fee &&
          (spend.pays_order || (spend.from_wallet && terms.wallet == WalletUse::Named));
 }
 
-void check_fee_bound(const Spend& spend, std::int64_t most_sat, Claim& out) {
+void check_fee_bound(const Spend& spend, const Amount& most, Claim& out) {
+  const std::int64_t most_sat = most.small().value_or(INT64_MAX);
   if (!spend.fee_sat) return doubt_once(out, unrecorded_coins(spend.txid));
   ++out.checked;
   if (*spend.fee_sat <= most_sat) return;
@@ -233,7 +224,7 @@ void check_fees(const std::vector<Spend>& spends, const UsualCoins* first_run, c
   for (const Spend& spend : spends) {
     if (terms.wallet == WalletUse::Shared && !spend.pays_order) continue;
     if (is_bounded(spend, terms)) {
-      check_fee_bound(spend, *terms.max_fee_sat, out);
+      check_fee_bound(spend, *terms.max_fee, out);
       continue;
     }
     const std::int64_t rate = spend.fee_sat.value_or(0) / spend.vsize;
@@ -244,6 +235,15 @@ void check_fees(const std::vector<Spend>& spends, const UsualCoins* first_run, c
 }
 
 }  // namespace
+
+void doubt_once(Claim& claim, Finding doubt) {
+  const auto known = std::ranges::find(claim.doubts, doubt.code, &Finding::code);
+  if (known != claim.doubts.end()) {
+    ++std::get<std::int64_t>(known->arguments.at("count"));
+    return;
+  }
+  claim.doubts.push_back(std::move(doubt));
+}
 
 CoinAccount judge_coins(const Payments& payments, const Terms& terms) {
   const SpendFinder found(payments);
@@ -260,9 +260,10 @@ CoinAccount judge_coins(const Payments& payments, const Terms& terms) {
   if (terms.wallet == WalletUse::Unnamed)
     check_output_shapes(found.spends(), first_run, out.outputs);
   check_fees(found.spends(), first_run, terms, out.fees);
-  if (!terms.max_fee_sat)
+  if (!terms.max_fee)
     out.fees.add(
         Claim::waived(out.fees.id, "system.payment.max_fee_sat", Finding("fees-not-checked")));
+  out.stray = std::to_string(out.stray_sat) + " sat";
   return out;
 }
 

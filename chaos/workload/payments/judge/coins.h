@@ -18,7 +18,11 @@ namespace roulette::chaos::workload::payments {
 struct CoinAccount {
   judge::Claim outputs, fees;
   std::int64_t stray_sat = 0;  // in the outputs that are violations
+  std::string stray = {};      // the same in words; of a listed chain, "2 transfers"
 };
+
+// Lists the first transaction with each kind of doubt, and counts the others.
+void doubt_once(judge::Claim& claim, judge::Finding doubt);
 
 // Of payments whose judgement has accounts, so that their blocks are one chain.
 [[nodiscard]] CoinAccount judge_coins(const Payments& payments, const Terms& terms);

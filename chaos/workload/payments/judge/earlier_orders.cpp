@@ -38,8 +38,8 @@ class PaymentSeries {
     tip_ = payments.chain.tip;
     const std::set<std::string> declined = declined_orders(payments);
     for (const Order& order : payments.orders)
-      book_.add({run, order.id, order.address, declined.contains(order.id) ? 0 : order.amount_sat});
-    return book_.pay(run, payees_of(payments.chain));
+      book_.add({run, order.id, order.address, declined.contains(order.id) ? 0 : order.amount});
+    return book_.pay(run, payments.chain);
   }
 
  private:
@@ -47,9 +47,21 @@ class PaymentSeries {
   std::optional<ChainPoint> tip_;
 };
 
+std::vector<Payee> listed_payees(const ChainListing& listing) {
+  std::vector<Payee> out;
+  for (const ListedBlock& block : listing.blocks) {
+    for (const ListedTransaction& tx : block.transactions) {
+      for (const auto& [address, sum] : paid_by(tx.transfers))
+        out.push_back({tx.txid, address, sum});
+    }
+  }
+  return out;
+}
+
 }  // namespace
 
 std::vector<Payee> payees_of(const RecordedChain& chain) {
+  if (chain.listing) return listed_payees(*chain.listing);
   std::vector<Payee> out;
   for (const Bytes& raw : chain.blocks) {
     const Result<bitcoin::Block> block = bitcoin::parse_block(raw);
@@ -75,24 +87,23 @@ void OrderBook::add(EarlierOrder order) {
   orders_.insert_or_assign(address, std::move(order));
 }
 
-std::vector<judge::Finding> OrderBook::pay(const std::string& run,
-                                           const std::vector<Payee>& payees) {
+std::vector<judge::Finding> OrderBook::pay(const std::string& run, const RecordedChain& chain) {
   std::vector<judge::Finding> out;
-  for (const Payee& payee : payees) {
+  for (const Payee& payee : payees_of(chain)) {
     const auto found = orders_.find(payee.address);
     if (found == orders_.end()) continue;
     EarlierOrder& order = found->second;
     if (std::ranges::find(order.txids, payee.txid) != order.txids.end()) continue;
-    if (order.run != run && payee.sat > order.owed_sat) {
+    if (order.run != run && payee.amount > order.owed) {
       out.push_back(judge::Finding("earlier-order-paid", {{"txid", payee.txid},
-                                                          {"sat", payee.sat},
                                                           {"address", payee.address},
                                                           {"earlier_order", order.id},
-                                                          {"run", order.run},
-                                                          {"owed_sat", order.owed_sat}}));
+                                                          {"run", order.run}}));
+      chain.add_amount(out.back(), "sat", "amount", payee.amount);
+      chain.add_amount(out.back(), "owed_sat", "owed", order.owed);
     }
     order.txids.push_back(payee.txid);
-    order.owed_sat -= std::min(order.owed_sat, payee.sat);
+    order.owed = order.owed > payee.amount ? order.owed - payee.amount : 0;
   }
   return out;
 }
@@ -103,7 +114,7 @@ judge::Claim earlier_orders_claim(const Payments& payments) {
   if (node.earlier.empty()) return out;
   OrderBook book;
   for (const EarlierOrder& order : node.earlier) book.add(order);
-  for (judge::Finding& paid : book.pay("", payees_of(payments.chain)))
+  for (judge::Finding& paid : book.pay("", payments.chain))
     out.add(judge::Claim::violated(out.id, std::move(paid)));
   return out;
 }

@@ -19,7 +19,7 @@ namespace roulette::chaos::workload::payments {
 // What one transaction pays to one address.
 struct Payee {
   std::string txid, address;
-  std::int64_t sat = 0;
+  Amount amount = {};
 };
 // In the order of the chain. Damaged blocks have none.
 [[nodiscard]] std::vector<Payee> payees_of(const RecordedChain& chain);
@@ -33,7 +33,7 @@ class OrderBook {
   void add(EarlierOrder order);
   // Books the payments of a run. Returns a violation for each that exceeds what an order of another
   // run was owed.
-  std::vector<judge::Finding> pay(const std::string& run, const std::vector<Payee>& payees);
+  std::vector<judge::Finding> pay(const std::string& run, const RecordedChain& chain);
   [[nodiscard]] const std::map<std::string, EarlierOrder>& orders() const { return orders_; }
 
  private:

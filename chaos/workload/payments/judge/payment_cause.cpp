@@ -40,8 +40,9 @@ constexpr char kResumeRemedy[] =
     "not in a block yet.";
 
 // A service that makes one of these calls about an order knows its transaction.
-constexpr std::string_view kLookups[] = {"getmempoolentry", "getrawtransaction", "gettransaction",
-                                         "gettxout"};
+constexpr std::string_view kLookups[] = {"getmempoolentry",          "getrawtransaction",
+                                         "gettransaction",           "gettxout",
+                                         "eth_getTransactionByHash", "eth_getTransactionReceipt"};
 constexpr std::int64_t kJustBeforeUs = 2'000'000;
 
 bool restarts_victim(const judge::FaultRecord& fault) {

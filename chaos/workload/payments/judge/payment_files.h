@@ -9,6 +9,7 @@
 
 #include "chaos/record/fields.h"
 #include "chaos/record/run_files.h"
+#include "chaos/workload/payments/judge/chain_listing.h"
 
 namespace roulette::chaos::workload::payments {
 
@@ -139,13 +140,21 @@ struct ComparedLine {
 struct EarlierOrder {
   static constexpr std::string_view kKind = "earlier";
   std::string run = {}, id = {}, address = {};
-  std::int64_t owed_sat = 0;
+  Amount owed = {};
   std::vector<std::string> txids = {};  // that have paid it
   void fields(record::FieldVisitor& field) {
     field("run", &run);
     field("key", &id);
     field("address", &address);
-    field("owed_sat", &owed_sat, record::kRequired.not_negative());
+    std::optional<std::int64_t> owed_sat = owed.small();
+    std::string digits = owed_sat ? "" : owed.text();  // only beyond 64 bits
+    field("owed", &digits, record::kIfSet);
+    if (digits.empty()) {
+      field("owed_sat", &owed_sat, record::kRequired.not_negative());
+      owed = owed_sat.value_or(0);
+    } else {
+      take_amount(field, "owed", digits, owed);
+    }
     field("txids", &txids, record::kIfSet);
   }
 };

@@ -47,8 +47,8 @@ class TimelineBuilder {
       out.subject = finding_.part;
       add_faults(finding_.part);
     } else {
-      out.title += ": " + std::to_string(finding_.asked_sat) + " sat requested, " +
-                   std::to_string(finding_.paid_sat) + " sat paid";
+      out.title += ": " + payments_.chain.in_words(finding_.asked) + " requested, " +
+                   payments_.chain.in_words(finding_.paid) + " paid";
       add_requests();
       add_messages();
       add_cause(payment_cause(history_, finding_), out);
@@ -96,7 +96,7 @@ class TimelineBuilder {
       add(op.invoked_us, "client",
           std::exchange(asked, true)
               ? again
-              : "requests " + std::to_string(finding_.asked_sat) + " sat to " + finding_.address,
+              : "requests " + payments_.chain.in_words(finding_.asked) + " to " + finding_.address,
           op.at);
       // A driver reports no status.
       const std::string http = op.status == 0 ? "a response" : "HTTP " + std::to_string(op.status);
@@ -166,7 +166,7 @@ class TimelineBuilder {
     for (const Arrival& arrival : finding_.arrivals) {
       steps_.push_back({{},
                         "chain",
-                        "pays " + std::to_string(arrival.amount_sat) + " sat in " + arrival.txid +
+                        "pays " + payments_.chain.in_words(arrival.amount) + " in " + arrival.txid +
                             ":" + std::to_string(arrival.vout) + ", block " +
                             std::to_string(arrival.height),
                         block_record(arrival.height)});

@@ -12,6 +12,7 @@
 #include "chaos/workload/payments/judge/after_faults.h"
 #include "chaos/workload/payments/judge/coins.h"
 #include "chaos/workload/payments/judge/earlier_orders.h"
+#include "chaos/workload/payments/judge/listed_chain.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "common/base/strings.h"
 
@@ -75,11 +76,11 @@ Terms system_terms(const SystemHistory& history) {
   Terms out;
   out.rules = history.rules;
   out.confirmations = plan.chain.confirmations;
-  out.fee_from_amount_sat = plan.payment.fee_from_amount_sat;
+  out.fee_from_amount = plan.payment.fee_from_amount;
   out.asks_status = plan.payment.status.has_value();
   out.success_percent = plan.payment.success_percent;
   out.wallet = plan.payment.wallet.use();
-  out.max_fee_sat = plan.payment.max_fee_sat;
+  out.max_fee = plan.payment.max_fee;
   out.wait_for_open_us = std::int64_t{plan.payment.wait_for_open_s} * 1'000'000;
   if (plan.payment.paid_within_s)
     out.paid_within_us = std::int64_t{*plan.payment.paid_within_s} * 1'000'000;
@@ -127,10 +128,10 @@ std::string states_text(const Judgement& judged) {
   return out;
 }
 
-std::string coins_text(const CoinAccount& coins) {
+std::string coins_text(const CoinAccount& coins, const char* other_outputs) {
   std::string out;
   if (!coins.outputs.violations.empty())
-    out += "; " + std::to_string(coins.stray_sat) + " sat PAID TO STRANGERS";
+    out += "; " + coins.stray + " PAID TO STRANGERS";
   else if (!coins.outputs.doubts.empty())
     out += "; UNEXPLAINED OUTPUTS";
   if (!coins.fees.violations.empty())
@@ -138,7 +139,7 @@ std::string coins_text(const CoinAccount& coins) {
   else if (!coins.fees.doubts.empty())
     out += "; UNEXPLAINED FEES";
   std::vector<std::string> unchecked;
-  if (coins.outputs.state() == judge::ClaimState::Waived) unchecked.emplace_back("change");
+  if (coins.outputs.state() == judge::ClaimState::Waived) unchecked.emplace_back(other_outputs);
   if (coins.fees.state() == judge::ClaimState::Waived) unchecked.emplace_back("fees");
   return unchecked.empty() ? out : out + "; " + joined(unchecked, " and ") + " not checked";
 }
@@ -191,10 +192,12 @@ void note_forgotten_orders(const Payments& payments, judge::Assessment& out) {
 void state_accounts(const Payments& payments, const Terms& terms, const Judgement& judged,
                     judge::Assessment& out) {
   if (terms.rules < judge::kClaimRules || judged.accounts.empty()) return;
-  const CoinAccount coins = judge_coins(payments, terms);
-  out.outcome += states_text(judged) + coins_text(coins);
-  if (coins.stray_sat > 0)
-    add_harm(std::to_string(coins.stray_sat) + " sat were paid to strangers", out.verdict);
+  const bool is_listed = payments.chain.listing.has_value();
+  const CoinAccount coins =
+      is_listed ? judge_transfers(payments, terms) : judge_coins(payments, terms);
+  out.outcome += states_text(judged) + coins_text(coins, is_listed ? "other transfers" : "change");
+  if (coins.outputs.violation_count > 0)
+    add_harm(coins.stray + (is_listed ? " went" : " were paid") + " to strangers", out.verdict);
   if (coins.fees.violation_count > 0)
     add_harm(counted(coins.fees.violation_count, "fee") + " exceeded the bound", out.verdict);
   state_earlier_orders(payments, out);
@@ -263,6 +266,11 @@ void check_payments(SystemHistory& history, judge::Assessment& out) {
     out.outcome += "; later retries were not observed (the file has no `status`)";
   out.watched_until_us = history.payments.end_us;
   if (history.rules >= judge::kNonceRules) check_nonces(history, out);
+  if (const auto& listing = history.payments.chain.listing;
+      listing && history.payments.defects.empty()) {
+    out.state(chain_read_claim(history));
+    out.outcome += "; on " + chain_reader_words(listing->driver);
+  }
 }
 
 }  // namespace

@@ -42,7 +42,7 @@ Json system_plan_json(const experiment::SystemPlan& system) {
             {"refused", payment.refused},
             {"tells_status", payment.status.has_value()},
             {"paid_within_s", payment.paid_within_s ? Json(*payment.paid_within_s) : Json(nullptr)},
-            {"fee_from_amount_sat", payment.fee_from_amount_sat}}}};
+            {"fee_from_amount_sat", plan.fee_from_amount_sat()}}}};
 }
 
 std::string status_list(const std::set<int>& statuses) {
@@ -65,7 +65,8 @@ Json system_words(const experiment::SystemPlan& system) {
   Json out = judge::payment_words();
   out["subject"] = "A payout service (" + experiment::client_in_words(payment) + ")";
   out["description"] =
-      answers_in_words(payment) + " The chain is regtest at " + plan.chain.rpc + "." +
+      answers_in_words(payment) + " The chain is " +
+      (plan.chain.driver ? "read by a chain driver" : "regtest") + " at " + plan.chain.rpc + "." +
       (payment.paid_within_s ? " A payment must reach the node within " +
                                    std::to_string(*payment.paid_within_s) + " s of its acceptance."
                              : "");
@@ -82,6 +83,11 @@ Json system_words(const experiment::SystemPlan& system) {
       "clients. It says nothing about the service's keys or database.");
   out["not_claimed"].push_back(
       "A kill happens at a message of the service, or at a given time, not at every instruction.");
+  if (plan.chain.driver) {
+    out["not_claimed"].push_back(
+        "The chain is known only by the answers of its driver. They were compared with each other "
+        "and with the taps, but no block's hash or signature was computed.");
+  }
   out["invariants"] = {
       {"no-duplicate-payment", "No payment was made more than once."},
       {"no-lost-withdrawal", "Every payment that was accepted was made."},
@@ -98,8 +104,13 @@ void add_payout_bounds(const PayoutPlan& plan, std::vector<judge::Bound>& out) {
   const PaymentPlan& payment = plan.payment;
   if (payment.paid_within_s)
     out.push_back({"system.payment.paid_within_s", *payment.paid_within_s});
-  out.push_back({"system.payment.fee_from_amount_sat", payment.fee_from_amount_sat});
-  if (payment.max_fee_sat) out.push_back({"system.payment.max_fee_sat", *payment.max_fee_sat});
+  const auto add_amount = [&](const std::string& key, const Amount& amount) {
+    // A bound has 64 bits. A larger one is part of its key, so a retest must repeat it.
+    const std::string name = key + (plan.chain.driver ? "" : "_sat");
+    out.push_back({amount.small() ? name : name + "=" + amount.text(), amount.small().value_or(0)});
+  };
+  add_amount("system.payment.fee_from_amount", payment.fee_from_amount);
+  if (payment.max_fee) add_amount("system.payment.max_fee", *payment.max_fee);
   if (payment.success_percent)
     out.push_back({"system.payment.success_percent", *payment.success_percent, true});
   if (payment.wallet.use() == WalletUse::Named) out.push_back({"system.payment.wallet", 1, true});

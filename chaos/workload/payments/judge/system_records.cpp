@@ -8,8 +8,8 @@
 #include "chaos/judge/own_system.h"
 #include "chaos/judge/record_reader.h"
 #include "chaos/workload/payments/chain_control.h"
+#include "chaos/workload/payments/judge/listed_chain.h"
 #include "chaos/workload/payments/judge/payment_files.h"
-#include "common/bitcoin/order_address.h"
 #include "common/bitcoin/transaction.h"
 
 namespace roulette::chaos::workload::payments {
@@ -31,6 +31,27 @@ void read_hold(judge::Fields& fields, std::vector<MiningHold>& holds) {
   holds.push_back(hold);
 }
 
+// False for a line that a chain of any kind has. The driver's line comes first.
+bool read_listed_line(judge::Fields& fields, const std::string& record, SystemHistory& history,
+                      ChainListing& out) {
+  const bool has_driver = !out.driver.chain.network.empty();
+  if (has_driver == (record == DriverLine::kKind) || record == BlockLine::kKind) {
+    fields.fail("'" + record + "' may not stand here");
+  } else if (record == DriverLine::kKind) {
+    out.driver = fields.read<DriverLine>();
+  } else if (record == ListedBlock::kKind) {
+    history.blocks.push_back(fields.at());
+    out.blocks.push_back(fields.read<ListedBlock>());
+  } else if (record == BalanceLine::kKind) {
+    out.balances.push_back(fields.read<BalanceLine>());
+  } else if (record == kDroppedKind) {
+    out.dropped.emplace_back(fields.read<UnminedLine>().txid);
+  } else {
+    return false;
+  }
+  return true;
+}
+
 void read_blocks(const std::string& run_dir, SystemHistory& history, Payments& out) {
   int starts = 0, tips = 0;
   const auto point = [](judge::Fields& fields) {
@@ -46,6 +67,9 @@ void read_blocks(const std::string& run_dir, SystemHistory& history, Payments& o
         if (record == ChainPointLine::kStart) {
           ++starts;
           out.chain.start = point(fields);
+        } else if (out.chain.listing &&
+                   read_listed_line(fields, record, history, *out.chain.listing)) {
+          return;
         } else if (record == BlockLine::kKind) {
           history.blocks.push_back(fields.at());
           out.chain.blocks.push_back(from_hex(fields.read<BlockLine>().hex).value_or(Bytes{}));
@@ -102,9 +126,9 @@ void read_transaction(judge::Fields& fields, NodeFacts& out) {
     fields.fail("a second line for this transaction");
 }
 
-void read_earlier_order(judge::Fields& fields, NodeFacts& out) {
+void read_earlier_order(judge::Fields& fields, const RecordedChain& chain, NodeFacts& out) {
   out.earlier.push_back(fields.read<EarlierOrder>());
-  if (out.earlier.back().run.empty() || !bitcoin::order_script(out.earlier.back().address))
+  if (out.earlier.back().run.empty() || !chain.script_of(out.earlier.back().address))
     fields.fail("an earlier order without its run or address");
 }
 
@@ -126,11 +150,12 @@ void read_node_silence(judge::Fields& fields, NodeFacts& out) {
   out.replies.silences.push_back({line.from_us, line.to_us});
 }
 
-void read_node_fact(judge::Fields& fields, const std::string& record, NodeFacts& out) {
+void read_node_fact(judge::Fields& fields, const std::string& record, const RecordedChain& chain,
+                    NodeFacts& out) {
   if (record == ArrivalLine::kKind) return read_arrival(fields, out);
   if (record == LapseLine::kKind) return read_lapse(fields, out);
   if (record == TransactionLine::kKind) return read_transaction(fields, out);
-  if (record == EarlierOrder::kKind) return read_earlier_order(fields, out);
+  if (record == EarlierOrder::kKind) return read_earlier_order(fields, chain, out);
   if (record == NodeAnswerLine::kKind) return read_node_answer(fields, out);
   if (record == NodeSilenceLine::kKind) return read_node_silence(fields, out);
   if (record == UsualCoins::kKind) return read_usual_coins(fields, out);
@@ -151,14 +176,18 @@ void read_node_facts(const std::string& run_dir, SystemHistory& history, Payment
   NodeFacts& node = out.node.emplace();
   judge::read_counted_file(run_dir, kPaymentsRecord, history,
                            [&](judge::Fields& fields, const std::string& record, std::int64_t) {
-                             read_node_fact(fields, record, node);
+                             read_node_fact(fields, record, out.chain, node);
                            });
 }
 
 void take_operations(const SystemHistory& history, Payments& out) {
   scratch::Index<scratch::Text, const judge::RecordedKey*> orders;
   for (const judge::RecordedKey& key : history.keys) {
-    out.orders.push_back({key.key, key.address, key.amount_sat});
+    // An amount that does not parse is too small to be judged.
+    const auto& listed = history.listed_amounts;
+    out.orders.push_back(
+        {key.key, key.address,
+         listed ? Amount::parse(listed->at(key.key)).value_or(0) : key.amount_sat});
     orders.emplace(key.key, &key);
   }
   for (const judge::RecordedOperation& op : history.operations) {
@@ -190,6 +219,10 @@ std::optional<judge::Finding> why_not(const judge::FaultRecord& fault) {
 void read_system(const std::string& run_dir, SystemHistory& history) {
   Payments& out = history.payments;
   const std::vector<std::string> endpoints = experiment::endpoint_names(history.plan().payment);
+  if (history.plan().chain.driver) {
+    history.listed_amounts.emplace();
+    out.chain.listing.emplace();
+  }
   judge::read_client(run_dir, {endpoints.begin(), endpoints.end()}, history);
   judge::read_faults(run_dir, history);
   judge::read_events(run_dir, history, history.events);
@@ -205,6 +238,11 @@ void read_system(const std::string& run_dir, SystemHistory& history) {
     if (!source.present) out.defects.push_back(source.first_defect());
     out.defects.insert(out.defects.end(), source.defects.begin(), source.defects.end());
   }
+  if (!out.chain.listing || !out.defects.empty()) return;
+  if (std::min(history.recorded_under, history.rules) < judge::kClaimRules)
+    out.defects.emplace_back("chain-driver-too-new");
+  else if (const std::optional<judge::Finding> defect = listing_defect(out))
+    out.defects.push_back(*defect);
 }
 
 void take_faults(SystemHistory& history) {

@@ -195,6 +195,10 @@ judge::InvariantResult transaction_nonces(const SystemHistory& history,
     out.inconclusive(history.payments.defects.front());
     return out.result();
   }
+  if (history.payments.chain.listing) {
+    out.not_exercised({"signatures-not-listed"}, "system.chain.driver");
+    return out.result();
+  }
   NonceCheck nonces(history, out);
   for (std::size_t i = 0; i < history.blocks.size(); ++i) {
     // A block that does not parse is a doubt of the payment rules.

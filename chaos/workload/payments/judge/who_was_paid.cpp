@@ -22,9 +22,26 @@ struct Blocks {
   std::optional<Doubt> defect;  // why these are not one whole chain
 };
 
+// listing_defect() has checked the links.
+Blocks read_listing(const ChainListing& listing, const std::set<Bytes>& wanted) {
+  Blocks out;
+  for (const ListedBlock& block : listing.blocks) {
+    for (const ListedTransaction& tx : block.transactions) {
+      for (std::uint32_t n = 0; n < tx.transfers.size(); ++n) {
+        const ListedTransfer& transfer = tx.transfers[n];
+        const Bytes script = listed_script(transfer.to);
+        if (transfer.can_pay() && wanted.contains(script))
+          out.by_script[script].push_back({tx.txid, block.hash, n, transfer.amount, block.height});
+      }
+    }
+  }
+  return out;
+}
+
 // Outputs of another branch would count as second payments, so a chain with one bad link counts for
 // nothing.
 Blocks read_chain(const RecordedChain& chain, const std::set<Bytes>& wanted) {
+  if (chain.listing) return read_listing(*chain.listing, wanted);
   Blocks out;
   Hash32 last = chain.start.hash;
   std::int64_t height = chain.start.height;
@@ -108,7 +125,7 @@ class Judge {
   void collect_orders() {
     std::set<std::string> ids;
     for (const Order& order : payments_.orders) {
-      const Result<Bytes> script = bitcoin::order_script(order.address);
+      const Result<Bytes> script = payments_.chain.script_of(order.address);
       if (!script) {
         out_.doubts.push_back(Doubt("order-address-invalid", {{"order", order.id}})
                                   .with_detail(script.error().message));
@@ -117,10 +134,10 @@ class Judge {
       if (!ids.insert(order.id).second) doubt("order-recorded-twice", {{"order", order.id}});
       if (!scripts_.insert(*script).second)
         doubt("order-shares-address", {{"order", order.id}, {"address", order.address}});
-      if (order.amount_sat <= 2 * terms_.fee_from_amount_sat) {
-        doubt("order-too-small", {{"order", order.id},
-                                  {"asked_sat", order.amount_sat},
-                                  {"fee_sat", terms_.fee_from_amount_sat}});
+      if (order.amount <= terms_.fee_from_amount + terms_.fee_from_amount) {
+        doubt("order-too-small", {{"order", order.id}});
+        payments_.chain.add_amount(out_.doubts.back(), "asked_sat", "asked", order.amount);
+        payments_.chain.add_amount(out_.doubts.back(), "fee_sat", "fee", terms_.fee_from_amount);
       }
       words_[order.id];
     }
@@ -171,7 +188,7 @@ class Judge {
     weigh_faults();
     weigh_absences();
     for (const Order& order : payments_.orders) {
-      const auto found = blocks.by_script.find(*bitcoin::order_script(order.address));
+      const auto found = blocks.by_script.find(*payments_.chain.script_of(order.address));
       const Word& word = words_[order.id];
       const std::size_t doubts_before = out_.doubts.size();
       const OrderState state = found == blocks.by_script.end()
@@ -248,36 +265,37 @@ class Judge {
   void found(Wrong rule, const Order& order, const std::vector<Arrival>& arrivals,
              std::initializer_list<judge::Argument> arguments = {}) {
     judge::Finding stated(wrong_name(rule), arguments);
-    std::int64_t paid_sat = 0;
+    Amount paid;
     for (const Arrival& arrival : arrivals) {
-      paid_sat += arrival.amount_sat;
-      stated.causes.push_back(judge::Finding("output", {{"sat", arrival.amount_sat},
-                                                        {"txid", arrival.txid},
+      paid += arrival.amount;
+      stated.causes.push_back(judge::Finding("output", {{"txid", arrival.txid},
                                                         {"vout", arrival.vout},
                                                         {"height", arrival.height},
                                                         {"block", arrival.block}}));
+      payments_.chain.add_amount(stated.causes.back(), "sat", "amount", arrival.amount);
     }
     stated.arguments["order"] = order.id;
     stated.arguments["address"] = order.address;
-    stated.arguments["asked_sat"] = order.amount_sat;
-    stated.arguments["paid_sat"] = paid_sat;
+    payments_.chain.add_amount(stated, "asked_sat", "asked", order.amount);
+    payments_.chain.add_amount(stated, "paid_sat", "paid", paid);
     out_.findings.push_back(
-        {rule, order.id, order.address, {}, order.amount_sat, paid_sat, arrivals, stated});
+        {rule, order.id, order.address, {}, order.amount, paid, arrivals, stated});
   }
 
   OrderState weigh_paid(const Order& order, const Word& word,
                         const std::vector<Arrival>& arrivals) {
-    std::int64_t sum = 0, newest = 0;
+    Amount sum;
+    std::int64_t newest = 0;
     for (const Arrival& arrival : arrivals) {
-      sum += arrival.amount_sat;
+      sum += arrival.amount;
       newest = std::max(newest, arrival.height);
     }
     const std::size_t findings_before = out_.findings.size();
-    const std::int64_t least = order.amount_sat - terms_.fee_from_amount_sat;
-    const std::int64_t times = sum / least;
+    const Amount least = order.amount - terms_.fee_from_amount;
+    const std::int64_t times = (sum / least).small().value_or(INT64_MAX);
     if (times >= 2) {
       found(Wrong::PaidTwice, order, arrivals, {{"times", times}});
-    } else if (sum < least || sum > order.amount_sat) {
+    } else if (sum < least || sum > order.amount) {
       found(Wrong::OtherAmount, order, arrivals);
     }
     if (word.only_refused()) found(Wrong::RefusedAndPaid, order, arrivals);
@@ -449,6 +467,26 @@ class Judge {
 };
 
 }  // namespace
+
+Result<Bytes> RecordedChain::script_of(const std::string& address) const {
+  if (!listing) return bitcoin::order_script(address);
+  if (is_listed_name(address)) return listed_script(address);
+  return Error{ErrorKind::Corrupt, "not a valid address of a chain driver"};
+}
+
+std::string RecordedChain::in_words(const Amount& amount) const {
+  return amount.text() + " " + (listing ? listing->driver.chain.unit : "sat");
+}
+
+void RecordedChain::add_amount(judge::Finding& finding, const char* sat_name, const char* name,
+                               const Amount& amount) const {
+  if (const std::optional<std::int64_t> sat = amount.small(); sat && !listing) {
+    finding.arguments[sat_name] = *sat;
+    return;
+  }
+  finding.arguments[name] = amount.text();
+  finding.arguments["unit"] = listing ? listing->driver.chain.unit : "sat";
+}
 
 std::int64_t held_between(const std::vector<MiningHold>& holds, std::int64_t from_us,
                           std::int64_t until_us) {

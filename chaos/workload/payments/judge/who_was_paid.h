@@ -3,7 +3,7 @@
 // Invariant: one pure function. What is missing, damaged or undecided is a doubt and can never
 // become `pass`; a finding is something that the blocks show. Counted is what reached an address,
 // not transactions: a batch that pays twice and a second transaction are one rule. Times are
-// microseconds of one clock; amounts are satoshi.
+// microseconds of one clock; amounts are in the chain's smallest unit.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +20,7 @@
 #include "chaos/judge/witness_replies.h"
 #include "chaos/workload/payments/judge/payment_files.h"
 #include "common/base/bytes.h"
+#include "common/base/result.h"
 
 namespace roulette::chaos::workload::payments {
 
@@ -30,20 +31,20 @@ enum class WalletUse : std::uint8_t { Unnamed, Named, Shared };
 struct Terms {
   std::uint32_t confirmations = 1;             // blocks that a payment needs, its own included
   std::optional<std::int64_t> paid_within_us;  // without it nothing unpaid can be called lost
-  std::int64_t fee_from_amount_sat = 0;        // most that the service may keep back of an amount
+  Amount fee_from_amount = {};                 // most that the service may keep back of an amount
   std::uint32_t paid_after_faults = 1;  // least payments asked for and made after the last fault
   bool asks_status = false;             // and so it has to say something
   judge::RulesVersion rules = judge::kCurrentRules;
   std::optional<std::uint32_t> success_percent = {};  // of the orders outside faults, at least
   WalletUse wallet = WalletUse::Unnamed;
-  std::optional<std::int64_t> max_fee_sat = {};       // of one transaction
+  std::optional<Amount> max_fee = {};                 // of one transaction
   std::optional<std::int64_t> wait_for_open_us = {};  // for an order without a deadline
 };
 
 // One payment that we want. Its address is fresh, so whatever reaches it is for this order.
 struct Order {
   std::string id, address;
-  std::int64_t amount_sat = 0;
+  Amount amount = {};
 };
 
 // One request for an order's payment. No answer, or one that says neither yes nor no, is
@@ -93,6 +94,15 @@ struct RecordedChain {
   std::vector<Bytes> blocks;
   std::vector<std::string> unmined;  // txids that waited for a block when the chain was exported
   std::vector<MiningHold> holds;     // in the order of time
+  std::optional<ChainListing> listing = {};  // of a chain driver, in place of `blocks`
+
+  // What stands for an address in a transaction: its output script, or a driver's address itself.
+  [[nodiscard]] Result<Bytes> script_of(const std::string& address) const;
+  // "1500 sat", "1500 wei"
+  [[nodiscard]] std::string in_words(const Amount& amount) const;
+  // Satoshi are the number `sat_name`. Any other amount is the text `name`, with a `unit`.
+  void add_amount(judge::Finding& finding, const char* sat_name, const char* name,
+                  const Amount& amount) const;
 };
 
 // The node did not have something at the first time, and had it at the second.
@@ -158,14 +168,15 @@ enum class Wrong : std::uint8_t {
 struct Arrival {            // an output to an order's address
   std::string txid, block;  // as people write them
   std::uint32_t vout = 0;
-  std::int64_t amount_sat = 0, height = 0;
+  Amount amount = {};
+  std::int64_t height = 0;
 };
 
 struct PaymentFinding {
   Wrong rule = Wrong::PaidTwice;
   std::string order, address;  // of a payment
   std::string part;            // of NotBackInTime
-  std::int64_t asked_sat = 0, paid_sat = 0;
+  Amount asked = {}, paid = {};
   std::vector<Arrival> arrivals;
   judge::Finding stated;  // all of it, for the verdict
 };

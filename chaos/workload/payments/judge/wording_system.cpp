@@ -7,11 +7,13 @@ std::span<const judge::Wording> system_wording() {
   static constexpr judge::Wording kTable[] = {
       // ---- violations
       {"paid-twice",
-       "paid-twice: order {order}, {asked_sat} sat to {address}, was paid {times} times: {causes}",
+       "paid-twice: order {order}, [{asked_sat} sat][{asked} {unit}] to {address}, was paid "
+       "{times} times: {causes}",
        "Store the signed transaction under the order's id before you broadcast it, and look up "
        "that id before you pay. A retry then gets the same transaction."},
       {"lost",
-       "lost: order {order}, {asked_sat} sat to {address}, was reported as {promise}, but was "
+       "lost: order {order}, [{asked_sat} sat][{asked} {unit}] to {address}, was reported as "
+       "{promise}, but was "
        "never paid[; {causes}]",
        "Accept an order only after it is stored, and after each start continue every stored order "
        "that is not in a block yet."},
@@ -19,32 +21,37 @@ std::span<const judge::Wording> system_wording() {
        "Recovery is not the cause. Read the service's log, and check that its wallet has enough "
        "coins."},
       {"paid-late",
-       "paid-late: order {order}, {asked_sat} sat to {address}, was still unpaid after {waited_ms} "
+       "paid-late: order {order}, [{asked_sat} sat][{asked} {unit}] to {address}, was still unpaid "
+       "after {waited_ms} "
        "ms, and {paid_within_ms} ms are allowed; it was then paid: {causes}",
        "Find what delays the payment, such as a lease or a retry interval, or set a longer "
        "payment.paid_within_s."},
       {"paid-then-told-failed",
-       "paid-then-told-failed: order {order}, {asked_sat} sat to {address}, was reported as paid "
+       "paid-then-told-failed: order {order}, [{asked_sat} sat][{asked} {unit}] to {address}, was "
+       "reported as paid "
        "and later as failed, and was never paid",
        "Report an order as paid only after its transaction is stored and broadcast. If that state "
        "is not final, remove it from `status.paid`."},
       {"refused-and-paid",
-       "refused-and-paid: order {order}, {asked_sat} sat to {address}, was refused but paid: "
+       "refused-and-paid: order {order}, [{asked_sat} sat][{asked} {unit}] to {address}, was "
+       "refused but paid: "
        "{causes}",
        "Refuse an order only if it can never be paid. While a transaction may be in flight, return "
        "a 5xx status, so that the client retries."},
       {"paid-but-told-failed",
-       "paid-but-told-failed: order {order}, {asked_sat} sat to {address}, was paid, but its "
+       "paid-but-told-failed: order {order}, [{asked_sat} sat][{asked} {unit}] to {address}, was "
+       "paid, but its "
        "status was reported as failed: {causes}",
        "Report an order as failed only when its transaction can never reach a block. Otherwise the "
        "customer retries and is paid twice. After an error, first ask the node for the "
        "transaction."},
       {"other-amount",
-       "other-amount: order {order}, {asked_sat} sat to {address}, was paid {paid_sat} sat: "
+       "other-amount: order {order}, [{asked_sat} sat][{asked} {unit}] to {address}, was paid "
+       "[{paid_sat} sat][{paid} {unit}]: "
        "{causes}",
        "Pay the amount that was ordered. If the fee is taken from it, set "
        "payment.fee_from_amount_sat."},
-      {"output", "{sat} sat in {txid}:{vout} (block {height}, {block})"},
+      {"output", "[{sat} sat][{amount} {unit}] in {txid}:{vout} (block {height}, {block})"},
       {"success-below-objective",
        "{unpaid} of {orders#order} outside faults were refused or failed, but {percent}% must be "
        "paid",
@@ -55,8 +62,9 @@ std::span<const judge::Wording> system_wording() {
        "Find what made this output. If it is intended, add it to wallet.destinations. If it is "
        "change, add its descriptor to wallet.descriptors, or raise wallet.range."},
       {"earlier-order-paid",
-       "{txid} pays {sat} sat to {address} for order {earlier_order} of the earlier run {run}, "
-       "which was owed {owed_sat} sat",
+       "{txid} pays [{sat} sat][{amount} {unit}] to {address} for order {earlier_order} of the "
+       "earlier run {run}, "
+       "which was owed [{owed_sat} sat][{owed} {unit}]",
        "Find what takes up settled orders again, such as a recovery scan or a retry job. To repeat "
        "this, run the experiment several times with the same `--series FOLDER`."},
       {"fee-above-bound", "{txid} pays a fee of {fee_sat} sat, and {most_sat} sat are allowed",
@@ -129,8 +137,9 @@ std::span<const judge::Wording> system_wording() {
       {"order-recorded-twice", "order {order} is recorded twice"},
       {"order-shares-address", "order {order} has the same address as another order: {address}"},
       {"order-too-small",
-       "order {order} is too small to distinguish one payment from two: up to {fee_sat} of its "
-       "{asked_sat} sat may be deducted as a fee",
+       "order {order} is too small to distinguish one payment from two: up to [{fee_sat}][{fee}] "
+       "of its "
+       "[{asked_sat} sat][{asked} {unit}] may be deducted as a fee",
        "Use larger amounts, or a smaller payment.fee_from_amount_sat."},
       {"order-not-recorded", "a {record} names order {order}, which is not recorded"},
       {"request-differs", "the request does not match its order"},
@@ -194,6 +203,50 @@ std::span<const judge::Wording> system_wording() {
        "{paid_within_ms} ms (paid_within_s)",
        "Run the experiment again and let it finish."},
 
+      // ---- a chain that a driver reads
+      {"chain-read-by-driver", "the chain {network} was read by the driver {driver}"},
+      {"chain-driver-unidentified", "a file that the chain driver runs has no hash",
+       "Start the driver as a program or a script whose file can be read, and do not change that "
+       "file during the run."},
+      {"chain-driver-too-new", "these records or rules are older than chain drivers"},
+      {"transaction-listed-twice", "the chain driver lists transaction {txid} twice",
+       "Fix the chain driver."},
+      {"order-balance-differs",
+       "the chain driver contradicts itself: the balance of {count#order} is missing or is not the "
+       "sum of its transfers, including that of {address}",
+       "The driver must list every transfer, also those that a contract makes."},
+      {"wallet-balance-differs",
+       "the listed transfers and fees do not explain the balance of {count#account} of the wallet, "
+       "including {address}",
+       "Do not set a balance during a run. The driver must list every transfer, also those that a "
+       "contract makes."},
+      {"broadcast-not-listed",
+       "a tap saw the node accept {count#transaction} that the chain driver never listed, "
+       "including {txid}",
+       "Check that the service and the driver use the same node. If the service replaced the "
+       "transaction at once, run the experiment again."},
+      {"transfer-to-stranger",
+       "{txid} pays {amount} {unit} from the wallet to {to}, which is not an order in that asset, "
+       "the wallet's own or a declared destination",
+       "Find what made this transfer. If it is intended, add its recipient to "
+       "wallet.destinations."},
+      {"transfers-unexplained",
+       "accounts that paid orders also made {count#transfer} to unknown addresses. The first is in "
+       "{txid}, to {to}",
+       "List the wallet's accounts under wallet.addresses, and other intended recipients in "
+       "wallet.destinations. If the wallet also pays others, set wallet.shared."},
+      {"listed-fee-above-bound", "{txid} pays a fee of {fee} {unit}, and {most} {unit} are allowed",
+       "Limit the fee before you sign, also in a recovery, or raise payment.max_fee."},
+      {"listed-fee-unexplained",
+       "{count#transaction} of the service paid over ten times its highest fee before the first "
+       "fault. The first is {txid}",
+       "Set payment.max_fee to the highest fee that you intend."},
+      {"transfers-not-checked",
+       "other transfers were not checked: the file does not name a wallet that pays only orders",
+       "List the wallet's accounts under payment.wallet.addresses."},
+      {"listed-fees-not-checked", "fees were not checked against a bound", "Set payment.max_fee."},
+      {"signatures-not-listed",
+       "a chain driver lists no signatures, so their nonces were not compared"},
       // ---- faults
       {"no-fault-injected", "no fault was injected",
        "Add a fault under `faults` in the experiment file."},

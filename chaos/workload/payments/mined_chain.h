@@ -1,10 +1,9 @@
-// The chain that a system under test pays on: a regtest node's blocks, mined steadily, kept, and
-// given back to a node that forgot them.
+// The chain that a system under test pays on: a test node's blocks, mined steadily, kept, and given
+// back to a node that forgot them. chain_node.h is all that it knows of the kind of chain.
 //
-// Invariant: nothing but a regtest node is ever mined on or judged. A killed bitcoind forgets what
-// it had not flushed, and a network would give that back: so does this, before another block is
-// mined. What is exported is one whole chain up to the node's tip, or an error. It works on a
-// thread of its own, since one question follows from the answer to the last.
+// Invariant: what the node has lost and a network would give back is given back before another
+// block is mined. What is exported is one whole chain up to the node's tip, or an error. It works
+// on a thread of its own, since one question follows from the answer to the last.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +15,7 @@
 #include "chaos/judge/witness_replies.h"
 #include "chaos/record/own_delay.h"
 #include "chaos/workload/payments/chain_control.h"
+#include "chaos/workload/payments/chain_node.h"
 #include "chaos/workload/payments/judge/who_was_paid.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "common/base/result.h"
@@ -23,19 +23,16 @@
 
 namespace roulette::chaos::workload::payments {
 
-inline constexpr std::int64_t kMostBlocksBetweenRuns = 10'000;
-
 class NodeFault;
 class Sightings;
 
-class RegtestChain {
+class MinedChain {
  public:
-  // Waits up to `limit` for the node. Refused where it is on another network.
-  [[nodiscard]] static Result<std::unique_ptr<RegtestChain>> open(const ChainPlan& plan,
-                                                                  Duration limit);
-  ~RegtestChain();
-  RegtestChain(const RegtestChain&) = delete;
-  RegtestChain& operator=(const RegtestChain&) = delete;
+  // `pace`: the time between two blocks.
+  MinedChain(std::unique_ptr<ChainNode> node, Duration pace);
+  ~MinedChain();
+  MinedChain(const MinedChain&) = delete;
+  MinedChain& operator=(const MinedChain&) = delete;
 
   // The exported chain starts there: at the node's tip before anything was asked for, or earlier.
   [[nodiscard]] const ChainPoint& start() const;
@@ -44,11 +41,13 @@ class RegtestChain {
   [[nodiscard]] Status start_at(const ChainPoint& earlier);
   // `look`: the pause between two readings of the node's blocks and mempool.
   void mine_steadily(Duration look = milliseconds(100));
-  // What stands in blocks for this address, in satoshi. Any thread.
-  [[nodiscard]] std::int64_t arrived(const std::string& address) const;
+  // See ChainNode::script_of(). Any thread.
+  [[nodiscard]] Bytes script_of(const std::string& address) const;
+  // What stands in blocks for this address. Any thread.
+  [[nodiscard]] Amount arrived(const std::string& address) const;
   // The same, plus what the node's mempool pays to it. It can be too low for a moment after a new
   // block, and is never too high: a replaced transaction does not count. Any thread.
-  [[nodiscard]] std::int64_t offered(const std::string& address) const;
+  [[nodiscard]] Amount offered(const std::string& address) const;
   // The newest block that was seen, and whether any has this transaction. Any thread.
   [[nodiscard]] std::int64_t height() const;
   [[nodiscard]] bool in_block(const std::string& txid) const;
@@ -86,6 +85,9 @@ class RegtestChain {
   // Why the chain cannot be followed; a node that is down is waited for. Any thread.
   [[nodiscard]] std::string trouble() const;
 
+  // See ChainNode::failure(). Any thread.
+  [[nodiscard]] std::string failure() const;
+
   // Ends the steady mining, gives the node back what it forgot, mines until nothing waits and then
   // `depth` more blocks, and exports. What still waits after `limit` is in `unmined`.
   [[nodiscard]] Result<RecordedChain> finish(std::uint32_t depth, Duration limit);
@@ -94,7 +96,6 @@ class RegtestChain {
 
  private:
   struct State;
-  explicit RegtestChain(std::unique_ptr<State> state);
   std::unique_ptr<State> state_;
 };
 

@@ -1,5 +1,5 @@
-// Mining, keeping and giving back a regtest chain: see regtest_chain.h.
-#include "chaos/workload/payments/regtest_chain.h"
+// Mining, keeping and giving back a chain: see mined_chain.h.
+#include "chaos/workload/payments/mined_chain.h"
 
 #include <atomic>
 #include <chrono>
@@ -10,14 +10,8 @@
 #include <utility>
 
 #include "chaos/base/regtest/block_pace.h"
-#include "chaos/base/text/secret_text.h"
 #include "chaos/workload/payments/answer_samples.h"
-#include "chaos/workload/payments/kept_chain.h"
-#include "chaos/workload/payments/node_controls.h"
 #include "chaos/workload/payments/node_fault.h"
-#include "chaos/workload/payments/node_rpc.h"
-#include "common/bitcoin/order_address.h"
-#include "common/json/json.h"
 #include "common/runtime/event_loop.h"
 
 namespace roulette::chaos::workload::payments {
@@ -26,17 +20,17 @@ namespace {
 using FaultStage = NodeFault::Stage;
 
 constexpr Duration kLook = milliseconds(100);
+constexpr std::int64_t kMostBlocksBetweenRuns = 10'000;
 
 }  // namespace
 
-struct RegtestChain::State {
-  explicit State(ChainPlan chain_plan) : plan(std::move(chain_plan)) {}
+struct MinedChain::State {
+  State(std::unique_ptr<ChainNode> opened, Duration between_blocks)
+      : node(std::move(opened)), pace(between_blocks) {}
 
-  runtime::EventLoop loop;  // run by whoever asks: first the caller, then the thread, then again
-  ChainPlan plan;
-  NodeRpc node{loop, plan};
-  NodeControls controls{node};
-  std::unique_ptr<KeptChain> kept;  // once the node has answered
+  const std::unique_ptr<ChainNode> node;
+  runtime::EventLoop& loop = node->loop();  // run by the caller, then the thread, then the caller
+  const Duration pace;
   Instant mine_at{};
 
   mutable std::mutex shared;
@@ -57,7 +51,7 @@ struct RegtestChain::State {
   ~State() {
     end_steady();
     static_cast<void>(end_fault());
-    static_cast<void>(controls.clear_marks(INT64_MAX));
+    static_cast<void>(node->clear_marks(INT64_MAX));
   }
 
   std::shared_ptr<NodeFault> current_fault() const {
@@ -78,10 +72,6 @@ struct RegtestChain::State {
     if (steady.joinable()) steady.join();
   }
 
-  Result<json> ask(const char* method, const json& params = json::array()) {
-    return node.ask(method, params);
-  }
-
   void pause(Duration time) {
     [[maybe_unused]] const bool early = loop.run_until([this] { return ending.load(); }, time);
   }
@@ -99,43 +89,37 @@ struct RegtestChain::State {
 
   Status follow() {
     const Instant asked = loop.now();
-    const Status followed = kept->follow();
+    const Status followed = node->follow(false);
     {
       const std::lock_guard lock(shared);
       answers.note_question({asked.us, loop.now().us}, followed.ok());
     }
-    return followed ? controls.clear_marks(kept->height()) : followed;
+    return followed ? node->clear_marks(node->height()) : followed;
   }
 
   // Every payment that was ever seen is in a block or waits for one. `all`: also when a block is
   // due, which brings them at once; one by one, a busy node takes new ones faster than it tells.
   Result<Txids> waiting(bool all) {
-    Result<Txids> mempool = kept->read_mempool([&] { return !all && block_is_due(); });
-    if (mempool) kept->give_back(*mempool);
+    Result<Txids> mempool = node->read_mempool([&] { return !all && block_is_due(); });
+    if (mempool) node->give_back(*mempool);
     return mempool;
-  }
-
-  // bitcoind has no call for it; this one begins by writing blocks and coins to the disk.
-  Status flush() {
-    const Result<json> counted = ask("gettxoutsetinfo", json::array({"none"}));
-    return counted ? Status{} : counted.error();
   }
 
   Status look(bool wished) {
     const std::shared_ptr<NodeFault> open = current_fault();
     if (open && open->stage() != FaultStage::Searching) {
       const Status stepped = open->step();
-      return stepped && wished ? flush() : stepped;
+      return stepped && wished ? node->flush() : stepped;
     }
     if (const Status followed = follow(); !followed) return followed;
     const Result<Txids> pool = waiting(wished || open);
     if (!pool) return pool.error();
-    if (wished) return flush();
+    if (wished) return node->flush();
     if (open && open->aim(*pool)) return {};
     if (open && open->wants_block(*pool)) mine_at = loop.now();
     if (before_kill || !take_turn_to_mine()) return {};
-    mine_at = loop.now() + block_interval(milliseconds(plan.mine_every_ms), kept->lead());
-    const Status made = controls.mine(1);
+    mine_at = loop.now() + block_interval(pace, node->lead());
+    const Status made = node->mine(1);
     return made ? follow() : made;  // await_miner() returns with the new block known
   }
 
@@ -184,146 +168,116 @@ struct RegtestChain::State {
     Status last;
     Txids pool;
     for (std::uint32_t quiet = 0; quiet <= depth && loop.now() < deadline;) {
+      if (const std::string failure = node->failure(); !failure.empty())
+        return Error{ErrorKind::Corrupt, failure};
       last = end_fault();
       if (last) last = follow();
       Result<Txids> now = last ? waiting(true) : last.error();
       if (now) {
-        quiet = now->empty() && !controls.has_marks() ? quiet + 1 : 0;
+        quiet = now->empty() && !node->has_marks() ? quiet + 1 : 0;
         pool = std::move(now).value();
-        last = quiet <= depth ? controls.mine(1) : Status{};
+        last = quiet <= depth ? node->mine(1) : Status{};
       }
       if (!last) pause(kLook);
     }
     if (last) last = follow();
     if (!last) return last.error().with_context("exporting the chain");
-    RecordedChain out;
-    out.start = out.tip = kept->start();
-    for (const KeptBlock& one : kept->blocks()) {
-      out.blocks.push_back(one.raw);
-      out.tip = {out.tip.height + 1, one.block.hash};
-    }
-    out.unmined.assign(pool.begin(), pool.end());
-    return out;
+    Result<RecordedChain> out = node->recorded(pool);
+    return out ? std::move(out) : out.error().with_context("exporting the chain");
   }
 };
 
-RegtestChain::RegtestChain(std::unique_ptr<State> state) : state_(std::move(state)) {}
-RegtestChain::~RegtestChain() = default;
+MinedChain::MinedChain(std::unique_ptr<ChainNode> node, Duration pace)
+    : state_(std::make_unique<State>(std::move(node), pace)) {}
+MinedChain::~MinedChain() = default;
 
-Result<std::unique_ptr<RegtestChain>> RegtestChain::open(const ChainPlan& plan, Duration limit) {
-  auto state = std::make_unique<State>(plan);
-  const Instant deadline = state->loop.now() + limit;
-  Result<json> info = state->ask("getblockchaininfo");
-  while (!info && state->loop.now() < deadline) {
-    state->pause(kLook);
-    info = state->ask("getblockchaininfo");
-  }
-  const std::string node = "the node at " + without_secrets(plan.rpc);
-  if (!info) return Error{ErrorKind::Preflight, node + " does not answer: " + info.error().message};
-  const std::string network = info->value("chain", "none");
-  if (network != "regtest") {
-    return Error{ErrorKind::Refused,
-                 node + " is on the network '" + network + "': only a regtest node is ever used"};
-  }
-  const auto hash = bitcoin::txid_from_hex(info->value("bestblockhash", ""));
-  if (!hash) return Error{ErrorKind::Network, "getblockchaininfo names no bestblockhash"};
-  state->kept = std::make_unique<KeptChain>(
-      state->node, ChainPoint{info->value("blocks", std::int64_t{0}), *hash});
-  return std::unique_ptr<RegtestChain>(new RegtestChain(std::move(state)));
+const ChainPoint& MinedChain::start() const {
+  return state_->node->start();
 }
 
-const ChainPoint& RegtestChain::start() const {
-  return state_->kept->start();
-}
-
-Status RegtestChain::start_at(const ChainPoint& earlier) {
+Status MinedChain::start_at(const ChainPoint& earlier) {
   const std::int64_t between = start().height - earlier.height;
   if (between <= 0) return {};
-  const Result<json> hash = state_->ask("getblockhash", json::array({earlier.height}));
-  if (!hash) return hash.error();
-  if (*hash != json(bitcoin::txid_to_hex(earlier.hash))) return {};
-  if (between > kMostBlocksBetweenRuns) {
-    return Error{ErrorKind::Refused, "there are more than " +
-                                         std::to_string(kMostBlocksBetweenRuns) +
-                                         ": pause less between runs, or stop the other miner"};
-  }
-  auto kept = std::make_unique<KeptChain>(state_->node, earlier);
-  if (Status followed = kept->follow(); !followed) return followed;
-  state_->kept = std::move(kept);
-  return {};
+  const Result<bool> same = state_->node->has_block(earlier);
+  if (!same || !*same) return same ? Status{} : same.error();
+  if (between <= kMostBlocksBetweenRuns) return state_->node->start_at(earlier);
+  return Error{ErrorKind::Refused, "there are more than " + std::to_string(kMostBlocksBetweenRuns) +
+                                       ": pause less between runs, or stop the other miner"};
 }
 
-void RegtestChain::mine_steadily(Duration look) {
+void MinedChain::mine_steadily(Duration look) {
   state_->steady = std::thread([state = state_.get(), look] { state->go_on(look); });
 }
 
-std::int64_t RegtestChain::arrived(const std::string& address) const {
-  const Result<Bytes> script = bitcoin::order_script(address);
-  return script ? state_->kept->arrived(*script) : 0;
+Bytes MinedChain::script_of(const std::string& address) const {
+  return state_->node->script_of(address);
 }
 
-std::int64_t RegtestChain::offered(const std::string& address) const {
-  const Result<Bytes> script = bitcoin::order_script(address);
-  return script ? state_->kept->offered(*script) : 0;
+Amount MinedChain::arrived(const std::string& address) const {
+  return state_->node->arrived(script_of(address));
 }
 
-std::int64_t RegtestChain::height() const {
-  return state_->kept->height();
+Amount MinedChain::offered(const std::string& address) const {
+  return state_->node->offered(script_of(address));
 }
 
-bool RegtestChain::in_block(const std::string& txid) const {
-  return state_->kept->in_block(txid);
+std::int64_t MinedChain::height() const {
+  return state_->node->height();
 }
 
-std::vector<Bytes> RegtestChain::scripts_paid_by(const std::string& txid) const {
-  return state_->kept->scripts_of(txid);
+bool MinedChain::in_block(const std::string& txid) const {
+  return state_->node->in_block(txid);
 }
 
-bool RegtestChain::await_transaction(const std::string& txid, Duration limit) {
+std::vector<Bytes> MinedChain::scripts_paid_by(const std::string& txid) const {
+  return state_->node->scripts_of(txid);
+}
+
+bool MinedChain::await_transaction(const std::string& txid, Duration limit) {
   const std::uint64_t wish = ++state_->wishes;
   return state_->wait([&] { return state_->seen >= wish || !scripts_paid_by(txid).empty(); }, limit,
                       [] {});
 }
 
-std::shared_ptr<NodeFault> RegtestChain::begin_fault(const ChainFault& fault) {
-  auto out = std::make_shared<NodeFault>(fault, state_->node, *state_->kept, state_->controls);
+std::shared_ptr<NodeFault> MinedChain::begin_fault(const ChainFault& fault) {
+  auto out = std::make_shared<NodeFault>(fault, *state_->node);
   const std::lock_guard lock(state_->shared);
   state_->fault = out;
   return out;
 }
 
-void RegtestChain::hold() {
+void MinedChain::hold() {
   const std::lock_guard lock(state_->shared);
   state_->held = true;
 }
 
-void RegtestChain::await_miner(Duration limit, const std::function<void()>& meanwhile) {
+void MinedChain::await_miner(Duration limit, const std::function<void()>& meanwhile) {
   // A block that comes later than this shows in the hold's record.
   state_->wait([&] { return !state_->mining; }, limit, meanwhile);
 }
 
-void RegtestChain::resume() {
+void MinedChain::resume() {
   const std::lock_guard lock(state_->shared);
   state_->held = false;
   state_->mine_at_once = true;
 }
 
-void RegtestChain::defer_blocks(bool on) {
+void MinedChain::defer_blocks(bool on) {
   const std::lock_guard lock(state_->shared);
   state_->deferred = on;
 }
 
-bool RegtestChain::see_all(Duration limit, const std::function<void()>& meanwhile) {
+bool MinedChain::see_all(Duration limit, const std::function<void()>& meanwhile) {
   state_->before_kill = true;
   const std::uint64_t wish = ++state_->wishes;
   return state_->wait([&] { return state_->seen >= wish; }, limit, meanwhile);
 }
 
-void RegtestChain::mine_on() {
+void MinedChain::mine_on() {
   state_->before_kill = false;
 }
 
-std::vector<record::OwnDelay> RegtestChain::take_holds() {
+std::vector<record::OwnDelay> MinedChain::take_holds() {
   const std::lock_guard lock(state_->shared);
   const Instant now = state_->loop.now();
   if (std::optional<Instant>& since = state_->holding_since)
@@ -331,31 +285,35 @@ std::vector<record::OwnDelay> RegtestChain::take_holds() {
   return state_->holds.take();
 }
 
-void RegtestChain::note_fault(Instant now) {
+void MinedChain::note_fault(Instant now) {
   const std::lock_guard lock(state_->shared);
   state_->answers.note_fault(now.us);
 }
 
-judge::WitnessReplies RegtestChain::replies() const {
+judge::WitnessReplies MinedChain::replies() const {
   const std::lock_guard lock(state_->shared);
   return state_->answers.samples();
 }
 
-bool RegtestChain::lost_blocks() const {
-  return state_->kept->lost_blocks();
+bool MinedChain::lost_blocks() const {
+  return state_->node->lost_blocks();
 }
 
-std::string RegtestChain::trouble() const {
+std::string MinedChain::trouble() const {
   const std::lock_guard lock(state_->shared);
   return state_->trouble;
 }
 
-Result<RecordedChain> RegtestChain::finish(std::uint32_t depth, Duration limit) {
+std::string MinedChain::failure() const {
+  return state_->node->failure();
+}
+
+Result<RecordedChain> MinedChain::finish(std::uint32_t depth, Duration limit) {
   return state_->finish(depth, limit);
 }
 
-const Sightings& RegtestChain::sightings() const {
-  return state_->kept->sightings();
+const Sightings& MinedChain::sightings() const {
+  return state_->node->sightings();
 }
 
 }  // namespace roulette::chaos::workload::payments
