@@ -14,7 +14,7 @@ from .ecdsa_events import INTERACTIVE_EVENTS, as_failed_check, validate_round
 from .findings import MISREAD, Unreadable
 from .formats import CURRENT_RULES, RECORDED_UNDER
 from .hashes import hash160, sha256
-from .history import Operation
+from .history import Operation, order_amount
 from .manifest import AUDIT
 from .record_access import SameLines, recorded_under
 from .record_fields import integer, text
@@ -293,6 +293,7 @@ class Chain:
 class Run:
     """All records, or for each source why it cannot be used."""
     MORE_EVENTS: Tuple[str, ...] = ()
+    script_of = staticmethod(script_of_address)
 
     def __init__(self, archive, rules=CURRENT_RULES):
         self.archive, self.defects = archive, collections.defaultdict(list)
@@ -373,8 +374,8 @@ class Run:
                     self.client = (text(record, "name"), text(record, "cluster_id"),
                                    bytes.fromhex(text(record, "public_key")))
                 elif kind == "key":
-                    key = Key(text(record, "key"), script_of_address(record["address"]),
-                              integer(record, "amount_sat"), text(record, "account"),
+                    key = Key(text(record, "key"), self.script_of(record["address"]),
+                              order_amount(record), text(record, "account"),
                               record["address"], where, record.get("replaces", ""))
                     if key.key in self.keys or key.address in addresses:
                         raise ValueError("a key or address that was used before")

@@ -1,4 +1,5 @@
 """The clients' requests and their outcomes, as history.ndjson records them."""
+import re
 from typing import Optional, Tuple, cast
 
 from .record_fields import GETS, integer, text
@@ -39,10 +40,23 @@ class Request:
         return self.status is not None and 200 <= self.status < 300
 
 
+def big_amount(record: Record, name: str) -> int:
+    """An amount of any size, which is written as a string."""
+    if not re.fullmatch(r"0|[1-9][0-9]{0,99}", text(record, name)):
+        raise ValueError("%s is not an amount" % name)
+    return int(record[name])
+
+
+def order_amount(record: Record) -> int:
+    """An order on a chain with a driver has no satoshi."""
+    if "amount" in record and "amount_sat" not in record:
+        return big_amount(record, "amount")
+    return integer(record, "amount_sat")
+
+
 class Operation(Request):
     def __init__(self, where: str, record: Record) -> None:
         super().__init__(where, record)
         self.payload: Optional[Tuple[str, str, int]] = None
         if self.intent not in GETS:
-            self.payload = (text(record, "account"), text(record, "address"),
-                            integer(record, "amount_sat"))
+            self.payload = (text(record, "account"), text(record, "address"), order_amount(record))

@@ -21,7 +21,7 @@ from .payout_time import (FEWEST_ORDERS, PaymentClock, SettledOrder, ends_unpaid
                           is_below_beyond_chance, is_shortfall, shares_of, whole_run_share,
                           with_grace)
 from .record_fields import GETS, integer, text
-from .record_types import Fault, Span, Verdict
+from .record_types import Fault, Record, Span, Verdict
 from .report import Report
 from .scratch import Sorted, Spool, Table, earliest_end, latest_end, remembered
 from .transaction_nonces import input_signatures
@@ -41,6 +41,7 @@ class System(OwnSystem):
     `found` has (rule, order or part or nonce)."""
     RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson", PAYMENTS_RECORD}
     ENVIRONMENT = OwnSystem.ENVIRONMENT | {"chain"}
+    BLOCK_LINES = {"block"}
     keys: Table[str, Key]
     operations: Table[int, Operation]
     found: Set[Tuple[str, str]]
@@ -107,6 +108,7 @@ class System(OwnSystem):
         if self.rules >= CLAIM_RULES and self.keys:
             self.weigh_success()
             self.weigh_coins()
+            self.weigh_earlier_orders()
         return self
 
     def take_signatures(self, tx: Transaction) -> None:
@@ -149,17 +151,8 @@ class System(OwnSystem):
             if record["record"] == "start" and last is None:
                 last, self.height = text(record, "hash"), integer(record, "height")
                 self.start = (self.height, last)
-            elif record["record"] == "block":
-                block = Block(bytes.fromhex(record["hex"]))
-                if block.prev != last or block.defect():
-                    raise Unreadable("%s: not the next block: %s" % (where, block.defect()))
-                last, self.height, self.blocks = block.hash, self.height + 1, self.blocks + 1
-                self.transactions += (mined(tx, self.height) for tx in block.transactions[1:])
-                for tx in block.transactions:
-                    self.take_signatures(tx)
-                    for amount, script in tx.outputs:
-                        total, _ = self.arrived.get(script, (0, 0))
-                        self.arrived[script] = (total + amount, self.height)
+            elif record["record"] in self.BLOCK_LINES and last is not None:
+                last = self.take_block_line(where, record, last)
             elif record["record"] == "unmined":
                 self.doubts.append("transaction %s still waited for a block" % record["txid"])
             elif record["record"] == "hold" and self.recorded_under > FIRST_RULES:
@@ -178,6 +171,23 @@ class System(OwnSystem):
         if tips != 1:
             raise Unreadable("state/blocks.ndjson: not one start and tip")
 
+    def take_block_line(self, where: str, record: Record, last: str) -> str:
+        """Returns the hash of the last block."""
+        block = Block(bytes.fromhex(record["hex"]))
+        if block.prev != last or block.defect():
+            raise Unreadable("%s: not the next block: %s" % (where, block.defect()))
+        self.height, self.blocks = self.height + 1, self.blocks + 1
+        self.transactions += (mined(tx, self.height) for tx in block.transactions[1:])
+        for tx in block.transactions:
+            self.take_signatures(tx)
+            self.take_outputs(tx.outputs)
+        return block.hash
+
+    def take_outputs(self, outputs: List[Tuple[int, bytes]]) -> None:
+        for amount, script in outputs:
+            total, _ = self.arrived.get(script, (0, 0))
+            self.arrived[script] = (total + amount, self.height)
+
     def load_statuses(self) -> None:
         for where, record in self.ended("state/statuses.ndjson", "roulette-statuses"):
             if record["record"] != "status" or record["key"] not in self.keys or \
@@ -187,7 +197,7 @@ class System(OwnSystem):
 
     def load_node_facts(self) -> None:
         if self.recorded_under >= CLAIM_RULES or PAYMENTS_RECORD in self.archive.files:
-            self.node = NodeFacts(self.ended(PAYMENTS_RECORD, "roulette-payments"))
+            self.node = NodeFacts(self.ended(PAYMENTS_RECORD, "roulette-payments"), self.script_of)
             if any(key not in self.keys
                    for key in itertools.chain(self.node.arrivals, self.node.lapses)):
                 raise Unreadable(PAYMENTS_RECORD + ": an arrival or a lapse is of no order")
@@ -312,6 +322,9 @@ class System(OwnSystem):
             coins.take(tx, word, begins <= word.seen and (fault is None or word.seen < fault))
         self.weigh_claim("outputs-accounted", coins.outputs())
         self.weigh_claim("fees-bounded", coins.fees())
+
+    def weigh_earlier_orders(self) -> None:
+        earlier = self.node.earlier if self.node else OrderBook()
         paid = earlier.take_run("", self.for_series()._replace(orders=[])) if earlier.orders else []
         self.weigh_claim("earlier-orders-settled", ((True, what) for what in paid))
 
@@ -536,11 +549,12 @@ def result_of(system: System) -> Tuple[str, List[str]]:
     return "inconclusive" if system.doubts else "pass", list(system.doubts[:MOST_LISTED])
 
 
-def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
+def check_system(archive: Archive, report: Report, verdict: Verdict,
+                 kind: Callable[[Archive, int], System] = System) -> None:
     """The verdict on a user's own payout service, derived again."""
-    system = System(archive, report.rules).judge()
+    system = kind(archive, report.rules).judge()
     if report.rules < CURRENT_RULES:
-        today = result_of(System(archive).judge())
+        today = result_of(kind(archive, CURRENT_RULES).judge())
         if today[0] not in (result_of(system)[0], verdict["verdict"]):
             report.today = today
     check_system_weights(system, report, verdict)

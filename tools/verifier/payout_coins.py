@@ -1,9 +1,10 @@
 """Where the coins of a payout service went, other than to its orders: strangers and fees."""
-from typing import Dict, Iterable, Iterator, List, NamedTuple, Optional, Tuple
+from typing import Callable, Dict, Iterable, Iterator, List, NamedTuple, Optional, Tuple
 
-from .bitcoin import Transaction, script_of_address
+from .bitcoin import Transaction
 from .earlier_orders import OrderBook, OwedOrder
 from .findings import Unreadable
+from .history import big_amount
 from .record_fields import integer, is_whole, text
 from .record_types import Record, Terms
 from .scratch import Spool, Table
@@ -55,7 +56,9 @@ def mined(tx: Transaction, height: int) -> Mined:
 class NodeFacts:
     """state/payments.ndjson"""
 
-    def __init__(self, records: Iterable[Tuple[str, Record]]) -> None:
+    def __init__(self, records: Iterable[Tuple[str, Record]],
+                 script_of: Callable[[str], bytes]) -> None:
+        self.script_of = script_of
         self.arrivals: Table[str, Tuple[int, int]] = Table()  # by order: absent, seen
         self.lapses: Table[str, List[Tuple[int, int, int]]] = Table()  # gone, absent, seen
         self.transactions: Table[str, NodeWord] = Table()
@@ -114,9 +117,9 @@ class NodeFacts:
         return len(r) == len(s) == 64
 
     def take_earlier(self, record: Record) -> bool:
-        order = OwedOrder(text(record, "run"), text(record, "key"), integer(record, "owed_sat"),
-                          record.get("txids") or [])
-        self.earlier.orders[script_of_address(text(record, "address"))] = order
+        owed = big_amount(record, "owed") if record.get("owed") else integer(record, "owed_sat")
+        order = OwedOrder(text(record, "run"), text(record, "key"), owed, record.get("txids") or [])
+        self.earlier.orders[self.script_of(text(record, "address"))] = order
         return order.owed >= 0 and bool(order.run)
 
     def take_transaction(self, record: Record) -> bool:

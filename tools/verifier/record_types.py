@@ -88,6 +88,7 @@ class Terms(TypedDict, total=False):
     success_percent: int
     max_fee_sat: int
     wallet: str
+    chain_driver: Dict[str, str]  # its amounts: fee_from_amount, and perhaps max_fee
     # Signing:
     signing: SigningTerms
     endpoint_members: Dict[str, List[str]]

@@ -4,6 +4,7 @@ import re
 from .archive import Archive
 from .manifest import IDENTITY
 from .payout import check_system
+from .payout_listed import check_listed_system
 from .record_types import Verdict
 from .report import LaterRules, Report
 from .signing_verdict import check_signer
@@ -23,4 +24,8 @@ def check_own_system(archive: Archive, report: Report, verdict: Verdict) -> None
     if "workload" in terms:  # the terms of payments and of signing have no name
         raise LaterRules("this file does not have the workload `%s`: use the program that made the "
                          "run" % terms["workload"])
-    return (check_signer if "signing" in terms else check_system)(archive, report, verdict)
+    if "signing" in terms:
+        return check_signer(archive, report, verdict)
+    if "chain_driver" in terms:
+        return check_listed_system(archive, report, verdict)
+    return check_system(archive, report, verdict)
