@@ -42,7 +42,7 @@ def design_setup(file: Json, listed: Json, flaw: str, fault: Json) -> Setup:
     experiment = json.loads(text) | fault
     cookie = experiment["system"].get("chain", {}).get("cookie", "")
     return Setup(experiment, audited_node=cookie.removesuffix("/regtest/.cookie"),
-                 replicable=listed.get("replicable", ""))
+                 anvil_state=listed.get("anvil_state", ""), replicable=listed.get("replicable", ""))
 
 
 def known_bugs() -> Iterator[Flaw]:

@@ -22,6 +22,7 @@ class Setup:
     experiment: Json  # the extension `quorum-roulette` of an experiment file
     runs: int = 1  # several form a series
     audited_node: str = ""  # the folder of the node whose coins show the damage
+    anvil_state: str = ""  # in its place, the file in which anvil keeps its chain
     replicable: str = ""  # the part that stays correct beside a copy of itself on another port
     has_habits: str = ""  # the part that takes --habits
     cores: float = 0  # under load, all its processes share so many; 0 is no limit

@@ -14,7 +14,8 @@ import socket
 import time
 
 HOST, HEALTH = "127.0.0.1", "/health"
-BROADCASTS = ("sendrawtransaction", "send", "sendall", "sendmany", "sendtoaddress")
+BROADCASTS = ("sendrawtransaction", "send", "sendall", "sendmany", "sendtoaddress",
+              "eth_sendRawTransaction")
 PASSED_HEADERS = ("Authorization", "Content-Type")
 SLOW_FIRST_S, RETRY_PAUSE_S, START_POLL_S, UPSTREAM_TIMEOUT_S = 1, 0.025, 0.02, 60
 Response = tuple[int, bytes]
@@ -118,7 +119,7 @@ def main() -> None:
     add("--unreachable", type=int, metavar="STATUS", help="then answer this (default: close)")
     add("--first", choices=("slow", "failing"), help="delay or fail the first POST")
     add("--always-200", action="store_true", help="move the status of an error into its body")
-    add("--broadcast-ms", type=int, default=0, help="delay a Bitcoin node's answer to a broadcast")
+    add("--broadcast-ms", type=int, default=0, help="delay a node's answer to a broadcast")
     add("command", nargs="*")
     given = parser.parse_args()
     if given.command:

@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterator
 
 import core_quota
 
-from . import damage
+from . import anvil_damage, damage
 from .outcome import Outcome, State, judge
 from .pairs import ROOT, Trial
 
@@ -37,7 +37,7 @@ class Runner:
         self.port_claims = runpy.run_path(str(ROOT / "tests/live/ports.py"))
         self.ports: dict[str, int] = dict(zip(names, self.port_claims["free_ports"](len(names))))
         pathlib.Path("experiment.yaml").write_text(self.with_ports(text), encoding="utf-8")
-        for name in ("build", "tests", "tools"):  # the experiments name their programs by these
+        for name in ("build", "chaos", "tests", "tools"):  # the experiments name programs by these
             pathlib.Path(name).symlink_to(ROOT / name)
 
     def with_ports(self, text: str) -> str:
@@ -94,12 +94,14 @@ class Runner:
         log = "\n".join(path.read_text(encoding="utf-8", errors="replace")
                         for path in sorted(pathlib.Path().glob("run-*/*/work/*.log")))
         found = list(damage.logged_damage(log))
-        if node := self.trial.setup.audited_node:
-            addresses = list(damage.accepted_orders(log).values())
+        node, state = self.trial.setup.audited_node, self.trial.setup.anvil_state
+        if node or state:
+            addresses, port = list(damage.accepted_orders(log).values()), self.ports["node_port"]
             if not addresses:
                 raise OSError("the service has logged no accepted order")
-            found += damage.order_damage(log, damage.count_payments(
-                self.roulette, pathlib.Path(node), self.ports["node_port"], addresses))
+            found += damage.order_damage(
+                log, anvil_damage.count_payments(state, port, addresses) if state else
+                damage.count_payments(self.roulette, pathlib.Path(node), port, addresses))
         return found
 
     def stop_taps(self) -> None:
