@@ -98,7 +98,7 @@ class Case(unittest.TestCase):
     def pay_in_token(self):
         self.system["parts"]["node"]["command"][-1] = "--init=genesis.json"
         for command in (self.system["parts"]["payout"], self.system["chain"]["driver"]):
-            command["command"].append("--token=" + TOKEN)
+            command["command"].append("--erc20=" + TOKEN)
 
 
 def transactions_in(lines):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A chain driver for EVM chains on anvil: payments in ether, or with --token in one ERC-20 token.
+"""A chain driver for EVM chains on anvil: payments in ether, or with --erc20 in one ERC-20 token.
 
 docs/guides/other-chains.md has the protocol. This file needs only Python 3.10, so its hash in a
 verdict covers all of the driver.
@@ -253,8 +253,8 @@ def answer_to(chain: Chain, request: Json) -> Json:
 
 def main(kind: type[Chain] = Chain) -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--token", default="", help="the address of the ERC-20 token to be paid")
-    chain = kind(parser.parse_args().token)
+    parser.add_argument("--erc20", default="", help="the address of the ERC-20 token to be paid")
+    chain = kind(parser.parse_args().erc20)
     print(json.dumps({"protocol": "roulette-driver", "version": 1}), flush=True)
     for request in map(json.loads, sys.stdin):
         print(json.dumps({"id": request["id"], **answer_to(chain, request)}), flush=True)

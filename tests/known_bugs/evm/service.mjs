@@ -20,7 +20,7 @@ const RPC_TIMEOUT_MS = 2000;
 const ERC20 = new Interface(["function transfer(address to, uint256 amount)"]);
 
 const { values: options } = parseArgs({ options: Object.fromEntries(
-  ["flaw", "port", "node-port", "data", "token"].map((name) => [name, { type: "string" }])) });
+  ["flaw", "port", "node-port", "data", "erc20"].map((name) => [name, { type: "string" }])) });
 if (!FLAWS.includes(options.flaw)) throw new Error(`--flaw must be one of ${FLAWS.join(", ")}`);
 
 /** The newest line of each order counts. A line that a crash has torn is cut off. */
@@ -63,8 +63,8 @@ const node = new JsonRpcProvider(connection, network,
 const signer = new NonceManager(new Wallet(TEST_KEY, node));
 
 function transferFor({ address, amount }) {
-  if (!options.token) return { to: address, value: amount };
-  return { to: options.token, data: ERC20.encodeFunctionData("transfer", [address, amount]) };
+  if (!options.erc20) return { to: address, value: amount };
+  return { to: options.erc20, data: ERC20.encodeFunctionData("transfer", [address, amount]) };
 }
 
 /** The node may have lost stored transactions, so its count alone could repeat a nonce. */
