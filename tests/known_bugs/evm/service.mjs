@@ -71,7 +71,7 @@ function transferFor({ address, amount }) {
 async function nextNonce() {
   const stored = journal.inState("signed", "sent", "final").map((order) => order.nonce);
   try {
-    while (await signer.getNonce("pending") <= Math.max(...stored)) signer.increment();
+    while (stored.includes(await signer.getNonce("pending"))) signer.increment();
     return await signer.getNonce("pending");
   } catch (error) {
     signer.reset();
