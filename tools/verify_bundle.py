@@ -271,6 +271,7 @@ class Terms(TypedDict, total=False):
     success_percent: int
     max_fee_sat: int
     wallet: str
+    chain_driver: Dict[str, str]  # its amounts: fee_from_amount, and perhaps max_fee
     # Signing:
     signing: SigningTerms
     endpoint_members: Dict[str, List[str]]
@@ -2039,13 +2040,26 @@ class Request:
         return self.status is not None and 200 <= self.status < 300
 
 
+def big_amount(record: Record, name: str) -> int:
+    """An amount of any size, which is written as a string."""
+    if not re.fullmatch(r"0|[1-9][0-9]{0,99}", text(record, name)):
+        raise ValueError("%s is not an amount" % name)
+    return int(record[name])
+
+
+def order_amount(record: Record) -> int:
+    """An order on a chain with a driver has no satoshi."""
+    if "amount" in record and "amount_sat" not in record:
+        return big_amount(record, "amount")
+    return integer(record, "amount_sat")
+
+
 class Operation(Request):
     def __init__(self, where: str, record: Record) -> None:
         super().__init__(where, record)
         self.payload: Optional[Tuple[str, str, int]] = None
         if self.intent not in GETS:
-            self.payload = (text(record, "account"), text(record, "address"),
-                            integer(record, "amount_sat"))
+            self.payload = (text(record, "account"), text(record, "address"), order_amount(record))
 
 
 # ---- verifier/record_access.py -------------------------------------------------------------------
@@ -2378,6 +2392,7 @@ class Chain:
 class Run:
     """All records, or for each source why it cannot be used."""
     MORE_EVENTS: Tuple[str, ...] = ()
+    script_of = staticmethod(script_of_address)
 
     def __init__(self, archive, rules=CURRENT_RULES):
         self.archive, self.defects = archive, collections.defaultdict(list)
@@ -2458,8 +2473,8 @@ class Run:
                     self.client = (text(record, "name"), text(record, "cluster_id"),
                                    bytes.fromhex(text(record, "public_key")))
                 elif kind == "key":
-                    key = Key(text(record, "key"), script_of_address(record["address"]),
-                              integer(record, "amount_sat"), text(record, "account"),
+                    key = Key(text(record, "key"), self.script_of(record["address"]),
+                              order_amount(record), text(record, "account"),
                               record["address"], where, record.get("replaces", ""))
                     if key.key in self.keys or key.address in addresses:
                         raise ValueError("a key or address that was used before")
@@ -5194,7 +5209,9 @@ def mined(tx: Transaction, height: int) -> Mined:
 class NodeFacts:
     """state/payments.ndjson"""
 
-    def __init__(self, records: Iterable[Tuple[str, Record]]) -> None:
+    def __init__(self, records: Iterable[Tuple[str, Record]],
+                 script_of: Callable[[str], bytes]) -> None:
+        self.script_of = script_of
         self.arrivals: Table[str, Tuple[int, int]] = Table()  # by order: absent, seen
         self.lapses: Table[str, List[Tuple[int, int, int]]] = Table()  # gone, absent, seen
         self.transactions: Table[str, NodeWord] = Table()
@@ -5253,9 +5270,9 @@ class NodeFacts:
         return len(r) == len(s) == 64
 
     def take_earlier(self, record: Record) -> bool:
-        order = OwedOrder(text(record, "run"), text(record, "key"), integer(record, "owed_sat"),
-                          record.get("txids") or [])
-        self.earlier.orders[script_of_address(text(record, "address"))] = order
+        owed = big_amount(record, "owed") if record.get("owed") else integer(record, "owed_sat")
+        order = OwedOrder(text(record, "run"), text(record, "key"), owed, record.get("txids") or [])
+        self.earlier.orders[self.script_of(text(record, "address"))] = order
         return order.owed >= 0 and bool(order.run)
 
     def take_transaction(self, record: Record) -> bool:
@@ -5361,6 +5378,7 @@ class System(OwnSystem):
     `found` has (rule, order or part or nonce)."""
     RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson", PAYMENTS_RECORD}
     ENVIRONMENT = OwnSystem.ENVIRONMENT | {"chain"}
+    BLOCK_LINES = {"block"}
     keys: Table[str, Key]
     operations: Table[int, Operation]
     found: Set[Tuple[str, str]]
@@ -5427,6 +5445,7 @@ class System(OwnSystem):
         if self.rules >= CLAIM_RULES and self.keys:
             self.weigh_success()
             self.weigh_coins()
+            self.weigh_earlier_orders()
         return self
 
     def take_signatures(self, tx: Transaction) -> None:
@@ -5469,17 +5488,8 @@ class System(OwnSystem):
             if record["record"] == "start" and last is None:
                 last, self.height = text(record, "hash"), integer(record, "height")
                 self.start = (self.height, last)
-            elif record["record"] == "block":
-                block = Block(bytes.fromhex(record["hex"]))
-                if block.prev != last or block.defect():
-                    raise Unreadable("%s: not the next block: %s" % (where, block.defect()))
-                last, self.height, self.blocks = block.hash, self.height + 1, self.blocks + 1
-                self.transactions += (mined(tx, self.height) for tx in block.transactions[1:])
-                for tx in block.transactions:
-                    self.take_signatures(tx)
-                    for amount, script in tx.outputs:
-                        total, _ = self.arrived.get(script, (0, 0))
-                        self.arrived[script] = (total + amount, self.height)
+            elif record["record"] in self.BLOCK_LINES and last is not None:
+                last = self.take_block_line(where, record, last)
             elif record["record"] == "unmined":
                 self.doubts.append("transaction %s still waited for a block" % record["txid"])
             elif record["record"] == "hold" and self.recorded_under > FIRST_RULES:
@@ -5498,6 +5508,23 @@ class System(OwnSystem):
         if tips != 1:
             raise Unreadable("state/blocks.ndjson: not one start and tip")
 
+    def take_block_line(self, where: str, record: Record, last: str) -> str:
+        """Returns the hash of the last block."""
+        block = Block(bytes.fromhex(record["hex"]))
+        if block.prev != last or block.defect():
+            raise Unreadable("%s: not the next block: %s" % (where, block.defect()))
+        self.height, self.blocks = self.height + 1, self.blocks + 1
+        self.transactions += (mined(tx, self.height) for tx in block.transactions[1:])
+        for tx in block.transactions:
+            self.take_signatures(tx)
+            self.take_outputs(tx.outputs)
+        return block.hash
+
+    def take_outputs(self, outputs: List[Tuple[int, bytes]]) -> None:
+        for amount, script in outputs:
+            total, _ = self.arrived.get(script, (0, 0))
+            self.arrived[script] = (total + amount, self.height)
+
     def load_statuses(self) -> None:
         for where, record in self.ended("state/statuses.ndjson", "roulette-statuses"):
             if record["record"] != "status" or record["key"] not in self.keys or \
@@ -5507,7 +5534,7 @@ class System(OwnSystem):
 
     def load_node_facts(self) -> None:
         if self.recorded_under >= CLAIM_RULES or PAYMENTS_RECORD in self.archive.files:
-            self.node = NodeFacts(self.ended(PAYMENTS_RECORD, "roulette-payments"))
+            self.node = NodeFacts(self.ended(PAYMENTS_RECORD, "roulette-payments"), self.script_of)
             if any(key not in self.keys
                    for key in itertools.chain(self.node.arrivals, self.node.lapses)):
                 raise Unreadable(PAYMENTS_RECORD + ": an arrival or a lapse is of no order")
@@ -5632,6 +5659,9 @@ class System(OwnSystem):
             coins.take(tx, word, begins <= word.seen and (fault is None or word.seen < fault))
         self.weigh_claim("outputs-accounted", coins.outputs())
         self.weigh_claim("fees-bounded", coins.fees())
+
+    def weigh_earlier_orders(self) -> None:
+        earlier = self.node.earlier if self.node else OrderBook()
         paid = earlier.take_run("", self.for_series()._replace(orders=[])) if earlier.orders else []
         self.weigh_claim("earlier-orders-settled", ((True, what) for what in paid))
 
@@ -5856,11 +5886,12 @@ def result_of(system: System) -> Tuple[str, List[str]]:
     return "inconclusive" if system.doubts else "pass", list(system.doubts[:MOST_LISTED])
 
 
-def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
+def check_system(archive: Archive, report: Report, verdict: Verdict,
+                 kind: Callable[[Archive, int], System] = System) -> None:
     """The verdict on a user's own payout service, derived again."""
-    system = System(archive, report.rules).judge()
+    system = kind(archive, report.rules).judge()
     if report.rules < CURRENT_RULES:
-        today = result_of(System(archive).judge())
+        today = result_of(kind(archive, CURRENT_RULES).judge())
         if today[0] not in (result_of(system)[0], verdict["verdict"]):
             report.today = today
     check_system_weights(system, report, verdict)
@@ -5878,6 +5909,180 @@ def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
     report.count("blocks of its chain", system.blocks)
     report.unchecked.append("that each endpoint served again, and refusals in a series of runs")
     return None
+
+
+# ---- verifier/payout_listed.py -------------------------------------------------------------------
+# A payout service on a chain that a driver has read. No hash of a block can be computed here, so
+# the driver's answers are compared with each other and with the taps.
+UNUSUAL_FEE_FACTOR = 10
+
+
+class Transfer(NamedTuple):
+    sender: str
+    to: str
+    amount: int
+    asset: str  # empty: the one in which orders are paid
+
+
+class Listed(NamedTuple):
+    txid: str
+    height: int
+    payer: str
+    fee: int
+    transfers: List[Transfer]
+
+
+def listed_name(name: str) -> str:
+    if not re.fullmatch(r"[A-Za-z0-9:._-]{1,128}", name):
+        raise ValueError("not a valid address or name")
+    return name
+
+
+def listed_hash(record: Record, name: str) -> str:
+    if not re.fullmatch(r"[0-9a-f]{64}", text(record, name)):
+        raise ValueError("%s is not a hash" % name)
+    return text(record, name)
+
+
+def listed_transaction(record: Record, height: int) -> Listed:
+    transfers = [Transfer(listed_name(one["from"]), listed_name(one["to"]),
+                          big_amount(one, "amount"), one.get("asset") or "")
+                 for one in record["transfers"]]
+    return Listed(listed_hash(record, "txid"), height, listed_name(record["payer"]),
+                  big_amount(record, "fee"), transfers)
+
+
+class ListedSystem(System):
+    BLOCK_LINES = {"driver", "listed", "balance", "dropped"}
+
+    def __init__(self, archive: Archive, rules: int) -> None:
+        self.script_of = lambda address: listed_name(address).encode()
+        self.driver: Record = {}
+        self.listed: Spool[Listed] = Spool()
+        self.mined_txids: Table[str, None] = Table()
+        self.balances: Spool[Tuple[str, int, int]] = Spool()  # address, before, after
+        super().__init__(archive, rules)
+        self.terms["fee_from_amount_sat"] = int(self.terms["chain_driver"]["fee_from_amount"])
+
+    def take_block_line(self, where: str, record: Record, last: str) -> str:
+        kind = record["record"]
+        if bool(self.driver) == (kind == "driver"):
+            raise Unreadable(where + ": the line of the driver must come first, and once")
+        if kind == "driver":
+            integer(record, "opened_height")
+            for name in (record["network"], record["unit"], record["fee_unit"], *record["wallet"],
+                         *record["destinations"]):
+                listed_name(name)
+            self.driver = record
+        elif kind == "balance":
+            self.balances.append((listed_name(record["address"]), big_amount(record, "before"),
+                                  big_amount(record, "after")))
+        elif kind == "dropped":
+            listed_hash(record, "txid")
+        else:
+            if (record["parent"], integer(record, "height")) != (last, self.height + 1):
+                raise Unreadable(where + ": not the next block")
+            self.height, self.blocks = self.height + 1, self.blocks + 1
+            for one in record["transactions"]:
+                self.take_listed(where, listed_transaction(one, self.height))
+            return listed_hash(record, "hash")
+        return last
+
+    def take_listed(self, where: str, tx: Listed) -> None:
+        if tx.txid in self.mined_txids:
+            raise Unreadable("%s: %s is listed twice" % (where, tx.txid))
+        self.mined_txids.add(tx.txid)
+        self.listed.append(tx)
+        outputs = [(one.amount, one.to.encode()) for one in tx.transfers
+                   if one.amount and not one.asset]
+        self.transactions.append(Mined(tx.txid, tx.height, 1, [], outputs))
+        self.take_outputs(outputs)
+
+    def load_blocks(self) -> None:
+        super().load_blocks()
+        if not self.driver or min(self.rules, self.recorded_under) < CLAIM_RULES:
+            raise Unreadable("state/blocks.ndjson: no chain driver has read it")
+        orders = {key.address for key in self.keys.values()}
+        for address in self.unbalanced(orders, self.start[0], True):
+            raise Unreadable("the balance of %s is not the sum of its transfers" % address)
+
+    def unbalanced(self, addresses: Set[str], height: int, were_empty: bool) -> List[str]:
+        """Those without a balance, or with one that the blocks after `height` do not explain."""
+        change: Dict[str, int] = collections.Counter()
+        for tx in (tx for tx in self.listed if tx.height > height):
+            change[tx.payer] -= tx.fee if self.driver["fee_unit"] == self.driver["unit"] else 0
+            for one in (one for one in tx.transfers if not one.asset):
+                change[one.sender] -= one.amount
+                change[one.to] += one.amount
+        wrong = {address for address, before, after in self.balances
+                 if (0 if were_empty else before) + change[address] != after}
+        return sorted(addresses & wrong | addresses - {one[0] for one in self.balances})
+
+    def weigh_nonces(self) -> None:
+        """A driver lists no signatures."""
+
+    def payments_in(self, tx: Listed) -> List[Transfer]:
+        return [one for one in tx.transfers
+                if one.amount and not one.asset and one.to.encode() in self.ordered()]
+
+    def weigh_coins(self) -> None:
+        use = self.terms.get("wallet")
+        wallet = set(self.driver["wallet"]) if use == "named" else {
+            account for tx in self.listed for one in self.payments_in(tx)
+            for account in (one.sender, tx.payer)}
+        self.weigh_driver()
+        if use != "shared":
+            self.weigh_claim("outputs-accounted", self.strange_transfers(wallet, use == "named"))
+        own = Spool(tx for tx in self.listed
+                    if self.payments_in(tx) or use != "shared" and tx.payer in wallet)
+        self.weigh_claim("fees-bounded", self.high_fees(own))
+
+    def weigh_driver(self) -> None:
+        """A transaction that a tap saw the node accept must be one that the driver has shown."""
+        others: Table[str, None] = Table.of(
+            record["txid"] for _, record in self.ended("state/blocks.ndjson", "roulette-blocks")
+            if record["record"] in ("dropped", "unmined"))
+        txids = (one.get("txid") for _, one in self.ended("state/taps.ndjson", "roulette-taps"))
+        hidden = any(txid and txid not in others and txid not in self.mined_txids for txid in txids)
+        files = self.driver["files"]
+        has_hashes = bool(files) and all(one.get("sha256") for one in files)
+        self.claim("chain-read", "shown" if has_hashes and self.blocks and not hidden else "open")
+
+    def strange_transfers(self, wallet: Set[str], is_named: bool) -> Iterator[Tuple[bool, str]]:
+        """Up to its first payment, a service may be paying the orders of an earlier run."""
+        first = next((tx.height for tx in self.listed if self.payments_in(tx)), None)
+        earlier = (self.node.earlier if self.node else OrderBook()).orders
+        known = wallet | set(self.driver["destinations"])
+        for tx in self.listed:
+            if any(one.sender not in wallet for one in self.payments_in(tx)):
+                yield False, "%s does not pay from the named wallet" % tx.txid
+            for one in tx.transfers:
+                is_order = one.to.encode() in self.ordered() or one.to.encode() in earlier
+                if one.sender in wallet and one.amount and one.to not in known and \
+                        (one.asset or not is_order):
+                    yield is_named and first is not None and tx.height > first, \
+                        "%s pays %d from the wallet to %s" % (tx.txid, one.amount, one.to)
+        if is_named:
+            for address in self.unbalanced(wallet, self.driver["opened_height"], False):
+                yield False, "the blocks do not explain the balance of " + address
+
+    def high_fees(self, own: Spool[Listed]) -> Iterator[Tuple[bool, str]]:
+        most, fault = self.terms["chain_driver"].get("max_fee"), self.first_fault()
+        usual: Optional[int] = None
+        for tx in own:
+            word = self.node.transactions.get(tx.txid) if self.node else None
+            if word and (fault is None or word.seen < fault):
+                usual = max(usual or 0, tx.fee)
+        for tx in own:
+            if most is not None and tx.fee > int(most):
+                yield True, "%s pays a fee of %d" % (tx.txid, tx.fee)
+            elif most is None and usual is not None and tx.fee // UNUSUAL_FEE_FACTOR > usual:
+                yield False, "%s pays over ten times the usual fee" % tx.txid
+
+
+def check_listed_system(archive: Archive, report: Report, verdict: Verdict) -> None:
+    check_system(archive, report, verdict, ListedSystem)
+    report.unchecked.append("that the chain driver's answers are true: only that they agree")
 
 
 # ---- verifier/signing_records.py -----------------------------------------------------------------
@@ -7105,7 +7310,11 @@ def check_own_system(archive: Archive, report: Report, verdict: Verdict) -> None
     if "workload" in terms:  # the terms of payments and of signing have no name
         raise LaterRules("this file does not have the workload `%s`: use the program that made the "
                          "run" % terms["workload"])
-    return (check_signer if "signing" in terms else check_system)(archive, report, verdict)
+    if "signing" in terms:
+        return check_signer(archive, report, verdict)
+    if "chain_driver" in terms:
+        return check_listed_system(archive, report, verdict)
+    return check_system(archive, report, verdict)
 
 
 # ---- verifier/run_verdict.py ---------------------------------------------------------------------
