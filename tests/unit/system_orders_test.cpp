@@ -546,6 +546,17 @@ TEST_CASE("a payment arrived when the node first had enough of it, whatever foll
   CHECK(sightings.first_seen_us("a") == 100);
 }
 
+TEST_CASE("a transaction that fails in its block does not date the payment that follows it") {
+  using Sums = std::map<Bytes, Amount>;
+  const Bytes script{1};
+  Sightings sightings;
+  sightings.fetched("reverted", Sums{{script, kOrderSat}}, 100);
+  CHECK(sightings.payment_of(script, kOrderSat).value().seen_us == 100);
+  sightings.fetched("reverted", Sums{{script, 0}}, 200);
+  sightings.fetched("late", Sums{{script, kOrderSat}}, 900);
+  CHECK(sightings.payment_of(script, kOrderSat).value().seen_us == 900);
+}
+
 TEST_CASE("an outage lasts until the service pays again, whenever its part is back") {
   using Holds = PaymentOutages::Holds;
   Story story = crashed_service();

@@ -34,7 +34,12 @@ void Sightings::fetched(const std::string& txid, const bitcoin::Transaction& tra
 void Sightings::fetched(const std::string& txid, const std::map<Bytes, Amount>& sums,
                         std::int64_t now_us) {
   see(txid, now_us);
-  for (const auto& [script, amount] : sums) paid_[script][txid] = amount;
+  for (const auto& [script, amount] : sums) {
+    if (amount == 0)
+      paid_[script].erase(txid);
+    else
+      paid_[script][txid] = amount;
+  }
 }
 
 void Sightings::forget(const std::string& txid) {

@@ -25,7 +25,7 @@ class Sightings {
   // The run has the bytes of a transaction, from the mempool or a block.
   void fetched(const std::string& txid, const bitcoin::Transaction& transaction,
                std::int64_t now_us);
-  // Likewise, with what it pays to each script.
+  // Likewise, with what it pays to each script. A sum of 0 takes back what it seemed to pay.
   void fetched(const std::string& txid, const std::map<Bytes, Amount>& sums, std::int64_t now_us);
   // The run took it from the node for good. It counts again from when the node next has it.
   void forget(const std::string& txid);

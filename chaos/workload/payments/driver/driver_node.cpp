@@ -268,6 +268,8 @@ DriverNode::Sums DriverNode::keep(const std::string& txid,
   for (const auto& [script, sum] : sums) {
     if (std::ranges::find(scripts, script) == scripts.end()) scripts.push_back(script);
   }
+  // A transaction can fail in its block. Its time must then not count for a later payment.
+  for (const Bytes& script : scripts) sums.try_emplace(script);
   return sums;
 }
 
