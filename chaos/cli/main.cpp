@@ -141,7 +141,7 @@ int dispatch(int argc, char** argv) {
   const Status bug = command.reads_planted_bug ? runtime::choose_planted_bug() : Status();
   const Result<int> code = bug ? command.action() : bug.error();
   const int exit_status = code ? *code : report_error(code.error());
-  print_noted_ending();
+  print_noted_ending(exit_status);
   return exit_status;
 }
 

@@ -1,9 +1,9 @@
 // The first screen of a run's report: see views.h.
-#include <algorithm>
 #include <cctype>
 
 #include "chaos/base/text/words.h"
 #include "chaos/evidence/views.h"
+#include "chaos/judge/own_system.h"
 #include "chaos/judge/wording.h"
 #include "common/base/strings.h"
 
@@ -34,9 +34,15 @@ std::string how_strong(const judge::Verdict& verdict) {
   out += " Parts hit: " + std::to_string(strength.parts_hit.size()) + " of the " +
          std::to_string(strength.parts.size()) + " that take part.";
   if (!strength.not_tried.empty()) out += " Not tried: " + joined(strength.not_tried, ", ") + ".";
-  const auto waived = static_cast<std::size_t>(
-      std::ranges::count(verdict.claims, judge::ClaimState::Waived, &judge::Claim::state));
-  if (waived > 0) out += " The experiment left out " + counted(waived, "check") + ".";
+  std::size_t untested = 0;
+  for (const judge::Claim& claim : verdict.claims) {
+    if (claim.state() != judge::ClaimState::Waived) continue;
+    if (judge::is_circumstance(claim))
+      out += " " + full_sentence(judge::text_of(claim.waivers.front()));
+    else
+      ++untested;
+  }
+  if (untested > 0) out += " The experiment left out " + counted(untested, "check") + ".";
   return out;
 }
 

@@ -21,6 +21,10 @@ tool_test(NAME "the reference page of the findings is current" TIMEOUT 30
   COMMAND manual_test.py Manual.test_findings_page)
 tool_test(NAME "every command has an example that it accepts" TIMEOUT 120
   COMMAND manual_test.py Manual.test_examples)
+tool_test(NAME "an example with a shipped file passes its own dry run" TIMEOUT 120
+  COMMAND manual_test.py Manual.test_examples_pass_their_own_dry_run)
+tool_test(NAME "help begins with the first commands" TIMEOUT 30
+  COMMAND manual_test.py Manual.test_first_commands)
 tool_test(NAME "help names the value and the default of every flag" TIMEOUT 120
   SLOW COMMAND manual_test.py Manual.test_defaults)
 tool_test(NAME "flags that exclude or need each other are checked" TIMEOUT 60

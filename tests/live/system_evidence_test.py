@@ -106,8 +106,8 @@ class Evidence(unittest.TestCase):
         self.assertRegex(static, f'>Paid more than once: [^<]*<code title="{order}">')
         for txid in txids:
             self.assertRegex(static, f'sat in <code title="{txid}:[0-9]+">{txid[:12]}…:[0-9]+<')
-        self.assertIn("To fix it:", static)
-        self.assertRegex(static, "<b>1 of [0-9]+ payments was made twice.</b>")
+        self.assertRegex(static, "What to do next</dt><dd>.*before you broadcast it")
+        self.assertRegex(static, r"<dd>1 of [0-9]+ payments was made twice\.")
         self.assertEqual(static.count("<svg"), 4)
         model = json.loads(re.search('id="report-data">(.*?)</script>', page).group(1))
         self.assertEqual([lane["process"] for lane in model["lanes"]],

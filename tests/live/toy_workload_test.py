@@ -81,8 +81,7 @@ class Store(StoreCase):
         self.assertGreater(verdict["load"]["settled"], 20)
         self.assertGreater(verdict["invariants"][0]["checked"], verdict["load"]["settled"])
         page = self.report_page(run)
-        self.assertIn("A key-value store was asked for %d writes" % verdict["load"]["requested"],
-                      page)
+        self.assertIn("took effect, during %d writes" % verdict["load"]["requested"], page)
         self.assertIn("Every acknowledged write was read back.", page)
         self.check_bundle(run, "pass")
         with mock.patch.object(run_tool, "TOOL", TOY), Server(self.runs) as server:

@@ -64,6 +64,7 @@ TEST_CASE("a comparison's page gives each variant's longest outage, and an endle
     for (const double ms : outages) {
       chaos::engine::RunFigures& run = variant.repeats.emplace_back();
       run.verdict = chaos::judge::VerdictKind::Pass;
+      run.has_load = true;
       run.longest_stall_ms = ms;
       run.stalled_to_the_end = endless;
     }
@@ -74,6 +75,8 @@ TEST_CASE("a comparison's page gives each variant's longest outage, and an endle
   CHECK_THAT(chaos::engine::comparison_page(comparison),
              Contains("was 120 ms for group, 900 ms for hsm, more than 10 ms for dead.") &&
                  Contains("may be chance") && Contains("verdict pass"));
+  comparison.is_complete = false;
+  CHECK_THAT(chaos::engine::comparison_page(comparison), Contains("verdict inconclusive"));
   comparison.variants[1].repeats[1].verdict = chaos::judge::VerdictKind::Fail;
   CHECK_THAT(chaos::engine::comparison_page(comparison),
              Contains("verdict fail") && Contains("A run of hsm ended as fail"));

@@ -41,6 +41,16 @@ TEST_CASE("a run's closing lines are few and end with the verdict, however many 
   CHECK(times_in(text.closing, "runs/a") > 0);
 }
 
+TEST_CASE("the closing lines of a pass name what it has not shown") {
+  judge::Verdict verdict;
+  verdict.verdict = judge::VerdictKind::Pass;
+  verdict.claims = {judge::Claim::shown("paid-once", 1),
+                    judge::Claim::waived("only-planned-exits", "system.parts",
+                                         judge::Finding("parts-died", {{"parts", "db"}}))};
+  const std::string closing = verdict_text(verdict, "runs/a", "roulette", std::nullopt).closing;
+  CHECK(times_in(closing, "\nnot shown: only-planned-exits\n") == 1);
+}
+
 TEST_CASE("each reason of a verdict is printed once, and no violation or note is lost") {
   judge::Verdict verdict = failed_with(2);
   verdict.invariants[0].violations.emplace_back("and 5 more");

@@ -85,6 +85,10 @@ class OwnSystem(Run):
             self.phases.setdefault(event["name"], event["t_us"])
             self.pauses += [(integer(one, "from_us"), integer(one, "to_us"))
                             for one in event.get("machine_paused") or []]
+            if event.get("series_full") is True:
+                self.claim("all-earlier-runs-compared", "waived")
+            if event.get("own_cores") is True and "signing" in self.terms:
+                self.claim("starvation-ruled-out", "waived")
         super().keep(where, kind, event)
 
     def begin_judging(self) -> bool:
@@ -128,6 +132,8 @@ class OwnSystem(Run):
             text(record, "part")
             integer(record, "t_us")
             self.part_records.append(record)
+            if record["record"] == "died":
+                self.claim("only-planned-exits", "waived")
 
     # ---- faults ----
     @remembered

@@ -16,8 +16,13 @@ std::optional<Cleanup>& cleanup_of_process() {
   return noted;
 }
 
-std::string& closing_lines_of_process() {
-  static std::string noted;
+struct ClosingLines {
+  std::string text;
+  int exit_code = 0;
+};
+
+ClosingLines& closing_lines_of_process() {
+  static ClosingLines noted;
   return noted;
 }
 
@@ -50,14 +55,17 @@ void note_cleanup(const Cleanup& cleanup) {
   (all ? *all : all.emplace()).add(cleanup);
 }
 
-void note_closing_lines(const std::string& text) {
-  closing_lines_of_process() += text;
+void note_closing_lines(const std::string& text, int exit_code) {
+  closing_lines_of_process() = {text, exit_code};
 }
 
-void print_noted_ending() {
+void print_noted_ending(int exit_code) {
   if (const std::optional<Cleanup>& all = cleanup_of_process())
     std::cerr << all->line() << std::endl;
-  std::cerr << closing_lines_of_process() << std::flush;
+  const ClosingLines& closing = closing_lines_of_process();
+  std::cerr << closing.text << std::flush;
+  if (!closing.text.empty() && closing.exit_code != exit_code)
+    std::cerr << "but the command ends with exit code " << exit_code << ": see above" << std::endl;
 }
 
 }  // namespace roulette::chaos::inline base

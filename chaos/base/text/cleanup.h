@@ -23,9 +23,10 @@ struct Cleanup {
 
 // Adds to the record of this process. Main thread only.
 void note_cleanup(const Cleanup& cleanup);
-// Text that must stay last, such as the verdict. It ends with a line end.
-void note_closing_lines(const std::string& text);
-// On stderr: the line on the cleanup, if anything was noted, and then the closing lines.
-void print_noted_ending();
+// Text that must stay last, such as the verdict. It ends with a line end, and means `exit_code`.
+void note_closing_lines(const std::string& text, int exit_code);
+// On stderr: the line on the cleanup, if anything was noted, and then the closing lines. If those
+// mean another exit code, a last line says so.
+void print_noted_ending(int exit_code);
 
 }  // namespace roulette::chaos::inline base

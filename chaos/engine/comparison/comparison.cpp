@@ -50,6 +50,7 @@ std::optional<judge::Interval> load_interval(const judge::RunRecords& records) {
 
 void note_stalls(const judge::RunRecords& records, const std::vector<judge::Interval>& stalls,
                  judge::Interval load, FaultName name_of, RunFigures& out) {
+  out.has_load = true;
   for (const judge::Interval& stall : stalls) {
     if (ms(stall.to - stall.from) <= out.longest_stall_ms) continue;
     out.longest_stall_ms = ms(stall.to - stall.from);

@@ -37,6 +37,7 @@ struct RunFigures {
   std::uint64_t faults_proven = 0, signatures = 0;
   double availability = 0;
   double longest_stall_ms = 0;
+  bool has_load = false;            // else no stall was measured
   bool stalled_to_the_end = false;  // that stall was not over when the load was
   std::map<std::string, BlowStall> stall_by_blow;  // "signer restart", "ledger wiped"
   Pair p50_ms, p99_ms;
@@ -94,6 +95,7 @@ struct Comparison {
   std::string machine_json;  // an object
   std::vector<VariantFigures> variants;
   std::vector<UnrunVariant> not_run;
+  bool is_complete = true;  // each planned run of `variants` has its figures, and none was stopped
 };
 
 [[nodiscard]] std::string comparison_json(const Comparison& comparison);

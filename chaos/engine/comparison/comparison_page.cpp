@@ -21,11 +21,11 @@ struct VariantOutage {
   }
 };
 
-// Of the variants that have a run, the shortest first.
+// Of the variants in which one was measured, the shortest first.
 std::vector<VariantOutage> outages_of(const Comparison& comparison) {
   std::vector<VariantOutage> out;
   for (const VariantFigures& variant : comparison.variants) {
-    if (variant.repeats.empty()) continue;
+    if (std::ranges::none_of(variant.repeats, &RunFigures::has_load)) continue;
     out.push_back(
         {variant.name,
          std::ranges::max(variant.repeats, {}, &RunFigures::longest_stall_ms).longest_stall_ms,
@@ -56,13 +56,15 @@ html::FirstScreen comparison_first_screen(const Comparison& comparison) {
   return {.tone = html::tone_of(word),
           .result = word,
           .happened = html::with_amounts_in_btc(not_passed) +
-                      (outages.empty() ? "No run produced records."
+                      (outages.empty() ? "No outage was measured."
                                        : "The longest time without a " + comparison.completion +
                                              " was " + each + "."),
           .strength = counted(runs, "run") + " under the same load and schedule, with " +
                       counted(faults, "proven fault") + " in all." +
                       (fewest < 2 ? " With one run each, a difference may be chance." : "") +
-                      (comparison.not_run.empty() ? "" : " Some runs did not take place."),
+                      (comparison.not_run.empty() && comparison.is_complete
+                           ? ""
+                           : " Some runs did not take place."),
           .next = word != "pass" ? "Read each run that did not pass with `roulette explain` before "
                                    "you rely on these figures."
                   : fewest < 2   ? "Repeat the comparison with `--repeat 3` before you decide."

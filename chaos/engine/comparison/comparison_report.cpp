@@ -439,8 +439,9 @@ std::string sentence_of(const Comparison& comparison, const VariantFigures& vari
 }
 
 judge::VerdictKind comparison_verdict(const Comparison& comparison) {
-  judge::VerdictKind out =
-      comparison.variants.empty() ? judge::VerdictKind::Inconclusive : judge::VerdictKind::Pass;
+  judge::VerdictKind out = comparison.variants.empty() || !comparison.is_complete
+                               ? judge::VerdictKind::Inconclusive
+                               : judge::VerdictKind::Pass;
   for (const VariantFigures& variant : comparison.variants)
     if (judge::is_worse(worst_verdict(variant), out)) out = worst_verdict(variant);
   return out;

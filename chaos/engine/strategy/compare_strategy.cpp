@@ -69,10 +69,12 @@ class Compare final : public Strategy {
     const Status added = run.end ? add_figures(*run.end) : run.end.error();
     if (!added)
       out_.not_run.push_back({out_.variants[index_].name, repeat_ + ": " + added.error().message});
+    if (added && !run.stopped) ++finished_;
     return run.end ? added : Status{};  // the loop reports the run's own error
   }
 
   Result<int> conclude() override {
+    out_.is_complete = finished_ == plan_.variants.size() * options_.repeat;
     const std::string json = comparison_json(out_), csv = comparison_csv(out_),
                       table = comparison_table(out_);
     const Status written = write_files(
@@ -150,7 +152,7 @@ class Compare final : public Strategy {
   const CompareOptions& options_;
   Comparison out_;
   fs::path folder_;
-  std::size_t started_ = 0;
+  std::size_t started_ = 0, finished_ = 0;
   std::size_t index_ = 0;  // the variant of the current run
   std::string repeat_;     // "repeat 2", of the current run
 };

@@ -116,12 +116,21 @@ void add_timeline(const judge::Verdict& verdict, VerdictLines& out) {
                  2);
 }
 
+void add_waivers(const judge::Verdict& verdict, VerdictLines& out) {
+  std::vector<std::string> waived;
+  for (const judge::Claim& claim : verdict.claims) {
+    if (claim.state() == judge::ClaimState::Waived) waived.push_back(claim.id);
+  }
+  if (!waived.empty()) out.after("not shown: ", joined(waived, ", "));
+}
+
 void add_closing(const judge::Verdict& v, const std::string& run_dir, const std::string& program,
                  VerdictLines& out) {
   const std::string tool = shell_word(program);
   out.row("\nrecords: " + run_dir);
   if (v.verdict == judge::VerdictKind::Pass) {
     out.row("next: " + tool + " report " + shell_word(run_dir));
+    add_waivers(v, out);
   } else {
     out.row("next: " + tool + " explain " + shell_word(run_dir));
     out.row("repeat: " + tool + " run " + shell_word(run_dir + "/experiment.yaml") + " --seed " +
@@ -167,7 +176,7 @@ void print_final_verdict(const judge::Verdict& verdict, const std::string& run_d
                          const std::string& program) {
   const VerdictText text = verdict_text(verdict, run_dir, program, stderr_columns());
   std::cerr << text.details << std::flush;
-  note_closing_lines(text.closing);
+  note_closing_lines(text.closing, judge::verdict_exit_code(verdict.verdict));
 }
 
 }  // namespace roulette::chaos::engine

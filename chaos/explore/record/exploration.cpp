@@ -91,9 +91,8 @@ RepetitionRate rate_of(const Exploration& exploration, const ExplorationFinding&
 }
 
 void note_waivers(const judge::Verdict& verdict, std::vector<std::string>& waivers) {
-  for (const char* id :
-       {judge::kEarlierRunsClaim, judge::kStarvationClaim, judge::kPlannedExitsClaim}) {
-    if (judge::find_claim(verdict.claims, id) != nullptr) record::note_once(waivers, id);
+  for (const judge::Claim& claim : verdict.claims) {
+    if (judge::is_circumstance(claim)) record::note_once(waivers, claim.id);
   }
   std::ranges::sort(waivers);
 }

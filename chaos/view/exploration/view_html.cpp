@@ -71,8 +71,8 @@ std::string next_step(const explore::Exploration& exploration) {
       return "Read what was not covered, below. To keep this result as evidence, sign it with "
              "`roulette bundle`.";
     case judge::VerdictKind::Inconclusive:
-      return "This is not a pass. Call `roulette explore` again to continue. The cells below say "
-             "what to change where a fault could not be tried.";
+      return "This is not a pass. Call `roulette explore` again for the cells that are left. A "
+             "doubt that lasts needs the change that is named below.";
     case judge::VerdictKind::Fail:
       break;
   }
@@ -93,11 +93,14 @@ html::FirstScreen first_screen(const explore::Exploration& exploration) {
   const std::string planned =
       "The plan has " + counted(cells.size(), "cell") +
       ", each one fault at one step of an operation: " + joined(counts, ", ") + ". ";
-  return {.tone = html::tone_of(word),
-          .result = word,
-          .happened = html::with_amounts_in_btc(explore::summary_of(exploration)) + ".",
-          .strength = (cells.empty() ? "" : planned) + explore::effort_of(exploration),
-          .next = next_step(exploration)};
+  const std::string first_finding =
+      exploration.findings.empty() ? "" : " " + explore::as_sentence(exploration.findings[0].text);
+  return {
+      .tone = html::tone_of(word),
+      .result = word,
+      .happened = html::with_amounts_in_btc(explore::summary_of(exploration) + "." + first_finding),
+      .strength = (cells.empty() ? "" : planned) + explore::effort_of(exploration),
+      .next = next_step(exploration)};
 }
 
 std::string command_block(const std::string& words, const std::string& command,
@@ -284,7 +287,7 @@ std::string exploration_html(const explore::Exploration& exploration) {
                     {"operation", "One operation", operation_section(exploration), !has_finding},
                     {"grid", "What was tried",
                      grid_section(exploration, explore::grid_of(exploration)), has_finding},
-                    {"not-covered", "What was not covered", gaps_section(exploration)},
+                    {"not-covered", "What was not covered", gaps_section(exploration), has_finding},
                     {"time", "Where the time went",
                      bullet_list(explore::time_uses_of(exploration))},
                     {"runs", "Runs", runs_section(exploration)},

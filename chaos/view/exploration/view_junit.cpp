@@ -1,5 +1,4 @@
 // An exploration as JUnit XML. See views.h.
-#include "chaos/base/text/terminal_text.h"
 #include "chaos/explore/record/grid.h"
 #include "chaos/view/exploration/views.h"
 #include "common/base/strings.h"
@@ -9,15 +8,6 @@ namespace {
 
 using record::CellResult;
 using record::CellStatus;
-
-// XML 1.0 has no way to write control characters, bytes that are not UTF-8, U+FFFE and U+FFFF.
-std::string xml_characters(const std::string& text) {
-  std::string out = visible_line(text);
-  for (const char* excluded : {"\xef\xbf\xbe", "\xef\xbf\xbf"})
-    for (auto at = out.find(excluded); at != std::string::npos; at = out.find(excluded, at))
-      out.replace(at, 3, "?");
-  return out;
-}
 
 CellResult summary_case(const std::string& name, CellStatus status, const std::string& message) {
   CellResult out;
@@ -68,10 +58,7 @@ std::string exploration_junit(const explore::Exploration& exploration) {
                  (one.reason.empty() ? explore::meaning_of(one.status) : one.reason) + " (" +
                  cell.sentence + ")";
   }
-  for (CellResult& one : cases) {
-    for (std::string* text : {&one.point, &one.id, &one.reason}) *text = xml_characters(*text);
-  }
-  return cells_junit("roulette explore: " + xml_characters(exploration.title), cases,
+  return cells_junit("roulette explore: " + exploration.title, cases,
                      [](const CellResult& one) { return one.id; });
 }
 
