@@ -3,7 +3,7 @@
 
 #include "chaos/base/text/words.h"
 #include "chaos/evidence/views.h"
-#include "chaos/judge/own_system.h"
+#include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
 #include "common/base/strings.h"
 

@@ -412,9 +412,4 @@ std::vector<Finding> answers_by_status(const std::vector<const ClientRequest*>& 
   return out;
 }
 
-bool is_circumstance(const Claim& claim) {
-  return claim.id == kEarlierRunsClaim || claim.id == kStarvationClaim ||
-         claim.id == kPlannedExitsClaim;
-}
-
 }  // namespace roulette::chaos::judge

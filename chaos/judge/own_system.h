@@ -16,7 +16,6 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/judge/absence.h"
 #include "chaos/judge/checker.h"
-#include "chaos/judge/claim.h"
 #include "chaos/judge/client_record.h"
 #include "chaos/judge/sequence_rules.h"
 #include "chaos/record/system_files.h"
@@ -28,8 +27,6 @@ namespace roulette::chaos::judge {
 inline constexpr char kEarlierRunsClaim[] = "all-earlier-runs-compared";
 // Waived if a part has ended although no fault hit it.
 inline constexpr char kPlannedExitsClaim[] = "only-planned-exits";
-// Whether a waiver of it tells what happened in the run, and not what its file leaves out.
-[[nodiscard]] bool is_circumstance(const Claim& claim);
 
 // ---- own_system.cpp ----
 // The workload's checker, then those of the run itself, with the proofs of faults on parts.

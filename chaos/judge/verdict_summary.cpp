@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "chaos/judge/fault_proof.h"
+#include "chaos/judge/own_delays.h"
+#include "chaos/judge/own_system.h"
 #include "chaos/judge/wording.h"
 #include "common/base/strings.h"
 
@@ -207,6 +209,11 @@ std::vector<TimelineStep> readable_timeline(std::vector<TimelineStep> steps) {
 
 std::string short_hash(const std::string& hex) {
   return hex.size() > kShownHexDigits ? hex.substr(0, kShownHexDigits) + "..." : hex;
+}
+
+bool is_circumstance(const Claim& claim) {
+  return claim.id == kEarlierRunsClaim || claim.id == kStarvationClaim ||
+         claim.id == kPlannedExitsClaim;
 }
 
 }  // namespace roulette::chaos::judge

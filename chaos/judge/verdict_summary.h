@@ -36,4 +36,7 @@ void add_fault_steps(const FaultRecord& fault, const std::string& record,
 [[nodiscard]] std::vector<TimelineStep> readable_timeline(std::vector<TimelineStep> steps);
 [[nodiscard]] std::string short_hash(const std::string& hex);  // "2df5a3030702..."
 
+// Whether a waiver of it tells what happened in the run, and not what its file leaves out.
+[[nodiscard]] bool is_circumstance(const Claim& claim);
+
 }  // namespace roulette::chaos::judge

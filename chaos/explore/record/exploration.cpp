@@ -7,8 +7,7 @@
 #include <span>
 #include <utility>
 
-#include "chaos/judge/own_delays.h"
-#include "chaos/judge/own_system.h"
+#include "chaos/judge/verdict_summary.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::explore {
