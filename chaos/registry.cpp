@@ -29,6 +29,7 @@ void register_faults(Registry& out) {
   fault::register_overtake(out);
   fault::register_error_answers(out);
   workload::payments::register_chain_faults(out);
+  workload::payments::register_overdraw(out);
   fault::register_client_faults(out);
   fault::register_pod_removal(out);
   fault::register_network_faults(out);

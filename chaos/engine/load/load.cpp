@@ -505,6 +505,7 @@ std::string Load::send_once(std::size_t endpoint, workload::Operation operation,
   w.payload = std::move(operation.payload);
   w.attempts = 1;
   w.final_answer = true;
+  w.own_connections = operation.own_connection;
   const bool is_new = operation.key.empty();
   if (is_new)
     s.history.key(s.loop.now(), {w.key, w.payload}, kOpenLoop, "");

@@ -304,7 +304,10 @@ Status HttpSteps::complete_step(Attempt& attempt, const HttpResponse& response,
 }
 
 void HttpSteps::finish(Attempt& attempt, Result<Reply> reply) {
-  if (attempt.progress != nullptr) --attempt.progress->open_attempts;
+  if (Progress* const progress = attempt.progress; progress != nullptr) {
+    --progress->open_attempts;
+    if (reply) reply->saved.insert(progress->saved.begin(), progress->saved.end());
+  }
   if (const auto handle = attempt.values.find(handle_name_);
       reply && handle != attempt.values.end())
     reply->handle = quote(handle->second);

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -39,6 +40,8 @@ struct Reply {
   std::string problem;  // the service's error text, unless accepted
   std::string text =
       {};  // the body as it arrived, if `status` tests that; as untrusted as `result`
+  // By `save`, unless the operation is harmless to repeat. They may be secrets.
+  std::map<std::string, std::string> saved = {};
 };
 
 class ServiceClient {

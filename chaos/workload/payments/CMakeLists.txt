@@ -3,6 +3,9 @@ chaos_embed(kPaymentSchema schema.json)
 chaos_module(answer_hold.cpp block_hold.cpp broadcast_log.cpp chain_fault_queue.cpp chain_faults.cpp
   bitcoin_node.cpp driver/chain_driver.cpp driver/driver_keys.cpp driver/driver_node.cpp
   driver/listed_orders.cpp
+  customers/balance.cpp customers/balance_rules.cpp customers/customer_checks.cpp
+  customers/customer_client.cpp customers/customer_plan.cpp customers/customers.cpp
+  customers/overdraw.cpp customers/series_customers.cpp customers/wording_customers.cpp
   funding.cpp kept_chain.cpp late_payments.cpp node_controls.cpp node_facts.cpp node_fault.cpp
   node_rpc.cpp open_orders.cpp order_outcomes.cpp own_node_checks.cpp own_node_plan.cpp
   payment_answer.cpp payment_plan.cpp plug_in.cpp recorder.cpp mined_chain.cpp series_coins.cpp

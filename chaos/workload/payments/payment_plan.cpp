@@ -11,6 +11,7 @@
 #include "chaos/experiment/read_key.h"
 #include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/chain_faults.h"
+#include "chaos/workload/payments/customers/customer_plan.h"
 #include "chaos/workload/payments/driver/driver_keys.h"
 #include "chaos/workload/payments/schema.json.h"
 
@@ -133,8 +134,11 @@ bool PayoutPlan::is_witness(const experiment::PartPlan& part) const {
 }
 
 std::map<std::string, std::string> PayoutPlan::own_targets() const {
-  return {{kChainVictim, (chain.driver ? "development node at " : "regtest node at ") +
-                             without_secrets(chain.rpc)}};
+  std::map<std::string, std::string> out{
+      {kChainVictim,
+       (chain.driver ? "development node at " : "regtest node at ") + without_secrets(chain.rpc)}};
+  if (payment.customers) out[kCustomersVictim] = "new customers of the service";
+  return out;
 }
 
 void PayoutPlan::add_own_parts(experiment::SystemPlan& system) const {
@@ -157,6 +161,8 @@ Found PayoutPlan::load_defect(const experiment::WorkloadPlan& load) const {
 
 Found PayoutPlan::requests_defect() const {
   if (Found defect = SystemWorkload::requests_defect()) return defect;
+  if (Found defect = payment.customers ? customers_sending_defect(*payment.customers) : Found{})
+    return defect;
   RequestTemplate to_node = read_request(json::object());
   to_node.url = chain.rpc;
   return sending_defect(to_node, "/chain/rpc");
@@ -182,12 +188,14 @@ std::string PayoutPlan::own_terms(const experiment::SystemPlan& /*system*/) cons
   }
   if (payment.wallet.use() != WalletUse::Unnamed)
     out["wallet"] = payment.wallet.shared ? "shared" : "named";
+  if (payment.customers) out["customers"] = customer_terms(*payment.customers);
   return out.dump();
 }
 
 experiment::ExploreTerms PayoutPlan::explore_terms(const experiment::Experiment& explored) const {
   experiment::ExploreTerms out;
   out.kinds = chain_scope();
+  if (payment.customers && payment.customers->can_create) out.kinds.push_back({kOverdrawFault});
   if (chain.node) out.copied_folders.push_back(chain.node->folder);
   // The manual asks for a hold that is longer than any lease, so it is the best guess.
   if (chain.hold_blocks_s > 0) out.pause_ms = chain.hold_blocks_s * 1000;
@@ -197,12 +205,17 @@ experiment::ExploreTerms PayoutPlan::explore_terms(const experiment::Experiment&
 }
 
 PaymentPlan read_payment(const json& object, bool has_chain_driver) {
-  const Placeholders placeholders =
-      has_chain_driver ? Placeholders{{"id", "address", "amount", "amount_decimal"},
-                                      {"amount", "amount_decimal"}}
-                       : Placeholders{{"id", "address", "amount_btc", "amount_sat"},
-                                      {"amount_sat", "amount_btc"}};
+  Placeholders placeholders = has_chain_driver
+                                  ? Placeholders{{"id", "address", "amount", "amount_decimal"},
+                                                 {"amount", "amount_decimal"}}
+                                  : Placeholders{{"id", "address", "amount_btc", "amount_sat"},
+                                                 {"amount_sat", "amount_btc"}};
   PaymentPlan out;
+  if (object.contains("customers")) {
+    out.customers = std::make_shared<CustomerPlan>(read_customer_plan(object));
+    placeholders.names.emplace_back(kCustomerPlaceholder);
+    placeholders.numbers.emplace_back(kCustomerPlaceholder);
+  }
   static_cast<experiment::ClientPlan&>(out) =
       experiment::read_client_plan(object, {"pay", placeholders, false});
   experiment::read_key(object, "paid_within_s", out.paid_within_s);
@@ -223,6 +236,8 @@ PaymentPlan read_payment(const json& object, bool has_chain_driver) {
 std::optional<PlanDefect> payment_defect(const PaymentPlan& plan) {
   if (auto defect = experiment::client_defect(plan, "/payment")) return defect;
   if (Found defect = wallet_defect(plan.wallet)) return defect;
+  if (Found defect = plan.customers ? customers_defect(*plan.customers, plan) : Found{})
+    return defect;
   bool has_address = plan.driver.has_value();
   for (std::size_t i = 0; i < plan.steps(); ++i)
     has_address = has_address || has_placeholder(plan.step(i).url + plan.step(i).body, "address");

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,6 +18,8 @@
 #include "common/json/json.h"
 
 namespace roulette::chaos::workload::payments {
+
+struct CustomerPlan;
 
 inline constexpr std::uint32_t kDefaultHoldBlocksS = 10;
 
@@ -55,6 +58,7 @@ struct PaymentPlan : experiment::ClientPlan {
   Amount min_amount, max_amount;  // of an order, with a chain driver
   WalletPlan wallet;
   std::optional<bitcoin::ScriptType> address_type;
+  std::shared_ptr<const CustomerPlan> customers;  // null: no balance is checked
 };
 
 struct PayoutPlan final : experiment::SystemWorkload {

@@ -1,9 +1,12 @@
 // See plug_in.h.
 #include "chaos/workload/payments/plug_in.h"
 
+#include <vector>
+
 #include "chaos/engine/workload_runner.h"
 #include "chaos/evidence/canary/segment_check.h"
 #include "chaos/judge/run_judge.h"
+#include "chaos/workload/payments/customers/customer_checks.h"
 #include "chaos/workload/payments/explore/payment_cells.h"
 #include "chaos/workload/payments/judge/earlier_orders.h"
 #include "chaos/workload/payments/judge/system_records.h"
@@ -12,11 +15,24 @@
 #include "chaos/workload/payments/system_payments.h"
 
 namespace roulette::chaos::workload::payments {
+namespace {
+
+std::span<const judge::Wording> payment_wording() {
+  static const std::vector<judge::Wording> kAll = [] {
+    std::vector<judge::Wording> out;
+    for (const std::span<const judge::Wording> table : {system_wording(), customer_wording()})
+      out.insert(out.end(), table.begin(), table.end());
+    return out;
+  }();
+  return kAll;
+}
+
+}  // namespace
 
 void register_payments(experiment::Registry& registry) {
   const std::string key = "payment";
   registry.add(key, payment_kind());
-  registry.add(key, judge::RunJudge{system_checkers, system_wording(), payment_series});
+  registry.add(key, judge::RunJudge{system_checkers, payment_wording(), payment_series});
   registry.add(key, engine::WorkloadRunner{.make = make_system_payments,
                                            .checks = payout_checks(),
                                            .violation_alarm = "wrong-payment"});

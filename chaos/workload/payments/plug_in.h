@@ -7,6 +7,7 @@
 namespace roulette::chaos::workload::payments {
 
 // Its faults are added apart, by register_chain_faults(), at their place among all faults.
+void register_overdraw(experiment::Registry& registry);
 void register_payments(experiment::Registry& registry);
 
 }  // namespace roulette::chaos::workload::payments

@@ -6,6 +6,7 @@
 
 #include "chaos/record/flat_fields.h"
 #include "chaos/record/payment_lines.h"
+#include "chaos/workload/payments/customers/customer_plan.h"
 #include "chaos/workload/payments/payment_answer.h"
 
 namespace roulette::chaos::workload::payments {
@@ -17,10 +18,11 @@ constexpr std::size_t kBitcoinDecimals = 8;
 Order ordered_by(const Operation& operation, bool is_listed) {
   if (!is_listed) {
     const workload::PayerOrder wanted = order_of(operation);
-    return {wanted.key, wanted.address, wanted.amount_sat};
+    return {wanted.key, wanted.address, wanted.amount_sat, wanted.account};
   }
   const auto payload = record::unflatten<record::ListedPayload>(operation.payload);
-  return {operation.key, std::string(payload.address), Amount::parse(payload.amount).value()};
+  return {operation.key, std::string(payload.address), Amount::parse(payload.amount).value(),
+          std::string(payload.account)};
 }
 
 bool is_not_found(const Reply& reply) {
@@ -55,16 +57,20 @@ Result<std::unique_ptr<ServicePayer>> ServicePayer::create(runtime::EventLoop& l
 }
 
 ServiceCall ServicePayer::call_for(const Order& order) const {
+  ServiceCall out{order.id, {{"address", order.address}}};
   if (listed_decimals_) {
-    return {order.id,
-            {{"address", order.address},
-             {"amount", order.amount.text()},
-             {"amount_decimal", order.amount.with_decimals(*listed_decimals_)}}};
+    out.values["amount"] = order.amount.text();
+    out.values["amount_decimal"] = order.amount.with_decimals(decimals());
+  } else {
+    out.values["amount_sat"] = order.amount.small().value();
+    out.values["amount_btc"] = order.amount.with_decimals(decimals());
   }
-  return {order.id,
-          {{"address", order.address},
-           {"amount_sat", order.amount.small().value()},
-           {"amount_btc", order.amount.with_decimals(kBitcoinDecimals)}}};
+  if (plan_.customers) out.values[kCustomerPlaceholder] = order.customer;
+  return out;
+}
+
+std::size_t ServicePayer::decimals() const {
+  return listed_decimals_.value_or(kBitcoinDecimals);
 }
 
 void ServicePayer::submit(std::size_t endpoint, const Operation& operation, Answered done) {

@@ -37,6 +37,7 @@ class ServicePayer final : public Client {
 
   // Before the first order, if a chain driver makes them: the decimals of its asset.
   void pay_listed(std::size_t decimals) { listed_decimals_ = decimals; }
+  [[nodiscard]] std::size_t decimals() const;
   // `take` gets each order before its first request.
   void on_new_order(std::function<void(const Order&)> take) { on_new_order_ = std::move(take); }
   // What was asked for, and what of it was accepted, each once.
@@ -59,7 +60,7 @@ class ServicePayer final : public Client {
 
   // Why the latest ask_states() got no state for this order; empty if it got one.
   [[nodiscard]] std::string why_no_state(const std::string& id) const;
-  [[nodiscard]] const ServiceClient& service() const { return *service_; }
+  [[nodiscard]] ServiceClient& service() const { return *service_; }
 
  private:
   struct Round;

@@ -18,6 +18,7 @@
 #include "chaos/workload/payments/block_hold.h"
 #include "chaos/workload/payments/broadcast_log.h"
 #include "chaos/workload/payments/chain_fault_queue.h"
+#include "chaos/workload/payments/customers/overdraw.h"
 #include "chaos/workload/payments/driver/driver_node.h"
 #include "chaos/workload/payments/driver/listed_orders.h"
 #include "chaos/workload/payments/funding.h"
@@ -50,7 +51,10 @@ constexpr Duration kTransactionLimit = milliseconds(1500);
 constexpr std::size_t kOrdersAfterSequence = 8;
 constexpr Duration kLoadAfterSequence = seconds(20);
 
-class SystemPayments final : public Workload, public targets::FaultObserver {
+class SystemPayments final : public Workload,
+                             public targets::FaultObserver,
+                             public ChainControl,
+                             public OverdraftControl {
  public:
   // The user's service remembers whom it has paid, so each run of a file has a seed of its own.
   SystemPayments(runtime::EventLoop& loop, targets::SystemSubject& system,
@@ -66,13 +70,15 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   // ---- Workload
   Status join_series(const std::string& folder) override;
   Status start(const targets::Say& say) override;
+  Status first_operation(ExtraOperations& extra, const targets::Say& say,
+                         const std::function<bool()>& cancelled) override;
   void begin() override {
     chain_->mine_steadily(experiment_.sequence ? kSequenceLook : kOrderLook);
     gate_.arm(loop_.now() + kOrderLook);
   }
-  Generator& generator() override { return *generator_; }
+  Generator& generator() override { return customers_ ? *customers_ : *generator_; }
   Client& client() override { return *payer_; }
-  fault::WorkloadControl* fault_control() override { return &*chain_faults_; }
+  fault::WorkloadControl* fault_control() override { return this; }
   std::uint64_t seed() const override { return seed_; }
   Duration longest_retry() const override { return kLongestPause; }
   bool admit() override;
@@ -83,6 +89,8 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   std::optional<std::string> hopeless(bool rejecting) override {
     if (payer_->service().broken()) return payer_->service().problem();
     if (std::string failure = chain_->failure(); !failure.empty()) return failure;
+    if (!has_funds() && !load_ended_)
+      return "the customers have spent their funds: give them more, or lower the amounts";
     return orders_->hopeless(rejecting);
   }
   std::vector<std::string> waiting(Instant requested_by) const override;
@@ -103,10 +111,17 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   WorkloadLabels labels() const override { return kPaymentLabels; }
   void ask_complete(std::function<void(Result<bool>)> done) override;
   Duration completion_limit() const override {
-    return orders_->longest_wait() + targets::kPartEndLimit;
+    return orders_->longest_wait() + targets::kPartEndLimit +
+           seconds(customers_ ? plan_.payment.customers->settles_within_s + 1 : 0);
   }
   Status last_questions(const targets::Say& say) override;
   Status export_records(const targets::Say& say) override;
+
+  // ---- its own kinds of fault
+  void inject(const ChainFault& fault, fault::Injection& run) override {
+    chain_faults_->inject(fault, run);
+  }
+  Overdrafts* overdrafts() override { return overdrafts_ ? &*overdrafts_ : nullptr; }
 
   // ---- FaultObserver
   bool is_witness_address(const std::string& address) const override {
@@ -136,6 +151,9 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   void keep_chain(std::unique_ptr<ChainNode> node, const std::string& network,
                   const targets::Say& say);
   bool lacks_addresses() const { return driver_ != nullptr && !driver_->has_addresses(); }
+  bool has_funds() const { return !customers_ || customers_->has_funds(); }
+  Status open_customers();
+  Status close_customers();
   void continue_series();
   void watch_orders();
   void stop_mining();
@@ -164,8 +182,10 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   std::optional<OrderOutcomes> outcomes_;
   std::optional<ChainFaultQueue> chain_faults_;
   std::optional<AnswerHold> answer_hold_;  // then, if blocks are held around faults
-  DriverNode* driver_ = nullptr;           // the node of `chain_`, if a driver reads it
-  std::set<std::string> delivered_;        // transactions that the service has heard of
+  std::optional<Customers> customers_;     // these two if the file has `customers`
+  std::optional<Overdrafts> overdrafts_;
+  DriverNode* driver_ = nullptr;     // the node of `chain_`, if a driver reads it
+  std::set<std::string> delivered_;  // transactions that the service has heard of
   BroadcastLog broadcasts_;
   std::uint64_t faults_ = 0;
   std::size_t undecided_messages_ = 0;  // between prepare_hold() and the end of while_held()
@@ -175,6 +195,7 @@ class SystemPayments final : public Workload, public targets::FaultObserver {
   std::optional<Instant> calm_from_;  // after a sequence: later orders are outside faults and holds
   std::size_t orders_until_calm_ = 0;  // those before the end of the last hold
   bool faults_allowed_ = false, asking_ = false, asked_all_ = false, recorded_ = false;
+  bool load_ended_ = false, has_settled_ = false;
 };
 
 Status SystemPayments::join_series(const std::string& folder) {
@@ -249,7 +270,46 @@ Status SystemPayments::start(const targets::Say& say) {
                             [this](Instant since) { return hold_->held_since(since); },
                             [this] { return system_.is_disturbed(); },
                             [this] { hold_->allow_orders(1); }});
+  return plan_.payment.customers ? open_customers() : Status{};
+}
+
+Status SystemPayments::open_customers() {
+  const CustomerPlan& plan = *plan_.payment.customers;
+  for (const experiment::FaultRule& rule : experiment_.faults) {
+    if (rule.target.workload == kCustomersVictim && !plan.can_create)
+      return Error{ErrorKind::Usage,
+                   "the fault `overdraw` needs new customers: write `create` under "
+                   "payment.customers, or remove the fault"};
+  }
+  const Amount largest =
+      driver_ != nullptr ? plan_.payment.max_amount : experiment_.workload.max_amount_sat;
+  customers_.emplace(
+      loop_, Customers::Setting{plan, payer_->service(), *generator_, payer_->decimals(), largest,
+                                seed_, run_dir_, series_folder_});
+  return customers_->open();
+}
+
+Status SystemPayments::first_operation(ExtraOperations& extra, const targets::Say& /*say*/,
+                                       const std::function<bool()>& /*cancelled*/) {
+  if (!customers_) return {};
+  overdrafts_.emplace(
+      Overdrafts::View{plan_.payment.customers->fee, *customers_, *generator_, *payer_, extra,
+                       [this] { return !lacks_addresses(); }, [this] { return is_saturated(); },
+                       [this] { return load_ended_; }},
+      seed_ + 1);
   return {};
+}
+
+Status SystemPayments::close_customers() {
+  std::set<std::string> unsettled;
+  for (const Order& order : payer_->asked()) {
+    const std::optional<PaymentStatus> reported = orders_->reported(order);
+    const bool is_paid =
+        is_in_block(order) && (!plan_.payment.status || reported == PaymentStatus::Paid);
+    if (!has_settled_ || (!is_paid && !payer_->is_declined(order)))
+      unsettled.insert(order.customer);
+  }
+  return customers_->close(unsettled);
 }
 
 // Another miner, or a run that ended without its export, may have added blocks that pay an order.
@@ -301,7 +361,8 @@ void SystemPayments::stop_mining() {
 
 // The orders that a hold has room for are left to a sequence.
 bool SystemPayments::admit() {
-  if (chain_faults_->pauses_orders() || is_saturated() || lacks_addresses()) return false;
+  if (chain_faults_->pauses_orders() || is_saturated() || lacks_addresses() || !has_funds())
+    return false;
   if (experiment_.sequence &&
       (hold_->active() || !outcomes_->has_room() || outcomes_->has_backlog()))
     return false;
@@ -310,7 +371,8 @@ bool SystemPayments::admit() {
 
 // A question about an older order could pass a point that is armed for this one.
 bool SystemPayments::admit_extra() {
-  if (chain_faults_->pauses_orders() || is_saturated() || lacks_addresses()) return false;
+  if (chain_faults_->pauses_orders() || is_saturated() || lacks_addresses() || !has_funds())
+    return false;
   if (!outcomes_->has_room() || (!hold_->active() && !hold_->admit_order())) return false;
   no_questions_until_ = loop_.now() + kOrderLook;
   return true;
@@ -344,6 +406,11 @@ Outcomes SystemPayments::outcomes() {
   Outcomes out = outcomes_->look();
   out.admits_fault = out.admits_fault && faults_allowed_;
   out.held = hold_->active();
+  if (!overdrafts_ || !out.violation.empty()) return out;
+  for (const auto& [first, second] : overdrafts_->pairs()) {
+    if (is_carried_out(first) && is_carried_out(second))
+      out.violation = "the orders " + first + " and " + second + " overdrew their customer";
+  }
   return out;
 }
 
@@ -458,15 +525,18 @@ void SystemPayments::follow_recent_orders() {
 
 void SystemPayments::ask_complete(std::function<void(Result<bool>)> done) {
   recent_.cancel();
+  load_ended_ = true;
   const OpenOrders::Look look = orders_->look();
-  if (!look.gave_up.empty()) {
+  has_settled_ = !customers_ || customers_->has_settled(look.over || look.open.empty());
+  if (!look.gave_up.empty() && has_settled_) {
     const std::string why = payer_->why_no_state(look.open.front().id);
     system_.trouble(look.gave_up + (why.empty() ? "" : "; `status` of the first failed: " + why));
   }
   // The first round asks about every order: one without an answer may be open at the service.
   if (!look.over && ask_open(asked_all_ ? look.open : payer_->asked())) asked_all_ = true;
   const bool over =
-      ((look.over || payer_->service().broken()) && !hold_->active()) || !chain_->failure().empty();
+      (((look.over && has_settled_) || payer_->service().broken()) && !hold_->active()) ||
+      !chain_->failure().empty();
   loop_.post([over, done = std::move(done)] { done(over); });
 }
 
@@ -474,6 +544,9 @@ void SystemPayments::ask_complete(std::function<void(Result<bool>)> done) {
 bool SystemPayments::ask_open(const std::vector<Order>& open) {
   if (open.empty() || asking_ || loop_.now() < next_question_) return false;
   asking_ = true;
+  for (const Order& order : open) {
+    if (customers_ && chain_->offered(order.address) > 0) customers_->watch(order.customer);
+  }
   payer_->ask_states(
       open,
       [this](const StatusAnswer& answer) {
@@ -495,7 +568,9 @@ Status SystemPayments::last_questions(const targets::Say& say) {
         if (!recorded_) recorder_->status(answer);
       },
       [done] { *done = true; });
-  if (loop_.run_until([done] { return *done; }, kStatesLimit)) return {};
+  const bool is_answered = loop_.run_until([done] { return *done; }, kStatesLimit);
+  if (customers_) customers_->read_closing_balances();
+  if (is_answered) return {};
   return Error{ErrorKind::Network,
                "the service did not report the state of every payment within 60 s"};
 }
@@ -515,6 +590,8 @@ Status SystemPayments::export_records(const targets::Say& say) {
         "the node forgot blocks, so its wallet may hold payments that the chain lacks: if a "
         "part is that node, give it the address of chain/rpc as its `ready`");
   }
+  if (const Status closed = customers_ ? close_customers() : Status{}; !closed)
+    system_.trouble("the balances were not recorded: " + closed.error().message);
   if (!chain) return targets::both(series_status_, chain.error());
   chain->holds = std::move(holds);
   const std::int64_t end_us = loop_.now().us;  // nothing is watched while the node is asked
@@ -565,6 +642,12 @@ targets::Checked check_payment_setup(runtime::EventLoop& /*loop*/,
   // A secret may be written by a part at its start.
   if (const Status usable = check_client(plan.payment); !usable)
     return plan.payment.driver ? usable.error() : targets::unless_started(system, usable.error());
+  if (const auto& customers = plan.payment.customers) {
+    for (const auto* client : {&customers->balance, &customers->create}) {
+      if (const Status usable = *client ? check_client(client->value()) : Status{}; !usable)
+        return targets::unless_started(system, usable.error().with_context("customers"));
+    }
+  }
   const Status open = probe_client(plan.payment);
   if (!open && !targets::unless_started(system, open.error())) return open.error();
   return (plan.payment.driver ? "the run would start " : "requested with ") +

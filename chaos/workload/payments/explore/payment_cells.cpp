@@ -9,6 +9,7 @@
 #include "chaos/base/text/words.h"
 #include "chaos/record/system_files.h"
 #include "chaos/workload/payments/chain_faults.h"
+#include "chaos/workload/payments/customers/overdraw.h"
 #include "chaos/workload/payments/explore/broadcasts.h"
 #include "chaos/workload/payments/explore/payment_follower.h"
 #include "chaos/workload/payments/judge/payment_files.h"
@@ -36,6 +37,7 @@ std::string unchecked_words(const PayoutPlan& plan) {
   if (!plan.payment.max_fee) out.emplace_back("fees");
   if (!plan.payment.paid_within_s) out.emplace_back("deadlines");
   if (!plan.payment.status) out.emplace_back("later retries");
+  if (plan.payment.customers && !plan.payment.customers->can_create) out.emplace_back("overdrafts");
   return out.empty() ? "" : "not checked: " + joined(out, ", ");
 }
 
@@ -150,6 +152,9 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
     return payment_follower(run, loop, *system, watches_mempool);
   };
   out.kinds = chain_kinds(payout_plan(*system).chain.confirmations);
+  if (const auto& customers = payout_plan(*system).payment.customers;
+      customers && customers->can_create)
+    out.kinds.push_back(overdraw_cells());
   for (const experiment::PartPlan& part : system->parts) {
     if (is_the_node(*system, part)) out.dependencies.push_back(part.name);
   }
@@ -170,7 +175,11 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
                            "transactions-unmined",
                            "unpaid-before-deadline",
                            "unpaid-without-deadline",
-                           "nothing-paid-after-recovery"};
+                           "nothing-paid-after-recovery",
+                           "balance-not-asked",
+                           "balance-order-open",
+                           "balance-read-early",
+                           "overdraft-not-raced"};
   out.hold = block_hold();
   out.operation_argument = "order";
   out.effect_argument = "txid";

@@ -9,6 +9,7 @@
 #include "chaos/judge/client_proof.h"
 #include "chaos/judge/involved_parts.h"
 #include "chaos/judge/own_system.h"
+#include "chaos/workload/payments/customers/customer_checks.h"
 #include "chaos/workload/payments/judge/after_faults.h"
 #include "chaos/workload/payments/judge/coins.h"
 #include "chaos/workload/payments/judge/earlier_orders.h"
@@ -261,7 +262,9 @@ void check_payments(SystemHistory& history, judge::Assessment& out) {
   verdict.stories = payment_timelines(history, judged);
   note_results(history, judged, verdict);
   out.outcome = outcome_text(history, judged);
+  const std::string of_customers = check_customers(history, judged, out);
   state_accounts(history.payments, terms, judged, out);
+  out.outcome += of_customers;
   if (judged.findings.empty() && !terms.asks_status)
     out.outcome += "; later retries were not observed (the file has no `status`)";
   out.watched_until_us = history.payments.end_us;

@@ -8,6 +8,7 @@
 #include "chaos/judge/own_system.h"
 #include "chaos/judge/record_reader.h"
 #include "chaos/workload/payments/chain_control.h"
+#include "chaos/workload/payments/customers/customer_checks.h"
 #include "chaos/workload/payments/judge/listed_chain.h"
 #include "chaos/workload/payments/judge/payment_files.h"
 #include "common/bitcoin/transaction.h"
@@ -185,9 +186,9 @@ void take_operations(const SystemHistory& history, Payments& out) {
   for (const judge::RecordedKey& key : history.keys) {
     // An amount that does not parse is too small to be judged.
     const auto& listed = history.listed_amounts;
-    out.orders.push_back(
-        {key.key, key.address,
-         listed ? Amount::parse(listed->at(key.key)).value_or(0) : key.amount_sat});
+    out.orders.push_back({key.key, key.address,
+                          listed ? Amount::parse(listed->at(key.key)).value_or(0) : key.amount_sat,
+                          key.account});
     orders.emplace(key.key, &key);
   }
   for (const judge::RecordedOperation& op : history.operations) {
@@ -229,6 +230,7 @@ void read_system(const std::string& run_dir, SystemHistory& history) {
   read_blocks(run_dir, history, out);
   read_statuses(run_dir, history, out);
   read_node_facts(run_dir, history, out);
+  read_customers(run_dir, history);
   judge::read_taps(run_dir, history);
   judge::read_part_records(run_dir, history);
   take_operations(history, out);

@@ -4,6 +4,7 @@
 // then finds nothing (who_was_paid.h). The file's last line says how many there are.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -15,10 +16,13 @@
 
 namespace roulette::chaos::workload::payments {
 
+struct CustomerRecords;
+
 struct SystemHistory : judge::PaymentHistory {
   judge::Events events;
   std::vector<judge::At> blocks;  // of state/blocks.ndjson, by height
   Payments payments;
+  std::shared_ptr<const CustomerRecords> customers;  // null if the file has none
 
   [[nodiscard]] const judge::Events& log() const override { return events; }
   [[nodiscard]] const PayoutPlan& plan() const { return payout_plan(*experiment.system); }

@@ -45,6 +45,7 @@ struct Terms {
 struct Order {
   std::string id, address;
   Amount amount = {};
+  std::string customer = {};  // whom it is charged to, if the file has `customers`
 };
 
 // One request for an order's payment. No answer, or one that says neither yes nor no, is
