@@ -40,7 +40,8 @@ def network_unproven(fault: Fault) -> str:
 CHAIN_FAULTS = ("hold-blocks", "evict", "reorganise", "lag", "orphan", "confirm")
 TAKES_PAYMENTS_BACK = ("evict", "reorganise", "lag", "orphan")
 MOST_CONFIRMATIONS = 100
-CLIENT_FAULTS = ("duplicate", "late-retry")
+CLIENT_FAULTS = ("duplicate", "late-retry", "overdraw")
+OVERDRAW_ORDERS = 6
 PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the service
 
 

@@ -24,7 +24,8 @@ UNFINISHED_DOUBTS = {
     "never-answered", "no-order", "nothing-accepted", "nothing-paid", "nothing-paid-after-fault",
     "orders-still-open", "refused-after-no-answer", "status-never-final", "too-few-confirmations",
     "transactions-unmined", "unpaid-before-deadline", "unpaid-without-deadline",
-    "nothing-paid-after-recovery",
+    "nothing-paid-after-recovery", "balance-not-asked", "balance-order-open", "balance-read-early",
+    "overdraft-not-raced",
     # Signing:
     "ended-during-outage", "nothing-signed", "nothing-signed-after-fault",
     "refusal-without-control", "return-not-watched"}

@@ -9,8 +9,8 @@ from .archive import Archive
 from .cluster_records import Run
 from .deadlines import deadlines_of
 from .fault_proofs import (CHAIN_FAULTS, CLIENT_FAULTS, ERROR_ANSWERS, NEAR_US, NETWORK_FAULTS,
-                           POD_REMOVALS, PROXY_STATUSES, chain_unproven, gone_at, keeps_running,
-                           network_unproven, power_was_lost, ready_at, stays_down,
+                           OVERDRAW_ORDERS, POD_REMOVALS, PROXY_STATUSES, chain_unproven, gone_at,
+                           keeps_running, network_unproven, power_was_lost, ready_at, stays_down,
                            takes_nothing_down)
 from .findings import Unreadable
 from .formats import CLAIM_RULES, FIRST_RULES, NONCE_RULES
@@ -167,6 +167,9 @@ class OwnSystem(Run):
         elif fault["signal"] in POD_REMOVALS and \
                 not isinstance((proof.get("seen") or {}).get("container_id"), str):
             return "its container was not seen to end"
+        elif fault["signal"] == "overdraw":
+            if not self.shows_overdraft_attempt(fault):
+                return "the history has no two overlapping, answered orders of one customer"
         elif fault["signal"] in CLIENT_FAULTS:
             if "ended_by" in (proof.get("seen") or {}):
                 return "it ended before its third operation"
@@ -244,6 +247,17 @@ class OwnSystem(Run):
         return any(one.intent == "retry" and accepted <= one.invoked - age_us and
                    (one.told in ("accepted", "refused") or one.status not in PROXY_STATUSES)
                    for one in own)
+
+    def shows_overdraft_attempt(self, fault: Fault) -> bool:
+        """It names its orders pair by pair. Both of a pair were answered, and one was accepted."""
+        keys = (fault["proof"].get("seen") or {}).get("keys") or []
+        firsts = [[one for one in self.by_key()[as_key(key)] if
+                   one.intent == "new" and one.told in ("accepted", "refused") and
+                   fault["proof"]["sent_us"] <= one.invoked <= ready_at(fault)] for key in keys]
+        return fault.get("ready_us") is not None and len(keys) == OVERDRAW_ORDERS and any(
+            a.key != b.key and "accepted" in (a.told, b.told) and
+            a.invoked <= b.ended and b.invoked <= a.ended
+            for left, right in zip(firsts[::2], firsts[1::2]) for a in left[:1] for b in right[:1])
 
     def shows_overtaking(self, fault: Fault) -> bool:
         """An operation began during the hold; in its first half, if the hold met its limit."""

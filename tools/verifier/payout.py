@@ -17,13 +17,15 @@ from .history import Operation, Request
 from .own_system import OwnSystem
 from .own_verdict import check_counts, check_ending, check_result
 from .payout_coins import Coins, Mined, NodeFacts, NodeWord, mined
+from .payout_customers import (CUSTOMERS_RECORD, ChargedOrder, Customer, CustomerAccount,
+                               customers_in)
 from .payout_time import (FEWEST_ORDERS, PaymentClock, SettledOrder, ends_unpaid,
                           is_below_beyond_chance, is_shortfall, shares_of, whole_run_share,
                           with_grace)
 from .record_fields import GETS, integer, text
 from .record_types import Fault, Record, Span, Verdict
 from .report import Report
-from .scratch import Sorted, Spool, Table, earliest_end, latest_end, remembered
+from .scratch import Groups, Sorted, Spool, Table, earliest_end, latest_end, remembered
 from .transaction_nonces import input_signatures
 
 BROKEN = {"paid-twice": "no-duplicate-payment", "lost": "no-lost-withdrawal",
@@ -39,7 +41,8 @@ Answer = Tuple[int, Optional[int], bool]  # sent, accepted at, refused
 class System(OwnSystem):
     """Who was paid, by the blocks: each order's answers held against what reached its address.
     `found` has (rule, order or part or nonce)."""
-    RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson", PAYMENTS_RECORD}
+    RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson", PAYMENTS_RECORD,
+                                   CUSTOMERS_RECORD}
     ENVIRONMENT = OwnSystem.ENVIRONMENT | {"chain"}
     BLOCK_LINES = {"block"}
     keys: Table[str, Key]
@@ -73,8 +76,11 @@ class System(OwnSystem):
         self.ever_paid, self.transactions, self.node = Table(), Spool(), None
         self.start = self.tip = (0, "")
         self.settled, self.breaches, self.first_held_height = Spool(), [], 0
+        self.customers: Dict[str, Customer] = {}
+        self.provoked: Set[str] = set()  # orders whose refusal the run has caused
         self.load_all(("history", self.load_history), ("blocks", self.load_blocks),
-                      ("statuses", self.load_statuses), ("payments", self.load_node_facts))
+                      ("statuses", self.load_statuses), ("payments", self.load_node_facts),
+                      ("customers", self.load_customers))
 
     def judge(self) -> "System":
         if not self.begin_judging():
@@ -92,6 +98,8 @@ class System(OwnSystem):
         self.doubts += [part + " was late during a stall" for part in self.late_by_stalls]
         self.found |= {("not-back-in-time", part) for part in self.overdue}
         self.doubts += [part + " did not recover" for part in self.not_back]
+        if self.customers and self.keys:
+            self.weigh_customers()
         for key in self.keys.values():
             self.weigh(key, self.arrived.get(key.script))
         if self.paid == 0:
@@ -202,6 +210,15 @@ class System(OwnSystem):
                    for key in itertools.chain(self.node.arrivals, self.node.lapses)):
                 raise Unreadable(PAYMENTS_RECORD + ": an arrival or a lapse is of no order")
 
+    def load_customers(self) -> None:
+        if "customers" not in self.terms and CUSTOMERS_RECORD not in self.archive.files:
+            return
+        if "customers" not in self.terms or min(self.rules, self.recorded_under) < CLAIM_RULES:
+            raise Unreadable(CUSTOMERS_RECORD + ": this run does not check balances")
+        self.customers = customers_in(self.ended(CUSTOMERS_RECORD, "roulette-customers"))
+        if any(key.account not in self.customers for key in self.keys.values()):
+            raise Unreadable(CUSTOMERS_RECORD + ": the customer of an order is missing")
+
     def hear(self, key: str, state: str, at: int) -> None:
         if state == "failed":
             self.ever_failed[key] = min(at, self.ever_failed.get(key, at))
@@ -263,7 +280,7 @@ class System(OwnSystem):
 
     def settle(self, key: str, at: Optional[int], paid: bool) -> None:
         sent = min((one.invoked for one in self.by_key()[key]), default=None)
-        if sent is not None:
+        if sent is not None and key not in self.provoked:
             self.settled.append(SettledOrder(sent, max(sent, at or sent), paid))
 
     def weigh_success(self) -> None:
@@ -322,6 +339,41 @@ class System(OwnSystem):
             coins.take(tx, word, begins <= word.seen and (fault is None or word.seen < fault))
         self.weigh_claim("outputs-accounted", coins.outputs())
         self.weigh_claim("fees-bounded", coins.fees())
+
+    def charged(self, key: Key) -> ChargedOrder:
+        sent = [one for one in self.by_key()[key.key] if not one.not_sent]
+        outcomes, told = [self.outcome(one) for one in sent], self.told.get(key.key, (0, ""))[1]
+        first = (sent[0].invoked, sent[0].ended) if sent and outcomes[0] != "unknown" else None
+        arrived = self.arrived.get(key.script, (0, 0))[0]
+        if arrived:
+            seen = self.node.arrivals.get(key.key) if self.node else None
+            return ChargedOrder(key.key, key.amount, arrived,
+                                not self.told or told in ("paid", "failed"),
+                                seen[1] if seen else self.end, first)
+        return ChargedOrder(key.key, key.amount, 0,
+                            told == "failed" if told else set(outcomes) <= {"refused"},
+                            self.ever_failed.get(key.key, 0) if "accepted" in outcomes else 0,
+                            first)
+
+    def was_taken_back(self, key: str) -> bool:
+        return key in self.taken_back() or bool(self.node and key in self.node.lapses)
+
+    def weigh_customers(self) -> None:
+        orders = Groups((key.account, self.charged(key)) for key in self.keys.values())
+        was_tried = was_raced = False
+        for name, customer in self.customers.items():
+            account = CustomerAccount(self.terms["customers"], customer, list(orders[name]))
+            self.weigh_claim("balances-match", account.mismatches(deadlines_of(self).is_in_doubt))
+            self.weigh_claim("balances-match", account.interim_refunds(
+                self.was_taken_back, deadlines_of(self).is_in_doubt))
+            self.weigh_claim("no-overdraft", account.overdrafts())
+            self.provoked.update(account.provoked())
+            was_tried |= customer.raced and bool(account.orders)
+            was_raced |= account.was_raced()
+        if not self.doubts:  # otherwise the tool may not have judged the orders at all
+            self.claim("balances-match", self.claims.get("balances-match", "shown"))
+            self.claim("no-overdraft", self.claims.get(
+                "no-overdraft", "shown" if was_raced else "open" if was_tried else "waived"))
 
     def weigh_earlier_orders(self) -> None:
         earlier = self.node.earlier if self.node else OrderBook()

@@ -89,6 +89,7 @@ class Terms(TypedDict, total=False):
     max_fee_sat: int
     wallet: str
     chain_driver: Dict[str, str]  # its amounts: fee_from_amount, and perhaps max_fee
+    customers: Record  # their fees, and settles_within_us
     # Signing:
     signing: SigningTerms
     endpoint_members: Dict[str, List[str]]
