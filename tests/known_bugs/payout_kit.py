@@ -34,6 +34,10 @@ class NoAnswer(Exception):
     """The call may or may not have been carried out."""
 
 
+class Refused(Exception):
+    """The service declines an order for good."""
+
+
 class Node:
     """A JSON-RPC server on loopback. `cookie` has user:password, and changes at each restart."""
 
@@ -177,12 +181,16 @@ def every(seconds, step):
     threading.Thread(target=loop, daemon=True).start()
 
 
-def serve(port, accept, state, healthy=lambda: True):
+def serve(port, accept, state, healthy=lambda: True, customers=None):
     """Serves until the process ends. An error of a function is answered with status 503.
 
     POST /payouts {id, address, sat}   202 once accept(id, address, sat) has returned
     GET /payouts/ID                    {"state": state(id)}, or 404 if that is None
     GET /health                        200 if healthy()
+
+    With `customers`, accept() also gets the order's `customer`, and Refused is answered with 402.
+    POST /customers {id, sat}          201 once customers.create(id, sat) has returned
+    GET /customers/ID                  customers.balance(id), or 404 if that is None
     """
     class Handler(http.server.BaseHTTPRequestHandler):
         wbufsize = -1  # one write for each response
@@ -192,7 +200,13 @@ def serve(port, accept, state, healthy=lambda: True):
             self.respond(lambda: self.submit(order))
 
         def submit(self, order):
-            answer = accept(order["id"], order["address"], order["sat"]) or {}
+            if customers and self.path == "/customers":
+                return 201, customers.create(order["id"], order["sat"])
+            payer = [order["customer"]] if customers else []
+            try:
+                answer = accept(order["id"], order["address"], order["sat"], *payer) or {}
+            except Refused as refusal:
+                return 402, {"error": str(refusal)}
             note_order("accepted", order["id"], order["address"])
             return 202, answer
 
@@ -203,6 +217,9 @@ def serve(port, accept, state, healthy=lambda: True):
             if self.path == "/health":
                 return 200 if healthy() else 503, {}
             key = self.path.rsplit("/", 1)[-1]
+            if customers and self.path.startswith("/customers/"):
+                balance = customers.balance(key)
+                return 200 if balance else 404, balance or {}
             found = state(key)
             if found == "failed":
                 note_order("failed", key)

@@ -4,6 +4,8 @@
   SIGNED KIND VALUE DIGEST    a nonce or a slot; with two digests it is damage
   ORDER accepted ID ADDRESS   a payout service cannot tell what it has forgotten, so its orders
   ORDER failed ID             are compared with the coins and the mempool of its node
+  ORDER refunded ID           damage if the order was paid
+  ORDER overdrew ID           the same: it was accepted beyond its customer's balance
 """
 import base64
 import collections
@@ -50,6 +52,7 @@ def accepted_orders(log: str) -> dict[str, str]:
 
 def order_damage(log: str, payments: dict[str, Payments]) -> Iterator[Damage]:
     failed = set(re.findall(r"\bORDER failed (\S+)$", log, re.MULTILINE))
+    booked = set(re.findall(r"\bORDER (refunded|overdrew) (\S+)$", log, re.MULTILINE))
     for order, address in accepted_orders(log).items():
         paid = payments[address].mined + payments[address].unmined
         if paid > 1:
@@ -57,6 +60,9 @@ def order_damage(log: str, payments: dict[str, Payments]) -> Iterator[Damage]:
         if paid > 0 and order in failed:
             yield Damage(f"order {order} was paid, and reported as failed",
                          "answers-match-payments")
+        for what, claim in (("refunded", "balances-match"), ("overdrew", "no-overdraft")):
+            if paid > 0 and (what, order) in booked:
+                yield Damage(f"order {order} was paid, and the service logged `{what}`", claim)
         if payments[address].mined == 0 and order not in failed:
             yield Damage(f"order {order} was accepted, and not paid", "no-lost-withdrawal")
 
