@@ -347,7 +347,9 @@ std::vector<std::string> run_reasons(const judge::Verdict& verdict) {
   const std::vector<judge::Finding>& fail = verdict.findings.fail;
   std::vector<std::string> out;
   for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
-    if (i >= fail.size() || fail[i].invariant.empty()) out.push_back(verdict.reasons[i]);
+    if (i >= fail.size() ||
+        std::ranges::count(verdict.invariants, fail[i].invariant, &judge::InvariantResult::id) == 0)
+      out.push_back(verdict.reasons[i]);
   }
   return out;
 }

@@ -1,5 +1,7 @@
 // verdict.json: see verdict.h and docs/RECORDS.md.
 
+#include <algorithm>
+
 #include "chaos/judge/verdict.h"
 #include "chaos/judge/wording.h"
 #include "common/base/json_text.h"
@@ -57,7 +59,9 @@ Json findings_json(const Verdict& verdict) {
     for (const Finding& finding : result.findings) add("violation", result.id, finding);
   }
   for (const Finding& finding : verdict.findings.fail) {
-    if (finding.invariant.empty()) add("violation", "", finding);
+    // It may name a claim that has no row among the invariants.
+    if (std::ranges::count(verdict.invariants, finding.invariant, &InvariantResult::id) == 0)
+      add("violation", finding.invariant, finding);
   }
   for (const Finding& finding : verdict.findings.inconclusive)
     add("doubt", finding.invariant, finding);

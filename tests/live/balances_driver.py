@@ -1,6 +1,6 @@
 """A driver that keeps customers' balances in ether, in front of tests/known_bugs/evm.
 
-  balances_driver.py PORT FLAW
+  balances_driver.py URL FLAW
 
 `free-payment` does not debit the second order. `goes-blind` reads no balance after the fifth.
 """
@@ -8,7 +8,7 @@ import json
 import sys
 import urllib.request
 
-URL, FLAW = f"http://127.0.0.1:{int(sys.argv[1])}/payouts", sys.argv[2]
+URL, FLAW = sys.argv[1] + "/payouts", sys.argv[2]
 FEE_DIVISOR = 400  # 25 basis points
 balances, charged = [], set()
 

@@ -91,11 +91,11 @@ class Bitcoin(Case):
         self.customers["ids"] = [name]
         self.assertEqual(claims_of(self.judged(0, "none", [], "--series=series"))[0], "shown")
         self.assertIn("needs new customers",
-                      self.start(3, "none", [OVERDRAW | {"trigger": {"at_ms": 1500}}]))
+                      self.start(64, "none", [OVERDRAW | {"trigger": {"at_ms": 1500}}]))
 
     def test_wrong_unit(self):
         self.customers["balance"]["decimals"] = 9
-        self.assertIn("`balance.decimals`", self.start(3, "none", [OVERDRAW]))
+        self.assertIn("`balance.decimals`", self.start(2, "none", [OVERDRAW]))
 
 
 class Drivers(Case):
@@ -104,7 +104,8 @@ class Drivers(Case):
         for key in ("request", "accepted", "status"):
             del payment[key]
         payment["driver"] = {"idempotent": True, "status": True, "command": [
-            sys.executable, "tests/live/balances_driver.py", "${api_port}", flaw]}
+            sys.executable, "tests/live/balances_driver.py", "http://127.0.0.1:${api_port}",
+            flaw]}
         payment["customers"] = {"create": {"count": 2}, "balance": {"decimals": 18},
                                 "fee": {"basis_points": 25}, "settles_within_s": 1}
         self.experiment["sequence"] = {}

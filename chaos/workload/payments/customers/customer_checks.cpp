@@ -79,7 +79,10 @@ std::string check_customers(const SystemHistory& history, Judgement& judged,
   if (!account.provoked.empty())
     words += "; " + counted(account.provoked.size(), "overdraft") + " declined";
   for (judge::Claim* claim : {&account.balances, &account.overdrafts}) {
-    for (judge::Finding& violation : claim->violations) violation.invariant = claim->id;
+    // An exploration takes one without a name for damage that an earlier run has left.
+    for (judge::Finding& violation : claim->violations) {
+      if (!violation.arguments.contains("left")) violation.invariant = claim->id;
+    }
     out.state(std::move(*claim));
   }
   return words;
