@@ -271,6 +271,8 @@ class Terms(TypedDict, total=False):
     success_percent: int
     max_fee_sat: int
     wallet: str
+    chain_driver: Dict[str, str]  # its amounts: fee_from_amount, and perhaps max_fee
+    customers: Record  # their fees, and settles_within_us
     # Signing:
     signing: SigningTerms
     endpoint_members: Dict[str, List[str]]
@@ -2039,13 +2041,26 @@ class Request:
         return self.status is not None and 200 <= self.status < 300
 
 
+def big_amount(record: Record, name: str) -> int:
+    """An amount of any size, which is written as a string."""
+    if not re.fullmatch(r"0|[1-9][0-9]{0,99}", text(record, name)):
+        raise ValueError("%s is not an amount" % name)
+    return int(record[name])
+
+
+def order_amount(record: Record) -> int:
+    """An order on a chain with a driver has no satoshi."""
+    if "amount" in record and "amount_sat" not in record:
+        return big_amount(record, "amount")
+    return integer(record, "amount_sat")
+
+
 class Operation(Request):
     def __init__(self, where: str, record: Record) -> None:
         super().__init__(where, record)
         self.payload: Optional[Tuple[str, str, int]] = None
         if self.intent not in GETS:
-            self.payload = (text(record, "account"), text(record, "address"),
-                            integer(record, "amount_sat"))
+            self.payload = (text(record, "account"), text(record, "address"), order_amount(record))
 
 
 # ---- verifier/record_access.py -------------------------------------------------------------------
@@ -2378,6 +2393,7 @@ class Chain:
 class Run:
     """All records, or for each source why it cannot be used."""
     MORE_EVENTS: Tuple[str, ...] = ()
+    script_of = staticmethod(script_of_address)
 
     def __init__(self, archive, rules=CURRENT_RULES):
         self.archive, self.defects = archive, collections.defaultdict(list)
@@ -2458,8 +2474,8 @@ class Run:
                     self.client = (text(record, "name"), text(record, "cluster_id"),
                                    bytes.fromhex(text(record, "public_key")))
                 elif kind == "key":
-                    key = Key(text(record, "key"), script_of_address(record["address"]),
-                              integer(record, "amount_sat"), text(record, "account"),
+                    key = Key(text(record, "key"), self.script_of(record["address"]),
+                              order_amount(record), text(record, "account"),
                               record["address"], where, record.get("replaces", ""))
                     if key.key in self.keys or key.address in addresses:
                         raise ValueError("a key or address that was used before")
@@ -4131,7 +4147,8 @@ def network_unproven(fault: Fault) -> str:
 CHAIN_FAULTS = ("hold-blocks", "evict", "reorganise", "lag", "orphan", "confirm")
 TAKES_PAYMENTS_BACK = ("evict", "reorganise", "lag", "orphan")
 MOST_CONFIRMATIONS = 100
-CLIENT_FAULTS = ("duplicate", "late-retry")
+CLIENT_FAULTS = ("duplicate", "late-retry", "overdraw")
+OVERDRAW_ORDERS = 6
 PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the service
 
 
@@ -4706,6 +4723,9 @@ class OwnSystem(Run):
         elif fault["signal"] in POD_REMOVALS and \
                 not isinstance((proof.get("seen") or {}).get("container_id"), str):
             return "its container was not seen to end"
+        elif fault["signal"] == "overdraw":
+            if not self.shows_overdraft_attempt(fault):
+                return "the history has no two overlapping, answered orders of one customer"
         elif fault["signal"] in CLIENT_FAULTS:
             if "ended_by" in (proof.get("seen") or {}):
                 return "it ended before its third operation"
@@ -4783,6 +4803,17 @@ class OwnSystem(Run):
         return any(one.intent == "retry" and accepted <= one.invoked - age_us and
                    (one.told in ("accepted", "refused") or one.status not in PROXY_STATUSES)
                    for one in own)
+
+    def shows_overdraft_attempt(self, fault: Fault) -> bool:
+        """It names its orders pair by pair. Both of a pair were answered, and one was accepted."""
+        keys = (fault["proof"].get("seen") or {}).get("keys") or []
+        firsts = [[one for one in self.by_key()[as_key(key)] if
+                   one.intent == "new" and one.told in ("accepted", "refused") and
+                   fault["proof"]["sent_us"] <= one.invoked <= ready_at(fault)] for key in keys]
+        return fault.get("ready_us") is not None and len(keys) == OVERDRAW_ORDERS and any(
+            a.key != b.key and "accepted" in (a.told, b.told) and
+            a.invoked <= b.ended and b.invoked <= a.ended
+            for left, right in zip(firsts[::2], firsts[1::2]) for a in left[:1] for b in right[:1])
 
     def shows_overtaking(self, fault: Fault) -> bool:
         """An operation began during the hold; in its first half, if the hold met its limit."""
@@ -5194,7 +5225,9 @@ def mined(tx: Transaction, height: int) -> Mined:
 class NodeFacts:
     """state/payments.ndjson"""
 
-    def __init__(self, records: Iterable[Tuple[str, Record]]) -> None:
+    def __init__(self, records: Iterable[Tuple[str, Record]],
+                 script_of: Callable[[str], bytes]) -> None:
+        self.script_of = script_of
         self.arrivals: Table[str, Tuple[int, int]] = Table()  # by order: absent, seen
         self.lapses: Table[str, List[Tuple[int, int, int]]] = Table()  # gone, absent, seen
         self.transactions: Table[str, NodeWord] = Table()
@@ -5253,9 +5286,9 @@ class NodeFacts:
         return len(r) == len(s) == 64
 
     def take_earlier(self, record: Record) -> bool:
-        order = OwedOrder(text(record, "run"), text(record, "key"), integer(record, "owed_sat"),
-                          record.get("txids") or [])
-        self.earlier.orders[script_of_address(text(record, "address"))] = order
+        owed = big_amount(record, "owed") if record.get("owed") else integer(record, "owed_sat")
+        order = OwedOrder(text(record, "run"), text(record, "key"), owed, record.get("txids") or [])
+        self.earlier.orders[self.script_of(text(record, "address"))] = order
         return order.owed >= 0 and bool(order.run)
 
     def take_transaction(self, record: Record) -> bool:
@@ -5344,6 +5377,142 @@ class Coins:
                 yield False, "%s pays over ten times the usual fee rate" % one.txid
 
 
+# ---- verifier/payout_customers.py ----------------------------------------------------------------
+# The balances of a payout service's customers, held against the orders that the blocks pay.
+CUSTOMERS_RECORD = "state/customers.ndjson"  # only if the file has `customers`
+BASIS_POINTS = 10000
+
+
+class ChargedOrder(NamedTuple):
+    key: str
+    amount: int
+    arrived: int  # at its address, by the blocks
+    has_ended: bool
+    ended: int  # since when its customer's balance could settle; 0 if it needs no time
+    first: Optional[Tuple[int, int]]  # its first request, if that was accepted or refused
+
+
+def stated_balance(record: Record, name: str) -> Optional[int]:
+    if record.get(name) is None:
+        return None
+    if not re.fullmatch(r"0|-?[1-9][0-9]{0,99}", text(record, name)):
+        raise ValueError("%s is not a balance" % name)
+    return int(record[name])
+
+
+class Customer:
+    def __init__(self, record: Record) -> None:
+        self.name = text(record, "customer")
+        self.opening, self.left = stated_balance(record, "balance"), stated_balance(record, "left")
+        self.held = stated_balance(record, "held") or 0
+        self.listed, self.raced, self.unsettled = (
+            record.get(name) is True for name in ("listed", "raced", "unsettled"))
+        self.asked: Optional[int] = None  # for its closing balance
+        self.closing: Optional[int] = None
+        self.held_at_end = 0
+        self.interim: List[Tuple[int, int]] = []  # when it was asked for, and the balance
+
+    def watch(self, record: Record) -> None:
+        asked, balance = integer(record, "asked_us"), stated_balance(record, "balance")
+        if balance is None or self.interim and self.interim[-1][0] > asked:
+            raise ValueError("an interim balance is missing, or out of order")
+        self.interim.append((asked, balance))
+
+    def close(self, record: Record) -> None:
+        self.asked, self.closing = integer(record, "asked_us"), stated_balance(record, "balance")
+        self.held_at_end = stated_balance(record, "held") or 0
+
+
+def customers_in(records: Iterable[Tuple[str, Record]]) -> Dict[str, Customer]:
+    found: Dict[str, Customer] = {}
+    for where, record in records:
+        known = found.get(text(record, "customer"))
+        if record["record"] == "opening" and known is None:
+            found[record["customer"]] = Customer(record)
+        elif record["record"] == "closing" and known and known.asked is None:
+            known.close(record)
+        elif record["record"] == "interim" and known:
+            known.watch(record)
+        else:
+            raise Unreadable(where + ": not a valid record of a customer")
+    return found
+
+
+class CustomerAccount:
+    """Its findings are (whether it is a violation, what)."""
+
+    def __init__(self, terms: Record, customer: Customer, orders: List[ChargedOrder]) -> None:
+        self.terms, self.customer, self.orders = terms, customer, orders
+        self.funds = max(0, customer.opening or 0)
+        self.paid = [one for one in orders if one.arrived]
+        self.declined = [one for one in orders if one.has_ended and not one.arrived]
+        self.spent = sum(map(self.least, self.paid))
+
+    def least(self, order: ChargedOrder) -> int:
+        share = order.amount * integer(self.terms, "basis_points") // BASIS_POINTS
+        return order.amount + int(self.terms["least_fee"]) + share
+
+    def most(self, order: ChargedOrder) -> int:
+        share = -(-order.amount * integer(self.terms, "basis_points") // BASIS_POINTS)
+        return order.amount + int(self.terms["most_fee"]) + share
+
+    def mismatches(self,
+                   is_in_doubt: Callable[[int, int, int], bool]) -> Iterator[Tuple[bool, str]]:
+        one, about = self.customer, "the balance of " + self.customer.name
+        if one.opening is not None and one.left not in (None, one.opening):
+            yield not one.listed, about + " changed after an earlier run"
+        if one.opening is None or one.closing is None or one.asked is None:
+            yield False, about + " was not read"
+            return
+        ended = max((order.ended for order in self.orders), default=0)
+        spare = one.asked - ended - self.terms["settles_within_us"]
+        debited, most = one.opening - one.closing, sum(map(self.most, self.paid))
+        if any(not order.has_ended or order.arrived > order.amount for order in self.orders):
+            yield False, about + " has an order that is neither paid once nor declined"
+        elif ended and spare < 0:
+            yield False, about + " was read too early"
+        elif not self.spent <= debited <= most or one.held != one.held_at_end:
+            excused = one.unsettled or bool(ended) and is_in_doubt(ended, one.asked, spare)
+            yield not excused, "%s fell by %d and %d are held, but its payments cost %d" % (
+                about, debited, one.held_at_end, self.spent)
+        elif self.orders and most - self.spent >= min(map(self.least, self.orders)):
+            yield False, about + " could hide an order in its fees"
+
+    def interim_refunds(self, was_taken_back: Callable[[str], bool],
+                        is_in_doubt: Callable[[int, int, int], bool]) -> Iterator[Tuple[bool, str]]:
+        one, settle = self.customer, self.terms["settles_within_us"]
+        if one.opening is None or one.unsettled:
+            return
+        waiting = sorted(((order.ended, self.least(order)) for order in self.paid
+                          if not was_taken_back(order.key)), reverse=True)
+        seen = spent = 0
+        for asked, balance in one.interim:
+            while waiting and waiting[-1][0] + settle <= asked:
+                seen, charge = waiting.pop()
+                spent += charge
+            if spent and balance > one.opening - spent:
+                yield not is_in_doubt(seen, asked, asked - seen - settle), \
+                    "%s could spend %d after payments for %d" % (one.name, balance, spent)
+
+    def overdrafts(self) -> Iterator[Tuple[bool, str]]:
+        one = self.customer
+        if one.opening is not None and not one.unsettled and self.spent > self.funds:
+            yield True, "%s had %d, and was paid for %d" % (one.name, self.funds, self.spent)
+
+    def was_raced(self) -> bool:
+        requests = [one.first for one in self.orders if one.first and self.most(one) <= self.funds]
+        return (self.customer.raced and len(self.orders) == len(requests) == 2 and
+                len(self.paid) == len(self.declined) == 1 and
+                sum(map(self.least, self.orders)) > self.funds and
+                max(sent for sent, _ in requests) <= min(ended for _, ended in requests))
+
+    def provoked(self) -> List[str]:
+        """The orders that were declined because the run had left their customer too little."""
+        if not self.customer.raced or self.customer.opening is None or not self.paid:
+            return []
+        return [one.key for one in self.declined if self.spent + self.most(one) > self.funds]
+
+
 # ---- verifier/payout.py --------------------------------------------------------------------------
 # Derives the verdict on a user's own payout service again.
 BROKEN = {"paid-twice": "no-duplicate-payment", "lost": "no-lost-withdrawal",
@@ -5359,8 +5528,10 @@ Answer = Tuple[int, Optional[int], bool]  # sent, accepted at, refused
 class System(OwnSystem):
     """Who was paid, by the blocks: each order's answers held against what reached its address.
     `found` has (rule, order or part or nonce)."""
-    RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson", PAYMENTS_RECORD}
+    RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson", PAYMENTS_RECORD,
+                                   CUSTOMERS_RECORD}
     ENVIRONMENT = OwnSystem.ENVIRONMENT | {"chain"}
+    BLOCK_LINES = {"block"}
     keys: Table[str, Key]
     operations: Table[int, Operation]
     found: Set[Tuple[str, str]]
@@ -5392,8 +5563,11 @@ class System(OwnSystem):
         self.ever_paid, self.transactions, self.node = Table(), Spool(), None
         self.start = self.tip = (0, "")
         self.settled, self.breaches, self.first_held_height = Spool(), [], 0
+        self.customers: Dict[str, Customer] = {}
+        self.provoked: Set[str] = set()  # orders whose refusal the run has caused
         self.load_all(("history", self.load_history), ("blocks", self.load_blocks),
-                      ("statuses", self.load_statuses), ("payments", self.load_node_facts))
+                      ("statuses", self.load_statuses), ("payments", self.load_node_facts),
+                      ("customers", self.load_customers))
 
     def judge(self) -> "System":
         if not self.begin_judging():
@@ -5411,6 +5585,8 @@ class System(OwnSystem):
         self.doubts += [part + " was late during a stall" for part in self.late_by_stalls]
         self.found |= {("not-back-in-time", part) for part in self.overdue}
         self.doubts += [part + " did not recover" for part in self.not_back]
+        if self.customers and self.keys:
+            self.weigh_customers()
         for key in self.keys.values():
             self.weigh(key, self.arrived.get(key.script))
         if self.paid == 0:
@@ -5427,6 +5603,7 @@ class System(OwnSystem):
         if self.rules >= CLAIM_RULES and self.keys:
             self.weigh_success()
             self.weigh_coins()
+            self.weigh_earlier_orders()
         return self
 
     def take_signatures(self, tx: Transaction) -> None:
@@ -5469,17 +5646,8 @@ class System(OwnSystem):
             if record["record"] == "start" and last is None:
                 last, self.height = text(record, "hash"), integer(record, "height")
                 self.start = (self.height, last)
-            elif record["record"] == "block":
-                block = Block(bytes.fromhex(record["hex"]))
-                if block.prev != last or block.defect():
-                    raise Unreadable("%s: not the next block: %s" % (where, block.defect()))
-                last, self.height, self.blocks = block.hash, self.height + 1, self.blocks + 1
-                self.transactions += (mined(tx, self.height) for tx in block.transactions[1:])
-                for tx in block.transactions:
-                    self.take_signatures(tx)
-                    for amount, script in tx.outputs:
-                        total, _ = self.arrived.get(script, (0, 0))
-                        self.arrived[script] = (total + amount, self.height)
+            elif record["record"] in self.BLOCK_LINES and last is not None:
+                last = self.take_block_line(where, record, last)
             elif record["record"] == "unmined":
                 self.doubts.append("transaction %s still waited for a block" % record["txid"])
             elif record["record"] == "hold" and self.recorded_under > FIRST_RULES:
@@ -5498,6 +5666,23 @@ class System(OwnSystem):
         if tips != 1:
             raise Unreadable("state/blocks.ndjson: not one start and tip")
 
+    def take_block_line(self, where: str, record: Record, last: str) -> str:
+        """Returns the hash of the last block."""
+        block = Block(bytes.fromhex(record["hex"]))
+        if block.prev != last or block.defect():
+            raise Unreadable("%s: not the next block: %s" % (where, block.defect()))
+        self.height, self.blocks = self.height + 1, self.blocks + 1
+        self.transactions += (mined(tx, self.height) for tx in block.transactions[1:])
+        for tx in block.transactions:
+            self.take_signatures(tx)
+            self.take_outputs(tx.outputs)
+        return block.hash
+
+    def take_outputs(self, outputs: List[Tuple[int, bytes]]) -> None:
+        for amount, script in outputs:
+            total, _ = self.arrived.get(script, (0, 0))
+            self.arrived[script] = (total + amount, self.height)
+
     def load_statuses(self) -> None:
         for where, record in self.ended("state/statuses.ndjson", "roulette-statuses"):
             if record["record"] != "status" or record["key"] not in self.keys or \
@@ -5507,10 +5692,19 @@ class System(OwnSystem):
 
     def load_node_facts(self) -> None:
         if self.recorded_under >= CLAIM_RULES or PAYMENTS_RECORD in self.archive.files:
-            self.node = NodeFacts(self.ended(PAYMENTS_RECORD, "roulette-payments"))
+            self.node = NodeFacts(self.ended(PAYMENTS_RECORD, "roulette-payments"), self.script_of)
             if any(key not in self.keys
                    for key in itertools.chain(self.node.arrivals, self.node.lapses)):
                 raise Unreadable(PAYMENTS_RECORD + ": an arrival or a lapse is of no order")
+
+    def load_customers(self) -> None:
+        if "customers" not in self.terms and CUSTOMERS_RECORD not in self.archive.files:
+            return
+        if "customers" not in self.terms or min(self.rules, self.recorded_under) < CLAIM_RULES:
+            raise Unreadable(CUSTOMERS_RECORD + ": this run does not check balances")
+        self.customers = customers_in(self.ended(CUSTOMERS_RECORD, "roulette-customers"))
+        if any(key.account not in self.customers for key in self.keys.values()):
+            raise Unreadable(CUSTOMERS_RECORD + ": the customer of an order is missing")
 
     def hear(self, key: str, state: str, at: int) -> None:
         if state == "failed":
@@ -5573,7 +5767,7 @@ class System(OwnSystem):
 
     def settle(self, key: str, at: Optional[int], paid: bool) -> None:
         sent = min((one.invoked for one in self.by_key()[key]), default=None)
-        if sent is not None:
+        if sent is not None and key not in self.provoked:
             self.settled.append(SettledOrder(sent, max(sent, at or sent), paid))
 
     def weigh_success(self) -> None:
@@ -5632,6 +5826,44 @@ class System(OwnSystem):
             coins.take(tx, word, begins <= word.seen and (fault is None or word.seen < fault))
         self.weigh_claim("outputs-accounted", coins.outputs())
         self.weigh_claim("fees-bounded", coins.fees())
+
+    def charged(self, key: Key) -> ChargedOrder:
+        sent = [one for one in self.by_key()[key.key] if not one.not_sent]
+        outcomes, told = [self.outcome(one) for one in sent], self.told.get(key.key, (0, ""))[1]
+        first = (sent[0].invoked, sent[0].ended) if sent and outcomes[0] != "unknown" else None
+        arrived = self.arrived.get(key.script, (0, 0))[0]
+        if arrived:
+            seen = self.node.arrivals.get(key.key) if self.node else None
+            return ChargedOrder(key.key, key.amount, arrived,
+                                not self.told or told in ("paid", "failed"),
+                                seen[1] if seen else self.end, first)
+        return ChargedOrder(key.key, key.amount, 0,
+                            told == "failed" if told else set(outcomes) <= {"refused"},
+                            self.ever_failed.get(key.key, 0) if "accepted" in outcomes else 0,
+                            first)
+
+    def was_taken_back(self, key: str) -> bool:
+        return key in self.taken_back() or bool(self.node and key in self.node.lapses)
+
+    def weigh_customers(self) -> None:
+        orders = Groups((key.account, self.charged(key)) for key in self.keys.values())
+        was_tried = was_raced = False
+        for name, customer in self.customers.items():
+            account = CustomerAccount(self.terms["customers"], customer, list(orders[name]))
+            self.weigh_claim("balances-match", account.mismatches(deadlines_of(self).is_in_doubt))
+            self.weigh_claim("balances-match", account.interim_refunds(
+                self.was_taken_back, deadlines_of(self).is_in_doubt))
+            self.weigh_claim("no-overdraft", account.overdrafts())
+            self.provoked.update(account.provoked())
+            was_tried |= customer.raced and bool(account.orders)
+            was_raced |= account.was_raced()
+        if not self.doubts:  # otherwise the tool may not have judged the orders at all
+            self.claim("balances-match", self.claims.get("balances-match", "shown"))
+            self.claim("no-overdraft", self.claims.get(
+                "no-overdraft", "shown" if was_raced else "open" if was_tried else "waived"))
+
+    def weigh_earlier_orders(self) -> None:
+        earlier = self.node.earlier if self.node else OrderBook()
         paid = earlier.take_run("", self.for_series()._replace(orders=[])) if earlier.orders else []
         self.weigh_claim("earlier-orders-settled", ((True, what) for what in paid))
 
@@ -5856,11 +6088,12 @@ def result_of(system: System) -> Tuple[str, List[str]]:
     return "inconclusive" if system.doubts else "pass", list(system.doubts[:MOST_LISTED])
 
 
-def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
+def check_system(archive: Archive, report: Report, verdict: Verdict,
+                 kind: Callable[[Archive, int], System] = System) -> None:
     """The verdict on a user's own payout service, derived again."""
-    system = System(archive, report.rules).judge()
+    system = kind(archive, report.rules).judge()
     if report.rules < CURRENT_RULES:
-        today = result_of(System(archive).judge())
+        today = result_of(kind(archive, CURRENT_RULES).judge())
         if today[0] not in (result_of(system)[0], verdict["verdict"]):
             report.today = today
     check_system_weights(system, report, verdict)
@@ -5878,6 +6111,180 @@ def check_system(archive: Archive, report: Report, verdict: Verdict) -> None:
     report.count("blocks of its chain", system.blocks)
     report.unchecked.append("that each endpoint served again, and refusals in a series of runs")
     return None
+
+
+# ---- verifier/payout_listed.py -------------------------------------------------------------------
+# A payout service on a chain that a driver has read. No hash of a block can be computed here, so
+# the driver's answers are compared with each other and with the taps.
+UNUSUAL_FEE_FACTOR = 10
+
+
+class Transfer(NamedTuple):
+    sender: str
+    to: str
+    amount: int
+    asset: str  # empty: the one in which orders are paid
+
+
+class Listed(NamedTuple):
+    txid: str
+    height: int
+    payer: str
+    fee: int
+    transfers: List[Transfer]
+
+
+def listed_name(name: str) -> str:
+    if not re.fullmatch(r"[A-Za-z0-9:._-]{1,128}", name):
+        raise ValueError("not a valid address or name")
+    return name
+
+
+def listed_hash(record: Record, name: str) -> str:
+    if not re.fullmatch(r"[0-9a-f]{64}", text(record, name)):
+        raise ValueError("%s is not a hash" % name)
+    return text(record, name)
+
+
+def listed_transaction(record: Record, height: int) -> Listed:
+    transfers = [Transfer(listed_name(one["from"]), listed_name(one["to"]),
+                          big_amount(one, "amount"), one.get("asset") or "")
+                 for one in record["transfers"]]
+    return Listed(listed_hash(record, "txid"), height, listed_name(record["payer"]),
+                  big_amount(record, "fee"), transfers)
+
+
+class ListedSystem(System):
+    BLOCK_LINES = {"driver", "listed", "balance", "dropped"}
+
+    def __init__(self, archive: Archive, rules: int) -> None:
+        self.script_of = lambda address: listed_name(address).encode()
+        self.driver: Record = {}
+        self.listed: Spool[Listed] = Spool()
+        self.mined_txids: Table[str, None] = Table()
+        self.balances: Spool[Tuple[str, int, int]] = Spool()  # address, before, after
+        super().__init__(archive, rules)
+        self.terms["fee_from_amount_sat"] = int(self.terms["chain_driver"]["fee_from_amount"])
+
+    def take_block_line(self, where: str, record: Record, last: str) -> str:
+        kind = record["record"]
+        if bool(self.driver) == (kind == "driver"):
+            raise Unreadable(where + ": the line of the driver must come first, and once")
+        if kind == "driver":
+            integer(record, "opened_height")
+            for name in (record["network"], record["unit"], record["fee_unit"], *record["wallet"],
+                         *record["destinations"]):
+                listed_name(name)
+            self.driver = record
+        elif kind == "balance":
+            self.balances.append((listed_name(record["address"]), big_amount(record, "before"),
+                                  big_amount(record, "after")))
+        elif kind == "dropped":
+            listed_hash(record, "txid")
+        else:
+            if (record["parent"], integer(record, "height")) != (last, self.height + 1):
+                raise Unreadable(where + ": not the next block")
+            self.height, self.blocks = self.height + 1, self.blocks + 1
+            for one in record["transactions"]:
+                self.take_listed(where, listed_transaction(one, self.height))
+            return listed_hash(record, "hash")
+        return last
+
+    def take_listed(self, where: str, tx: Listed) -> None:
+        if tx.txid in self.mined_txids:
+            raise Unreadable("%s: %s is listed twice" % (where, tx.txid))
+        self.mined_txids.add(tx.txid)
+        self.listed.append(tx)
+        outputs = [(one.amount, one.to.encode()) for one in tx.transfers
+                   if one.amount and not one.asset]
+        self.transactions.append(Mined(tx.txid, tx.height, 1, [], outputs))
+        self.take_outputs(outputs)
+
+    def load_blocks(self) -> None:
+        super().load_blocks()
+        if not self.driver or min(self.rules, self.recorded_under) < CLAIM_RULES:
+            raise Unreadable("state/blocks.ndjson: no chain driver has read it")
+        orders = {key.address for key in self.keys.values()}
+        for address in self.unbalanced(orders, self.start[0], True):
+            raise Unreadable("the balance of %s is not the sum of its transfers" % address)
+
+    def unbalanced(self, addresses: Set[str], height: int, were_empty: bool) -> List[str]:
+        """Those without a balance, or with one that the blocks after `height` do not explain."""
+        change: Dict[str, int] = collections.Counter()
+        for tx in (tx for tx in self.listed if tx.height > height):
+            change[tx.payer] -= tx.fee if self.driver["fee_unit"] == self.driver["unit"] else 0
+            for one in (one for one in tx.transfers if not one.asset):
+                change[one.sender] -= one.amount
+                change[one.to] += one.amount
+        wrong = {address for address, before, after in self.balances
+                 if (0 if were_empty else before) + change[address] != after}
+        return sorted(addresses & wrong | addresses - {one[0] for one in self.balances})
+
+    def weigh_nonces(self) -> None:
+        """A driver lists no signatures."""
+
+    def payments_in(self, tx: Listed) -> List[Transfer]:
+        return [one for one in tx.transfers
+                if one.amount and not one.asset and one.to.encode() in self.ordered()]
+
+    def weigh_coins(self) -> None:
+        use = self.terms.get("wallet")
+        wallet = set(self.driver["wallet"]) if use == "named" else {
+            account for tx in self.listed for one in self.payments_in(tx)
+            for account in (one.sender, tx.payer)}
+        self.weigh_driver()
+        if use != "shared":
+            self.weigh_claim("outputs-accounted", self.strange_transfers(wallet, use == "named"))
+        own = Spool(tx for tx in self.listed
+                    if self.payments_in(tx) or use != "shared" and tx.payer in wallet)
+        self.weigh_claim("fees-bounded", self.high_fees(own))
+
+    def weigh_driver(self) -> None:
+        """A transaction that a tap saw the node accept must be one that the driver has shown."""
+        others: Table[str, None] = Table.of(
+            record["txid"] for _, record in self.ended("state/blocks.ndjson", "roulette-blocks")
+            if record["record"] in ("dropped", "unmined"))
+        txids = (one.get("txid") for _, one in self.ended("state/taps.ndjson", "roulette-taps"))
+        hidden = any(txid and txid not in others and txid not in self.mined_txids for txid in txids)
+        files = self.driver["files"]
+        has_hashes = bool(files) and all(one.get("sha256") for one in files)
+        self.claim("chain-read", "shown" if has_hashes and self.blocks and not hidden else "open")
+
+    def strange_transfers(self, wallet: Set[str], is_named: bool) -> Iterator[Tuple[bool, str]]:
+        """Up to its first payment, a service may be paying the orders of an earlier run."""
+        first = next((tx.height for tx in self.listed if self.payments_in(tx)), None)
+        earlier = (self.node.earlier if self.node else OrderBook()).orders
+        known = wallet | set(self.driver["destinations"])
+        for tx in self.listed:
+            if any(one.sender not in wallet for one in self.payments_in(tx)):
+                yield False, "%s does not pay from the named wallet" % tx.txid
+            for one in tx.transfers:
+                is_order = one.to.encode() in self.ordered() or one.to.encode() in earlier
+                if one.sender in wallet and one.amount and one.to not in known and \
+                        (one.asset or not is_order):
+                    yield is_named and first is not None and tx.height > first, \
+                        "%s pays %d from the wallet to %s" % (tx.txid, one.amount, one.to)
+        if is_named:
+            for address in self.unbalanced(wallet, self.driver["opened_height"], False):
+                yield False, "the blocks do not explain the balance of " + address
+
+    def high_fees(self, own: Spool[Listed]) -> Iterator[Tuple[bool, str]]:
+        most, fault = self.terms["chain_driver"].get("max_fee"), self.first_fault()
+        usual: Optional[int] = None
+        for tx in own:
+            word = self.node.transactions.get(tx.txid) if self.node else None
+            if word and (fault is None or word.seen < fault):
+                usual = max(usual or 0, tx.fee)
+        for tx in own:
+            if most is not None and tx.fee > int(most):
+                yield True, "%s pays a fee of %d" % (tx.txid, tx.fee)
+            elif most is None and usual is not None and tx.fee // UNUSUAL_FEE_FACTOR > usual:
+                yield False, "%s pays over ten times the usual fee" % tx.txid
+
+
+def check_listed_system(archive: Archive, report: Report, verdict: Verdict) -> None:
+    check_system(archive, report, verdict, ListedSystem)
+    report.unchecked.append("that the chain driver's answers are true: only that they agree")
 
 
 # ---- verifier/signing_records.py -----------------------------------------------------------------
@@ -7105,7 +7512,11 @@ def check_own_system(archive: Archive, report: Report, verdict: Verdict) -> None
     if "workload" in terms:  # the terms of payments and of signing have no name
         raise LaterRules("this file does not have the workload `%s`: use the program that made the "
                          "run" % terms["workload"])
-    return (check_signer if "signing" in terms else check_system)(archive, report, verdict)
+    if "signing" in terms:
+        return check_signer(archive, report, verdict)
+    if "chain_driver" in terms:
+        return check_listed_system(archive, report, verdict)
+    return check_system(archive, report, verdict)
 
 
 # ---- verifier/run_verdict.py ---------------------------------------------------------------------
@@ -7865,7 +8276,8 @@ UNFINISHED_DOUBTS = {
     "never-answered", "no-order", "nothing-accepted", "nothing-paid", "nothing-paid-after-fault",
     "orders-still-open", "refused-after-no-answer", "status-never-final", "too-few-confirmations",
     "transactions-unmined", "unpaid-before-deadline", "unpaid-without-deadline",
-    "nothing-paid-after-recovery",
+    "nothing-paid-after-recovery", "balance-not-asked", "balance-order-open", "balance-read-early",
+    "overdraft-not-raced",
     # Signing:
     "ended-during-outage", "nothing-signed", "nothing-signed-after-fault",
     "refusal-without-control", "return-not-watched"}
