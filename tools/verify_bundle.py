@@ -280,6 +280,7 @@ class Terms(TypedDict, total=False):
     max_fee_sat: int
     wallet: str
     chain_driver: Dict[str, str]  # its amounts: fee_from_amount, and perhaps max_fee
+    customers: Record  # their fees, and settles_within_us
     # Signing:
     signing: SigningTerms
     endpoint_members: Dict[str, List[str]]
@@ -4154,7 +4155,8 @@ def network_unproven(fault: Fault) -> str:
 CHAIN_FAULTS = ("hold-blocks", "evict", "reorganise", "lag", "orphan", "confirm")
 TAKES_PAYMENTS_BACK = ("evict", "reorganise", "lag", "orphan")
 MOST_CONFIRMATIONS = 100
-CLIENT_FAULTS = ("duplicate", "late-retry")
+CLIENT_FAULTS = ("duplicate", "late-retry", "overdraw")
+OVERDRAW_ORDERS = 6
 PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the service
 
 
@@ -4735,6 +4737,9 @@ class OwnSystem(Run):
         elif fault["signal"] in POD_REMOVALS and \
                 not isinstance((proof.get("seen") or {}).get("container_id"), str):
             return "its container was not seen to end"
+        elif fault["signal"] == "overdraw":
+            if not self.shows_overdraft_attempt(fault):
+                return "the history has no two overlapping, answered orders of one customer"
         elif fault["signal"] in CLIENT_FAULTS:
             if "ended_by" in (proof.get("seen") or {}):
                 return "it ended before its third operation"
@@ -4812,6 +4817,17 @@ class OwnSystem(Run):
         return any(one.intent == "retry" and accepted <= one.invoked - age_us and
                    (one.told in ("accepted", "refused") or one.status not in PROXY_STATUSES)
                    for one in own)
+
+    def shows_overdraft_attempt(self, fault: Fault) -> bool:
+        """It names its orders pair by pair. Both of a pair were answered, and one was accepted."""
+        keys = (fault["proof"].get("seen") or {}).get("keys") or []
+        firsts = [[one for one in self.by_key()[as_key(key)] if
+                   one.intent == "new" and one.told in ("accepted", "refused") and
+                   fault["proof"]["sent_us"] <= one.invoked <= ready_at(fault)] for key in keys]
+        return fault.get("ready_us") is not None and len(keys) == OVERDRAW_ORDERS and any(
+            a.key != b.key and "accepted" in (a.told, b.told) and
+            a.invoked <= b.ended and b.invoked <= a.ended
+            for left, right in zip(firsts[::2], firsts[1::2]) for a in left[:1] for b in right[:1])
 
     def shows_overtaking(self, fault: Fault) -> bool:
         """An operation began during the hold; in its first half, if the hold met its limit."""
@@ -5375,6 +5391,142 @@ class Coins:
                 yield False, "%s pays over ten times the usual fee rate" % one.txid
 
 
+# ---- verifier/payout_customers.py ----------------------------------------------------------------
+# The balances of a payout service's customers, held against the orders that the blocks pay.
+CUSTOMERS_RECORD = "state/customers.ndjson"  # only if the file has `customers`
+BASIS_POINTS = 10000
+
+
+class ChargedOrder(NamedTuple):
+    key: str
+    amount: int
+    arrived: int  # at its address, by the blocks
+    has_ended: bool
+    ended: int  # since when its customer's balance could settle; 0 if it needs no time
+    first: Optional[Tuple[int, int]]  # its first request, if that was accepted or refused
+
+
+def stated_balance(record: Record, name: str) -> Optional[int]:
+    if record.get(name) is None:
+        return None
+    if not re.fullmatch(r"0|-?[1-9][0-9]{0,99}", text(record, name)):
+        raise ValueError("%s is not a balance" % name)
+    return int(record[name])
+
+
+class Customer:
+    def __init__(self, record: Record) -> None:
+        self.name = text(record, "customer")
+        self.opening, self.left = stated_balance(record, "balance"), stated_balance(record, "left")
+        self.held = stated_balance(record, "held") or 0
+        self.listed, self.raced, self.unsettled = (
+            record.get(name) is True for name in ("listed", "raced", "unsettled"))
+        self.asked: Optional[int] = None  # for its closing balance
+        self.closing: Optional[int] = None
+        self.held_at_end = 0
+        self.interim: List[Tuple[int, int]] = []  # when it was asked for, and the balance
+
+    def watch(self, record: Record) -> None:
+        asked, balance = integer(record, "asked_us"), stated_balance(record, "balance")
+        if balance is None or self.interim and self.interim[-1][0] > asked:
+            raise ValueError("an interim balance is missing, or out of order")
+        self.interim.append((asked, balance))
+
+    def close(self, record: Record) -> None:
+        self.asked, self.closing = integer(record, "asked_us"), stated_balance(record, "balance")
+        self.held_at_end = stated_balance(record, "held") or 0
+
+
+def customers_in(records: Iterable[Tuple[str, Record]]) -> Dict[str, Customer]:
+    found: Dict[str, Customer] = {}
+    for where, record in records:
+        known = found.get(text(record, "customer"))
+        if record["record"] == "opening" and known is None:
+            found[record["customer"]] = Customer(record)
+        elif record["record"] == "closing" and known and known.asked is None:
+            known.close(record)
+        elif record["record"] == "interim" and known:
+            known.watch(record)
+        else:
+            raise Unreadable(where + ": not a valid record of a customer")
+    return found
+
+
+class CustomerAccount:
+    """Its findings are (whether it is a violation, what)."""
+
+    def __init__(self, terms: Record, customer: Customer, orders: List[ChargedOrder]) -> None:
+        self.terms, self.customer, self.orders = terms, customer, orders
+        self.funds = max(0, customer.opening or 0)
+        self.paid = [one for one in orders if one.arrived]
+        self.declined = [one for one in orders if one.has_ended and not one.arrived]
+        self.spent = sum(map(self.least, self.paid))
+
+    def least(self, order: ChargedOrder) -> int:
+        share = order.amount * integer(self.terms, "basis_points") // BASIS_POINTS
+        return order.amount + int(self.terms["least_fee"]) + share
+
+    def most(self, order: ChargedOrder) -> int:
+        share = -(-order.amount * integer(self.terms, "basis_points") // BASIS_POINTS)
+        return order.amount + int(self.terms["most_fee"]) + share
+
+    def mismatches(self,
+                   is_in_doubt: Callable[[int, int, int], bool]) -> Iterator[Tuple[bool, str]]:
+        one, about = self.customer, "the balance of " + self.customer.name
+        if one.opening is not None and one.left not in (None, one.opening):
+            yield not one.listed, about + " changed after an earlier run"
+        if one.opening is None or one.closing is None or one.asked is None:
+            yield False, about + " was not read"
+            return
+        ended = max((order.ended for order in self.orders), default=0)
+        spare = one.asked - ended - self.terms["settles_within_us"]
+        debited, most = one.opening - one.closing, sum(map(self.most, self.paid))
+        if any(not order.has_ended or order.arrived > order.amount for order in self.orders):
+            yield False, about + " has an order that is neither paid once nor declined"
+        elif ended and spare < 0:
+            yield False, about + " was read too early"
+        elif not self.spent <= debited <= most or one.held != one.held_at_end:
+            excused = one.unsettled or bool(ended) and is_in_doubt(ended, one.asked, spare)
+            yield not excused, "%s fell by %d and %d are held, but its payments cost %d" % (
+                about, debited, one.held_at_end, self.spent)
+        elif self.orders and most - self.spent >= min(map(self.least, self.orders)):
+            yield False, about + " could hide an order in its fees"
+
+    def interim_refunds(self, was_taken_back: Callable[[str], bool],
+                        is_in_doubt: Callable[[int, int, int], bool]) -> Iterator[Tuple[bool, str]]:
+        one, settle = self.customer, self.terms["settles_within_us"]
+        if one.opening is None or one.unsettled:
+            return
+        waiting = sorted(((order.ended, self.least(order)) for order in self.paid
+                          if not was_taken_back(order.key)), reverse=True)
+        seen = spent = 0
+        for asked, balance in one.interim:
+            while waiting and waiting[-1][0] + settle <= asked:
+                seen, charge = waiting.pop()
+                spent += charge
+            if spent and balance > one.opening - spent:
+                yield not is_in_doubt(seen, asked, asked - seen - settle), \
+                    "%s could spend %d after payments for %d" % (one.name, balance, spent)
+
+    def overdrafts(self) -> Iterator[Tuple[bool, str]]:
+        one = self.customer
+        if one.opening is not None and not one.unsettled and self.spent > self.funds:
+            yield True, "%s had %d, and was paid for %d" % (one.name, self.funds, self.spent)
+
+    def was_raced(self) -> bool:
+        requests = [one.first for one in self.orders if one.first and self.most(one) <= self.funds]
+        return (self.customer.raced and len(self.orders) == len(requests) == 2 and
+                len(self.paid) == len(self.declined) == 1 and
+                sum(map(self.least, self.orders)) > self.funds and
+                max(sent for sent, _ in requests) <= min(ended for _, ended in requests))
+
+    def provoked(self) -> List[str]:
+        """The orders that were declined because the run had left their customer too little."""
+        if not self.customer.raced or self.customer.opening is None or not self.paid:
+            return []
+        return [one.key for one in self.declined if self.spent + self.most(one) > self.funds]
+
+
 # ---- verifier/payout.py --------------------------------------------------------------------------
 # Derives the verdict on a user's own payout service again.
 BROKEN = {"paid-twice": "no-duplicate-payment", "lost": "no-lost-withdrawal",
@@ -5390,7 +5542,8 @@ Answer = Tuple[int, Optional[int], bool]  # sent, accepted at, refused
 class System(OwnSystem):
     """Who was paid, by the blocks: each order's answers held against what reached its address.
     `found` has (rule, order or part or nonce)."""
-    RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson", PAYMENTS_RECORD}
+    RECORDS = OwnSystem.RECORDS | {"state/blocks.ndjson", "state/statuses.ndjson", PAYMENTS_RECORD,
+                                   CUSTOMERS_RECORD}
     ENVIRONMENT = OwnSystem.ENVIRONMENT | {"chain"}
     BLOCK_LINES = {"block"}
     keys: Table[str, Key]
@@ -5424,8 +5577,11 @@ class System(OwnSystem):
         self.ever_paid, self.transactions, self.node = Table(), Spool(), None
         self.start = self.tip = (0, "")
         self.settled, self.breaches, self.first_held_height = Spool(), [], 0
+        self.customers: Dict[str, Customer] = {}
+        self.provoked: Set[str] = set()  # orders whose refusal the run has caused
         self.load_all(("history", self.load_history), ("blocks", self.load_blocks),
-                      ("statuses", self.load_statuses), ("payments", self.load_node_facts))
+                      ("statuses", self.load_statuses), ("payments", self.load_node_facts),
+                      ("customers", self.load_customers))
 
     def judge(self) -> "System":
         if not self.begin_judging():
@@ -5443,6 +5599,8 @@ class System(OwnSystem):
         self.doubts += [part + " was late during a stall" for part in self.late_by_stalls]
         self.found |= {("not-back-in-time", part) for part in self.overdue}
         self.doubts += [part + " did not recover" for part in self.not_back]
+        if self.customers and self.keys:
+            self.weigh_customers()
         for key in self.keys.values():
             self.weigh(key, self.arrived.get(key.script))
         if self.paid == 0:
@@ -5553,6 +5711,15 @@ class System(OwnSystem):
                    for key in itertools.chain(self.node.arrivals, self.node.lapses)):
                 raise Unreadable(PAYMENTS_RECORD + ": an arrival or a lapse is of no order")
 
+    def load_customers(self) -> None:
+        if "customers" not in self.terms and CUSTOMERS_RECORD not in self.archive.files:
+            return
+        if "customers" not in self.terms or min(self.rules, self.recorded_under) < CLAIM_RULES:
+            raise Unreadable(CUSTOMERS_RECORD + ": this run does not check balances")
+        self.customers = customers_in(self.ended(CUSTOMERS_RECORD, "roulette-customers"))
+        if any(key.account not in self.customers for key in self.keys.values()):
+            raise Unreadable(CUSTOMERS_RECORD + ": the customer of an order is missing")
+
     def hear(self, key: str, state: str, at: int) -> None:
         if state == "failed":
             self.ever_failed[key] = min(at, self.ever_failed.get(key, at))
@@ -5614,7 +5781,7 @@ class System(OwnSystem):
 
     def settle(self, key: str, at: Optional[int], paid: bool) -> None:
         sent = min((one.invoked for one in self.by_key()[key]), default=None)
-        if sent is not None:
+        if sent is not None and key not in self.provoked:
             self.settled.append(SettledOrder(sent, max(sent, at or sent), paid))
 
     def weigh_success(self) -> None:
@@ -5673,6 +5840,41 @@ class System(OwnSystem):
             coins.take(tx, word, begins <= word.seen and (fault is None or word.seen < fault))
         self.weigh_claim("outputs-accounted", coins.outputs())
         self.weigh_claim("fees-bounded", coins.fees())
+
+    def charged(self, key: Key) -> ChargedOrder:
+        sent = [one for one in self.by_key()[key.key] if not one.not_sent]
+        outcomes, told = [self.outcome(one) for one in sent], self.told.get(key.key, (0, ""))[1]
+        first = (sent[0].invoked, sent[0].ended) if sent and outcomes[0] != "unknown" else None
+        arrived = self.arrived.get(key.script, (0, 0))[0]
+        if arrived:
+            seen = self.node.arrivals.get(key.key) if self.node else None
+            return ChargedOrder(key.key, key.amount, arrived,
+                                not self.told or told in ("paid", "failed"),
+                                seen[1] if seen else self.end, first)
+        return ChargedOrder(key.key, key.amount, 0,
+                            told == "failed" if told else set(outcomes) <= {"refused"},
+                            self.ever_failed.get(key.key, 0) if "accepted" in outcomes else 0,
+                            first)
+
+    def was_taken_back(self, key: str) -> bool:
+        return key in self.taken_back() or bool(self.node and key in self.node.lapses)
+
+    def weigh_customers(self) -> None:
+        orders = Groups((key.account, self.charged(key)) for key in self.keys.values())
+        was_tried = was_raced = False
+        for name, customer in self.customers.items():
+            account = CustomerAccount(self.terms["customers"], customer, list(orders[name]))
+            self.weigh_claim("balances-match", account.mismatches(deadlines_of(self).is_in_doubt))
+            self.weigh_claim("balances-match", account.interim_refunds(
+                self.was_taken_back, deadlines_of(self).is_in_doubt))
+            self.weigh_claim("no-overdraft", account.overdrafts())
+            self.provoked.update(account.provoked())
+            was_tried |= customer.raced and bool(account.orders)
+            was_raced |= account.was_raced()
+        if not self.doubts:  # otherwise the tool may not have judged the orders at all
+            self.claim("balances-match", self.claims.get("balances-match", "shown"))
+            self.claim("no-overdraft", self.claims.get(
+                "no-overdraft", "shown" if was_raced else "open" if was_tried else "waived"))
 
     def weigh_earlier_orders(self) -> None:
         earlier = self.node.earlier if self.node else OrderBook()
@@ -8222,7 +8424,8 @@ UNFINISHED_DOUBTS = {
     "never-answered", "no-order", "nothing-accepted", "nothing-paid", "nothing-paid-after-fault",
     "orders-still-open", "refused-after-no-answer", "status-never-final", "too-few-confirmations",
     "transactions-unmined", "unpaid-before-deadline", "unpaid-without-deadline",
-    "nothing-paid-after-recovery",
+    "nothing-paid-after-recovery", "balance-not-asked", "balance-order-open", "balance-read-early",
+    "overdraft-not-raced",
     # Signing:
     "ended-during-outage", "nothing-signed", "nothing-signed-after-fault",
     "refusal-without-control", "return-not-watched"}
