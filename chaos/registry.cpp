@@ -4,6 +4,7 @@
 #include "chaos/cluster/faults/token_failure.h"
 #include "chaos/cluster/plug_in.h"
 #include "chaos/fault/kinds/built_in.h"
+#include "chaos/fault/procedure/plug_in.h"
 #include "chaos/targets/compose/plug_in.h"
 #include "chaos/targets/container/plug_in.h"
 #include "chaos/targets/host/plug_in.h"
@@ -32,6 +33,7 @@ void register_faults(Registry& out) {
   fault::register_client_faults(out);
   fault::register_pod_removal(out);
   fault::register_network_faults(out);
+  fault::procedure::register_procedures(out);
 }
 
 Registry built_in_plug_ins() {

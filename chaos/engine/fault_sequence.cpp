@@ -158,7 +158,9 @@ void FaultSequence::await_injection(const workload::Outcomes& outcomes) {
     if (cell_in_progress()) since_ = now_;
     if (finished()) return;
     const std::uint32_t wait_ms = experiment_.sequence->wait_ms;
-    if (waited_since(since_) < milliseconds(wait_ms)) {
+    const bool has_missed = index > first_ && rule_of(first_).fault->is_activity &&
+                            faults_.stage(first_) == Stage::Recovered;
+    if (!has_missed && waited_since(since_) < milliseconds(wait_ms)) {
       // A second fault is meant for the recovery, which a new operation could overtake.
       if (index > first_ && now_ - since_ < milliseconds(wait_ms / 2)) return;
       const bool plentiful = workload_.lifetime() == workload::Lifetime::Immediate;
@@ -171,7 +173,9 @@ void FaultSequence::await_injection(const workload::Outcomes& outcomes) {
         requests_.send();
       return;
     }
-    faults_.give_up(index, "it was not reached within " + std::to_string(wait_ms) + " ms");
+    faults_.give_up(index, has_missed
+                               ? "it was not reached during the " + rule_of(first_).fault->noun
+                               : "it was not reached within " + std::to_string(wait_ms) + " ms");
   }
   if (faults_.stage(index) == Stage::GivenUp) {
     while (is_second_fault(next_)) faults_.give_up(next_++, "the fault before it was not injected");
@@ -271,6 +275,7 @@ bool FaultSequence::cell_in_progress() {
     const Stage stage = faults_.stage(i);
     if (stage != Stage::Starting && stage != Stage::Injected) continue;
     any = true;
+    if (rule_of(i).fault->is_activity) continue;
     // A fault of the chain may have to wait for a payment, and for a block.
     const Duration search = stage == Stage::Starting ? workload_.success_limit() : Duration{};
     const Duration limit =

@@ -128,6 +128,14 @@ struct FaultEngine::State {
       state_.report(event, victim, status);
     }
     void doubt(std::string why) override { instance_.why_not = std::move(why); }
+    [[nodiscard]] std::vector<Injection*> others() const override {
+      std::vector<Injection*> out;
+      for (const Instance& other : state_.instances) {
+        if (&other == &instance_) continue;
+        for (const auto& one : other.injections) out.push_back(one.get());
+      }
+      return out;
+    }
 
    private:
     void restart_after(Duration delay, const std::function<void()>& action) {
@@ -193,7 +201,8 @@ struct FaultEngine::State {
   void due(Instance& instance) {
     if (ended || instance.phase != Phase::Waiting) return;
     if (instance.timed() && !victims.admits_faults()) return postpone(instance);
-    if (waits_for_turn(instance)) return schedule(instance, loop.now() + kDeferral);
+    if (waits_for_turn(instance) || waits_for_rollout(instance))
+      return schedule(instance, loop.now() + kDeferral);
     const std::string& late = instance.late_target;
     if (instance.timed() && (late == experiment::kLeader || late == experiment::kFollower))
       return victims.with_leader([this, &instance] { inject_or_defer(instance); });
@@ -271,7 +280,22 @@ struct FaultEngine::State {
       return true;
     }
     // A probe restarts members, which could end and so hide an outage that an earlier fault caused.
-    if (instance.in_sequence || &instance == &instances.front()) return false;
+    return !instance.in_sequence && &instance != &instances.front() && awaits_success(instance);
+  }
+
+  // See FaultTraits::one_by_one. A sequence keeps all its faults apart in this way.
+  bool waits_for_rollout(Instance& instance) const {
+    if (!instance.plan.fault->one_by_one || instance.in_sequence) return false;
+    for (std::size_t i = instance.position; i-- > 0;) {
+      if (!instances[i].plan.fault->one_by_one) continue;
+      instance.why_not = "fault " + std::to_string(instances[i].plan.id) +
+                         " was not over when the load ended: raise duration_s";
+      return !instances[i].is_over() || awaits_success(instance);
+    }
+    return false;
+  }
+
+  bool awaits_success(Instance& instance) const {
     if (!instance.successes_before) instance.successes_before = successes;
     instance.why_not = "no operation succeeded after the fault before it";
     return instance.successes_before == successes;
@@ -537,6 +561,8 @@ struct FaultEngine::State {
     for (const targets::Victim& victim : plan.victims) {
       TrackedInjection& one =
           *instance.injections.emplace_back(std::make_unique<LoggedInjection>(*this, instance));
+      one.system = experiment.system.get();
+      one.kind = plan.fault.operator->();
       one.fault_id = plan.id;
       one.victim = victim;
       one.hit = instance.hit;

@@ -3,6 +3,7 @@
 
 #include <filesystem>
 
+#include "chaos/experiment/section_kind.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 
@@ -21,6 +22,7 @@ Outline outline_of_system(const SystemPlan& plan) {
   }
   const SystemWorkload& workload = *plan.workload;
   out.locations.merge(workload.own_targets());
+  for (const auto& section : plan.sections) section->describe(out.locations);
   out.operation = workload.kind.operation;
   out.operations = out.operation + "s";
   if (const QuorumPlan* quorum = workload.quorum_plan()) {

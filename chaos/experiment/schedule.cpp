@@ -145,7 +145,7 @@ class Drawer {
   }
 
   void draw_rule(std::size_t index, const FaultRule& rule) {
-    if (!rule.probe.empty()) return add_probe(index, rule);
+    if (!rule.probe.empty() || takes_turns(rule)) return add_turns(index, rule);
     if (const auto* point = std::get_if<PointTrigger>(&rule.trigger)) {  // at_ms: see spread_points
       FaultInstance instance = from_rule(index, rule);
       instance.point = point->point;
@@ -208,12 +208,12 @@ class Drawer {
     instances_.push_back(std::move(instance));
   }
 
-  void add_probe(std::size_t index, FaultRule rule) {
+  void add_turns(std::size_t index, FaultRule rule) {
     std::uint32_t at_ms = std::get<AtTrigger>(rule.trigger).at_ms;
     for (const std::vector<std::string>& victims : victim_sets(rule, *e_.system)) {
       rule.target.parts = victims;
       add_timed(index, rule, at_ms);
-      at_ms += rule.recover.after_ms;
+      if (!rule.probe.empty()) at_ms += rule.recover.after_ms;
     }
   }
 

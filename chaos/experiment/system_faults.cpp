@@ -42,6 +42,11 @@ std::string workload_target(const json& target) {
   for (const std::string& word : fault::workload_targets()) {
     if (target == word) return fault::workload_victim(word);
   }
+  for (const fault::FaultKind* kind : fault::fault_table()) {
+    const std::string& key = kind->workload_target;
+    if (kind->names_target && target.size() == 1 && target.contains(key))
+      return fault::named_victim(key, target.at(key).get<std::string>());
+  }
   return "";
 }
 
@@ -58,7 +63,7 @@ Found fault_target_defect(const json& target, const SystemPlan& system) {
   const SystemWorkload& workload = *system.workload;
   if (target == "member" && workload.quorum_plan() == nullptr)
     return PlanDefect{"/target", "`target: member` needs a signing quorum: name a part instead"};
-  if (const std::string victim = workload_target(target); !victim.empty()) {
+  if (const std::string victim = workload_target(target); !victim.empty() && target.is_string()) {
     if (victim == kClient || workload.own_targets().contains(victim)) return std::nullopt;
     return PlanDefect{"/target", "a " + workload.key + " experiment has no " +
                                      target.get<std::string>() + ": remove this fault"};
@@ -132,7 +137,17 @@ Names parts_hit_by(const FaultRule& rule, const SystemPlan& system) {
   return out;
 }
 
+bool takes_turns(const FaultRule& rule) {
+  return rule.fault->one_by_one && rule.target.mode == TargetMode::All &&
+         rule.target.part.empty() && rule.target.parts.size() > 1;
+}
+
 std::vector<Names> victim_sets(const FaultRule& rule, const SystemPlan& system) {
+  if (takes_turns(rule)) {
+    std::vector<Names> out;
+    for (const std::string& part : rule.target.parts) out.push_back({part});
+    return out;
+  }
   const ProbeKind* probe = registry().find<ProbeKind>(rule.probe);
   if (probe == nullptr || probe->victim_sets == nullptr) return {rule.target.parts};
   return probe->victim_sets(rule, system);

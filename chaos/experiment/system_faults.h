@@ -26,7 +26,10 @@ void read_system_target(const json& object, const SystemPlan& system, FaultRule&
 // The parts that a rule can hit.
 [[nodiscard]] std::vector<std::string> parts_hit_by(const FaultRule& rule,
                                                     const SystemPlan& system);
-// The victims of each fault of a rule with `Target::parts`. Only a probe can have several faults.
+// Whether it is a fault for each of its parts: see FaultTraits::one_by_one.
+[[nodiscard]] bool takes_turns(const FaultRule& rule);
+// The victims of each fault of a rule with `Target::parts`. Only such a rule and a probe can have
+// several faults.
 [[nodiscard]] std::vector<std::vector<std::string>> victim_sets(const FaultRule& rule,
                                                                 const SystemPlan& system);
 

@@ -8,6 +8,7 @@
 #include "chaos/experiment/network_rules.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/experiment/registry.h"
+#include "chaos/experiment/section_kind.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::experiment {
@@ -151,6 +152,9 @@ SystemPlan read_system(const json& object) {
   read_key(object, "via", out.via);
   out.sites = read_sites(object);
   if (object.contains("leader")) out.leader = read_leader(object.at("leader"));
+  for (const auto& [name, kind] : registry().all<SectionKind>()) {
+    if (auto section = kind->read(object)) out.sections.push_back(std::move(section));
+  }
   out.workload = read_workload_plan(object);
   out.workload->add_own_parts(out);
   return out;
@@ -173,6 +177,7 @@ std::string terms_json(const SystemPlan& plan) {
     const PartKind* kind = registry().find<PartKind>(part.target.kind);
     if (kind != nullptr && kind->named_in_terms) out["part_kinds"][part.name] = part.target.kind;
   }
+  for (const auto& section : plan.sections) section->add_terms(plan, out);
   return out.dump();
 }
 

@@ -24,6 +24,8 @@
 
 namespace roulette::chaos::experiment {
 
+struct SectionPlan;  // section_kind.h
+
 // `leader`: a program, servers or probes that say which part leads at the moment.
 struct LeaderPlan {
   std::vector<std::string> command;
@@ -48,6 +50,7 @@ struct SystemPlan final : SubjectPlan {
   std::vector<TapPlan> taps;
   std::vector<std::string> via;  // parts in which the names of the run's requests are resolved
   PlacePlans places;
+  std::vector<std::shared_ptr<const SectionPlan>> sections;
   SitePlan sites;
   std::shared_ptr<const SystemWorkload> workload = std::make_shared<SystemWorkload>();
   std::optional<LeaderPlan> leader;

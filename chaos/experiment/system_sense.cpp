@@ -6,6 +6,7 @@
 
 #include "chaos/experiment/fault_rules.h"
 #include "chaos/experiment/registry.h"
+#include "chaos/experiment/section_kind.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
@@ -64,11 +65,13 @@ Found workload_target_defect(const FaultRule& rule, const SystemPlan& system) {
                                      faults_of(fault::FaultEffect::Workload, written)};
   const std::string& wanted = rule.fault->workload_target;
   const std::string& other = rule.fault->mistaken_for;
+  if (written != wanted && rule.fault->names_target)
+    return PlanDefect{"/target", name + " needs `target: {" + wanted + ": NAME}`"};
   if (written != wanted)
     return PlanDefect{"/target", name + " is a fault of the " + wanted +
                                      ": write `target: " + wanted + "`" +
                                      (other.empty() ? "" : ", or `do: " + other + "`")};
-  if (std::holds_alternative<PointTrigger>(rule.trigger))
+  if (std::holds_alternative<PointTrigger>(rule.trigger) && !rule.fault->waits_for_points)
     return PlanDefect{"/trigger", name +
                                       " cannot wait for a point: write `at_ms` or `every_ms`, or "
                                       "no trigger in a `sequence`"};
@@ -191,6 +194,11 @@ Found trigger_defect(const FaultRule& rule, const SystemPlan& system) {
     return PlanDefect{"/target",
                       "only a message has a receiver: trigger this fault by a `point`, or write "
                       "`target: {part: NAME}`"};
+  if (rule.fault->one_by_one && target.parts.size() > 1 &&
+      !std::holds_alternative<AtTrigger>(rule.trigger))
+    return PlanDefect{"/trigger", rule.fault->name +
+                                      " takes several parts in turn, once: write `at_ms`, or a "
+                                      "rule for each part"};
   if (trigger != nullptr && target.part.empty() && target.mode == TargetMode::All &&
       target.parts.size() > 1)
     return PlanDefect{"/trigger", "several parts at once can only be hit at a time: write `at_ms`"};
@@ -332,6 +340,9 @@ std::optional<PlanDefect> system_defect(const Experiment& experiment) {
     Found defect = fault_defect(experiment.faults[i], experiment);
     if (!defect) defect = crash_defect(experiment, i);
     if (defect) return PlanDefect{"/faults/" + std::to_string(i) + defect->pointer, defect->what};
+  }
+  for (const auto& [name, section] : registry().all<SectionKind>()) {
+    if (Found defect = section->defect(experiment)) return defect;
   }
   return std::nullopt;
 }

@@ -5,6 +5,7 @@
 #include "chaos/experiment/fault_keys.h"
 #include "chaos/experiment/part_kind.h"
 #include "chaos/experiment/registry.h"
+#include "chaos/experiment/section_kind.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 
@@ -56,6 +57,8 @@ json system_schema() {
   for (const auto& [key, kind] : registry().all<PartKind>())
     merge_fragment(json::parse(kind->schema), schema);
   for (const auto& [key, kind] : registry().all<PlaceKind>())
+    merge_fragment(json::parse(kind->schema), schema);
+  for (const auto& [key, kind] : registry().all<SectionKind>())
     merge_fragment(json::parse(kind->schema), schema);
   set_system_fault_keys(schema);
   return schema;

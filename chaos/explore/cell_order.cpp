@@ -12,6 +12,7 @@
 #include "chaos/experiment/prng.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/causes.h"
+#include "chaos/explore/cell_source.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/run_costs.h"
 #include "chaos/explore/search.h"
@@ -133,6 +134,7 @@ CellList next_batch(const WorkloadCells& workload, const Exploration& exploratio
   const auto can_lead = [&](const Cell& cell) { return cell.changes_disk && shares_runs(cell); };
   const auto can_follow = [&](const Cell& cell) { return !cell.changes_disk && shares_runs(cell); };
   CellQueue queue(workload, exploration, limits);
+  if (queue.take(is_observed, limits.load_s)) return queue.batch();
   queue.take(can_lead, limits.load_s);
   while (queue.batch().size() < limits.most_cells) {
     if (!queue.take(can_follow, limits.load_s)) break;

@@ -14,12 +14,13 @@ constexpr std::string_view kHarmlessDoubts[] = {
     "fault-did-not-happen",   "fault-not-fired", "fault-not-proven",     "floor-completed",
     "floor-faults",           "floor-points",    "hit-other-instance",   "interrupted",
     "no-fault-injected",      "no-fault-tested", "point-never-occurred", "point-too-rare",
-    "required-not-exercised", "sender-unknown",  "missed-while-stalled"};
+    "required-not-exercised", "sender-unknown",  "missed-while-stalled", "builds-not-mixed"};
 
 // A stop causes these even in a correct system: something had no time to happen. That does not
 // excuse what was already overdue.
-constexpr std::string_view kUnfinishedDoubts[] = {"cell-not-separated", "nothing-checked",
-                                                  "part-not-back", "return-not-shown"};
+constexpr std::string_view kUnfinishedDoubts[] = {
+    "cell-not-separated", "nothing-checked",         "part-not-back",
+    "return-not-shown",   "nothing-after-procedure", "nothing-after-upgrade"};
 
 // Their causes decide.
 constexpr std::string_view kSummaryDoubts[] = {"required-inconclusive"};

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "chaos/explore/cell_source.h"
 #include "chaos/explore/checked_cells.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/observe/folding.h"
@@ -68,6 +69,7 @@ class FollowUps {
         folder_(std::move(folder)) {}
 
   CellPlan after(const RunEntry& run) {
+    add_sourced(run);
     Status read = add_second_faults(run);
     if (read && exploration_.version >= kFoldedVersion) read = add_lessons(run);
     if (!read)
@@ -76,6 +78,18 @@ class FollowUps {
   }
 
  private:
+  void add_sourced(const RunEntry& run) {
+    const SourcedCells sources(explored_, scope_, workload_, exploration_.observation);
+    for (const std::size_t i : cells_named(exploration_, run.cells)) {
+      const Cell& cell = exploration_.cells[i];
+      if (cell.result.status != CellStatus::Exercised || cell.result.run_folder != run.folder)
+        continue;
+      CellPlan more = sources.after(cell, folder_ / run.folder);
+      std::ranges::move(more.cells, std::back_inserter(out_.cells));
+      std::ranges::move(more.not_planned, std::back_inserter(out_.not_planned));
+    }
+  }
+
   // What a system does during a recovery shows only once it has had one.
   Status add_second_faults(const RunEntry& run) {
     const Observation& observation = exploration_.observation;

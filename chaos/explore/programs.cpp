@@ -17,6 +17,7 @@
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/process/software.h"
 #include "chaos/base/text/words.h"
+#include "chaos/experiment/section_kind.h"
 #include "common/base/bytes.h"
 #include "common/crypto/hash.h"
 #include "common/json/json.h"
@@ -251,6 +252,13 @@ std::string programs_digest(const experiment::SystemPlan& system) {
     fs::path folder = pid == 0 ? "" : proc_link(proc_folder(pid) / "cwd");
     if (folder.empty()) folder = fs::current_path(error);
     if (pid != 0) search.add_command(proc_lines(proc_folder(pid) / "cmdline", '\0'), folder);
+  }
+  for (const auto& section : system.sections) {
+    for (const experiment::SectionCommand& command : section->commands()) {
+      std::error_code error;
+      fs::path folder = fs::current_path(error);
+      search.add_command(command.words, folder);
+    }
   }
   return search.digest();
 }

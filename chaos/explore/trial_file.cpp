@@ -8,6 +8,7 @@
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/explore_scope.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "chaos/explore/cell_source.h"
 #include "chaos/explore/closing.h"
 #include "chaos/explore/run_costs.h"
 #include "chaos/record/exploration_tags.h"
@@ -105,6 +106,9 @@ Result<experiment::Experiment> trial_experiment(const experiment::Experiment& ex
     keys["observe"] = true;
     keys["workload"].erase("duplicate_share");
   }
+  // Also in a repetition: one that passes holds its cell.
+  const auto observes = [&](std::size_t i) { return is_observed(exploration.cells[i]); };
+  if (std::ranges::any_of(trial.cells, observes)) keys["observe"] = true;
   if (!trial.cells.empty() && trial.purpose != Purpose::Close) keys["sequence"]["optional"] = true;
   return experiment::derived_experiment(explored, keys);
 }

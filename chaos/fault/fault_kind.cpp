@@ -20,7 +20,8 @@ std::vector<std::string> workload_targets() {
   std::vector<std::string> out;
   for (const FaultKind* kind : fault_table()) {
     const std::string& target = kind->workload_target;
-    if (!target.empty() && std::ranges::count(out, target) == 0) out.push_back(target);
+    if (!target.empty() && !kind->names_target && std::ranges::count(out, target) == 0)
+      out.push_back(target);
   }
   return out;
 }
@@ -29,9 +30,17 @@ std::string workload_victim(const std::string& target) {
   return "(" + target + ")";
 }
 
+std::string named_victim(const std::string& target, const std::string& name) {
+  return workload_victim(target + " " + name);
+}
+
 std::string workload_target_of(const std::string& victim) {
-  for (const std::string& target : workload_targets()) {
-    if (victim == workload_victim(target)) return target;
+  for (const FaultKind* kind : fault_table()) {
+    const std::string& target = kind->workload_target;
+    if (target.empty()) continue;
+    if (kind->names_target ? victim.starts_with("(" + target + " ")
+                           : victim == workload_victim(target))
+      return target;
   }
   return "";
 }

@@ -92,6 +92,13 @@ struct FaultTraits {
   std::string cell_label = {};  // in the grid of an exploration, if that is not its name
   // Of a fault with FaultEffect::Workload: its `target` in a rule, such as "client".
   std::string workload_target = {};
+  bool names_target = false;      // there are several, so a rule has `target: {TARGET: NAME}`
+  bool waits_for_points = false;  // although it has a `workload_target`
+  // It is work of the system, and ends by its own limits. A `during_recovery` fault after it is
+  // injected while it lasts, or not at all.
+  bool is_activity = false;
+  // Several parts get it in turn, each when the one before is back and an operation has succeeded.
+  bool one_by_one = false;
   std::string mistaken_for = {};  // a kind that is suggested when its target is another one
   std::optional<NetworkAction> network = {};        // of a network fault
   std::optional<targets::PodRemoval> removal = {};  // of a fault that asks Kubernetes to stop a pod
@@ -148,11 +155,13 @@ class FaultKind : public FaultTraits {
 [[nodiscard]] std::vector<const FaultKind*> fault_table();
 [[nodiscard]] const FaultKind* find_fault(std::string_view name);  // null: there is none
 
-// Every `workload_target` of the table, once.
+// Every `workload_target` of the table that is a single word in a rule, once.
 [[nodiscard]] std::vector<std::string> workload_targets();
 // "(client)" for "client": the name of that target in a schedule and in records.
 [[nodiscard]] std::string workload_victim(const std::string& target);
-// The reverse; empty for any other victim.
+// "(procedure reshare)": see FaultTraits::names_target.
+[[nodiscard]] std::string named_victim(const std::string& target, const std::string& name);
+// The target of either; empty for any other victim.
 [[nodiscard]] std::string workload_target_of(const std::string& victim);
 
 // For kinds that end their victim.

@@ -12,7 +12,13 @@
 #include "chaos/targets/points.h"
 #include "chaos/targets/victims.h"
 
+namespace roulette::chaos::experiment {
+struct SystemPlan;
+}  // namespace roulette::chaos::experiment
+
 namespace roulette::chaos::fault {
+
+class FaultKind;
 
 class Injection {
  public:
@@ -31,6 +37,8 @@ class Injection {
   virtual void report(const char* event, const Status& status) = 0;
   // Why the fault did not happen, or cannot be proven.
   virtual void doubt(std::string why) = 0;
+  // Those of the run's other faults so far.
+  [[nodiscard]] virtual std::vector<Injection*> others() const { return {}; }
 
   // Records the time and result (0 or -errno) of the injection. One that failed is over.
   void sent(int result);
@@ -53,6 +61,8 @@ class Injection {
   WorkloadTargets targets;
   targets::Victims& victims;
   targets::Points& points;
+  const experiment::SystemPlan* system = nullptr;  // null: the built-in cluster
+  const FaultKind* kind = nullptr;
   std::uint32_t fault_id = 0;
   targets::Victim victim;
   std::vector<Injection*> together;  // of all victims of this fault, including this one
@@ -60,6 +70,8 @@ class Injection {
   std::optional<targets::Hit> hit;
   targets::Recover recover;
   FaultFacts facts;
+  // Of an activity (FaultTraits::is_activity): ends its present step. False: none is in progress.
+  std::function<bool()> interrupt;
   bool records_taken = false;
   bool run_is_ending = false;
   bool over = false;  // nothing more will happen to it

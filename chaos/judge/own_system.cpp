@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "chaos/base/files/record_file.h"
+#include "chaos/judge/fault_claims.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/involved_parts.h"
 #include "chaos/judge/own_delays.h"
@@ -391,6 +392,7 @@ void doubt_untested_faults(const RunRecords& records, const FirstSuccess& first_
                            Assessment& out) {
   for (const Finding& doubt : point_doubts(records)) out.doubt(Topic::Faults, doubt);
   if (const auto doubt = separation_doubt(records, first_success)) out.doubt(Topic::Faults, *doubt);
+  state_fault_claims(records, first_success, out);
 }
 
 std::vector<Finding> answers_by_status(const std::vector<const ClientRequest*>& requests) {

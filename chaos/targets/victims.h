@@ -102,6 +102,19 @@ class Victims {
   [[nodiscard]] virtual int begin_workload_fault() { return 0; }
   virtual void end_workload_fault() {}
 
+  // Its next start has this command; an empty one means that of the file again.
+  [[nodiscard]] virtual Status switch_build(const Victim& victim,
+                                            const std::vector<std::string>& /*command*/) {
+    return Error{ErrorKind::Refused, victim.name + " cannot be upgraded"};
+  }
+  // `known` gets "KIND VALUE" of each program or image that it runs now, from the loop.
+  using Identified = std::function<void(std::vector<std::string>)>;
+  virtual void identify(const Victim&, const Identified& /*known*/) {}
+  // The file for the output of a program that a fault starts.
+  [[nodiscard]] virtual std::string log_path(const std::string& /*name*/) const {
+    return "/dev/null";
+  }
+
   // ---- restore ----
   // Starts it again, or sees to it that whoever restarts it does. serves() tells when it is back.
   [[nodiscard]] virtual Status bring_back(const Victim& victim) = 0;

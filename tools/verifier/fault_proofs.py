@@ -1,7 +1,7 @@
 """What each kind of fault does to its victim, and which records prove it."""
 import math
 import operator
-from typing import Any, Callable, List, Tuple, cast
+from typing import Any, Callable, List, NamedTuple, Tuple, cast
 
 from .cluster_records import Run
 from .record_types import Fault, Proof, Record
@@ -42,12 +42,43 @@ TAKES_PAYMENTS_BACK = ("evict", "reorganise", "lag", "orphan")
 MOST_CONFIRMATIONS = 100
 CLIENT_FAULTS = ("duplicate", "late-retry")
 PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the service
+PROCEDURES = {"procedure": "command", "undo-procedure": "undo"}  # with the first program of each
+PROCEDURE_FAULTS = (*PROCEDURES, "interrupt-procedure")
+BUILD_SWITCHES = ("upgrade", "downgrade")
+MOST_PROCEDURE_STEPS = 100
+
+
+class ProcedureStep(NamedTuple):
+    program: str
+    result: str
+    start: int
+    end: int
+
+
+def procedure_steps(fault: Fault) -> List[ProcedureStep]:
+    """Empty unless each is complete, and they follow each other within the time of the fault."""
+    seen, ready = fault["proof"].get("seen") or {}, fault.get("ready_us")
+    programs, results = seen.get("steps", []), seen.get("results", [])
+    times = [seen.get("step_%d_%s_us" % (i + 1, end))
+             for i in range(len(programs)) for end in ("from", "to")]
+    bounded: List[Any] = [fault["proof"]["sent_us"], *times, ready]
+    if len(programs) != len(results) or len(programs) > MOST_PROCEDURE_STEPS or \
+            any(type(one) is not int for one in bounded) or bounded != sorted(bounded):
+        return []
+    return list(map(ProcedureStep, programs, results, bounded[1::2], bounded[2::2]))
+
+
+def procedure_unproven(fault: Fault) -> bool:
+    if fault["signal"] not in PROCEDURES:
+        return fault.get("ready_us") is None or \
+            type((fault["proof"].get("seen") or {}).get("killed_us")) is not int
+    return [step.program for step in procedure_steps(fault)[:1]] != [PROCEDURES[fault["signal"]]]
 
 
 def takes_nothing_down(fault: Fault) -> bool:
-    """It affects one message at a tap, the chain or a client."""
+    """It affects one message at a tap, the chain, a client or a procedure."""
     return fault["signal"] in ("lose-request", "lose-answer", "delay", "overtake", *ERROR_ANSWERS,
-                               *CHAIN_FAULTS, *CLIENT_FAULTS)
+                               *CHAIN_FAULTS, *CLIENT_FAULTS, *PROCEDURE_FAULTS)
 
 
 def keeps_running(fault: Fault) -> bool:

@@ -3,13 +3,13 @@ import re
 from typing import Iterable
 
 from .archive import Archive
-from .fault_proofs import (CHAIN_FAULTS, CLIENT_FAULTS, ERROR_ANSWERS, NETWORK_FAULTS, POD_REMOVALS,
-                           TOKEN_ANSWERS)
+from .fault_proofs import (BUILD_SWITCHES, CHAIN_FAULTS, CLIENT_FAULTS, ERROR_ANSWERS,
+                           NETWORK_FAULTS, POD_REMOVALS, PROCEDURE_FAULTS, TOKEN_ANSWERS)
 from .report import LaterRules
 
 KNOWN_FAULTS = {"SIGKILL", "SIGTERM", "SIGSTOP", "power-loss", "lose-request", "lose-answer",
                 "delay", "overtake", *TOKEN_ANSWERS, *CHAIN_FAULTS, *CLIENT_FAULTS, *POD_REMOVALS,
-                *NETWORK_FAULTS, *ERROR_ANSWERS}
+                *NETWORK_FAULTS, *ERROR_ANSWERS, *PROCEDURE_FAULTS, *BUILD_SWITCHES}
 NAMED_FAULT = re.compile(rb"""\b(?:signal|do)["']?\s*:\s*["']?([\w-]+)""")
 
 

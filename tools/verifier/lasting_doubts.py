@@ -8,7 +8,7 @@ HARMLESS_DOUBTS = {
     "fault-did-not-happen", "fault-not-fired", "fault-not-proven", "floor-completed",
     "floor-faults", "floor-points", "hit-other-instance", "interrupted", "no-fault-injected",
     "no-fault-tested", "point-never-occurred", "point-too-rare", "required-not-exercised",
-    "sender-unknown", "missed-while-stalled",
+    "sender-unknown", "missed-while-stalled", "builds-not-mixed",
     # Payments:
     "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
     "no-order-outside-faults", "perhaps-paid-late",
@@ -20,6 +20,7 @@ HARMLESS_DOUBTS = {
 # A stop causes these even in a correct system, unless they were already overdue.
 UNFINISHED_DOUBTS = {
     "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",
+    "nothing-after-procedure", "nothing-after-upgrade",
     # Payments:
     "never-answered", "no-order", "nothing-accepted", "nothing-paid", "nothing-paid-after-fault",
     "orders-still-open", "refused-after-no-answer", "status-never-final", "too-few-confirmations",

@@ -8,10 +8,10 @@ from typing import Callable, Dict, Iterator, List, Optional, Set, Tuple
 from .archive import Archive
 from .cluster_records import Run
 from .deadlines import deadlines_of
-from .fault_proofs import (CHAIN_FAULTS, CLIENT_FAULTS, ERROR_ANSWERS, NEAR_US, NETWORK_FAULTS,
-                           POD_REMOVALS, PROXY_STATUSES, chain_unproven, gone_at, keeps_running,
-                           network_unproven, power_was_lost, ready_at, stays_down,
-                           takes_nothing_down)
+from .fault_proofs import (BUILD_SWITCHES, CHAIN_FAULTS, CLIENT_FAULTS, ERROR_ANSWERS, NEAR_US,
+                           NETWORK_FAULTS, POD_REMOVALS, PROCEDURE_FAULTS, PROXY_STATUSES,
+                           chain_unproven, gone_at, keeps_running, network_unproven, power_was_lost,
+                           procedure_unproven, ready_at, stays_down, takes_nothing_down)
 from .findings import Unreadable
 from .formats import CLAIM_RULES, FIRST_RULES, NONCE_RULES
 from .history import Request
@@ -164,6 +164,12 @@ class OwnSystem(Run):
         elif fault["signal"] in NETWORK_FAULTS:
             if network_unproven(fault):
                 return network_unproven(fault)
+        elif fault["signal"] in PROCEDURE_FAULTS:
+            if procedure_unproven(fault):
+                return "its record does not show what became of the procedure's programs"
+        elif fault["signal"] in BUILD_SWITCHES and \
+                not isinstance((proof.get("seen") or {}).get("command"), str):
+            return "its record has no command for the next start"
         elif fault["signal"] in POD_REMOVALS and \
                 not isinstance((proof.get("seen") or {}).get("container_id"), str):
             return "its container was not seen to end"

@@ -20,6 +20,7 @@ from .payout_coins import Coins, Mined, NodeFacts, NodeWord, mined
 from .payout_time import (FEWEST_ORDERS, PaymentClock, SettledOrder, ends_unpaid,
                           is_below_beyond_chance, is_shortfall, shares_of, whole_run_share,
                           with_grace)
+from .procedures import weigh_maintenance
 from .record_fields import GETS, integer, text
 from .record_types import Fault, Span, Verdict
 from .report import Report
@@ -97,7 +98,9 @@ class System(OwnSystem):
             self.doubts.append("no payment reached this chain")
         elif self.terms["status"] and not self.status_speaks:
             self.doubts.append("status said neither paid nor failed of any payment")
-        self.weigh_sequence(earliest_end((sent, sent) for sent in self.paid_requested))
+        first_paid = earliest_end((sent, sent) for sent in self.paid_requested)
+        self.weigh_sequence(first_paid)
+        weigh_maintenance(self, first_paid)
         if self.faults and self.paid_after == 0:
             self.doubts.append("nothing was paid after the last fault")
         if self.rules > FIRST_RULES:

@@ -77,6 +77,7 @@ class Terms(TypedDict, total=False):
     part_kinds: Dict[str, str]
     other_instance: bool
     sequence: SequenceTerms
+    maintenance: Record  # only with `procedures` or an `upgrade`
     # Payments:
     accepted: List[int]
     refused: List[int]

@@ -14,6 +14,7 @@ from .findings import MISREAD, MOST_LISTED, Unreadable
 from .formats import CLAIM_RULES, CURRENT_RULES
 from .own_delays import DelayLog, DisjointSpans, OwnDelay, own_delays_in
 from .own_system import FOREVER, OBSERVED_RECORD, OwnSystem
+from .procedures import weigh_maintenance
 from .record_fields import GETS, integer, text
 from .record_types import Fault, Record, Span
 from .scratch import (Groups, Sorted, Spool, Table, as_key, earliest_end, first_of, latest_end,
@@ -249,6 +250,8 @@ class Signer(OwnSystem):
         if "form" in self.signing and any(one.valid for one in self.requests):
             self.claim("signature-form",
                        state_of_form(self.signing, (one for one in self.requests if one.valid)))
+        weigh_maintenance(self, self.next_signature,
+                          self.outcomes["threshold-enforced"].status == "pass")
         self.weigh_latency()
         return self
 

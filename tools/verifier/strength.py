@@ -3,14 +3,15 @@ import collections
 from typing import Dict, List, Optional, Set, cast
 
 from .archive import Archive
-from .fault_proofs import CUTS, ERROR_ANSWERS, POD_REMOVALS
+from .fault_proofs import BUILD_SWITCHES, CUTS, ERROR_ANSWERS, POD_REMOVALS
 from .hashes import sha256
 from .record_types import Record, Verdict
 from .report import Report
 
 CLUSTER_ROLES = ("signer", "coordinator", "ledger", "etcd", "bitcoind")
 FAULT_CLASSES = (("crash", ("SIGKILL", "power-loss")), ("power-loss", ("power-loss",)),
-                 ("graceful-stop", ("SIGTERM", *POD_REMOVALS)), ("pause", ("SIGSTOP",)),
+                 ("graceful-stop", ("SIGTERM", *POD_REMOVALS, *BUILD_SWITCHES)),
+                 ("pause", ("SIGSTOP",)),
                  ("network-cut", CUTS),
                  ("message", ("lose-request", "lose-answer", "delay", "overtake",
                               *ERROR_ANSWERS)))

@@ -9,6 +9,7 @@
 
 #include "chaos/evidence/exploration/contents.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "chaos/explore/cell_source.h"
 #include "chaos/explore/closing.h"
 #include "chaos/explore/doubts.h"
 #include "chaos/explore/observe/folding.h"
@@ -192,6 +193,8 @@ Sentences Claims::check_cells() {
     caveats_.not_covered.push_back("faults of the kinds " + joined(later_kinds_, ", ") +
                                    ": version 1 of explore.json has none");
   take_lacking(required_.lacking(), out);
+  const explore::SourcedCells sources(explored_, scope_, workload_, exploration_.observation);
+  take_lacking(unlisted_cells(sources.first(), exploration_.cells), out);
   return out;
 }
 
@@ -286,6 +289,8 @@ void Claims::check_held(const Cell& cell, const explore::RunEntry& entry, const 
   if (const std::string why = hold_defect(exploration_, cell, entry, run); !why.empty())
     return out.push_back("cell " + cell.result.id + " is listed as held, but " + why);
   explore::update_untested(workload_, cell, *run.verdict, untested_);
+  const explore::SourcedCells sources(explored_, scope_, workload_, exploration_.observation);
+  take_lacking(unlisted_cells(sources.after(cell, records.string()), exploration_.cells), out);
   if (!required_.needs_second_faults(cell)) return;
   auto recovery = explore::read_recovery(records.string(), cell.rule);
   if (recovery && exploration_.version >= explore::kFoldedVersion)

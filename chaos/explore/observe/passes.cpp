@@ -149,9 +149,11 @@ Result<std::vector<record::FaultLine>> read_injected_faults(const std::string& r
   return out;
 }
 
-Result<Recording> read_recording(const std::string& run_dir, const OperationShape& shape) {
+Result<Recording> read_recording(const std::string& run_dir, const OperationShape& shape,
+                                 std::vector<Period> periods) {
   const std::string path = run_dir + "/" + record::kObservedRecord.path;
   Lines lines;
+  lines.recording.periods = std::move(periods);
   std::string defect;  // the first; no judge has checked the fields of this file
   const Status read = for_each_line(path, [&](record::FieldReader& line) {
     lines.take(line);

@@ -87,9 +87,10 @@ struct Recording {
   }
 };
 
-// Of state/observed.ndjson.
+// Of state/observed.ndjson. `periods`: for a run that has recorded none, in the order of time.
 [[nodiscard]] Result<Recording> read_recording(const std::string& run_dir,
-                                               const OperationShape& shape);
+                                               const OperationShape& shape,
+                                               std::vector<Period> periods = {});
 
 // Of any run, in the order in which they were sent.
 [[nodiscard]] Result<std::vector<record::FaultLine>> read_injected_faults(

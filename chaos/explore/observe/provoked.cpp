@@ -8,6 +8,7 @@
 #include "chaos/base/text/words.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/observe/point_names.h"
+#include "chaos/fault/fault_kind.h"
 #include "chaos/record/system_files.h"
 
 namespace roulette::chaos::explore {
@@ -26,6 +27,15 @@ const record::FaultLine* provoking_fault(const std::vector<record::FaultLine>& f
   if (next == faults.begin()) return nullptr;
   return message.operation_us == 0 ? &*std::prev(next)
                                    : &*std::min(sent_after(message.operation_us), std::prev(next));
+}
+
+// The messages of an activity are its own work, and have their own cells (cell_source.h).
+bool is_of_activity(const std::vector<record::FaultLine>& faults, const TapMessage& message) {
+  return message.operation_us == 0 && std::ranges::any_of(faults, [&](const auto& line) {
+           const fault::FaultKind* kind = fault::find_fault(line.signal);
+           return kind != nullptr && kind->is_activity && line.sent_us <= message.at_us &&
+                  message.at_us <= line.ready_us.value_or(message.at_us);
+         });
 }
 
 class ProvokedReader {
@@ -147,6 +157,7 @@ Result<std::vector<ProvokedStep>> read_provoked(const std::string& run_dir,
         if (head.kind != TapMessage::kKind) return;
         auto message = line.read<TapMessage>();
         message.at_us = head.t_us;
+        if (is_of_activity(*faults, message)) return;
         if (const record::FaultLine* fault = provoking_fault(*faults, message))
           reader.take(message, fault->rule);
       });

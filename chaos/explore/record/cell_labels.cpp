@@ -1,6 +1,7 @@
 // See cell_labels.h.
 #include "chaos/explore/record/cell_labels.h"
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
 
@@ -55,9 +56,52 @@ bool is_victim_of(const CellTarget& victim, const CellRules& rules) {
           first.trigger && rules.back().during_recovery);
 }
 
+// It begins with work of the system, and tests that with the faults which follow.
+bool is_scenario(const CellRules& rules) {
+  const fault::FaultKind* first = fault::find_fault(rules.front().kind);
+  return first != nullptr && (first->is_activity || first->one_by_one);
+}
+
+// Its row is the work, and the pass within it at which a fault is injected.
+Cell labelled_scenario(const CellTarget& victim, CellRules rules) {
+  Cell cell;
+  record::CellResult& labels = cell.result;
+  const CellRule& first = rules.front();
+  labels.point =
+      "(" + (first.target.kind == TargetKind::Procedure ? first.target.name : first.kind);
+  labels.point += ")";
+  std::vector<std::string> kinds;
+  for (const CellRule& rule : rules) {
+    if (std::ranges::count(kinds, kind_label(rule.kind)) == 0)
+      kinds.push_back(kind_label(rule.kind));
+    if (!rule.trigger) continue;
+    labels.point += " " + rule.trigger->point;
+    if (rule.trigger->occurrence > 1)
+      labels.point += kRowNumber + std::to_string(rule.trigger->occurrence);
+  }
+  labels.fault = joined(kinds, "+");
+  labels.victims = victim_label(victim);
+  labels.id = labels.point + "/" + labels.fault;
+  if (!labels.victims.empty()) labels.id += "/" + labels.victims;
+  cell.victim = victim;
+  cell.rules = std::move(rules);
+  return cell;
+}
+
+std::string scenario_defect(const Cell& cell) {
+  const auto hits_it = [&cell](const CellRule& rule) { return hits(rule, cell.victim); };
+  if (cell.victim.kind != TargetKind::None && std::ranges::none_of(cell.rules, hits_it))
+    return "its faults have another target";
+  const record::CellResult due = labelled_scenario(cell.victim, cell.rules).result;
+  const record::CellResult& stated = cell.result;
+  const bool agree = stated.point == due.point && stated.fault == due.fault && stated.id == due.id;
+  return agree ? "" : "its labels are those of other faults";
+}
+
 }  // namespace
 
 Cell labelled_cell(const std::string& row, const CellTarget& victim, CellRules rules) {
+  if (is_scenario(rules)) return labelled_scenario(victim, std::move(rules));
   Cell cell;
   record::CellResult& labels = cell.result;
   labels.point = row.empty() ? row_of_rule(rules.front()) : row;
@@ -103,6 +147,7 @@ std::string victim_label(const CellTarget& victim) {
     case TargetKind::None:
     case TargetKind::Workload:
     case TargetKind::Tap:
+    case TargetKind::Procedure:
       break;
   }
   return "";
@@ -123,6 +168,7 @@ std::string label_defect(const Cell& cell) {
   const record::CellResult& stated = cell.result;
   if (cell.rules.empty()) return stated.point == kMissingRow ? "" : "it has a point, but no faults";
   if (cell.rules.front().during_recovery) return "it begins with the second fault of another cell";
+  if (is_scenario(cell.rules)) return scenario_defect(cell);
   if (!is_row_of(stated.point, cell.rules.front())) return "its faults are at another point";
   if (!is_victim_of(cell.victim, cell.rules)) return "its faults have another target";
   Cell due = labelled_cell(stated.point, cell.victim, cell.rules);

@@ -26,12 +26,13 @@ enum class TargetKind : std::uint8_t {
   Tap,
   Host,
   Leader,
-  Follower
+  Follower,
+  Procedure
 };
 
 struct CellTarget {
   TargetKind kind = TargetKind::None;
-  std::string name = {};  // only of Workload, Part, Tap and Host
+  std::string name = {};  // only of Workload, Part, Tap, Host and Procedure
 
   bool operator==(const CellTarget&) const = default;
 };

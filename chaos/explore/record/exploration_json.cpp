@@ -29,9 +29,9 @@ constexpr std::uint32_t kHighestCopy = 16;  // the limit of --copies
 // In the order of RuleForm.
 constexpr std::array kFormKeys{"signal", "do", "probe"};
 // The targets that are written as {KEY: NAME}, and those that are one fixed word.
-constexpr std::array kTargetKeys{std::pair{TargetKind::Part, "part"},
-                                 std::pair{TargetKind::Tap, "tap"},
-                                 std::pair{TargetKind::Host, "host"}};
+constexpr std::array kTargetKeys{
+    std::pair{TargetKind::Part, "part"}, std::pair{TargetKind::Tap, "tap"},
+    std::pair{TargetKind::Host, "host"}, std::pair{TargetKind::Procedure, "procedure"}};
 constexpr std::array kTargetWords{
     std::pair{TargetKind::Sender, "sender"}, std::pair{TargetKind::Receiver, "receiver"},
     std::pair{TargetKind::Leader, "leader"}, std::pair{TargetKind::Follower, "follower"}};

@@ -15,6 +15,7 @@
 #include "chaos/engine/strategy/copy_runner.h"
 #include "chaos/engine/strategy/planned.h"
 #include "chaos/engine/strategy/strategy.h"
+#include "chaos/explore/cell_source.h"
 #include "chaos/explore/closing.h"
 #include "chaos/explore/follow_ups.h"
 #include "chaos/explore/observe/diagram.h"
@@ -355,6 +356,7 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
   state_.unapproved = scope_.unapproved;
   state_.spared_parts = scope_.spared_parts;
   search_.add(plan_cells(explored_, scope_, workload_, state_.observation));
+  search_.add(SourcedCells(explored_, scope_, workload_, state_.observation).first());
   if (const auto sentence =
           waive_missing_restarts(state_, lasting_parts(explored_), state_.waivers))
     state_.not_planned.push_back(*sentence);

@@ -21,7 +21,7 @@ namespace {
 
 experiment::PartTarget read_command(const json& part, const experiment::PlacePlans& /*places*/) {
   experiment::PartTarget out;
-  out.started_by_run = out.pausable = true;
+  out.started_by_run = out.pausable = out.upgradable = true;
   out.supervised = false;
   part.at("command").get_to(out.start_words);
   out.program = part.at("command").at(0);
@@ -31,7 +31,10 @@ experiment::PartTarget read_command(const json& part, const experiment::PlacePla
   return out;
 }
 
-class CommandControl final : public PausableProcessControl, public Interceptable, public Stoppable {
+class CommandControl final : public PausableProcessControl,
+                             public Interceptable,
+                             public Stoppable,
+                             public Upgradable {
  public:
   explicit CommandControl(const PartContext& context)
       : PausableProcessControl(context, new_lineage()),
@@ -40,6 +43,13 @@ class CommandControl final : public PausableProcessControl, public Interceptable
                    : nullptr) {}
   CallWatch* call_watch() override { return watch_.get(); }
   bool has_exited() const override { return exited_.has_value(); }
+
+  Status switch_build(const std::vector<std::string>& command) override {
+    Status used = use_words(command.empty() ? plan_.target.start_words : command);
+    if (used) is_upgraded_ = !command.empty();
+    return used;
+  }
+  bool is_upgraded() const override { return is_upgraded_; }
 
   Status check_start() const override {
     Status startable = ProcessControl::check_start();
@@ -103,6 +113,7 @@ class CommandControl final : public PausableProcessControl, public Interceptable
   }
 
   std::unique_ptr<CallWatch> watch_;
+  bool is_upgraded_ = false;
 };
 
 }  // namespace

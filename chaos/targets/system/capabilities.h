@@ -85,6 +85,15 @@ class Removable {
   [[nodiscard]] virtual std::string removal_obstacle(PodRemoval how) = 0;
 };
 
+// It can be started as another build.
+class Upgradable {
+ public:
+  virtual ~Upgradable() = default;
+  // From its next start on. An empty command means that of the plan again.
+  [[nodiscard]] virtual Status switch_build(const std::vector<std::string>& command) = 0;
+  [[nodiscard]] virtual bool is_upgraded() const = 0;
+};
+
 // For power loss, and for kill points at system calls.
 class Interceptable {
  public:

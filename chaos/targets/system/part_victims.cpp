@@ -8,6 +8,7 @@
 
 #include "chaos/targets/system/call_watch.h"
 #include "chaos/targets/system/leader.h"
+#include "chaos/targets/system/part_software.h"
 #include "chaos/targets/system/tap_points.h"
 #include "common/base/strings.h"
 
@@ -279,6 +280,28 @@ int PartVictims::begin_workload_fault() {
 void PartVictims::end_workload_fault() {
   --workload_faults_;
   system_.observer->recovered();
+}
+
+Status PartVictims::switch_build(const Victim& victim, const std::vector<std::string>& command) {
+  auto* upgradable = members_.at(victim.name).part.control().as<Upgradable>();
+  if (upgradable == nullptr) return Victims::switch_build(victim, command);
+  if (upgradable->is_upgraded() != command.empty())
+    return Error{ErrorKind::Refused, victim.name + " runs that build already"};
+  return upgradable->switch_build(command);
+}
+
+void PartVictims::identify(const Victim& victim, const Identified& known) {
+  const auto pending =
+      std::make_shared<PendingSoftware>(software_of(members_.at(victim.name).part));
+  const auto found = std::make_shared<std::vector<std::string>>();
+  const auto read = [pending, found] {
+    for (std::future<Software>& answer : *pending) {
+      for (const SoftwareItem& item : answer.get()) {
+        if (!item.value.empty()) found->push_back(item.kind + " " + item.value);
+      }
+    }
+  };
+  system_.off_loop.run(read, [found, known] { known(*found); });
 }
 
 Status PartVictims::take_records(const Victim& victim, RecoverHow how, std::uint32_t fault_id) {

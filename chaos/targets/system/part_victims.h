@@ -120,6 +120,12 @@ class PartVictims final : public Victims {
   [[nodiscard]] std::string removal_obstacle(const Victim& victim, PodRemoval how) override;
   [[nodiscard]] int begin_workload_fault() override;
   void end_workload_fault() override;
+  [[nodiscard]] Status switch_build(const Victim& victim,
+                                    const std::vector<std::string>& command) override;
+  void identify(const Victim& victim, const Identified& known) override;
+  [[nodiscard]] std::string log_path(const std::string& name) const override {
+    return system_.log_of(name);
+  }
   // start() has made the copies: the victim of a fault may be known only when it is injected.
   [[nodiscard]] Status keep_records(const Victim& /*victim*/) override { return {}; }
   [[nodiscard]] Status take_records(const Victim& victim, RecoverHow how,

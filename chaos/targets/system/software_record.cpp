@@ -21,6 +21,9 @@ constexpr Duration kSurveyPoll = milliseconds(5);
 SoftwareRecord::ByPart SoftwareRecord::survey() const {
   std::map<std::string, PendingSoftware> pending;
   for (const auto& [name, member] : parts_.members()) {
+    // The record of its upgrade has that build.
+    const auto* upgradable = member.part.control().as<Upgradable>();
+    if (upgradable != nullptr && upgradable->is_upgraded()) continue;
     if (member.up && !cancelled_) pending[name] = software_of(member.part);
   }
   const Instant until = system_.loop.now() + kSurveyLimit;

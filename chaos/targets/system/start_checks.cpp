@@ -11,6 +11,7 @@
 
 #include "chaos/base/http/carried_route.h"
 #include "chaos/base/process/command_check.h"
+#include "chaos/experiment/section_kind.h"
 #include "chaos/tap/running_taps.h"
 #include "chaos/tap/tap.h"
 #include "chaos/tap/tap_address.h"
@@ -132,6 +133,10 @@ std::vector<StartCheck> start_checks(const StartCheckContext& context) {
   }
   if (plan.leader && !plan.leader->command.empty())
     out.push_back(later_command_check(context, "leader", plan.leader->command));
+  for (const auto& section : plan.sections) {
+    for (const experiment::SectionCommand& command : section->commands())
+      out.push_back(later_command_check(context, command.owner, command.words));
+  }
   out.insert(out.end(), context.of_workload.begin(), context.of_workload.end());
   return out;
 }

@@ -230,6 +230,13 @@ Status ProcessControl::launch() {
   return {};
 }
 
+Status ProcessControl::use_words(std::vector<std::string> words) {
+  words_.swap(words);
+  Status safe = ProcessControl::check_start();
+  if (!safe) words_.swap(words);
+  return safe;
+}
+
 bool ProcessControl::has_exited() const {
   return is_starting_ && exited_.value_or(0) != 0 &&
          runtime::monotonic_us() - exited_us_ >= kAfterFailedStart.us;

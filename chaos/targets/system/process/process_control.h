@@ -65,6 +65,8 @@ class ProcessControl : public PartControl,
   [[nodiscard]] static Status signal_trees(Processes roots, int number, Processes& all);
   // The root, once this signal is found to be safe and the part is noted.
   [[nodiscard]] Result<HeldProcess> hold_for(int number);
+  // For the next launch(), unless a signal to what they start would do harm.
+  [[nodiscard]] Status use_words(std::vector<std::string> words);
   void reap();
   [[nodiscard]] Status note(const ProcessFacts& process) const;
   [[nodiscard]] std::string log_report() const;
@@ -83,7 +85,7 @@ class ProcessControl : public PartControl,
   [[nodiscard]] Status signal_first(int number);
   [[nodiscard]] Status signal_survivors(int number);
 
-  const std::vector<std::string> words_;
+  std::vector<std::string> words_;
   const std::string log_;
   std::uintmax_t log_from_ = 0;             // where the output of `latest_` begins
   std::vector<pid_t> children_;             // not reaped yet

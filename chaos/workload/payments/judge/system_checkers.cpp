@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "chaos/judge/client_proof.h"
+#include "chaos/judge/fault_claims.h"
 #include "chaos/judge/involved_parts.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/workload/payments/judge/after_faults.h"
@@ -238,6 +239,7 @@ void check_payments(SystemHistory& history, judge::Assessment& out) {
   };
   if (const auto doubt = judge::separation_doubt(history, first_paid))
     judged.doubts.push_back(*doubt);
+  judge::state_fault_claims(history, first_paid, out);
   judge::Verdict& verdict = out.verdict;
   for (const Breach& breach : kBreaches) {
     if (breach.invariant.empty()) continue;

@@ -1,0 +1,68 @@
+// See plug_in.h.
+#include "chaos/fault/procedure/plug_in.h"
+
+#include "chaos/experiment/scope_kind.h"
+#include "chaos/fault/procedure/entries.h"
+#include "chaos/fault/procedure/procedure_plan.h"
+#include "chaos/judge/wording.h"
+
+namespace roulette::chaos::fault::procedure {
+namespace {
+
+constexpr judge::Wording kProcedureWording[] = {
+    {"procedure-steps-malformed", "its record has no complete list of the programs that were run"},
+    {"procedure-not-interrupted", "no program of the procedure was seen to be killed"},
+    {"procedure-hangs",
+     "the `{step}` of {name} did not end within {timeout_ms} ms, although no other fault lasted[; "
+     "it wrote: {output}]",
+     "Find what it waits for, such as a peer that has restarted or a session that was never "
+     "closed. If it is only slow, raise `timeout_ms`."},
+    {"procedure-fails",
+     "the `{step}` of {name} failed {attempts#time}, although no other fault lasted[; it wrote: "
+     "{output}]",
+     "Make each step safe to repeat, and keep the old state until the new one is stored."},
+    {"procedure-never-worked", "a procedure failed before any other fault: {causes}",
+     "Run its command by hand, and fix it."},
+    {"procedure-unfinished", "{name} was not completed, and the system may be half changed",
+     "Complete or undo it by hand. Let the run last until the procedure has ended."},
+    {"nothing-after-procedure", "no operation that was sent after {name} succeeded",
+     "Let the load go on for longer after the procedure."},
+    {"removal-not-probed", "it was not tested whether {members} can still help to sign",
+     "Add `probe: threshold-enforced` after the procedure."},
+    {"builds-not-mixed", "no operation succeeded that needed members of both builds",
+     "After the first upgrade, add `probe: member-rejoins` for that member."},
+    {"nothing-after-upgrade", "no operation that was sent after the upgrade of {parts} succeeded",
+     "Let the load go on for longer after the upgrade."},
+    {"builds-met", "{parts} ran build {new_build} in place of {old_build}[, beside {beside}]"}};
+
+bool has_procedures(const experiment::SystemPlan& system) {
+  return !maintenance_of(system).procedures.empty();
+}
+
+bool has_undo(const experiment::SystemPlan& system) {
+  return std::ranges::any_of(maintenance_of(system).procedures,
+                             [](const auto& named) { return !named.second.undo.empty(); });
+}
+
+bool has_upgrades(const experiment::SystemPlan& system) {
+  return !maintenance_of(system).upgrades.empty();
+}
+
+}  // namespace
+
+void register_procedures(experiment::Registry& registry) {
+  register_procedure_faults(registry);
+  register_upgrade_faults(registry);
+  registry.add(kRun, maintenance_section());
+  registry.add(kRun, judge::FaultWording{kProcedureWording});
+  registry.add(kRun, judge::FaultClaims{state_procedure_claims});
+  registry.add(kUpgrade, judge::FaultClaims{state_build_claims});
+  registry.add(kRun, procedure_cells());
+  for (const auto& [name, has_target] :
+       {std::pair{kRun, &has_procedures}, std::pair{kUndo, &has_undo},
+        std::pair{kInterrupt, &has_procedures}, std::pair{kUpgrade, &has_upgrades},
+        std::pair{kDowngrade, &has_upgrades}})
+    registry.add(name, experiment::ScopeKind{.name = name, .has_target = has_target});
+}
+
+}  // namespace roulette::chaos::fault::procedure
