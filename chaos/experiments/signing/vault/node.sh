@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs node N (1, 2 or 3) of a Vault cluster with Raft storage in the foreground: node.sh N
+# Runs node N (1, 2 or 3) of a Vault cluster with Raft storage in the foreground: node.sh N [VAULT]
 #
 # Node N has its API at port 2830N and its cluster port at 2831N.
 set -euo pipefail
@@ -25,4 +25,4 @@ storage "raft" {
   retry_join { leader_api_addr = "http://127.0.0.1:28303" }
 }
 END
-exec vault server -config="$folder/node-$n.hcl"
+exec "${2:-vault}" server -config="$folder/node-$n.hcl"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# What an operator does to node N: operate.sh N initialise|unseal|provision
+# What an operator does to node N: operate.sh N initialise|unseal|provision|rotate
 #
 # A step that comes too early fails, and the run repeats it. For tests only: the unseal key and the
 # tokens are kept in plain files.
@@ -32,6 +32,12 @@ case $2 in
       path "transit/keys/test" { capabilities = ["read"] }'
     vault token create -policy=sign -orphan -field=token >"$folder/token.new"
     mv "$folder/token.new" "$folder/token"
+    ;;
+  rotate) # a standby forwards or redirects both requests
+    for path in sys/rotate transit/keys/test/rotate; do
+      api "$path" --location-trusted -X POST -o /dev/null \
+        -H @<(echo "X-Vault-Token: $(credential 'Initial Root Token')")
+    done
     ;;
   *) exit 64 ;;
 esac

@@ -1,0 +1,233 @@
+// Procedures and upgrades: what a file may say, and what the judge makes of their records.
+#include <catch2/catch.hpp>
+#include <string>
+
+#include "chaos/experiment/footprint.h"
+#include "chaos/experiment/outline.h"
+#include "chaos/experiment/schedule.h"
+#include "chaos/fault/fault_kind.h"
+#include "chaos/judge/fault_claims.h"
+
+namespace roulette::chaos::judge::procedure_test {
+namespace {
+
+using Catch::Matchers::Contains;
+
+constexpr char kProcedure[] = "(procedure reshare)";
+
+std::string file_with(const std::string& keys, const std::string& faults) {
+  return R"(title: t
+description: d
+extensions:
+  - name: quorum-roulette
+    version: 1
+    system:
+      parts:
+        a: {command: [signer], upgrade: {command: [signer-2]}}
+        b: {command: [signer], upgrade: {command: [signer-2]}}
+        c: {command: [signer]}
+        d: {command: [signer]}
+      procedures:
+        reshare: {command: [reshare, now], attempts: 2)" +
+         keys + R"(}
+      signing:
+        scheme: bip340
+        test_key: "03f43ad62bb41a3880147a684d2654f79d6da7a4cec1b71bba299d83dccaeefb9c"
+        quorum: {parts: [a, b, c], threshold: 2}
+        request: {url: "http://127.0.0.1:1/sign", body: {digest: "{digest_hex}"}}
+    workload: {duration_s: 60, undisturbed_s: 1}
+    sequence: {}
+    faults: [)" +
+         faults + "]\n";
+}
+
+constexpr char kReshare[] = "{target: {procedure: reshare}, do: procedure}";
+
+experiment::Experiment parsed(const std::string& text) {
+  const auto read = experiment::parse_experiment(text, "file.yaml");
+  INFO((read ? "" : read.error().message));
+  REQUIRE(read.ok());
+  return *read;
+}
+
+std::string refusal_of(const std::string& keys, const std::string& faults) {
+  const auto read = experiment::parse_experiment(file_with(keys, faults), "file.yaml");
+  return read ? "accepted" : read.error().message;
+}
+
+struct TestStep {
+  const char *program, *result;
+  std::int64_t from_us, to_us;
+};
+
+struct MadeRecords : RunRecords {
+  explicit MadeRecords(const std::string& keys = "") {
+    experiment = parsed(file_with(keys, kReshare));
+    sources.push_back({"faults.ndjson", true, {}, 0});
+  }
+  [[nodiscard]] const Events& log() const override { return events; }
+
+  FaultRecord& add(const char* kind, const char* victim, std::int64_t from_us, std::int64_t to_us) {
+    FaultRecord& fault = faults.emplace_back();
+    fault.fault_id = faults.size();
+    fault.signal = kind;
+    fault.victim = victim;
+    fault.fired = true;
+    fault.sent_us = from_us;
+    fault.ready_us = to_us;
+    if (fault::find_fault(kind)->ends_victim()) {
+      fault.reaped_us = from_us + 1;
+      fault.restarted_us = to_us - 1;
+    }
+    return fault;
+  }
+
+  void add_procedure(const std::vector<TestStep>& steps) {
+    record::Seen& seen =
+        add("procedure", kProcedure, steps.front().from_us, steps.back().to_us).seen;
+    for (const TestStep& step : steps) {
+      seen.lists["steps"].emplace_back(step.program);
+      seen.lists["results"].emplace_back(step.result);
+      const std::string name = "step_" + std::to_string(seen.lists["steps"].size());
+      seen.numbers[name + "_from_us"] = step.from_us;
+      seen.numbers[name + "_to_us"] = step.to_us;
+    }
+  }
+
+  // "violated procedure-fails". Each operation succeeds in 1 us, outside `outage`.
+  std::string stated(const char* id) {
+    const std::string folder = "no-such-folder";
+    const RunFacts facts;
+    Assessment out{folder, facts, verdict};
+    const auto success = [this](std::int64_t from_us) -> std::optional<std::int64_t> {
+      if (!outage.contains(from_us, from_us)) return from_us + 1;
+      return outage.to == kForever ? std::nullopt : std::optional(outage.to + 1);
+    };
+    state_fault_claims(*this, success, out);
+    const Claim* claim = find_claim(out.stated, id);
+    if (claim == nullptr) return "not stated";
+    const auto& findings = claim->violations.empty() ? claim->doubts : claim->violations;
+    return claim_state_name(claim->state()) + (findings.empty() ? "" : " " + findings.front().code);
+  }
+
+  Events events;
+  Verdict verdict;
+  Interval outage{-2, -1};
+};
+
+}  // namespace
+
+TEST_CASE("a fault of a procedure or an upgrade is refused without its command") {
+  CHECK_THAT(refusal_of("", "{target: {procedure: other}, do: procedure}"),
+             Contains("has no procedure other"));
+  CHECK_THAT(refusal_of("", "{target: {part: a}, do: procedure}"),
+             Contains("`target: {procedure: NAME}`"));
+  CHECK_THAT(refusal_of("", "{target: {procedure: reshare}, signal: SIGKILL}"),
+             Contains("`do: procedure`"));
+  CHECK_THAT(refusal_of("", "{target: {procedure: reshare}, do: undo-procedure}"),
+             Contains("has no `undo`"));
+  CHECK_THAT(refusal_of(", on_failure: undo", kReshare), Contains("add `undo`"));
+  CHECK_THAT(refusal_of("", "{target: {parts: [a, c]}, do: upgrade}"),
+             Contains("part c has no other build"));
+}
+
+TEST_CASE("a removed member is outside the quorum, and is probed only after its removal") {
+  const std::string probe = "{probe: threshold-enforced}";
+  CHECK_THAT(refusal_of(", removes: [c]", kReshare), Contains("take 'c' out"));
+  CHECK_THAT(refusal_of(", removes: [e]", kReshare), Contains("no part 'e'"));
+  CHECK_THAT(refusal_of(", removes: [d]", probe + ", " + kReshare), Contains("move this probe"));
+  CHECK(refusal_of(", removes: [d]", kReshare + (", " + probe)) == "accepted");
+}
+
+TEST_CASE("an upgrade of several parts is one fault for each, in the order of the file") {
+  const auto schedule =
+      experiment::draw_schedule(parsed(file_with("", "{target: {parts: [b, a]}, do: upgrade}")));
+  REQUIRE(schedule.instances.size() == 2);
+  CHECK(schedule.instances[0].victims == std::vector<targets::Victim>{{"b", "b"}});
+  CHECK(schedule.instances[1].victims == std::vector<targets::Victim>{{"a", "a"}});
+}
+
+TEST_CASE("an approval shows and binds the commands of procedures and upgrades") {
+  const std::string text = file_with("", kReshare);
+  const auto locations = experiment::outline_of(parsed(text)).locations;
+  CHECK(locations.at(kProcedure) == "runs: reshare now");
+  CHECK_THAT(locations.at("a"), Contains("upgrade: signer-2"));
+  for (const std::string word : {"now", "signer-2"}) {
+    std::string changed = text;
+    changed.replace(changed.find(word), word.size(), "other");
+    CHECK(experiment::footprint_of(parsed(changed)).at("basis") !=
+          experiment::footprint_of(parsed(text)).at("basis"));
+  }
+}
+
+TEST_CASE("a procedure fails only by attempts that no other fault met") {
+  constexpr char kClaim[] = "procedures-complete";
+  MadeRecords run;
+  run.add("SIGKILL", "a", 110, 150);
+  SECTION("repeated") {
+    run.add_procedure({{"command", "timeout", 100, 140}, {"command", "ok", 160, 170}});
+    CHECK(run.stated(kClaim) == "shown");
+    run.outage = {165, kForever};
+    CHECK(run.stated(kClaim) == "open nothing-after-procedure");
+  }
+  SECTION("one of two attempts was met") {
+    run.add_procedure({{"command", "failed", 100, 120}, {"command", "failed", 160, 170}});
+    CHECK(run.stated(kClaim) == "open procedure-unfinished");
+  }
+  SECTION("no attempt was met") {
+    run.add_procedure({{"command", "failed", 160, 170}, {"command", "failed", 180, 190}});
+    CHECK(run.stated(kClaim) == "violated procedure-fails");
+  }
+  SECTION("a hang counts at once") {
+    run.add_procedure({{"command", "timeout", 160, 170}});
+    CHECK(run.stated(kClaim) == "violated procedure-hangs");
+  }
+  SECTION("before any other fault it does not work yet") {
+    run.add_procedure({{"command", "timeout", 10, 20}});
+    CHECK(run.stated(kClaim) == "open procedure-never-worked");
+  }
+}
+
+TEST_CASE("a procedure with a check is complete only when that has succeeded") {
+  MadeRecords run(", check: [verify]");
+  run.add("SIGKILL", "a", 10, 20);
+  SECTION("no check") {
+    run.add_procedure({{"command", "ok", 100, 110}});
+    CHECK(run.stated("procedures-complete") == "open procedure-unfinished");
+  }
+  SECTION("a false report") {
+    run.add_procedure({{"command", "ok", 100, 110},
+                       {"check", "failed", 111, 112},
+                       {"check", "failed", 113, 114}});
+    CHECK(run.stated("procedures-complete") == "violated procedure-fails");
+  }
+}
+
+TEST_CASE("a removal is shown only by a probe of the threshold that passed after it") {
+  constexpr char kClaim[] = "removed-members-excluded";
+  MadeRecords run(", removes: [d]");
+  InvariantResult& threshold = run.verdict.invariants.emplace_back();
+  threshold.id = "threshold-enforced";
+  threshold.status = InvariantStatus::Pass;
+  run.add("SIGKILL", "a", 10, 20).probe = threshold.id;
+  run.add_procedure({{"command", "ok", 100, 110}});
+  CHECK(run.stated(kClaim) == "open removal-not-probed");
+  run.add("SIGKILL", "a", 200, 300).probe = threshold.id;
+  CHECK(run.stated(kClaim) == "shown");
+  threshold.status = InvariantStatus::Inconclusive;
+  CHECK(run.stated(kClaim) == "open removal-not-probed");
+}
+
+TEST_CASE("two builds work together only if a signature needed members of both") {
+  constexpr char kClaim[] = "builds-work-together";
+  MadeRecords run;
+  CHECK(run.stated(kClaim) == "not stated");
+  run.add("upgrade", "a", 100, 200);
+  CHECK(run.stated(kClaim) == "open builds-not-mixed");
+  run.add("upgrade", "b", 300, 400);
+  CHECK(run.stated(kClaim) == "shown");
+  run.outage = {300, 400};
+  CHECK(run.stated(kClaim) == "open builds-not-mixed");
+}
+
+}  // namespace roulette::chaos::judge::procedure_test
