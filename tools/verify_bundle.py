@@ -260,6 +260,7 @@ class Terms(TypedDict, total=False):
     part_kinds: Dict[str, str]
     other_instance: bool
     sequence: SequenceTerms
+    maintenance: Record  # only with `procedures` or an `upgrade`
     # Payments:
     accepted: List[int]
     refused: List[int]
@@ -4133,12 +4134,43 @@ TAKES_PAYMENTS_BACK = ("evict", "reorganise", "lag", "orphan")
 MOST_CONFIRMATIONS = 100
 CLIENT_FAULTS = ("duplicate", "late-retry")
 PROXY_STATUSES = (0, 408, 429, 502, 503, 504)  # which need not come from the service
+PROCEDURES = {"procedure": "command", "undo-procedure": "undo"}  # with the first program of each
+PROCEDURE_FAULTS = (*PROCEDURES, "interrupt-procedure")
+BUILD_SWITCHES = ("upgrade", "downgrade")
+MOST_PROCEDURE_STEPS = 100
+
+
+class ProcedureStep(NamedTuple):
+    program: str
+    result: str
+    start: int
+    end: int
+
+
+def procedure_steps(fault: Fault) -> List[ProcedureStep]:
+    """Empty unless each is complete, and they follow each other within the time of the fault."""
+    seen, ready = fault["proof"].get("seen") or {}, fault.get("ready_us")
+    programs, results = seen.get("steps", []), seen.get("results", [])
+    times = [seen.get("step_%d_%s_us" % (i + 1, end))
+             for i in range(len(programs)) for end in ("from", "to")]
+    bounded: List[Any] = [fault["proof"]["sent_us"], *times, ready]
+    if len(programs) != len(results) or len(programs) > MOST_PROCEDURE_STEPS or \
+            any(type(one) is not int for one in bounded) or bounded != sorted(bounded):
+        return []
+    return list(map(ProcedureStep, programs, results, bounded[1::2], bounded[2::2]))
+
+
+def procedure_unproven(fault: Fault) -> bool:
+    if fault["signal"] not in PROCEDURES:
+        return fault.get("ready_us") is None or \
+            type((fault["proof"].get("seen") or {}).get("killed_us")) is not int
+    return [step.program for step in procedure_steps(fault)[:1]] != [PROCEDURES[fault["signal"]]]
 
 
 def takes_nothing_down(fault: Fault) -> bool:
-    """It affects one message at a tap, the chain or a client."""
+    """It affects one message at a tap, the chain, a client or a procedure."""
     return fault["signal"] in ("lose-request", "lose-answer", "delay", "overtake", *ERROR_ANSWERS,
-                               *CHAIN_FAULTS, *CLIENT_FAULTS)
+                               *CHAIN_FAULTS, *CLIENT_FAULTS, *PROCEDURE_FAULTS)
 
 
 def keeps_running(fault: Fault) -> bool:
@@ -4288,7 +4320,7 @@ def last_used_share(run: Run, signer: str) -> float:
 # Refuses a bundle with a kind of fault whose proof this file cannot check.
 KNOWN_FAULTS = {"SIGKILL", "SIGTERM", "SIGSTOP", "power-loss", "lose-request", "lose-answer",
                 "delay", "overtake", *TOKEN_ANSWERS, *CHAIN_FAULTS, *CLIENT_FAULTS, *POD_REMOVALS,
-                *NETWORK_FAULTS, *ERROR_ANSWERS}
+                *NETWORK_FAULTS, *ERROR_ANSWERS, *PROCEDURE_FAULTS, *BUILD_SWITCHES}
 NAMED_FAULT = re.compile(rb"""\b(?:signal|do)["']?\s*:\s*["']?([\w-]+)""")
 
 
@@ -4497,7 +4529,8 @@ def check_claims(report: Report, verdict: Verdict) -> None:
 # What a pass rests on: the parts, points and kinds of its faults, and the build.
 CLUSTER_ROLES = ("signer", "coordinator", "ledger", "etcd", "bitcoind")
 FAULT_CLASSES = (("crash", ("SIGKILL", "power-loss")), ("power-loss", ("power-loss",)),
-                 ("graceful-stop", ("SIGTERM", *POD_REMOVALS)), ("pause", ("SIGSTOP",)),
+                 ("graceful-stop", ("SIGTERM", *POD_REMOVALS, *BUILD_SWITCHES)),
+                 ("pause", ("SIGSTOP",)),
                  ("network-cut", CUTS),
                  ("message", ("lose-request", "lose-answer", "delay", "overtake",
                               *ERROR_ANSWERS)))
@@ -4703,6 +4736,12 @@ class OwnSystem(Run):
         elif fault["signal"] in NETWORK_FAULTS:
             if network_unproven(fault):
                 return network_unproven(fault)
+        elif fault["signal"] in PROCEDURE_FAULTS:
+            if procedure_unproven(fault):
+                return "its record does not show what became of the procedure's programs"
+        elif fault["signal"] in BUILD_SWITCHES and \
+                not isinstance((proof.get("seen") or {}).get("command"), str):
+            return "its record has no command for the next start"
         elif fault["signal"] in POD_REMOVALS and \
                 not isinstance((proof.get("seen") or {}).get("container_id"), str):
             return "its container was not seen to end"
@@ -4981,6 +5020,115 @@ def check_result(system: OwnSystem, report: Report, verdict: Verdict,
     if verdict["verdict"] == "pass":
         report.proven_rules = {fault["rule"] for fault in system.faults} - \
             {fault["rule"] for fault in system.faults if system.unproven(fault)}
+
+
+# ---- verifier/procedures.py ----------------------------------------------------------------------
+# The claims about a run's procedures and upgrades, derived again.
+# For a time: when an operation that was first sent then or later succeeded; FOREVER if none did.
+SuccessAfter = Callable[[float], float]
+
+
+def gravest(states: List[str]) -> str:
+    return min(states, key=("violated", "open", "waived", "shown").index)
+
+
+def met_other_fault(others: List[Fault], step: ProcedureStep) -> bool:
+    def end(fault: Fault) -> float:
+        unready = fault.get("ready_us") is None and takes_nothing_down(fault)
+        return gone_at(fault) if unready else ready_at(fault)
+    return any(one["proof"]["sent_us"] <= step.end and end(one) >= step.start for one in others)
+
+
+def procedure_failure(system: OwnSystem, fault: Fault, plan: Record) -> Optional[str]:
+    """The state that a failure gives the claim, unless another fault explains it."""
+    others = [one for one in system.fired() if one["where"] != fault["where"]]
+    failures: Dict[str, int] = collections.Counter()
+    for step in procedure_steps(fault):
+        hangs = step.result == "timeout"
+        if not (hangs or step.result == "failed") or met_other_fault(others, step):
+            continue
+        failures[step.program] += not hangs
+        if not hangs and failures[step.program] < plan["attempts"]:
+            continue
+        never_worked = all(one["proof"]["sent_us"] > step.end for one in others)
+        stalled = hangs and deadlines_of(system).is_in_doubt(step.start, step.end,
+                                                             (step.end - step.start) // 2)
+        return "open" if never_worked or stalled else "violated"
+    return None
+
+
+def procedure_is_complete(fault: Fault, plan: Record) -> bool:
+    last = procedure_steps(fault)[-1]
+    due = "undo" if fault["signal"] == "undo-procedure" else "check" if plan["check"] else "command"
+    return (last.program, last.result) == (due, "ok")
+
+
+def weigh_procedures(system: OwnSystem, plans: Record, proven: List[Fault],
+                     success_after: SuccessAfter, keeps_threshold: bool) -> None:
+    states = []
+    removed_at: Dict[str, float] = {}
+    for fault in proven:
+        if fault["signal"] not in PROCEDURES or fault["victim"] not in plans:
+            continue
+        plan = plans[fault["victim"]]
+        complete = procedure_is_complete(fault, plan)
+        works = complete and success_after(ready_at(fault)) < FOREVER
+        states.append(procedure_failure(system, fault, plan) or ("shown" if works else "open"))
+        if complete and plan["removes"] and fault["signal"] == "procedure":
+            removed_at.setdefault(fault["victim"], ready_at(fault))
+    if states:
+        system.claim("procedures-complete", gravest(states))
+    if removed_at:
+        probed = keeps_threshold and any(
+            one.get("probe") == "threshold-enforced" and
+            one["proof"]["sent_us"] >= max(removed_at.values()) for one in proven)
+        system.claim("removed-members-excluded",
+                     "shown" if probed else "waived" if system.optional else "open")
+
+
+def needed_both_builds(system: OwnSystem, started_by_run: List[str], proven: List[Fault],
+                       switches: List[Fault], success_after: SuccessAfter) -> bool:
+    """A digest was signed while neither build had enough members for that."""
+    absences: List[Tuple[str, float, float]] = [
+        (one["victim"], gone_at(one), one.get("restarted_us") or FOREVER) for one in proven
+        if one["signal"] == "SIGSTOP" or
+        one["victim"] in started_by_run and one["proof"].get("reaped_us") is not None]
+    changes = sorted({FOREVER, *(time for _, start, end in absences for time in (start, end))})
+    signing = system.terms["signing"]
+    for start, end in zip(changes, changes[1:]):
+        if success_after(start) >= end:
+            continue
+        builds = {one["victim"]: one["signal"] for one in switches
+                  if (one.get("restarted_us") or 0) <= start}
+        absent = {part for part, gone, back in absences if gone <= start and end <= back}
+        present = collections.Counter(builds.get(member) == "upgrade"
+                                      for member in signing["members"] if member not in absent)
+        if max(present.values(), default=0) < signing["threshold"]:
+            return True
+    return False
+
+
+def weigh_maintenance(system: OwnSystem, success_after: SuccessAfter,
+                      keeps_threshold: bool = False) -> None:
+    """`keeps_threshold`: the invariant `threshold-enforced` has passed."""
+    terms = system.terms.get("maintenance")
+    if terms is None:
+        return
+    proven = [fault for fault in system.faults if not system.unproven(fault)]
+    weigh_procedures(system, terms["procedures"], proven, success_after, keeps_threshold)
+    switches = sorted((one for one in proven
+                       if one["signal"] in BUILD_SWITCHES and one.get("restarted_us") is not None),
+                      key=lambda one: one.get("restarted_us") or 0)
+    if not switches:
+        return
+    shown = all(one.get("ready_us") is not None and success_after(ready_at(one)) < FOREVER
+                for one in switches)
+    signing = system.terms.get("signing")
+    if signing and signing["threshold"] > 1 and \
+            any(one["victim"] in signing["members"] for one in switches):
+        shown = shown and needed_both_builds(system, terms["started_by_run"], proven, switches,
+                                             success_after)
+    system.claim("builds-work-together", "shown" if shown else "open")
 
 
 # ---- verifier/transaction_nonces.py --------------------------------------------------------------
@@ -5417,7 +5565,9 @@ class System(OwnSystem):
             self.doubts.append("no payment reached this chain")
         elif self.terms["status"] and not self.status_speaks:
             self.doubts.append("status said neither paid nor failed of any payment")
-        self.weigh_sequence(earliest_end((sent, sent) for sent in self.paid_requested))
+        first_paid = earliest_end((sent, sent) for sent in self.paid_requested)
+        self.weigh_sequence(first_paid)
+        weigh_maintenance(self, first_paid)
         if self.faults and self.paid_after == 0:
             self.doubts.append("nothing was paid after the last fault")
         if self.rules > FIRST_RULES:
@@ -6222,6 +6372,8 @@ class Signer(OwnSystem):
         if "form" in self.signing and any(one.valid for one in self.requests):
             self.claim("signature-form",
                        state_of_form(self.signing, (one for one in self.requests if one.valid)))
+        weigh_maintenance(self, self.next_signature,
+                          self.outcomes["threshold-enforced"].status == "pass")
         self.weigh_latency()
         return self
 
@@ -7849,7 +8001,7 @@ HARMLESS_DOUBTS = {
     "fault-did-not-happen", "fault-not-fired", "fault-not-proven", "floor-completed",
     "floor-faults", "floor-points", "hit-other-instance", "interrupted", "no-fault-injected",
     "no-fault-tested", "point-never-occurred", "point-too-rare", "required-not-exercised",
-    "sender-unknown", "missed-while-stalled",
+    "sender-unknown", "missed-while-stalled", "builds-not-mixed",
     # Payments:
     "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
     "no-order-outside-faults", "perhaps-paid-late",
@@ -7861,6 +8013,7 @@ HARMLESS_DOUBTS = {
 # A stop causes these even in a correct system, unless they were already overdue.
 UNFINISHED_DOUBTS = {
     "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",
+    "nothing-after-procedure", "nothing-after-upgrade",
     # Payments:
     "never-answered", "no-order", "nothing-accepted", "nothing-paid", "nothing-paid-after-fault",
     "orders-still-open", "refused-after-no-answer", "status-never-final", "too-few-confirmations",

@@ -46,8 +46,9 @@ def front_end(flags: list[str], setup: Setup) -> None:
     """Each instance gets a proxy that starts and dies with it, like a layer of its own code."""
     for number, (name, port) in enumerate(called_parts(setup).items()):
         part, own = setup.system["parts"][name], f"${{front_{number}_port}}"
-        part["command"] = [*PROXY, f"--listen={own}", f"--to={port}", *flags, "--",
-                           *part["command"]]
+        for build in (part, *([part["upgrade"]] if "upgrade" in part else [])):
+            build["command"] = [*PROXY, f"--listen={own}", f"--to={port}", *flags, "--",
+                                *build["command"]]
         replace_port(part["ready"], port, own)
         replace_port(setup.client, port, own)
 

@@ -255,8 +255,10 @@ class MaintenanceCells {
   void first_of_upgrades() {
     const Words parts = upgraded_parts();
     if (parts.empty() || !context_.scope.allows(kUpgrade)) return;
-    if (!context_.scope.allows(kDowngrade))
-      return out_.not_planned.emplace_back("upgrades: each cell has to end with a downgrade");
+    if (!context_.scope.allows(kDowngrade)) {
+      out_.not_planned.emplace_back("upgrades: each cell has to end with a downgrade");
+      return;
+    }
     CellRules each, rollout;
     for (const std::string& part : parts) {
       const CellRule up = switch_rule(kUpgrade, part), down = switch_rule(kDowngrade, part);
