@@ -129,12 +129,13 @@ class CellQueue {
 CellList next_batch(const WorkloadCells& workload, const Exploration& exploration,
                     const BatchLimits& limits) {
   const auto shares_runs = [](const Cell& cell) {
-    return cell.result.status != record::CellStatus::Unproven;
+    return cell.result.status != record::CellStatus::Unproven && !is_observed(cell);
   };
+  const auto comes_first = [](const Cell& cell) { return cell.danger >= kBeforeAll; };
   const auto can_lead = [&](const Cell& cell) { return cell.changes_disk && shares_runs(cell); };
   const auto can_follow = [&](const Cell& cell) { return !cell.changes_disk && shares_runs(cell); };
   CellQueue queue(workload, exploration, limits);
-  if (queue.take(is_observed, limits.load_s)) return queue.batch();
+  if (queue.take(comes_first, limits.load_s)) return queue.batch();
   queue.take(can_lead, limits.load_s);
   while (queue.batch().size() < limits.most_cells) {
     if (!queue.take(can_follow, limits.load_s)) break;

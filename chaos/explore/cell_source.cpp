@@ -58,9 +58,9 @@ CellPlan SourcedCells::after(const Cell& held, const std::string& run_dir) const
 }
 
 bool is_observed(const Cell& cell) {
-  return std::ranges::any_of(experiment::registry().all<CellSource>(), [&cell](const auto& named) {
-    return named.second->is_observed(cell.rules);
-  });
+  static const auto kSources = experiment::registry().all<CellSource>();  // it is asked very often
+  return std::ranges::any_of(
+      kSources, [&cell](const auto& named) { return named.second->is_observed(cell.rules); });
 }
 
 std::vector<std::string> unlisted_cells(const CellPlan& planned, const std::vector<Cell>& listed) {

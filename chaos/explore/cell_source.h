@@ -12,10 +12,13 @@
 
 namespace roulette::chaos::explore {
 
+// An observed cell with this danger is tried before all others. With less, it comes after them.
+inline constexpr std::uint32_t kBeforeAll = 2 * kAtEffect;
+
 // An entry of the registry. The caller passes the cells through checked_cells().
 struct CellSource {
   CellPlan (*first)(const experiment::Experiment& explored, const PlanContext& context) = nullptr;
-  // Such a cell is tried before all others, alone, and with `observe: true`.
+  // Such a cell is tried alone, and with `observe: true`.
   bool (*is_observed)(const CellRules& rules) = nullptr;
   // Of an observed cell that has held in this run.
   Result<CellPlan> (*after)(const experiment::Experiment& explored, const PlanContext& context,

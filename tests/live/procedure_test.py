@@ -5,10 +5,12 @@ Invariant: each verdict is also derived by both verifiers from the run's bundle.
 import json
 import os
 import shlex
+import shutil
 import string
 import subprocess
 import sys
 import unittest
+from unittest import mock
 
 import run_tool
 from ports import free_ports
@@ -138,7 +140,6 @@ class Group(ProcedureCase):
 
     def test_explored(self):
         self.load("stale-peer-session")
-        self.experiment["explore"]["skip"] = ["upgrade"]
         self.write()
         self.call(1, TOOL, "explore", "e.yaml", "--out", "out", "--minutes", "8", timeout=600)
         finding = json.loads((self.folder / "out/explore.json").read_text())["findings"][0]
@@ -149,9 +150,10 @@ class Group(ProcedureCase):
 
 class BuiltInCluster(ProcedureCase):
     def test_renewal(self):
-        script = ROOT / "chaos/experiments/deployed/cluster_up.py"
-        with subprocess.Popen([sys.executable, "-B", script, "--runs", self.folder / "cluster"],
-                              env=dict(os.environ, ROULETTE=str(TOOL)), text=True,
+        shutil.copytree(ROOT / "chaos/experiments/deployed", self.folder, dirs_exist_ok=True)
+        path = os.path.dirname(os.path.abspath(TOOL)) + os.pathsep + os.environ["PATH"]
+        self.enterContext(mock.patch.dict(os.environ, PATH=path))
+        with subprocess.Popen([sys.executable, "-B", "cluster_up.py"], cwd=self.folder, text=True,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE) as cluster:
             try:
                 claims = self.judged(0, *shlex.split(cluster.stdout.readline()))

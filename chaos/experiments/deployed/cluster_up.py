@@ -1,20 +1,18 @@
 #!/usr/bin/env python3
-"""Runs a 2-of-3 cluster for renew.yaml, with a pid file for each process: cluster_up.py [FLAG...]
+"""Runs a 2-of-3 cluster for renew.yaml, with a pid file for each process.
 
-The flags go to `roulette up`: $ROULETTE, or `roulette` on PATH. When the cluster is ready, this
-prints the command that runs the experiment. SIGINT or SIGTERM stops the cluster.
+When the cluster is ready, this prints the command that runs the experiment. SIGINT or SIGTERM stops
+the cluster.
 """
 import json
-import os
 import pathlib
 import re
-import shlex
 import signal
 import subprocess
 import sys
+import urllib.parse
 
-TOOL = os.environ.get("ROULETTE") or "roulette"
-HERE = pathlib.Path(__file__).resolve().parent
+CLUSTER = pathlib.Path("runs/cluster")  # a link to the folder of the cluster
 NO_MINING = ["--block-interval-ms", "3600000"]  # the experiment mines, and holds blocks
 RESTART = re.compile(r"([a-z]+-\d+) restarted, pid (\d+)")
 
@@ -29,15 +27,17 @@ def announce(line: str) -> pathlib.Path:
     work = pathlib.Path(up["run_dir"]) / "work"
     for name, pid in up["pids"].items():
         write_pid(work, name, pid)
-    values = {"roulette": TOOL, "driver": HERE / "cluster_driver.py", "cluster": up["run_dir"],
-              **up["bitcoind"]}
-    flags = [word for name, value in values.items() for word in ("--var", f"{name}={value}")]
-    print(shlex.join([TOOL, "run", str(HERE / "renew.yaml"), *flags]), flush=True)
+    (work / "node.cookie").symlink_to(up["bitcoind"]["cookie"])
+    (work / "signer").symlink_to(pathlib.Path(f"/proc/{up['pids']['signer-0']}/exe").resolve())
+    CLUSTER.unlink(missing_ok=True)
+    CLUSTER.symlink_to(work.parent.resolve())
+    port = urllib.parse.urlsplit(up["bitcoind"]["rpc"]).port
+    print(f"roulette run renew.yaml --var node_port={port}", flush=True)
     return work
 
 
 def main() -> int:
-    words = [TOOL, "up", "--json", "--signers", "3", "--threshold", "2", *NO_MINING, *sys.argv[1:]]
+    words = ["roulette", "up", "--json", "--signers", "3", "--threshold", "2", *NO_MINING]
     with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           text=True) as cluster:
         for number in (signal.SIGINT, signal.SIGTERM):

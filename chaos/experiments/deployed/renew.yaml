@@ -1,28 +1,28 @@
-# The built-in cluster as your own system. Start it with cluster_up.py, which prints the command that
-# runs this file.
+# The built-in cluster as your own system. In a copy of this folder, with `roulette` on the PATH,
+# start `python3 cluster_up.py`. It prints the command that runs this file.
 title: The cluster renews its shares while it pays, and a signer is killed meanwhile
 description: >-
   Hypothesis: `roulette renew` ends or can be repeated, and each withdrawal is paid once, also with
   the new shares.
 tags: [procedure, renewal]
 configuration:
-  roulette: roulette
-  driver: chaos/experiments/deployed/cluster_driver.py
-  cluster: runs/up
-  rpc: http://127.0.0.1:18443
-  cookie: runs/up/.cookie
+  node_port: 18443
   kill_at_ms: 4400
 parts:
-  signer-0: {pid_file: "${cluster}/work/signer-0.pid"}
-  signer-1: {pid_file: "${cluster}/work/signer-1.pid"}
-  signer-2: {pid_file: "${cluster}/work/signer-2.pid"}
+  signer-0: {pid_file: "runs/cluster/work/signer-0.pid", executable: runs/cluster/work/signer}
+  signer-1: {pid_file: "runs/cluster/work/signer-1.pid", executable: runs/cluster/work/signer}
+  signer-2: {pid_file: "runs/cluster/work/signer-2.pid", executable: runs/cluster/work/signer}
 procedures:
   renew:
-    command: ["${roulette}", renew, "${cluster}"]
-chain: {rpc: "${rpc}", cookie: "${cookie}", mine_every_ms: 500, hold_blocks_s: 2}
+    command: [roulette, renew, runs/cluster]
+chain:
+  rpc: "http://127.0.0.1:${node_port}"
+  cookie: runs/cluster/work/node.cookie
+  mine_every_ms: 500
+  hold_blocks_s: 2
 payment:
   driver:
-    command: [env, "ROULETTE=${roulette}", python3, "${driver}", "${cluster}/work/up.json"]
+    command: [python3, cluster_driver.py, "runs/cluster/work/up.json"]
     idempotent: true
     status: true
   paid_within_s: 45

@@ -71,7 +71,7 @@ class MaintenanceCells {
       if (!context_.scope.allows(kRun)) break;
       CellRules rules{of_procedure(kRun, name)};
       while (count_kind(rules, kRun) < kObservedProcedures) rules = rules + anew(name);
-      add({}, std::move(rules), kAtOwnWrite);
+      add({}, std::move(rules), explore::kBeforeAll);
     }
     first_of_upgrades();
     return std::move(out_);

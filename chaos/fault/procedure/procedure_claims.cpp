@@ -71,9 +71,7 @@ std::optional<Claim> failure_of(const judge::RunRecords& records, const FaultRec
     const judge::MissedDeadline missed{{step.from_us, step.to_us}, (step.to_us - step.from_us) / 2};
     if (hangs && judge::Deadlines(records).is_in_doubt(missed))
       return Claim::open(kCompleteClaim, judge::missed_while_stalled(found));
-    Finding violation = found;
-    violation.invariant = kCompleteClaim;
-    return Claim::violated(kCompleteClaim, std::move(violation));
+    return Claim::violated(kCompleteClaim, found);
   }
   return std::nullopt;
 }

@@ -60,7 +60,6 @@ class Member:
         self.nonces: dict[str, int] = {}
         self.received: dict[str, dict[int, int]] = {}  # by session and dealer
         self.changed = threading.Condition()
-        self.last_peer = 0
         try:
             self.shares: dict[int, int] = dict(
                 json.loads((self.folder / "shares.json").read_text()))
@@ -111,14 +110,12 @@ class Member:
 
     # The second pass is for an epoch that was retired between the two rounds.
     def sign(self, request: Json) -> Json:
-        peers = sorted(set(self.ports) - {self.number}, key=lambda one: one != self.last_peer)
+        peers = sorted(set(self.ports) - {self.number}, key=lambda one: (one < self.number, one))
         for peer in peers * 2:
             try:
-                signature = self.sign_with(peer, request["digest"])
+                return {"signature": self.sign_with(peer, request["digest"])}
             except (Failure, KeyError):
                 continue
-            self.last_peer = peer
-            return {"signature": signature}
         raise Failure(503, "no peer responds")
 
     # ---- a refresh: each member shares zero, and adds what it gets to its share ----

@@ -117,8 +117,12 @@ void weigh_holds(const SystemHistory& history, const Payments& payments,
   for (const judge::FaultRecord& fault : history.faults) {
     if (after_us == 0 || !fault.fired || !fault.ready_us) continue;
     const std::int64_t due_us = *fault.ready_us + after_us - kClockSlackUs;
+    // An activity may itself wait for a block, so only the time after it needs a hold.
+    const fault::FaultKind* kind = fault::find_fault(fault.signal);
+    const std::int64_t from_us =
+        kind != nullptr && kind->is_activity ? *fault.ready_us : fault.sent_us;
     const auto covers_it = [&](const MiningHold& hold) {
-      return hold.from_us <= fault.sent_us + kClockSlackUs && hold.until_us >= due_us;
+      return hold.from_us <= from_us + kClockSlackUs && hold.until_us >= due_us;
     };
     const auto ends_it = [&](std::int64_t us) { return *fault.ready_us < us && us < due_us; };
     if (std::ranges::any_of(holds, covers_it) && std::ranges::none_of(confirmed_us, ends_it))
