@@ -365,6 +365,7 @@ void summarise(const WorkloadCells& workload, const judge::Verdict& verdict, Run
   const judge::Finding& first = verdict.findings.fail.front();
   out.finding.invariant = first.invariant;
   out.finding.code = first.code;
+  out.is_about_fault = first.arguments.contains("fault");
   out.summary = verdict.summary;
   out.finding.text = judge::text_of(first);
   // A timeline knows which fault the operation met.

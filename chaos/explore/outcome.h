@@ -37,6 +37,7 @@ struct RunOutcome {
   std::vector<std::size_t> suspects;          // positions in `cells`, the likeliest first
   bool harm_without_fault = false;  // an operation went wrong that no fault was injected into
   bool held_its_message = false;    // the first suspect held a message of a harmed operation
+  bool is_about_fault = false;      // `finding` names one of this run's faults
   bool has_lasting_doubt = false;   // about the system, such as a stall (doubts.h)
   bool stopped_by_rule = false;     // for what the system did, not by an operator
   std::uint32_t held_ms = 0;        // see WorkloadHold

@@ -69,7 +69,8 @@ std::deque<CellList> likely_lists(const Trial& trial, const std::vector<std::siz
 bool repeats(const ExplorationFinding& finding, const RunOutcome& outcome) {
   return outcome.verdict == judge::VerdictKind::Fail &&
          (outcome.finding.code == finding.code ||
-          (finding.repeated_run.empty() && !outcome.finding.invariant.empty()));
+          (finding.repeated_run.empty() &&
+           (!outcome.finding.invariant.empty() || outcome.is_about_fault)));
 }
 
 }  // namespace

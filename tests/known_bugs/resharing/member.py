@@ -56,6 +56,7 @@ class Member:
         self.flaw, self.number, self.folder = flaw, int(number), pathlib.Path(folder)
         self.ports = dict(enumerate(map(int, ports), 1))
         self.boot = secrets.token_hex(8)
+        (self.folder / "boot").write_text(self.boot)  # for operators
         self.peer_boots: dict[int, str] = {}
         self.nonces: dict[str, int] = {}
         self.received: dict[str, dict[int, int]] = {}  # by session and dealer
