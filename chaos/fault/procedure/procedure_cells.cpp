@@ -29,6 +29,7 @@ constexpr std::uint32_t kShortDownMs = 100;
 constexpr char kPowerLossKind[] = "power-loss";
 
 // The ranks of explored_kind.h. A procedure's own writes are as dangerous as an irreversible step.
+constexpr std::uint32_t kOfRollout = explore::kAtEffect + 200;  // it is long, and tests much
 constexpr std::uint32_t kAtOwnWrite = explore::kAtEffect + 50;
 constexpr std::uint32_t kAroundProcedure = explore::kAtEffect + 40;
 constexpr std::uint32_t kAtOwnStep = explore::kAtEffect;
@@ -269,7 +270,7 @@ class MaintenanceCells {
       rollout = rollout + CellRules{switch_rule(kDowngrade, part)} + probe_of(part);
     // An observed run cannot fail by an outage, so the rollout is a cell of its own.
     add({}, std::move(each), kAtOwnWrite);
-    add(part_target(parts.front()), std::move(rollout), kAtOwnWrite);
+    add(part_target(parts.front()), std::move(rollout), kOfRollout);
   }
 
   // A kill at each write of the new build's start, where it would migrate its data.
