@@ -5815,7 +5815,8 @@ class System(OwnSystem):
         hold = self.terms.get("hold_blocks_s", DEFAULT_HOLD_BLOCKS_S) * 1000000
         confirmed = Sorted(one["proof"]["sent_us"] for one in fired if one["signal"] == "confirm")
         for fault, ready in iter(recovered) if hold and self.recorded_under > FIRST_RULES else []:
-            if held_until(fault["proof"]["sent_us"] + NEAR_US) < ready + hold - NEAR_US or \
+            start = ready if fault["signal"] in PROCEDURES else fault["proof"]["sent_us"]
+            if held_until(start + NEAR_US) < ready + hold - NEAR_US or \
                     confirmed.count_between(ready + 1, ready + hold - NEAR_US - 1):
                 self.doubts.append("blocks were not held around fault %d" % fault["fault_id"])
         over = [ready for _, ready in recovered] + \
