@@ -105,6 +105,8 @@ class Runner:
     def stop_taps(self) -> None:
         """A run leaves its taps running, except the node's: there, `tap stop` finds nothing."""
         for tap in self.trial.setup.system.get("taps", {}).values():
+            if "listen" not in tap:  # it ends with its run
+                continue
             subprocess.run([self.roulette, "tap", "stop", self.with_ports(tap["listen"])],
                            stdin=subprocess.DEVNULL, capture_output=True, check=False)
 
