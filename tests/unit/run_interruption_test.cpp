@@ -258,7 +258,9 @@ TEST_CASE("an interruption undoes each kind of fault, finishes the subject and i
     CHECK(std::ranges::count(run.verdict.findings.inconclusive, "interrupted",
                              &chaos::judge::Finding::code) == 1);
     // A late retry waits for an accepted request, and there is none.
-    CHECK(run.record.at("fired") == (kind->name != "late-retry"));
+    // Nor has this run a procedure or a second build.
+    const bool needs_command = kind->names_target || kind->one_by_one;
+    CHECK(run.record.at("fired") == (kind->name != "late-retry" && !needs_command));
     const bool has_length = !std::ranges::all_of(kind->parameters, &FaultParameter::optional);
     if (has_length) CHECK(run.record.at("proven") == false);
   }

@@ -195,8 +195,9 @@ class RunProcedure final : public FaultKind {
   }
 
   void inject(Injection& run) const override {
-    const ProcedurePlan* plan = maintenance_of(*run.system).procedure_of(run.victim.name);
-    ROULETTE_ASSERT(plan != nullptr);
+    const ProcedurePlan* plan =
+        run.system == nullptr ? nullptr : maintenance_of(*run.system).procedure_of(run.victim.name);
+    if (plan == nullptr) return run.give_up("this run has no such procedure");
     run.sent(mark_disturbance(run));
     if (!run.over) std::make_shared<ProcedureRun>(run, *plan, goal_)->begin();
   }

@@ -27,6 +27,8 @@ class SwitchBuild final : public FaultKind {
                    .one_by_one = true}) {}
 
   void inject(Injection& run) const override {
+    if (run.system == nullptr || !maintenance_of(*run.system).upgrades.contains(run.victim.name))
+      return run.give_up("this run has no other build of it");
     const Words& upgraded = maintenance_of(*run.system).upgrades.at(run.victim.name);
     const Words original;
     const bool forward = name == kUpgrade;
