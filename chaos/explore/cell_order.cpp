@@ -12,6 +12,7 @@
 #include "chaos/experiment/prng.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/causes.h"
+#include "chaos/explore/cell_source.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/run_costs.h"
 #include "chaos/explore/search.h"
@@ -128,11 +129,13 @@ class CellQueue {
 CellList next_batch(const WorkloadCells& workload, const Exploration& exploration,
                     const BatchLimits& limits) {
   const auto shares_runs = [](const Cell& cell) {
-    return cell.result.status != record::CellStatus::Unproven;
+    return cell.result.status != record::CellStatus::Unproven && !is_observed(cell);
   };
+  const auto comes_first = [](const Cell& cell) { return cell.danger >= kBeforeAll; };
   const auto can_lead = [&](const Cell& cell) { return cell.changes_disk && shares_runs(cell); };
   const auto can_follow = [&](const Cell& cell) { return !cell.changes_disk && shares_runs(cell); };
   CellQueue queue(workload, exploration, limits);
+  if (queue.take(comes_first, limits.load_s)) return queue.batch();
   queue.take(can_lead, limits.load_s);
   while (queue.batch().size() < limits.most_cells) {
     if (!queue.take(can_follow, limits.load_s)) break;

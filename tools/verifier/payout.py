@@ -9,8 +9,8 @@ from .bitcoin import Block, Transaction, parse_transaction
 from .cluster_records import Key
 from .deadlines import deadlines_of
 from .earlier_orders import OrderBook, RunPayments
-from .fault_proofs import (CHAIN_FAULTS, NEAR_US, TAKES_PAYMENTS_BACK, blocks_added, gone_at,
-                           stays_down, takes_nothing_down)
+from .fault_proofs import (CHAIN_FAULTS, NEAR_US, PROCEDURES, TAKES_PAYMENTS_BACK, blocks_added,
+                           gone_at, stays_down, takes_nothing_down)
 from .findings import MISREAD, MOST_LISTED, Unreadable
 from .formats import CLAIM_RULES, CURRENT_RULES, FIRST_RULES, NONCE_RULES
 from .history import Operation, Request
@@ -22,6 +22,7 @@ from .payout_customers import (CUSTOMERS_RECORD, ChargedOrder, Customer, Custome
 from .payout_time import (FEWEST_ORDERS, PaymentClock, SettledOrder, ends_unpaid,
                           is_below_beyond_chance, is_shortfall, shares_of, whole_run_share,
                           with_grace)
+from .procedures import weigh_maintenance
 from .record_fields import GETS, integer, text
 from .record_types import Fault, Record, Span, Verdict
 from .report import Report
@@ -106,7 +107,9 @@ class System(OwnSystem):
             self.doubts.append("no payment reached this chain")
         elif self.terms["status"] and not self.status_speaks:
             self.doubts.append("status said neither paid nor failed of any payment")
-        self.weigh_sequence(earliest_end((sent, sent) for sent in self.paid_requested))
+        first_paid = earliest_end((sent, sent) for sent in self.paid_requested)
+        self.weigh_sequence(first_paid)
+        weigh_maintenance(self, first_paid)
         if self.faults and self.paid_after == 0:
             self.doubts.append("nothing was paid after the last fault")
         if self.rules > FIRST_RULES:
@@ -410,7 +413,8 @@ class System(OwnSystem):
         hold = self.terms.get("hold_blocks_s", DEFAULT_HOLD_BLOCKS_S) * 1000000
         confirmed = Sorted(one["proof"]["sent_us"] for one in fired if one["signal"] == "confirm")
         for fault, ready in iter(recovered) if hold and self.recorded_under > FIRST_RULES else []:
-            if held_until(fault["proof"]["sent_us"] + NEAR_US) < ready + hold - NEAR_US or \
+            start = ready if fault["signal"] in PROCEDURES else fault["proof"]["sent_us"]
+            if held_until(start + NEAR_US) < ready + hold - NEAR_US or \
                     confirmed.count_between(ready + 1, ready + hold - NEAR_US - 1):
                 self.doubts.append("blocks were not held around fault %d" % fault["fault_id"])
         over = [ready for _, ready in recovered] + \
