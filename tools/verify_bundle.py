@@ -5148,7 +5148,7 @@ def needed_both_builds(system: OwnSystem, started_by_run: List[str], proven: Lis
         absent = {part for part, gone, back in absences if gone <= start and end <= back}
         present = collections.Counter(builds.get(member) == "upgrade"
                                       for member in signing["members"] if member not in absent)
-        if max(present.values(), default=0) < signing["threshold"]:
+        if max(present.values(), default=0) < signing["threshold"] <= sum(present.values()):
             return True
     return False
 
@@ -5623,6 +5623,8 @@ class CustomerAccount:
         one, about = self.customer, "the balance of " + self.customer.name
         if one.opening is not None and one.left not in (None, one.opening):
             yield not one.listed, about + " changed after an earlier run"
+        if one.left is not None and not one.listed and one.held:
+            yield True, about + " has a hold that appeared after an earlier run"
         if one.opening is None or one.closing is None or one.asked is None:
             yield False, about + " was not read"
             return

@@ -503,9 +503,22 @@ struct FaultEngine::State {
     return false;
   }
 
+  // Whether it is meant for an activity that has not begun, or is over. The load may pass its
+  // point.
+  bool misses_activity(Instance& instance) const {
+    std::size_t i = instance.position;
+    while (i > 0 && rule_of(instances[i]) != nullptr && rule_of(instances[i])->during_recovery) --i;
+    const Instance& first = instances[i];
+    if (i == instance.position || !first.plan.fault->is_activity) return false;
+    if (!first.injections.empty() && first.injections.front()->has_begun && !first.is_over())
+      return false;
+    instance.why_not = "the point was passed only outside the " + first.plan.fault->noun;
+    return true;
+  }
+
   // If not, `why_not` has the reason, and the fault waits for the next pass.
   bool takes_hit(Instance& instance, const targets::Victim& by, const targets::Hit& hit) {
-    if (!aim(instance, by) || !is_in_time(instance, hit)) return false;
+    if (misses_activity(instance) || !aim(instance, by) || !is_in_time(instance, hit)) return false;
     if (senders == nullptr) return true;
     const std::string& victim = instance.plan.victims.front().name;
     targets::Sender sender = senders->sender(victim);

@@ -72,6 +72,7 @@ class Injection {
   FaultFacts facts;
   // Of an activity (FaultTraits::is_activity): ends its present step. False: none is in progress.
   std::function<bool()> interrupt;
+  bool has_begun = false;  // of an activity: its first step
   bool records_taken = false;
   bool run_is_ending = false;
   bool over = false;  // nothing more will happen to it

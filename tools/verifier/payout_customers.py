@@ -88,6 +88,8 @@ class CustomerAccount:
         one, about = self.customer, "the balance of " + self.customer.name
         if one.opening is not None and one.left not in (None, one.opening):
             yield not one.listed, about + " changed after an earlier run"
+        if one.left is not None and not one.listed and one.held:
+            yield True, about + " has a hold that appeared after an earlier run"
         if one.opening is None or one.closing is None or one.asked is None:
             yield False, about + " was not read"
             return

@@ -87,7 +87,7 @@ def needed_both_builds(system: OwnSystem, started_by_run: List[str], proven: Lis
         absent = {part for part, gone, back in absences if gone <= start and end <= back}
         present = collections.Counter(builds.get(member) == "upgrade"
                                       for member in signing["members"] if member not in absent)
-        if max(present.values(), default=0) < signing["threshold"]:
+        if max(present.values(), default=0) < signing["threshold"] <= sum(present.values()):
             return True
     return False
 

@@ -15,6 +15,7 @@ parts:
 procedures:
   renew:
     command: [roulette, renew, runs/cluster]
+    repeatable: true
 chain:
   rpc: "http://127.0.0.1:${node_port}"
   cookie: runs/cluster/work/node.cookie

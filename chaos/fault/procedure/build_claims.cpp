@@ -76,7 +76,9 @@ bool needed_both(const judge::RunRecords& records, const experiment::QuorumPlan&
                        [&](const auto& one) { return one.second.contains(from_us, *to); }))
         ++present[is_upgraded(switches, member, from_us)];
     }
-    if (present[false] < quorum.threshold && present[true] < quorum.threshold) return true;
+    if (std::max(present[false], present[true]) < quorum.threshold &&
+        present[false] + present[true] >= quorum.threshold)
+      return true;
   }
   return false;
 }

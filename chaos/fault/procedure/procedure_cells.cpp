@@ -70,6 +70,11 @@ class MaintenanceCells {
   explore::CellPlan first() {
     for (const auto& [name, one] : plan_.procedures) {
       if (!context_.scope.allows(kRun)) break;
+      if (!one.repeatable && anew(name).size() == 1)
+        out_.cells.push_back(explore::gap_cell(
+            "the work of procedure " + name,
+            "if it works only once, every fault meets a command that does nothing. Give it an "
+            "`undo`, or `repeatable: true` if it does its whole work each time"));
       CellRules rules{of_procedure(kRun, name)};
       while (count_kind(rules, kRun) < kObservedProcedures) rules = rules + anew(name);
       add({}, std::move(rules), explore::kBeforeAll);

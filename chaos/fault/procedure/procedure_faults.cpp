@@ -2,7 +2,7 @@
 //
 // Invariants: a program is run again only when no other fault lasts, as an operator would. A
 // command that has reported success is never run again, so a repetition cannot hide a false report.
-// No program outlives its timeout or the run.
+// A program is killed with its group at its timeout, and when the run ends.
 #include <algorithm>
 #include <csignal>
 #include <filesystem>
@@ -89,6 +89,7 @@ class ProcedureRun final : public std::enable_shared_from_this<ProcedureRun> {
     log_from_ = std::filesystem::file_size(log_, no_log_yet);
     if (no_log_yet) log_from_ = 0;
     step_.from_us = run_.now().us;
+    run_.has_begun = true;
     const Result<Spawned> child = spawn({.argv = words(),
                                          .environment = own_environment(),
                                          .output_path = log_,
@@ -98,9 +99,14 @@ class ProcedureRun final : public std::enable_shared_from_this<ProcedureRun> {
   }
 
   void collect() {
-    int status = 0;
-    if (::waitpid(pid_, &status, WNOHANG) == pid_) {
-      pid_ = -1;
+    siginfo_t ended{};
+    if (::waitid(P_PID, static_cast<id_t>(pid_), &ended, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+        ended.si_pid == pid_) {
+      // What a failed program has started must not work beside its repetition. Until the program is
+      // reaped, the id of its group is not given to another.
+      if (ended.si_code != CLD_EXITED || ended.si_status != 0) ::kill(-pid_, SIGKILL);
+      int status = -1;
+      ::waitpid(std::exchange(pid_, -1), &status, 0);
       return status == 0 ? end_step(kSucceeded) : end_step(kFailed, exit_in_words(status));
     }
     const bool is_overdue = run_.now() - Instant{step_.from_us} >= milliseconds(plan_.timeout_ms);

@@ -23,6 +23,7 @@ ProcedurePlan read_procedure(const json& object) {
   read_key(object, "command", out.command);
   read_key(object, "check", out.check);
   read_key(object, "undo", out.undo);
+  read_key(object, "repeatable", out.repeatable);
   read_key(object, "timeout_ms", out.timeout_ms);
   read_key(object, "attempts", out.attempts);
   read_key(object, "retry_after_ms", out.retry_after_ms);

@@ -31,6 +31,7 @@ using Words = std::vector<std::string>;
 struct ProcedurePlan {
   Words command, check, undo;
   bool undoes_failure = false;
+  bool repeatable = false;  // it does its whole work each time
   std::uint32_t timeout_ms = 60'000, attempts = 3, retry_after_ms = 1000;
   std::vector<std::string> removes;
 };

@@ -542,6 +542,7 @@ void SystemPayments::ask_complete(std::function<void(Result<bool>)> done) {
 
 // False where it is too early for the next round.
 bool SystemPayments::ask_open(const std::vector<Order>& open) {
+  if (customers_) customers_->watch_payers();
   if (open.empty() || asking_ || loop_.now() < next_question_) return false;
   asking_ = true;
   for (const Order& order : open) {
@@ -569,7 +570,8 @@ Status SystemPayments::last_questions(const targets::Say& say) {
       },
       [done] { *done = true; });
   const bool is_answered = loop_.run_until([done] { return *done; }, kStatesLimit);
-  if (customers_) customers_->read_closing_balances();
+  // After a stop, a correct service may still have debits and refunds to book.
+  if (customers_ && has_settled_) customers_->read_closing_balances();
   if (is_answered) return {};
   return Error{ErrorKind::Network,
                "the service did not report the state of every payment within 60 s"};

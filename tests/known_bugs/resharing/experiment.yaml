@@ -53,6 +53,7 @@ extensions:
                     '${first_port}', '${second_port}', '${third_port}']
           check: [python3, -B, tests/known_bugs/resharing/ceremony.py, check,
                   '${first_port}', '${second_port}', '${third_port}']
+          repeatable: true
           timeout_ms: 5000
           retry_after_ms: 200
       signing:

@@ -38,6 +38,7 @@ leader:
 procedures:
   rotate:                  # the key that encrypts the storage, and the transit key
     command: [bash, operate.sh, "1", rotate]
+    repeatable: true
     timeout_ms: 30000
     attempts: 10
 signing:

@@ -220,6 +220,13 @@ Claim interim_claim(const Payments& payments, const CustomerPlan& plan, const Op
 
 // Nobody else knows a customer that a run has created.
 Claim claim_between_runs(const OpeningLine& opening) {
+  if (const Balance held = opening.reading.held.value_or(Balance{});
+      opening.left && !opening.listed && held != Balance{}) {
+    return Claim::violated(
+        kBalancesClaim,
+        Finding("funds-still-held",
+                {{"customer", opening.id}, {"held", held.text()}, {"left", opening.left->text()}}));
+  }
   if (!opening.left || !opening.reading.balance || opening.left == opening.reading.balance)
     return Claim::shown(kBalancesClaim, 0);
   const Finding changed("balance-changed-later", {{"customer", opening.id},

@@ -73,7 +73,7 @@ std::string check_customers(const SystemHistory& history, Judgement& judged,
   note_harm(account.balances, "balance", " NOT MATCHING THE CHAIN", " did not match the chain");
   note_harm(account.overdrafts, "customer", " OVERDRAWN", " withdrew more than the balance");
   if (account.balances.state() == judge::ClaimState::Shown) {
-    const bool was_watched = history.plan().payment.customers->is_available;
+    const bool was_watched = !history.customers->interim.empty();
     words.insert(0, was_watched ? "; balances match" : "; final balances match");
   }
   if (!account.provoked.empty())

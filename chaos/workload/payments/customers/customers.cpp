@@ -218,6 +218,12 @@ void Customers::watch(const std::string& id) {
       });
 }
 
+void Customers::watch_payers() {
+  if (loop_.now() < next_watch_) return;
+  next_watch_ = loop_.now() + seconds(1);
+  for (const Payer& payer : payers_) watch(payer.id);
+}
+
 RecordFields Customers::charged_to(const std::string& customer, RecordFields payload) {
   payload[kAccountField] = customer;
   return payload;

@@ -41,6 +41,8 @@ class Customers final : public Generator {
   void add_raced(const Amount& funds, std::function<void(Result<std::string>)> done);
   // Records the balance of a customer with an open order, if the file says that it is `available`.
   void watch(const std::string& id);
+  // Likewise for all that the load charges, once a second: an order need not be known to be open.
+  void watch_payers();
   // After the load, again and again: whether no order has been open for `settles_within_s`.
   [[nodiscard]] bool has_settled(bool orders_ended);
   // Runs the loop. A balance that cannot be read is recorded as such.
@@ -94,6 +96,7 @@ class Customers final : public Generator {
   std::set<std::string> watched_;  // whose balance is being read
   std::size_t next_payer_ = 0;
   std::uint64_t names_ = 0;
+  Instant next_watch_;
   std::optional<Instant> ended_;
   bool is_closing_ = false;
   std::vector<std::function<void()>> retries_;

@@ -109,11 +109,13 @@ void Overdrafts::prepare(const std::shared_ptr<Race>& race) {
   if (race->asked < kRacedCustomers && view_.has_addresses()) {
     ++race->asked;
     const RecordFields order = view_.orders.next(kFirstRacedOrder + ++orders_, prng_);
-    view_.customers.add_raced(funds_for_one(view_.fee.charge_for(amount_in(order))),
-                              [race, order](const Result<std::string>& id) {
-                                if (id) race->ready.push_back(Customers::charged_to(*id, order));
-                                if (!id) race->failure = id.error().message;
-                              });
+    const Charge charge = view_.fee.charge_for(amount_in(order));
+    if (charge.most >= charge.least + charge.least)
+      return run.give_up("`fee.up_to` is as large as an order, so funds for one may cover two");
+    view_.customers.add_raced(funds_for_one(charge), [race, order](const Result<std::string>& id) {
+      if (id) race->ready.push_back(Customers::charged_to(*id, order));
+      if (!id) race->failure = id.error().message;
+    });
   }
   run.after(kOverdraftLook, [this, race] { prepare(race); });
 }
