@@ -107,8 +107,8 @@ void ServicePayer::ask_state(std::size_t endpoint, const Order& order, Answered 
                        [this, id = order.id, done = std::move(done)](const Result<Reply>& reply) {
                          if (!reply) return done(reply.error());
                          Answer answer = answer_of(*reply);
-                         const std::optional<PaymentStatus> reported =
-                             plan_.status ? read_status(*plan_.status, *reply) : std::nullopt;
+                         std::optional<PaymentStatus> reported;
+                         if (plan_.status) reported = read_status(*plan_.status, *reply);
                          if (reported) {
                            answer.state = payment_status_name(*reported);
                            answer.problem.clear();
@@ -116,11 +116,12 @@ void ServicePayer::ask_state(std::size_t endpoint, const Order& order, Answered 
                          } else if (paid_.contains(id) && is_not_found(*reply)) {
                            forgotten_.insert(id);
                          }
-                         if (reported == PaymentStatus::Paid) {
+                         const PaymentStatus told = reported.value_or(PaymentStatus::Open);
+                         if (told == PaymentStatus::Paid) {
                            answer.outcome = workload::ReplyOutcome::Accepted;
                            paid_.insert(id);
                          }
-                         if (reported == PaymentStatus::Failed) {
+                         if (told == PaymentStatus::Failed) {
                            answer.outcome = workload::ReplyOutcome::Refused;
                            failed_.insert(id);
                          }
