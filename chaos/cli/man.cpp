@@ -47,7 +47,7 @@ void print_man_page(const Manual& manual) {
 // Pages that the text names become links, and a `*` stays a character.
 std::string markdown(const std::string& text) {
   static const std::regex page(R"(docs/([\w/-]+\.md))"), special(R"([*|<])");
-  return std::regex_replace(std::regex_replace(text, special, "\\$&"), page, "[$1]($1)");
+  return std::regex_replace(std::regex_replace(text, special, "\\$&"), page, "[$1](../$1)");
 }
 
 void print_markdown_section(const Command& command) {

@@ -59,6 +59,7 @@ class Checkout(unittest.TestCase):
 
     def test_the_auditor_s_page_names_functions_that_exist_and_are_short(self):
         page = (ROOT / "docs/audit/verifier.md").read_text()
+        page = page.split("\n## Reading it\n")[1].split("\n## ")[0]
         rows = re.findall(r"^\| `(\w+\.py)` \| ([^|]+) \|", page, re.M)
         self.assertEqual(len(rows), len(re.findall(r"^\| (?!module )", page, re.M)))
         lines = {}

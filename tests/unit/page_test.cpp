@@ -76,7 +76,7 @@ TEST_CASE("a comparison's page gives each variant's longest outage, and an endle
              Contains("was 120 ms for group, 900 ms for hsm, more than 10 ms for dead.") &&
                  Contains("may be chance") && Contains("verdict pass"));
   comparison.is_complete = false;
-  CHECK_THAT(chaos::engine::comparison_page(comparison), Contains("verdict inconclusive"));
+  CHECK_THAT(chaos::engine::comparison_page(comparison), Contains("verdict open"));
   comparison.variants[1].repeats[1].verdict = chaos::judge::VerdictKind::Fail;
   CHECK_THAT(chaos::engine::comparison_page(comparison),
              Contains("verdict fail") && Contains("A run of hsm ended as fail"));

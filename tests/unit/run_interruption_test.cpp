@@ -258,9 +258,9 @@ TEST_CASE("an interruption undoes each kind of fault, finishes the subject and i
     CHECK(std::ranges::count(run.verdict.findings.inconclusive, "interrupted",
                              &chaos::judge::Finding::code) == 1);
     // A late retry waits for an accepted request, and there is none.
-    // Nor has this run a procedure or a second build.
-    const bool needs_command = kind->names_target || kind->one_by_one;
-    CHECK(run.record.at("fired") == (kind->name != "late-retry" && !needs_command));
+    // Nor has this run a procedure, a second build or customers.
+    const bool needs_more = kind->names_target || kind->one_by_one || kind->name == "overdraw";
+    CHECK(run.record.at("fired") == (kind->name != "late-retry" && !needs_more));
     const bool has_length = !std::ranges::all_of(kind->parameters, &FaultParameter::optional);
     if (has_length) CHECK(run.record.at("proven") == false);
   }

@@ -55,10 +55,8 @@ TEST_CASE("each reason of a verdict is printed once, and no violation or note is
   judge::Verdict verdict = failed_with(2);
   verdict.invariants[0].violations.emplace_back("and 5 more");
   verdict.invariants[0].note = "one block was unreadable";
-  SECTION("under a summary of its own") {}
-  SECTION("under a summary that quotes the first") {
-    verdict.summary = "The run failed: " + verdict.reasons[0];
-  }
+  const bool quotes_first_reason = GENERATE(false, true);
+  if (quotes_first_reason) verdict.summary = "The run failed: " + verdict.reasons[0];
   const auto text = verdict_text(verdict, "runs/a", "roulette", std::nullopt);
   for (const char* part : {"order 0 was", "order 1 was", "and 5 more", "one block was"})
     CHECK(times_in(text.details + text.closing, part) == 1);

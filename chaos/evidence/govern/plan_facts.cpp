@@ -102,9 +102,9 @@ Result<json> exploration_facts(const experiment::Experiment& explored) {
   std::vector<targets::Victim> victims;
   for (const std::string& part : scope->parts) victims.emplace_back(part, part);
   json facts = facts_with(widest, {}, victims);
-  // A target that is no part, such as a procedure, is named in brackets.
+  // Approvers see the command of each procedure.
   for (const auto& [name, where] : experiment::outline_of(explored).locations) {
-    if (name.starts_with('(')) facts["targets"].push_back(name + " (" + where + ")");
+    if (name.starts_with("(procedure ")) facts["targets"].push_back(name + " (" + where + ")");
   }
   facts["schedule"] = "";
   facts[kExplore] = experiment::footprint_of(explored, *scope);
