@@ -88,6 +88,7 @@ RunFigures figures(double stall_ms, std::uint64_t failed = 0, double disturbed_p
   out.requested = 100;
   out.failed = failed;
   out.settled = 100 - failed;
+  out.has_load = true;
   out.longest_stall_ms = stall_ms;
   out.p99_ms = {20.0, disturbed_p99};
   return out;

@@ -73,8 +73,12 @@ class MaintenanceCells {
       if (!one.repeatable && anew(name).size() == 1)
         out_.cells.push_back(explore::gap_cell(
             "the work of procedure " + name,
-            "if it works only once, every fault meets a command that does nothing. Give it an "
-            "`undo`, or `repeatable: true` if it does its whole work each time"));
+            "if it works only once, every fault meets a command that does nothing. " +
+                std::string(one.undo.empty() && one.removes.empty()
+                                ? "Give it an `undo`, or `repeatable: true` if it does its whole "
+                                  "work each time"
+                                : "No `undo` is run with `removes`, or if `undo-procedure` is "
+                                  "skipped: name the faults in a run instead")));
       CellRules rules{of_procedure(kRun, name)};
       while (count_kind(rules, kRun) < kObservedProcedures) rules = rules + anew(name);
       add({}, std::move(rules), explore::kBeforeAll);

@@ -82,6 +82,22 @@ std::string next_step(const explore::Exploration& exploration) {
          " Then explore again.";
 }
 
+// A finding is told by the plain summary of the run that showed it, and by its first cause.
+std::string what_happened(const explore::Exploration& exploration) {
+  std::string tally = explore::summary_of(exploration) + ".";
+  if (exploration.findings.empty()) return tally;
+  const explore::ExplorationFinding& finding = exploration.findings.front();
+  const auto run =
+      std::ranges::find(exploration.runs, explore::run_of(finding), &explore::RunEntry::folder);
+  if (run == exploration.runs.end() || run->summary.empty()) return tally;
+  std::string out = explore::as_sentence(explore::with_short_hashes(run->summary));
+  if (!finding.repeated_run.empty() && finding.cells.size() == 1) {
+    for (const std::string& cell : explore::sentences_of(exploration, finding.cells))
+      out += " The fault: " + explore::as_sentence(cell);
+  }
+  return out + " " + tally;
+}
+
 html::FirstScreen first_screen(const explore::Exploration& exploration) {
   const std::string word = judge::verdict_name(explore::verdict_of(exploration));
   const std::vector<record::CellResult> cells = explore::results_of(exploration);
@@ -93,14 +109,11 @@ html::FirstScreen first_screen(const explore::Exploration& exploration) {
   const std::string planned =
       "The plan has " + counted(cells.size(), "cell") +
       ", each one fault at one step of an operation: " + joined(counts, ", ") + ". ";
-  const std::string first_finding =
-      exploration.findings.empty() ? "" : " " + explore::as_sentence(exploration.findings[0].text);
-  return {
-      .tone = html::tone_of(word),
-      .result = word,
-      .happened = html::with_amounts_in_btc(explore::summary_of(exploration) + "." + first_finding),
-      .strength = (cells.empty() ? "" : planned) + explore::effort_of(exploration),
-      .next = next_step(exploration)};
+  return {.tone = html::tone_of(word),
+          .result = word,
+          .happened = html::with_amounts_in_btc(what_happened(exploration)),
+          .strength = (cells.empty() ? "" : planned) + explore::effort_of(exploration),
+          .next = next_step(exploration)};
 }
 
 std::string command_block(const std::string& words, const std::string& command,

@@ -61,7 +61,7 @@ void Customers::read(const std::string& id, Instant limit, const std::optional<B
 }
 
 // Each attempt has a new name, so no customer is funded twice.
-void Customers::create(const Amount& funds, bool raced, Instant limit, Created done) {
+void Customers::create(const Amount& funds, bool raced, Instant limit, const Created& done) {
   client_.create(new_name(), funds, [=, this](const Result<std::string>& id) {
     if (!id && loop_.now() < limit) return later([=, this] { create(funds, raced, limit, done); });
     if (!id) return done(id.error().with_context("no customer could be created"));
@@ -203,8 +203,9 @@ bool Customers::has_funds() const {
                              [](const Payer& one) { return one.orders_left > kOrdersInReserve; });
 }
 
-void Customers::add_raced(const Amount& funds, std::function<void(Result<std::string>)> done) {
-  create(funds, true, loop_.now() + kCustomerLimit, std::move(done));
+void Customers::add_raced(const Amount& funds,
+                          const std::function<void(Result<std::string>)>& done) {
+  create(funds, true, loop_.now() + kCustomerLimit, done);
 }
 
 // A fault may keep the service from answering, so only a balance is recorded.
@@ -275,6 +276,7 @@ void Customers::read_closing_balances() {
     if (!line) continue;
     file_.write(ClosingLine::kKind, loop_.now().us, *line);
     customers_[i].closing = line->reading.balance;
+    customers_[i].ends_held = line->reading.held.value_or(Balance{}) != Balance{};
   }
 }
 
@@ -283,9 +285,10 @@ void Customers::read_closing_balances() {
 Status Customers::leave(const std::set<std::string>& unsettled) const {
   if (setting_.series_dir.empty()) return {};
   std::vector<OpeningLine> out;
-  for (const auto& [opening, closing] : customers_) {
+  for (const auto& [opening, closing, ends_held] : customers_) {
     OpeningLine& line = out.emplace_back(OpeningLine{.id = opening.id, .listed = opening.listed});
-    if (unsettled.contains(opening.id)) continue;
+    // This run reports that hold, so later ones must not.
+    if (unsettled.contains(opening.id) || (ends_held && !opening.listed)) continue;
     line.reading.balance = closing || opening.listed ? closing : opening.left;
   }
   return leave_customers(setting_.series_dir, std::filesystem::path(setting_.run_dir).filename(),

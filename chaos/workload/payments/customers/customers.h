@@ -38,7 +38,7 @@ class Customers final : public Generator {
   // Whether a customer can pay for one more order of the load.
   [[nodiscard]] bool has_funds() const;
   // A new customer with exactly these funds, to whom the load charges nothing. `done` gets its id.
-  void add_raced(const Amount& funds, std::function<void(Result<std::string>)> done);
+  void add_raced(const Amount& funds, const std::function<void(Result<std::string>)>& done);
   // Records the balance of a customer with an open order, if the file says that it is `available`.
   void watch(const std::string& id);
   // Likewise for all that the load charges, once a second: an order need not be known to be open.
@@ -65,6 +65,7 @@ class Customers final : public Generator {
   struct Customer {
     OpeningLine opening;
     std::optional<Balance> closing = {};
+    bool ends_held = false;
   };
   struct Payer {
     std::string id;
@@ -76,7 +77,7 @@ class Customers final : public Generator {
   [[nodiscard]] std::string new_name();
   void later(std::function<void()> retry);
   void read(const std::string& id, Instant limit, const std::optional<Balance>& wanted, Read done);
-  void create(const Amount& funds, bool raced, Instant limit, Created done);
+  void create(const Amount& funds, bool raced, Instant limit, const Created& done);
   void add(OpeningLine opening);
   void add_payer(const std::string& id, const Amount& funds);
   [[nodiscard]] Status open_listed(const std::string& id, const std::vector<OpeningLine>& left);

@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "chaos/fault/fault_kind.h"
 #include "common/bitcoin/transaction.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/clock.h"
