@@ -63,8 +63,9 @@ class Faults(Signers):
         first["version"] = {"command": ["hostname"], "timeout_ms": 60000}
         second = self.start_by_pid_file(system["parts"]["signer-2"])
         before = second()
+        # A member waits 2 s for a paused peer, so a shorter pause may show no failover.
         faults = [fault("signer-1", "SIGKILL"),
-                  fault("signer-2", "SIGSTOP", how="continue", after_ms=1000)]
+                  fault("signer-2", "SIGSTOP", how="continue", after_ms=3500)]
         path = self.experiment(system=system, faults=faults, workload=LONG_LOAD, sequence={})
         self.assertEqual(self.run_to("pass", path)["faults"]["proven"], 2)
         # The kernel reports this to the parent only of a process that had stopped.
