@@ -111,9 +111,10 @@ class Manual(unittest.TestCase):
             if "--dry-run" not in flags or not any(word.startswith("chaos/") for word in typed):
                 continue
             typed = [run_tool.ROOT / word if word.startswith("chaos/") else word for word in typed]
-            # 2 is a lack of this machine, such as a port in use. 64 is a mistake in the example.
             done = run_tool.roulette(*typed, "--dry-run", "--runs", run_tool.fresh_runs("example"))
-            self.assertIn(done.returncode, (0, 2), done.stderr)
+            # Another test may have an example's port. Any other refusal is a mistake in it.
+            is_busy = done.returncode == 2 and re.search("already (in use|listens)", done.stderr)
+            self.assertTrue(done.returncode == 0 or is_busy, done.stdout + done.stderr)
             tried.add(words[0])
         self.assertLessEqual({"run", "explore", "compare", "escalate"}, tried)
 
