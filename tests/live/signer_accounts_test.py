@@ -80,9 +80,11 @@ class Signer:
 
 class Slots(unittest.TestCase):
     def twins(self, disguise):
+        """The judge counts the later half of the load after the restart. That half must begin
+        after the retries of the outage, which overtake each other at a slow signer."""
         def run(flaw):
             signer = Signer(self, flaw, flaw, disguise=disguise, objectives={"outage_ms": 15000})
-            return signer.with_slots().run([KILL], 6)
+            return signer.with_slots().run([KILL], 12)
         flawed, correct = side_by_side(lambda: run("forgets-slots"), lambda: run("none"))
         flawed.expect("fail", "slot-signed-twice")
         self.assertEqual(correct.expect("pass")["slots-kept-by-every-member"], "shown")
