@@ -12,6 +12,7 @@
 
 #include "chaos/workload/payments/judge/coins.h"
 #include "chaos/workload/payments/judge/system_records.h"
+#include "chaos/workload/payments/late_payments.h"
 #include "chaos/workload/payments/series_orders.h"
 #include "chaos/workload/series_files.h"
 #include "tests/unit/expected_finding.h"
@@ -179,6 +180,31 @@ TEST_CASE("what an earlier order was owed is no payment to a stranger") {
   CHECK(judge_coins(story.recorded(), story.terms).outputs.violation_count == 1);
   story.payments.node->earlier = {{"run-1", earlier.id, earlier.address, kOrderSat}};
   CHECK(judge_coins(story.recorded(), story.terms).outputs.state() == judge::ClaimState::Shown);
+}
+
+TEST_CASE("a canary compares every block with the earlier orders, or reports an error") {
+  const roulette::test::SystemRun run;
+  const std::filesystem::path root = run.path() + "/canary";
+  std::filesystem::create_directories(root / "orders");
+  std::ofstream(root / "orders/00000001.txt") << "0xearlier\n";
+  const std::string blocks = run.read("state/blocks.ndjson");
+  std::size_t alarms = 0;
+  const auto is_compared_with = [&](const std::string& line) {
+    run.write("state/blocks.ndjson", blocks + line + "\n");
+    const record::Raise count = [&alarms](const record::Alarm& /*alarm*/) { ++alarms; };
+    return check_late_payments(root, 2, run.path(), false, count).ok();
+  };
+  const auto listed_block = [](const std::string& amount) {
+    const std::string hash = '"' + std::string(64, 'a') + '"';
+    return R"({"record":"listed","t_us":1,"height":1,"hash":)" + hash + R"(,"parent":)" + hash +
+           R"(,"transactions":[{"txid":)" + hash + R"(,"payer":"0xwallet","fee":"1",)" +
+           R"("transfers":[{"from":"0xwallet","to":"0xearlier","amount":)" + amount + "}]}]}";
+  };
+  CHECK(is_compared_with(listed_block(R"("5")")));
+  CHECK(alarms == 1);
+  CHECK_FALSE(is_compared_with(listed_block("5")));
+  CHECK_FALSE(is_compared_with(listed_block(R"("5")").substr(0, 200)));
+  CHECK_FALSE(is_compared_with(R"({"record":"block","t_us":1,"hex":"00"})"));
 }
 
 TEST_CASE("a run fails by the earlier order in its records") {

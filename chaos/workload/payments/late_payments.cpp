@@ -9,9 +9,8 @@
 #include "chaos/record/payment_lines.h"
 #include "chaos/record/system_files.h"
 #include "chaos/record/tolerant_reader.h"
+#include "chaos/workload/payments/judge/earlier_orders.h"
 #include "chaos/workload/payments/judge/payment_files.h"
-#include "common/bitcoin/chain_facts.h"
-#include "common/bitcoin/order_address.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::workload::payments {
@@ -29,27 +28,26 @@ Status each_line(const fs::path& file, const std::function<Status(const std::str
   return in.eof() ? Status{} : Error{ErrorKind::Io, file.string() + " cannot be read"};
 }
 
-void add_listed_payees(const ListedBlock& block, std::map<std::string, Hash32>& txids) {
-  for (const ListedTransaction& tx : block.transactions) {
-    for (const auto& [address, sum] : paid_by(tx.transfers))
-      txids.emplace(address, bitcoin::txid_from_hex(tx.txid).value_or(Hash32{}));
-  }
+Result<std::vector<Payee>> payees_in_line(record::FieldReader& line) {
+  const std::string_view kind = line.read<record::StateLineHead>().kind;
+  Result<std::vector<Payee>> out = std::vector<Payee>();
+  if (kind == ListedBlock::kKind) out = payees_of(line.read<ListedBlock>());
+  if (kind == BlockLine::kKind)
+    out = payees_of_raw_block(from_hex(line.read<BlockLine>().hex).value_or(Bytes()));
+  if (!line.good()) return Error{ErrorKind::Corrupt, line.defect()};
+  return out;
 }
 
-Status read_payees(const fs::path& blocks, std::map<std::string, Hash32>& txids) {
+// A malformed line is an error: it may be the block with the late payment.
+Status read_payees(const fs::path& blocks, std::map<std::string, std::string>& txids) {
   record::LineParser parser;
+  std::uint64_t number = 0;
   return each_line(blocks, [&](const std::string& text) -> Status {
+    if (++number == 1) return {};  // the header
     record::FieldReader line = parser.parse(text);
-    const std::string_view kind = line.read<record::StateLineHead>().kind;
-    if (kind == ListedBlock::kKind) add_listed_payees(line.read<ListedBlock>(), txids);
-    if (kind != BlockLine::kKind) return {};
-    const auto block = bitcoin::parse_block_hex(line.read<BlockLine>().hex);
-    if (!block) return block.error();
-    for (std::size_t i = 0; i < block->txids.size(); ++i) {
-      for (const bitcoin::TxOut& output : block->transactions[i].outputs)
-        if (const auto address = bitcoin::order_address(output.script))
-          txids.emplace(*address, block->txids[i]);
-    }
+    const Result<std::vector<Payee>> payees = payees_in_line(line);
+    if (!payees) return payees.error().with_context("line " + std::to_string(number));
+    for (const Payee& payee : *payees) txids.emplace(payee.address, payee.txid);
     return {};
   });
 }
@@ -80,7 +78,7 @@ Status check_late_payments(const fs::path& root, std::uint64_t segment, const fs
                            bool passed, const record::Raise& raise) {
   const fs::path blocks = run / "state/blocks.ndjson";
   if (std::error_code unused; !fs::exists(blocks, unused)) return {};
-  std::map<std::string, Hash32> txids;  // by address
+  std::map<std::string, std::string> txids;  // by address
   if (Status read = read_payees(blocks, txids); !read) return read;
   const auto remembered = kOrders.list(root);
   if (!remembered) return remembered.error();
@@ -89,9 +87,8 @@ Status check_late_payments(const fs::path& root, std::uint64_t segment, const fs
     const Status compared = each_line(kOrders.path(root, earlier), [&](const std::string& address) {
       const auto paid = txids.find(address);
       if (paid == txids.end()) return Status{};
-      raise({"late-payment", "transaction " + bitcoin::txid_to_hex(paid->second) + " pays " +
-                                 address + ", whose order was closed in segment " +
-                                 std::to_string(earlier)});
+      raise({"late-payment", "transaction " + paid->second + " pays " + address +
+                                 ", whose order was closed in segment " + std::to_string(earlier)});
       return keep_evidence(kBundles.path(root, earlier), kRuns.path(root, segment));
     });
     if (!compared) return compared;

@@ -141,7 +141,7 @@ Status SeriesOrders::close(const std::vector<EarlierOrder>& own, const RecordedC
   OrderBook book;
   for (const EarlierOrder& order : facts.earlier) book.add(order);
   for (const EarlierOrder& order : own) book.add(order);
-  book.pay(run_, chain);
+  book.pay(run_, chain, payees);
   const Status written = write(chain, book);
   if (!read) return read;
   return written ? settled : written;

@@ -47,33 +47,43 @@ class PaymentSeries {
   std::optional<ChainPoint> tip_;
 };
 
-std::vector<Payee> listed_payees(const ChainListing& listing) {
+}  // namespace
+
+std::vector<Payee> payees_of(const ListedBlock& block) {
   std::vector<Payee> out;
-  for (const ListedBlock& block : listing.blocks) {
-    for (const ListedTransaction& tx : block.transactions) {
-      for (const auto& [address, sum] : paid_by(tx.transfers))
-        out.push_back({tx.txid, address, sum});
-    }
+  for (const ListedTransaction& tx : block.transactions) {
+    for (const auto& [address, sum] : paid_by(tx.transfers)) out.push_back({tx.txid, address, sum});
   }
   return out;
 }
 
-}  // namespace
+Result<std::vector<Payee>> payees_of_raw_block(const Bytes& raw) {
+  const Result<bitcoin::Block> block = bitcoin::parse_block(raw);
+  if (!block) return block.error();
+  std::vector<Payee> out;
+  for (std::size_t i = 1; i < block->txids.size(); ++i) {
+    std::map<std::string, std::int64_t> sums;
+    for (const bitcoin::TxOut& output : block->transactions[i].outputs) {
+      if (const Result<std::string> address = bitcoin::order_address(output.script))
+        sums[*address] += output.amount_sat;
+    }
+    for (const auto& [address, sat] : sums)
+      out.push_back({bitcoin::txid_to_hex(block->txids[i]), address, sat});
+  }
+  return out;
+}
 
 std::vector<Payee> payees_of(const RecordedChain& chain) {
-  if (chain.listing) return listed_payees(*chain.listing);
   std::vector<Payee> out;
+  const auto add = [&out](const std::vector<Payee>& more) {
+    out.insert(out.end(), more.begin(), more.end());
+  };
+  if (chain.listing) {
+    for (const ListedBlock& block : chain.listing->blocks) add(payees_of(block));
+    return out;
+  }
   for (const Bytes& raw : chain.blocks) {
-    const Result<bitcoin::Block> block = bitcoin::parse_block(raw);
-    for (std::size_t i = 1; block && i < block->txids.size(); ++i) {
-      std::map<std::string, std::int64_t> sums;
-      for (const bitcoin::TxOut& output : block->transactions[i].outputs) {
-        if (const Result<std::string> address = bitcoin::order_address(output.script))
-          sums[*address] += output.amount_sat;
-      }
-      for (const auto& [address, sat] : sums)
-        out.push_back({bitcoin::txid_to_hex(block->txids[i]), address, sat});
-    }
+    if (const Result<std::vector<Payee>> paid = payees_of_raw_block(raw)) add(*paid);
   }
   return out;
 }
@@ -88,8 +98,13 @@ void OrderBook::add(EarlierOrder order) {
 }
 
 std::vector<judge::Finding> OrderBook::pay(const std::string& run, const RecordedChain& chain) {
+  return pay(run, chain, payees_of(chain));
+}
+
+std::vector<judge::Finding> OrderBook::pay(const std::string& run, const RecordedChain& chain,
+                                           const std::vector<Payee>& payees) {
   std::vector<judge::Finding> out;
-  for (const Payee& payee : payees_of(chain)) {
+  for (const Payee& payee : payees) {
     const auto found = orders_.find(payee.address);
     if (found == orders_.end()) continue;
     EarlierOrder& order = found->second;

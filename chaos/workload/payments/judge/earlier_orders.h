@@ -21,6 +21,8 @@ struct Payee {
   std::string txid, address;
   Amount amount = {};
 };
+[[nodiscard]] std::vector<Payee> payees_of(const ListedBlock& block);
+[[nodiscard]] Result<std::vector<Payee>> payees_of_raw_block(const Bytes& raw);
 // In the order of the chain. Damaged blocks have none.
 [[nodiscard]] std::vector<Payee> payees_of(const RecordedChain& chain);
 
@@ -34,6 +36,9 @@ class OrderBook {
   // Books the payments of a run. Returns a violation for each that exceeds what an order of another
   // run was owed.
   std::vector<judge::Finding> pay(const std::string& run, const RecordedChain& chain);
+  // The same for a caller that already has payees_of() the chain.
+  std::vector<judge::Finding> pay(const std::string& run, const RecordedChain& chain,
+                                  const std::vector<Payee>& payees);
   [[nodiscard]] const std::map<std::string, EarlierOrder>& orders() const { return orders_; }
 
  private:
