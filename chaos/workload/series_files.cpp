@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "chaos/record/tolerant_reader.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::workload {
@@ -42,6 +43,21 @@ Result<std::vector<std::filesystem::path>> series_files(const std::filesystem::p
       runtime::write_file_durably(folder.parent_path() / kFullSeriesMarker, Bytes(), 0644);
   if (!marked) return marked.error();
   return kept;
+}
+
+Status read_series_lines(const std::filesystem::path& file,
+                         const std::function<void(record::FieldReader&)>& take) {
+  bool is_intact = true, follows_torn_line = false;
+  const auto take_checked = [&](record::FieldReader& line) {
+    is_intact = is_intact && !follows_torn_line;
+    follows_torn_line = line.raw().kind != scratch::JsonValue::Kind::Object;
+    if (follows_torn_line || (line.at().line == 1 && line.has("format"))) return;
+    take(line);
+    is_intact = is_intact && line.good();
+  };
+  if (record::read_each_line(file, take_checked) == record::LinesRead::All && is_intact) return {};
+  return Error{ErrorKind::Preflight,
+               file.string() + " cannot be read: restore it, or remove it to forget that run"};
 }
 
 Status write_series_file(const std::filesystem::path& folder, const std::string& run,

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/record/field_reader.h"
 #include "chaos/record/record_writer.h"
 #include "common/base/result.h"
 
@@ -22,6 +23,11 @@ inline constexpr std::uintmax_t kMaxSeriesBytes = std::uintmax_t{64} << 20;  // 
     const std::filesystem::path& folder);
 // Whether one of the folders in `series` has outgrown its limit. It then stays so.
 [[nodiscard]] bool is_series_full(const std::filesystem::path& series);
+// Gives `take` each line after the header. A line in which it reads a defect is an error, because
+// what the line said would be forgotten. Only an incomplete last line is passed over, as a run that
+// was killed leaves it.
+[[nodiscard]] Status read_series_lines(const std::filesystem::path& file,
+                                       const std::function<void(record::FieldReader&)>& take);
 // Replaces the file of that run, whole or not at all, with the lines that `fill` writes.
 [[nodiscard]] Status write_series_file(const std::filesystem::path& folder, const std::string& run,
                                        const char* format,

@@ -136,6 +136,26 @@ TEST_CASE("an order that cannot be written to the series is an error") {
   CHECK_FALSE(kept.note(Series::order(3), {}).ok());
 }
 
+TEST_CASE("a damaged line in a series is an error, unless it is an incomplete last one") {
+  const roulette::test::SystemRun run;
+  const std::filesystem::path series = run.path() + "/series";
+  REQUIRE(SeriesOrders::open(series, "run-1").value().note(Series::order(1), {}).ok());
+  const std::string intact = run.read("series/orders/run-1.ndjson");
+  const auto is_read_with = [&](const std::string& more) {
+    run.write("series/orders/run-1.ndjson", intact + more);
+    const Result<SeriesOrders> next = SeriesOrders::open(series, "run-2");
+    NodeFacts facts;
+    const bool is_read = next && next->close({}, {}, facts).ok();
+    std::filesystem::remove(series / "orders/run-2.ndjson");
+    return is_read;
+  };
+  const std::string order = R"({"record":"earlier","t_us":0,"run":"run-1","key":"k","address":"a")";
+  CHECK(is_read_with(order + R"(,"owed_sat":0})" + "\n"));
+  CHECK(is_read_with(order));
+  CHECK_FALSE(is_read_with(order + "}\n"));
+  CHECK_FALSE(is_read_with(order + "\n" + order + R"(,"owed_sat":0})" + "\n"));
+}
+
 TEST_CASE("a series forgets its oldest run only after it has been marked as full") {
   const bool is_full = GENERATE(false, true);
   const roulette::test::SystemRun run;

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "chaos/record/record_writer.h"
-#include "chaos/record/tolerant_reader.h"
 #include "chaos/workload/payments/judge/system_records.h"
 #include "chaos/workload/series_files.h"
 
@@ -43,9 +42,7 @@ Status find_reused_nonces(const std::vector<std::filesystem::path>& files,
     facts.earlier_signatures.push_back(std::move(earlier));
   };
   for (const std::filesystem::path& file : files) {
-    if (record::read_each_line(file, take) == record::LinesRead::All) continue;
-    return Error{ErrorKind::Io,
-                 file.string() + " cannot be read: restore it, or remove it to forget that run"};
+    if (Status read = read_series_lines(file, take); !read) return read;
   }
   return {};
 }

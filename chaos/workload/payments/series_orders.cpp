@@ -2,10 +2,8 @@
 #include "chaos/workload/payments/series_orders.h"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
-#include "chaos/record/tolerant_reader.h"
 #include "chaos/workload/payments/judge/payment_files.h"
 #include "chaos/workload/payments/recorder.h"
 #include "chaos/workload/series_files.h"
@@ -20,14 +18,6 @@ std::optional<ChainPoint> series_point(record::FieldReader& line) {
   const auto read = line.read<ChainPointLine>();
   if (!line.good()) return std::nullopt;
   return ChainPoint{read.height, bitcoin::txid_from_hex(read.hash).value_or(Hash32{})};
-}
-
-// A run that was killed has left its last line incomplete, which is passed over.
-Status read_order_file(const std::filesystem::path& file,
-                       const std::function<void(record::FieldReader&)>& take) {
-  if (record::read_each_line(file, take) == record::LinesRead::All) return {};
-  return Error{ErrorKind::Preflight,
-               file.string() + " cannot be read: restore it, or remove it to forget that run"};
 }
 
 void begin_order_file(record::RecordWriter& file, const ChainPoint& start, const ChainPoint& tip) {
@@ -78,7 +68,7 @@ Result<SeriesOrders> SeriesOrders::open(const std::filesystem::path& series, std
       out.compared_until_ = series_point(line);
   };
   for (const std::filesystem::path& file : out.earlier_) {
-    if (const Status read = read_order_file(file, take_tip); !read) return read.error();
+    if (const Status read = read_series_lines(file, take_tip); !read) return read.error();
     if (out.compared_until_) break;
   }
   return out;
@@ -116,7 +106,7 @@ Status SeriesOrders::find_orders(std::set<std::string> wanted, ChainPoint start,
     }
   };
   for (const std::filesystem::path& file : earlier_) {
-    if (Status read = read_order_file(file, take); !read) return read;
+    if (Status read = read_series_lines(file, take); !read) return read;
   }
   return {};
 }

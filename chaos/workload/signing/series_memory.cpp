@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "chaos/base/signature/test_digest.h"
-#include "chaos/record/tolerant_reader.h"
 #include "chaos/workload/series_files.h"
 #include "chaos/workload/signing/nonces.h"
 
@@ -18,7 +17,6 @@ namespace fs = std::filesystem;
 constexpr std::size_t kKeyDigitsInName = 16;
 constexpr std::uint32_t kLinesAtOnce = 1000;
 
-// A run that was killed has left its last line incomplete, which is passed over.
 Status read_series_file(const fs::path& file, const std::function<void(SeriesSignature)>& take,
                         const std::function<void(const SeriesTotals&)>& take_totals = {}) {
   const auto take_line = [&](record::FieldReader& line) {
@@ -28,9 +26,7 @@ Status read_series_file(const fs::path& file, const std::function<void(SeriesSig
     auto one = line.read<SeriesSignature>();
     if (line.good()) take(std::move(one));
   };
-  if (record::read_each_line(file, take_line) == record::LinesRead::All) return {};
-  return Error{ErrorKind::Preflight,
-               file.string() + " cannot be read: restore it, or remove it to forget that run"};
+  return read_series_lines(file, take_line);
 }
 
 template <class Value>

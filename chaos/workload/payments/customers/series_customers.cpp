@@ -1,7 +1,6 @@
 // See series_customers.h.
 #include "chaos/workload/payments/customers/series_customers.h"
 
-#include "chaos/record/tolerant_reader.h"
 #include "chaos/workload/series_files.h"
 
 namespace roulette::chaos::workload::payments {
@@ -11,14 +10,11 @@ Result<std::vector<OpeningLine>> customers_left(const std::filesystem::path& ser
   if (!files) return files.error();
   std::vector<OpeningLine> out;
   if (files->empty()) return out;
-  bool is_intact = true;
   const auto take = [&](record::FieldReader& line) {
     if (line.read<record::StateLineHead>().kind != OpeningLine::kKind) return;
     out.push_back(line.read<OpeningLine>());
-    is_intact = is_intact && line.good();
   };
-  if (record::read_each_line(files->front(), take) == record::LinesRead::All && is_intact)
-    return out;
+  if (read_series_lines(files->front(), take)) return out;
   return Error{ErrorKind::Preflight, files->front().string() +
                                          " cannot be read: restore it, or remove its folder to "
                                          "forget the balances of earlier runs"};
