@@ -2074,6 +2074,10 @@ class Operation(Request):
 
 # ---- verifier/record_access.py -------------------------------------------------------------------
 # What reading a run's records needs besides their own classes.
+# After such an event of the tool, a victim's records or token may be in any state.
+FAILED_STEPS = {"keep_records_failed", "take_records_failed", "token_fault_failed",
+                "token_return_failed"}
+
 
 def only(record: Record, *names: str) -> Record:
     return {name: record[name] for name in names if name in record}
@@ -2540,6 +2544,8 @@ class Run:
                     defect = "seq %d of %s: an event was lost or moved" % (event["seq"], life[0])
                 elif integer(event, "t_us") < last:
                     defect = "it is not in chronological order"
+                elif kind in FAILED_STEPS:
+                    defect = "the tool could not carry out a step of a fault (%s)" % kind
                 elif kind not in EVENTS and kind not in self.MORE_EVENTS:
                     defect = "unknown event %s" % kind
                 elif kind in TOOLS_OWN and not life[0].startswith("tool-"):

@@ -28,6 +28,10 @@ class EventReader {
     // Or whoever is judged could say of itself that it was dead.
     if (tools_own(event) && !head.process.starts_with("tool-"))
       return f.fail("'" + event + "' is not for " + head.process.str() + " to say");
+    if (const char* step = failed_step(event)) {
+      const std::string name = f.text_or_empty("name"), error = f.text_or_empty("error");
+      return f.fail("the tool could not " + std::string(step) + " of " + name + ": " + error);
+    }
     if (!take_common(f, head, event) && !(more_ && more_(f, head, event)) && !told_only(event))
       f.fail("unknown event '" + event + "' (docs/reference/records.md)");
   }
@@ -80,6 +84,18 @@ class EventReader {
     }
     seen.lost += seq - seen.last - 1;
     seen.last = seq;
+  }
+
+  // After such an event, a victim's records or token may be in any state, so it counts as a defect.
+  // Null for any other event.
+  static const char* failed_step(const std::string& event) {
+    static const std::map<std::string, const char*> steps{
+        {"keep_records_failed", "keep a copy of the records"},
+        {"take_records_failed", "wipe or roll back the records"},
+        {"token_fault_failed", "inject a fault into the token"},
+        {"token_return_failed", "restore the token"}};
+    const auto found = steps.find(event);
+    return found == steps.end() ? nullptr : found->second;
   }
 
   // Written for people and other tools; no checker reads them.

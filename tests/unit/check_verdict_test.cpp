@@ -418,6 +418,18 @@ TEST_CASE("an event of an unknown name is a defect: a lost one may hide behind i
   CHECK(has_note(invariant(run.judged(), "share-has-its-record"), invalid_record("unknown event")));
 }
 
+TEST_CASE("a step of a fault that the tool could not carry out is named, and is no pass") {
+  for (const char* failure : {"keep_records_failed", "take_records_failed", "token_fault_failed",
+                              "token_return_failed"}) {
+    Run run;
+    run.add_event(12'650, "tool-0", failure, {{"name", "signer-1"}, {"error", "the disk is full"}});
+    const Verdict verdict = run.judged();
+    CHECK(verdict.verdict == VerdictKind::Inconclusive);
+    CHECK(has_note(invariant(verdict, "share-has-its-record"),
+                   invalid_record(" of signer-1: the disk is full")));
+  }
+}
+
 TEST_CASE("events of one boot that change places are a defect") {
   Run run;
   const std::string folder = run.write();

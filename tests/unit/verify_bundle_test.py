@@ -731,6 +731,8 @@ class Records(Bundles):
                 (chain, first(lambda one: one.update(hash="00" * 32), height=3), "do not hash to"),
                 (events, first(lambda one: one.update(event="x"), event="limits"),
                  "unknown event x"),
+                (events, line(process="tool-0", boot="ab", seq=1, t_us=10**16,
+                              event="take_records_failed"), "could not carry out a step"),
                 (events, lambda lines: lines.append(dict(lines[-1], seq=lines[-1]["seq"] + 1,
                                                          t_us=1)), "not in chronological order"),
                 (events, line(process="signer-7", boot="ab", seq=1, t_us=10**16, event="ready"),

@@ -16,7 +16,7 @@ from .formats import CURRENT_RULES, RECORDED_UNDER
 from .hashes import hash160, sha256
 from .history import Operation, order_amount
 from .manifest import AUDIT
-from .record_access import SameLines, recorded_under
+from .record_access import FAILED_STEPS, SameLines, recorded_under
 from .record_fields import integer, text
 from .record_types import Fault, Record
 from .scratch import Groups, Sorted, Spool, Table, as_key, remembered
@@ -431,6 +431,8 @@ class Run:
                     defect = "seq %d of %s: an event was lost or moved" % (event["seq"], life[0])
                 elif integer(event, "t_us") < last:
                     defect = "it is not in chronological order"
+                elif kind in FAILED_STEPS:
+                    defect = "the tool could not carry out a step of a fault (%s)" % kind
                 elif kind not in EVENTS and kind not in self.MORE_EVENTS:
                     defect = "unknown event %s" % kind
                 elif kind in TOOLS_OWN and not life[0].startswith("tool-"):

@@ -5,6 +5,10 @@ from .formats import CURRENT_RULES, RECORDED_UNDER
 from .record_types import Record
 from .scratch import Spool
 
+# After such an event of the tool, a victim's records or token may be in any state.
+FAILED_STEPS = {"keep_records_failed", "take_records_failed", "token_fault_failed",
+                "token_return_failed"}
+
 
 def only(record: Record, *names: str) -> Record:
     return {name: record[name] for name in names if name in record}
