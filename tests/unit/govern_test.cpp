@@ -602,6 +602,22 @@ TEST_CASE("the approved minutes of an exploration are shared by all its runs") {
   CHECK(read_log(plan.folder.log()).state.is_used_up(2));
 }
 
+TEST_CASE("approvers see the amounts of payments on a chain with a driver") {
+  json file = payout_file();
+  json& extension = file["extensions"][0];
+  extension["system"] = json::parse(R"({
+    "parts": {"payout": {"command": ["payout"], "ready": {"tcp": "127.0.0.1:2"}}},
+    "chain": {"rpc": "http://127.0.0.1:1", "driver": {"command": ["driver"]}},
+    "payment": {"request": {"url": "http://127.0.0.1:2/{address}/{amount}"},
+                "min_amount": "7", "max_amount": "18446744073709551617"}})");
+  extension["workload"] = {{"duration_s", 20}};
+  extension.erase("explore");
+  extension.erase("faults");
+  const Exploration plan(file, false);
+  CHECK_THAT(engine::checked_plan(plan.folder.path, plan.facts).value(),
+             Catch::Contains("Amount of each payment: 7 to 18446744073709551617,"));
+}
+
 TEST_CASE("approvers see the bounds of an exploration, and sign no others") {
   const Exploration plan(payout_file(), false);
   CHECK_THAT(plan.seconds_left().error().message, Catch::Contains("has 0 of 2 approvals"));

@@ -14,10 +14,13 @@
 #include "chaos/evidence/govern/governed.h"
 #include "chaos/evidence/govern/plan_facts.h"
 #include "chaos/evidence/govern/search_plan.h"
+#include "chaos/experiment/approval_note.h"
+#include "chaos/experiment/registry.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/sequence_text.h"
 #include "chaos/experiment/subject_plan.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/experiment/workload_kind.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
@@ -52,6 +55,12 @@ Result<json> facts_of(const experiment::Experiment& experiment, PlanKind kind) {
   if (!steps) return steps;
   facts[evidence::govern::kSearch] = std::move(steps).value();
   return facts;
+}
+
+std::string approval_note_line(const experiment::SystemPlan& system) {
+  const auto* note = experiment::registry().find<experiment::ApprovalNote>(system.workload->key);
+  const std::string sentence = note == nullptr ? "" : note->sentence(system);
+  return sentence.empty() ? "" : "  " + sentence + "\n";
 }
 
 PlanKind kind_of(const json& plan) {
@@ -198,6 +207,7 @@ Result<std::string> checked_plan(const fs::path& folder, const json& plan) {
   if (experiment->system) {
     for (const std::string& sentence : experiment::start_sentences(experiment->system->parts))
       out += "  Start-up: " + sentence + "\n";
+    out += approval_note_line(*experiment->system);
   }
   if (kind == PlanKind::Exploration)
     return out + "  Each run keeps the file's parts, taps, requests and stop rules. Faults of " +

@@ -5,6 +5,7 @@
 
 #include "chaos/engine/workload_runner.h"
 #include "chaos/evidence/canary/segment_check.h"
+#include "chaos/experiment/approval_note.h"
 #include "chaos/judge/run_judge.h"
 #include "chaos/workload/payments/customers/customer_checks.h"
 #include "chaos/workload/payments/explore/payment_cells.h"
@@ -27,6 +28,14 @@ std::span<const judge::Wording> payment_wording() {
   return kAll;
 }
 
+// A plan's bounds are in satoshi, and cannot hold these amounts.
+std::string driver_amounts_sentence(const experiment::SystemPlan& system) {
+  const PayoutPlan& plan = payout_plan(system);
+  if (!plan.chain.driver) return "";
+  return "Amount of each payment: " + plan.payment.min_amount.text() + " to " +
+         plan.payment.max_amount.text() + ", in the smallest unit that the chain driver reports.";
+}
+
 }  // namespace
 
 void register_payments(experiment::Registry& registry) {
@@ -36,6 +45,7 @@ void register_payments(experiment::Registry& registry) {
   registry.add(key, engine::WorkloadRunner{.make = make_system_payments,
                                            .checks = payout_checks(),
                                            .violation_alarm = "wrong-payment"});
+  registry.add(key, experiment::ApprovalNote{driver_amounts_sentence});
   registry.add(key, explore::WorkloadExplorer{payment_cells});
   registry.add(key, evidence::canary::SegmentCheck{check_late_payments});
 }
