@@ -190,6 +190,9 @@ TEST_CASE("customers need a way to be named, funded and read") {
   CHECK(defect_of_customers(R"({"ids": ["a"], )" + read + "}", "{}").empty());
   CHECK(defect_of_customers(R"({"ids": ["a", "b"], )" + read + "}", "{}") == "/payment/request");
   CHECK(defect_of_customers(R"({"ids": ["a", "a"], )" + read + "}", named) == at + "/ids");
+  CHECK(defect_of_customers(R"({"ids": ["a", "."], )" + read + "}", named) == at + "/ids");
+  CHECK(defect_of_customers(R"({"ids": [".."], )" + read + "}", named) == at + "/ids");
+  CHECK(defect_of_customers(R"({"ids": ["a..b"], )" + read + "}", named).empty());
   CHECK(defect_of_customers("{" + read + "}", named) == at);
   CHECK(defect_of_customers(R"({"ids": ["a"]})", named) == at);
   CHECK(defect_of_customers(R"({"create": {}, )" + read + "}", named) == at + "/create");

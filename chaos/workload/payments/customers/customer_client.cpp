@@ -92,7 +92,8 @@ void CustomerClient::create(const std::string& name, const Amount& funds,
          if (const json* const given = creations_ ? nullptr : value_at(reply->result, "/customer"))
            id = id_text(*given).value_or("");
          if (is_customer_id(id)) return done(id);
-         done(Error{ErrorKind::Corrupt, "its id is not 1 to 128 letters, digits or :._@+-"});
+         done(Error{ErrorKind::Corrupt,
+                    "its id is not 1 to 128 letters, digits or :._@+-, or is '.' or '..'"});
        });
 }
 

@@ -105,8 +105,10 @@ bool is_json_pointer(const std::string& text) {
 
 }  // namespace
 
+// In a URL, "." and ".." would name another resource (RFC 3986 section 5.2.4).
 bool is_customer_id(std::string_view text) {
-  return text.size() <= kLongestCustomerId && is_word_of(text, ":._@+-");
+  return text.size() <= kLongestCustomerId && is_word_of(text, ":._@+-") && text != "." &&
+         text != "..";
 }
 
 CustomerPlan read_customer_plan(const json& payment) {
@@ -143,6 +145,10 @@ std::optional<PlanDefect> customers_defect(const CustomerPlan& plan,
     return PlanDefect{at, "list funded customers under `ids`, or write how to `create` one"};
   if (std::set(plan.ids.begin(), plan.ids.end()).size() != plan.ids.size())
     return PlanDefect{at + "/ids", "a customer is listed twice: remove one"};
+  if (const auto id = std::ranges::find_if_not(plan.ids, is_customer_id); id != plan.ids.end())
+    return PlanDefect{at + "/ids", "'" + *id +
+                                       "' is not a valid customer id, because in a URL it names "
+                                       "another path: use another customer"};
   if (!is_json_pointer(plan.amount_at) || !is_json_pointer(plan.held_at.value_or("")))
     return PlanDefect{at + "/balance",
                       "`amount` and `held` are JSON pointers: write /balance for the field "
