@@ -263,6 +263,13 @@ TEST_CASE("repeats become one number as the column says, and a missing value sta
   CHECK(says(comparison_table(both), "frost"));
 }
 
+TEST_CASE("a run whose load was not recorded has no longest stall in compare.json") {
+  const auto json =
+      roulette::json::parse(comparison_json(comparison({figures(0)}, {RunFigures()})));
+  CHECK(json["schemes"][0]["repeats"][0]["longest_stall_ms"] == 0);
+  CHECK(json["schemes"][1]["repeats"][0].at("longest_stall_ms").is_null());
+}
+
 TEST_CASE("a comparison's table names its baseline and what the HSM is, and fits 100 columns") {
   RunFigures slow = figures(123'456, 99, 98'765);
   slow.p50_ms = {12.3, 45'678.9};

@@ -147,7 +147,7 @@ Json json_of(const RunFigures& r) {
            {"rejected", r.rejected},
            {"faults", r.faults_proven},
            {"availability", r.availability},
-           {"longest_stall_ms", r.longest_stall_ms},
+           {"longest_stall_ms", json_of(column("longest_stall_ms").of(r))},
            {"stalled_to_the_end", r.stalled_to_the_end},
            {"stall_by_blow", json_of(r.stall_by_blow)},
            {"p50_ms", pair_of(r.p50_ms.undisturbed, r.p50_ms.disturbed)},
