@@ -118,7 +118,13 @@ class Accounts(verify_rules_test.Verifiers):
         lines[-1]["records"] += 2
         self.run_of.put(PAYMENTS, lines)
         self.gives("pass")
-        self.change({"owed_sat": 0}, record="earlier")
+        self.change({"owed": ""}, record="earlier")
+        self.gives("pass")
+        self.change({"owed": 0}, record="earlier")
+        self.gives("inconclusive")
+        self.run_of.files["verdict.json"] = self.passed
+        self.assertIn("owed is not a string", self.judged(self.run_of.remade().tar())[1])
+        self.change({"owed": "", "owed_sat": 0}, record="earlier")
         self.gives("fail", "earlier-order-paid")
 
     def test_a_paid_order_that_the_service_has_forgotten_is_no_doubt(self):

@@ -117,7 +117,8 @@ class NodeFacts:
         return len(r) == len(s) == 64
 
     def take_earlier(self, record: Record) -> bool:
-        owed = big_amount(record, "owed") if record.get("owed") else integer(record, "owed_sat")
+        is_small = record.get("owed") in (None, "")  # as in the judge, where 0 or [] is a defect
+        owed = integer(record, "owed_sat") if is_small else big_amount(record, "owed")
         order = OwedOrder(text(record, "run"), text(record, "key"), owed, record.get("txids") or [])
         self.earlier.orders[self.script_of(text(record, "address"))] = order
         return order.owed >= 0 and bool(order.run)
