@@ -92,6 +92,11 @@ class Command(unittest.TestCase):
             self.assertEqual(code, 1, findings)
             self.assertIn("0 of 1 bugs were found", table)
 
+    def test_a_finding_without_an_invariant_is_named_by_its_code(self):
+        other = self.FOUND | {"invariant": "", "code": "procedure-hangs"}
+        self.assertIn("`procedure-hangs` instead",
+                      self.benchmark(1, [other], "wallet/keys-expire")[1])
+
     def test_a_twin_needs_a_pass(self):
         self.assertEqual([self.benchmark(code, [], "wallet/none", "--fresh")[0]
                           for code in (0, 1, 2)], [0, 1, 1])
