@@ -19,7 +19,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.dont_write_bytecode = True
 sys.path[:0] = [str(ROOT / "tools"), str(ROOT / "tests/live")]
 from false_pass_hunt import capacity, damage, disguises, flaws, outcome, pairs  # noqa: E402
-from false_pass_hunt import schedule  # noqa: E402
+from false_pass_hunt import anvil_damage, schedule  # noqa: E402
 from false_pass_hunt.outcome import Outcome, State  # noqa: E402
 from ports import free_ports  # noqa: E402
 
@@ -207,6 +207,15 @@ class Rules(unittest.TestCase):
         for flaw, mined in (("stuck-paid-again", 1), ("reorg-not-noticed", 0)):
             self.assertEqual(self.states(f"raw/{flaw}+none", "ORDER accepted 1 a", mined, 1),
                              [State.FALSE_PASS, State.FAILED, State.DOUBTED])
+
+    def test_on_anvil_a_reverted_transaction_pays_nothing(self):
+        results = {
+            ("eth_getBlockByNumber", "0x0", True): {
+                "transactions": [{"hash": "good", "to": "a"}, {"hash": "reverted", "to": "b"}]},
+            ("eth_getTransactionReceipt", "good"): {"status": "0x1"},
+            ("eth_getTransactionReceipt", "reverted"): {"status": "0x0"}}
+        self.assertEqual(anvil_damage.payments_to(lambda *call: results[call], 0, ["a", "b"]),
+                         {"a": damage.Payments(1), "b": damage.Payments(0)})
 
     def test_a_disguise_may_cure_a_flaw_but_not_every_one(self):
         caught = self.pairs[PAIR], Outcome(State.FAILED)

@@ -10,7 +10,8 @@ from .pairs import ROOT, Pair
 
 # flaws.py and disguises.py count through the pair's own text, so a new entry repeats no other pair.
 HUNT_SOURCES = [*(f"tools/false_pass_hunt/{name}.py"
-                  for name in ("damage", "outcome", "proxy", "trial")), "tools/core_quota.py"]
+                  for name in ("anvil_damage", "damage", "outcome", "proxy", "trial")),
+                "tools/core_quota.py"]
 
 
 class Store:
