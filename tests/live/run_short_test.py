@@ -248,7 +248,11 @@ class ShortRun(unittest.TestCase):
         self.assertEqual(static.count("<svg"), 4, "a chart each, drawn already")
         targets = set(re.findall(r' id="([^"]+)"', static))
         links = re.findall(r'href="#([^"]+)"', static)
-        self.assertGreater(len(links), 0)
+        self.assertEqual(links, ["verdict-page"], "a run that passed has no trouble to link to")
+        self.assertEqual(re.findall(r'<summary><h2 id="([^"]+)"', static), [
+            "result", "hypothesis", "system", "preflight", "scenarios", "timeline", "faults",
+            "invariants", "latency", "indeterminate", "matrix", "comparison", "mutants", "findings",
+            "remediation", "lessons", "controls", "verify"])
         self.assertEqual([link for link in links if link not in targets], [])
         self.assertEqual(re.findall(r'(?:src|href)="(?!#)[^"]*"', static), [])
         self.assertIn("What is not claimed", static)

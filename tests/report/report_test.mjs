@@ -1,6 +1,7 @@
 // A page of results in a real browser: no error, no request, complete without JavaScript,
 // accessible, quick, and understood from its first screen.
-// `node report_test.mjs REPORT.html SCREENSHOT-FOLDER`: exit 0 when all holds; each line says what.
+// `node report_test.mjs REPORT.html SCREENSHOT-FOLDER [run]`: exit 0 when all holds; each line says
+// what. With `run`, the page must be the report of a run.
 //
 // Invariant: judges what the browser shows, not the page's source; screenshots are left for people.
 import {mkdirSync, readFileSync} from "node:fs";
@@ -12,7 +13,7 @@ import {chromium} from "playwright-core";
 
 const OPENS_WITHIN_MS = 3000;
 const BROWSERS = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
-const [page_file, folder] = process.argv.slice(2).map((path) => resolve(path));
+const [page_file, folder] = process.argv.slice(2, 4).map((path) => resolve(path));
 const url = pathToFileURL(page_file).href;
 mkdirSync(folder, {recursive: true});
 
@@ -40,6 +41,8 @@ async function open(browser, options) {
 async function live(browser) {
   const {page, problems, took} = await open(browser, {});
   check("no error and no request", problems.length === 0, problems.join("; "));
+  if (await is_of_a_run(page))
+    check("a run's page has its data", await page.locator("#report-data").count() === 1);
   await first_screen(page, {width: 1200, height: 1000});
   await page.screenshot({path: `${folder}/first-page.png`});
   await unfold(page);
@@ -67,7 +70,8 @@ async function live(browser) {
   await page.pdf({path: `${folder}/report.pdf`, format: "A4"});
 }
 
-const is_of_a_run = async (page) => await page.locator("#report-data").count() > 0;
+const is_of_a_run = async (page) =>
+    process.argv[4] === "run" || await page.locator("#report-data, #verdict-page").count() > 0;
 
 async function unfold(page) {
   for (const summary of await page.locator("section > details > summary").all())
