@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 #include <string>
 
+#include "chaos/evidence/govern/plan_facts.h"
 #include "chaos/experiment/footprint.h"
 #include "chaos/experiment/outline.h"
 #include "chaos/experiment/schedule.h"
@@ -152,6 +153,8 @@ TEST_CASE("an approval shows and binds the commands of procedures and upgrades")
   const auto locations = experiment::outline_of(parsed(text)).locations;
   CHECK(locations.at(kProcedure) == "runs: reshare now");
   CHECK_THAT(locations.at("a"), Contains("upgrade: signer-2"));
+  CHECK(evidence::govern::exploration_facts(parsed(text)).value().at("targets").back() ==
+        "(procedure reshare) (runs: reshare now)");
   for (const std::string word : {"now", "signer-2"}) {
     std::string changed = text;
     changed.replace(changed.find(word), word.size(), "other");

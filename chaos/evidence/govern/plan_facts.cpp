@@ -15,6 +15,7 @@
 #include "chaos/experiment/outline.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/workload_kind.h"
+#include "chaos/fault/fault_kind.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 #include "common/crypto/hash.h"
@@ -68,6 +69,12 @@ json facts_with(const experiment::Experiment& experiment, const experiment::Sche
   return json::parse(json_line(facts));
 }
 
+// One of several targets that the file defines by name: see FaultTraits::names_target.
+bool is_named_target(const std::string& victim) {
+  const std::string target = fault::workload_target_of(victim);
+  return !target.empty() && victim != fault::workload_victim(target);
+}
+
 std::string budget_text(std::uint64_t budget_s) {
   return budget_s % 60 == 0 ? counted(budget_s / 60, "minute") : counted(budget_s, "second");
 }
@@ -102,9 +109,9 @@ Result<json> exploration_facts(const experiment::Experiment& explored) {
   std::vector<targets::Victim> victims;
   for (const std::string& part : scope->parts) victims.emplace_back(part, part);
   json facts = facts_with(widest, {}, victims);
-  // Approvers see the command of each procedure.
+  // The scope does not list these, and approvers must see what each of them runs.
   for (const auto& [name, where] : experiment::outline_of(explored).locations) {
-    if (name.starts_with("(procedure ")) facts["targets"].push_back(name + " (" + where + ")");
+    if (is_named_target(name)) facts["targets"].push_back(name + " (" + where + ")");
   }
   facts["schedule"] = "";
   facts[kExplore] = experiment::footprint_of(explored, *scope);
