@@ -1,10 +1,12 @@
 """Customers' balances against the chain: runs on Bitcoin and on anvil, and their bundles."""
 import contextlib
+import json
 import sqlite3
 import sys
 
 from other_chains_test import Case, Forger, read_yaml, verified
 from run_tool import ROOT, TOOL, main, records
+from stopped_run import StoppedRun
 
 CUSTOMERS = "state/customers.ndjson"
 OVERDRAW = {"target": "customers", "do": "overdraw"}
@@ -77,6 +79,33 @@ class Bitcoin(Case):
     def test_overdraft(self):
         verdict = self.judged(1, "check-then-debit", [OVERDRAW])
         self.assertEqual(claims_of(verdict)[1], "violated overdrawn")
+
+    def run_into_overdraft(self):
+        words = self.system["parts"]["payout"]["command"]
+        words[words.index("tests/known_bugs/balances/service.py")] = \
+            "tests/live/holding_balances_service.py"
+        self.system["payment"]["paid_within_s"] = 30  # the held orders must not become overdue
+        self.experiment["workload"]["duration_s"] = 100
+        self.experiment["faults"] = [OVERDRAW]
+        self.file["configuration"]["flaw"] = "none"
+        (self.folder / "e.yaml").write_text(json.dumps(self.file, indent=1))
+        run = StoppedRun(self)
+        run.wait_until((self.folder / "holding").exists, "the service holds an order")
+        return run
+
+    def test_interrupted_overdraft(self):
+        run = self.run_into_overdraft()
+
+        def release_orders():
+            run.wait_for_event(event="phase", name="settle")
+            (self.folder / "released").touch()
+        run.interrupt(release_orders)
+        run.wait_until_nothing_runs()
+
+    def test_killed_during_overdraft(self):
+        run = self.run_into_overdraft()
+        run.kill()
+        run.wait_until_nothing_runs()
 
     def test_series(self):
         del self.experiment["sequence"]

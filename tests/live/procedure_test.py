@@ -6,6 +6,7 @@ import json
 import os
 import shlex
 import shutil
+import signal
 import string
 import subprocess
 import sys
@@ -15,6 +16,7 @@ from unittest import mock
 import run_tool
 from ports import free_ports
 from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, records, run_folder
+from stopped_run import StoppedRun
 
 sys.path.append(str(ROOT / "tools"))
 from false_pass_hunt.flaws import read_yaml  # noqa: E402
@@ -24,6 +26,12 @@ VERIFIERS = ((TOOL, "verify"), (sys.executable, "-B", "-I", ROOT / "tools/verify
 REFRESH = {"target": {"procedure": "refresh"}, "do": "procedure"}
 STORING = "member-2.rename(shares.json).before"
 AWAY = {"recover": {"after_ms": 2000}}
+ENDLESS_PROCEDURE = """import os, pathlib, sys, time
+if "fork" in sys.argv:
+    os.fork()
+pathlib.Path("began").touch()
+time.sleep(600)
+"""
 
 
 def during(point, **fault):
@@ -137,6 +145,62 @@ class Group(ProcedureCase):
         claims = self.remove_fourth_member("old-shares-kept", 1)
         self.assertEqual((claims["threshold-enforced"], claims["removed-members-excluded"]),
                          ("violated", "open"))
+
+    def start_sequence(self, *faults):
+        self.experiment.update(sequence={}, faults=faults)
+        self.experiment["workload"]["duration_s"] = 300
+        self.write()
+        return StoppedRun(self)
+
+    def run_into_procedure(self, *words):
+        self.load("none")
+        (self.folder / "endless.py").write_text(ENDLESS_PROCEDURE)
+        self.refresh.update(command=["python3", "endless.py", *words], timeout_ms=120_000)
+        self.experiment["clean_up"] = True
+        run = self.start_sequence(REFRESH)
+        run.wait_until((self.folder / "began").exists, "the procedure runs")
+        return run
+
+    def test_interrupted_procedure(self):
+        run = self.run_into_procedure("fork")
+        self.assertEqual(len(run.processes("endless.py")), 2)
+        run.interrupt()
+        run.wait_until_nothing_runs()
+        self.faults = records(run_folder(run.runs) / "faults.ndjson")
+        self.assertEqual(self.steps(0), [("command", "killed")])
+
+    def test_killed_during_procedure(self):
+        run = self.run_into_procedure()
+        self.assertEqual(len(run.processes("endless.py")), 1)
+        run.kill()
+        run.wait_until_nothing_runs()
+
+    def run_into_upgrade(self):
+        """member-1 then runs the new build, and member-2 is between its two builds."""
+        self.load("none")
+        del self.system["taps"]  # a part whose connections are redirected depends on the tool
+        run = self.start_sequence(
+            {"target": {"part": "member-1"}, "do": "upgrade", **AWAY},
+            {"target": {"part": "member-2"}, "do": "upgrade", "recover": {"after_ms": 50_000}})
+        run.wait_for_event(event="fault", name="member-2", moment="reaped")
+        self.assertEqual(len(run.processes("member_v2.py")), 1)
+        return run
+
+    def test_interrupted_upgrade(self):
+        run = self.run_into_upgrade()
+        run.interrupt()
+        run.wait_until_nothing_runs()
+
+    def test_killed_during_upgrade(self):
+        """Without `clean_up` the parts outlive the tool, and `doctor` says how to stop them."""
+        run = self.run_into_upgrade()
+        (upgraded,), (old,) = run.processes("member_v2.py"), run.processes("member.py")
+        run.kill()
+        advice = run.call("doctor").stdout
+        for name, pid in (("member-1", upgraded), ("member-3", old)):
+            self.assertRegex(advice, rf"part {name} .* stop it: kill {pid}\b")
+            os.kill(pid, signal.SIGTERM)
+        run.wait_until_nothing_runs()
 
     def test_explored(self):
         self.load("stale-peer-session")

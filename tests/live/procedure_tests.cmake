@@ -11,6 +11,12 @@ tool_test(NAME "a removed member does not help to sign" TIMEOUT 150
   SLOW COMMAND procedure_test.py Group.test_removed_member)
 tool_test(NAME "a removed member that helps to sign fails the run" TIMEOUT 150
   SLOW COMMAND procedure_test.py Group.test_removed_member_helps)
+tool_test(NAME "a run that is interrupted or killed during a procedure leaves no process"
+  TIMEOUT 300 COMMAND procedure_test.py Group.test_interrupted_procedure
+  Group.test_killed_during_procedure)
+tool_test(NAME "a run that is interrupted or killed during an upgrade hides no running build"
+  TIMEOUT 300 COMMAND procedure_test.py Group.test_interrupted_upgrade
+  Group.test_killed_during_upgrade)
 tool_test(NAME "explore finds a refresh that hangs after a restart" TIMEOUT 700
   SLOW COMMAND procedure_test.py Group.test_explored)
 tool_test(NAME "the cluster, as a user's system, renews its shares although a signer is killed"
