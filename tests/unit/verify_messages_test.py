@@ -198,6 +198,11 @@ class Invariants(Judged):
             run.between(5000, 5100, signers=signers)
             self.fails(run, due)
 
+    def test_two_cosigners_with_one_nonce_are_no_pass(self):
+        run = MessageRun(multisig=True)
+        run.between(5000, 5100, signers=[(0, 88), (2, 88)])
+        self.is_open(run, "cosigners-share-nonce")
+
     def test_a_cosigner_s_nonce_is_compared_with_earlier_runs(self):
         run = MessageRun(multisig=True)
         for nonce in (78, 6001):

@@ -516,6 +516,9 @@ class Signer(OwnSystem):
             listed = sum(2 if len(each) == 132 else 1 for each in one.commitments)
             if self.rules >= CLAIM_RULES and len(nonces) - len(one.answer.signatures) < listed:
                 outcome.doubts.append(one.answer_where + ": it has one commitment twice")
+            given = one.answer.signatures
+            if self.rules >= CLAIM_RULES and len(set(nonces[:len(given)])) < len(set(given)):
+                outcome.doubts.append(one.answer_where + ": two of its signatures share a nonce")
         outcome.checked = len(valid)
         protocol = self.signing["protocol"] or ("single" if len(self.members) == 1 else "")
         outcome.exercised = protocol in ("single", "threshold-ecdsa") or \

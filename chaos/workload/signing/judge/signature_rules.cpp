@@ -19,6 +19,16 @@ bool same_signing(const SigningPlan& plan, const SignRequest& a, const SignReque
           a.signature.compare(0, kScalarDigits, b.signature, 0, kScalarDigits) == 0);
 }
 
+// Two members of a multisig with one R: each knows the nonce, and so can compute the other's key.
+// It is only a doubt, because a driver may also list one member's signature with both s and -s.
+bool cosigners_share_nonce(const SigningPlan& plan, const SignRequest& request) {
+  std::map<std::string, std::string> first;  // signature, by nonce
+  for (const std::string& given : all_signatures(request.signature, request.message)) {
+    if (first.emplace(nonce_of(plan, given), given).first->second != given) return true;
+  }
+  return false;
+}
+
 judge::Finding invalid_answer(const SignRequest& request, const Digest& digest) {
   if (request.signature.empty())
     return {"signature-missing", {{"digest", digest.hex}, {"text", request.undecodable}}};
@@ -130,7 +140,8 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
   NonceUses in_signatures(judged, findings), in_commitments(judged, findings);
   std::set<std::size_t> digests;
   bool all_committed = true;
-  const SignRequest* shared = nullptr;  // the first that has one commitment twice
+  const SignRequest* shared = nullptr;    // the first that has one commitment twice
+  const SignRequest* cosigned = nullptr;  // the first that has two signatures with one R
   for (std::size_t number = 0; number < history.requests.size(); ++number) {
     const SignRequest& request = history.requests[number];
     // An invalid signature reveals nothing, and an aborted round may offer its commitments again.
@@ -138,6 +149,8 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
     digests.insert(request.digest);
     all_committed = all_committed && !request.commitments.empty();
     if (shared == nullptr && repeats_a_nonce(request.commitments)) shared = &request;
+    if (cosigned == nullptr && plan.is_multisig() && cosigners_share_nonce(plan, request))
+      cosigned = &request;
     bool reused = false;
     for (const std::string& given : all_signatures(request.signature, request.message))
       reused = reused || in_signatures.note(nonce_of(plan, given), number, "signing-nonce-reused");
@@ -148,6 +161,8 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
   check_earlier_nonces(judged, findings);
   if (shared != nullptr && judged.has_claims() && !findings.failed())
     findings.inconclusive({"commitment-listed-twice", {{"at", history.ref(shared->answer_at)}}});
+  if (cosigned != nullptr && judged.has_claims() && !findings.failed())
+    findings.inconclusive({"cosigners-share-nonce", {{"at", history.ref(cosigned->answer_at)}}});
   check_members_listed(judged);
   if (digests.size() < 2) return findings.inconclusive({"too-few-signatures"});
   if (all_committed) return judged.note("nonce-unique", judge::Finding("commitments-trusted"));

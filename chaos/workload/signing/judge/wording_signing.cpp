@@ -264,6 +264,11 @@ std::span<const judge::Wording> signing_wording() {
        "nonce",
        "Give each member its own source of randomness. If the driver repeats a commitment, make it "
        "list each once."},
+      {"cosigners-share-nonce",
+       "two signatures of one message have the same nonce, so one cosigner may be able to compute "
+       "the other's key",
+       "Let each cosigner derive its nonce from its own key and the message (RFC 6979). If the "
+       "driver repeats a signature, make it list each once."},
       {"commitments-too-few",
        "the driver reported {count#commitment} for a signature of {threshold} members, so reuse by "
        "the others would not be seen",
