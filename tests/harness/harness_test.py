@@ -69,6 +69,19 @@ class Launcher(InFolder):
         self.assertEqual(done.returncode, 137)
         self.assertFalse(Path("/proc", (done.records / "pid").read_text().strip()).exists())
 
+    def test_a_test_has_its_own_session_and_is_interrupted_when_its_caller_ends(self):
+        script = ("import os, time\ntry:\n    print(os.getsid(0), flush=True); time.sleep(50)\n"
+                  "except KeyboardInterrupt:\n    print('interrupted')")
+        with subprocess.Popen(["sh", "-c", '"$@"; :', "sh", sys.executable, "-B",
+                               HERE / "launch.py", self.folder / "records", "--timeout=60", "--",
+                               sys.executable, "-c", script],
+                              stdout=subprocess.PIPE, text=True) as caller:
+            caller.stdout.readline()  # where the records are
+            session = int(caller.stdout.readline())
+            caller.kill()
+            self.assertIn("interrupted", caller.stdout.read())
+        self.assertNotEqual(session, os.getsid(0))
+
     def test_a_missing_program_is_a_failure(self):
         self.assertEqual(self.launch(self.folder / "missing").returncode, 127)
 

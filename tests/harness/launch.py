@@ -27,7 +27,7 @@ from pathlib import Path
 import exercised
 from machine import MEMORY, memory_is_usable
 
-PR_SET_CHILD_SUBREAPER = 36
+PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER = 1, 36
 LAST_PROCESS_ENDS_S = 20
 
 
@@ -120,10 +120,29 @@ def time_out(pid, seconds):
     os.kill(pid, signal.SIGKILL)
 
 
+def prctl(option, value):
+    if ctypes.CDLL(None, use_errno=True).prctl(option, value, 0, 0, 0) != 0:
+        raise OSError(ctypes.get_errno(), f"prctl({option})")
+
+
+def enter_own_session():
+    """Linux shares the CPU among sessions first (sched(7), "The autogroup feature"). In one session
+    for all tests, each would wait behind the daemons that the others start.
+
+    The terminal's Ctrl-C then reaches only the caller, so the caller's end interrupts the test.
+    A job of an interactive shell leads its process group, and stays with its terminal.
+    """
+    if os.getpgrp() == os.getpid():
+        return
+    os.setsid()
+    signal.signal(signal.SIGHUP, lambda *_: os.killpg(os.getpid(), signal.SIGINT))
+    prctl(PR_SET_PDEATHSIG, signal.SIGHUP)
+
+
 def run(command, environment, timeout_s):
-    if ctypes.CDLL(None, use_errno=True).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != 0:
-        raise OSError(ctypes.get_errno(), "prctl(PR_SET_CHILD_SUBREAPER)")
-    signal.signal(signal.SIGINT, lambda *_: None)  # the terminal sends it to the test as well
+    prctl(PR_SET_CHILD_SUBREAPER, 1)
+    signal.signal(signal.SIGINT, lambda *_: None)  # it is sent to the test as well
+    enter_own_session()
     began = time.monotonic()
     try:
         test = subprocess.Popen(command, env=environment)
