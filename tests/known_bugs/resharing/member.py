@@ -3,7 +3,7 @@
   member.py FLAW NUMBER FOLDER PORT...     the ports of all members, in the order of their numbers
 
 It keeps a share for each epoch, and signs in the newest one that its peer has too. For tests only:
-the two rounds are not safe against a malicious peer. bugs.json lists the values of FLAW.
+the two rounds are not safe against a malicious peer.
 """
 import hashlib
 import http.client
@@ -23,6 +23,9 @@ CURVE = SCHEMES["bip340"]
 TEST_SECRET = int.from_bytes(hashlib.sha256(b"the resharing benchmark's test key").digest(), "big")
 PUBLIC_X, PUBLIC_Y = CURVE.public_point(TEST_SECRET)
 PEER_TIMEOUT_S = 0.4
+# bugs.json describes the first three. `old-shares-kept` shows only after a member was removed.
+FLAWS = ("old-share-deleted-first", "stale-peer-session", "versions-incompatible",
+         "old-shares-kept", "none")
 
 
 def call(port: int, path: str, body: Json, timeout_s: float | None = PEER_TIMEOUT_S) -> Json:
@@ -53,6 +56,8 @@ def write_shares(folder: pathlib.Path, shares: dict[int, int]) -> None:
 
 class Member:
     def __init__(self, flaw: str, number: str, folder: str, *ports: str) -> None:
+        if flaw not in FLAWS:
+            sys.exit(f"FLAW must be one of {', '.join(FLAWS)}")
         self.flaw, self.number, self.folder = flaw, int(number), pathlib.Path(folder)
         self.ports = dict(enumerate(map(int, ports), 1))
         self.boot = secrets.token_hex(8)

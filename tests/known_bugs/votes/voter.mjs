@@ -8,9 +8,11 @@ import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
 import { voteBytes } from "./vote.mjs";
 
+const FLAWS = ["none", "saved-at-checkpoints", "vote-not-synced"];
 const CHECKPOINT_MS = 30000;
 const PKCS8_ED25519 = Buffer.from("302e020100300506032b657004220420", "hex");
 const [flaw, port, folder] = process.argv.slice(2);
+if (!FLAWS.includes(flaw)) throw new Error(`FLAW must be one of ${FLAWS.join(", ")}`);
 const seed = createHash("sha256").update("a worthless validator").digest();
 const key = createPrivateKey({ key: Buffer.concat([PKCS8_ED25519, seed]), format: "der",
                                type: "pkcs8" });
