@@ -1,5 +1,6 @@
 # HashiCorp Vault. Run `roulette run maintain.yaml` in a copy of this folder, with `vault` and `curl`
 # on the PATH. With `--var new_vault=NAME`, the rolling restart is an upgrade to that program.
+# Then remove the last fault: Vault supports a downgrade only with a snapshot of the older data.
 title: Three Vault nodes rotate their keys and are restarted in turn, under kills
 description: >-
   Hypothesis: an interrupted rotation can be repeated, the first version of the transit key still
