@@ -26,6 +26,7 @@ void ObservedCall::fields(FieldVisitor& field) {
   field("part", &part);
   field("call", &call);
   field("thread", &thread);
+  field("follows_write", &follows_write, kIfSet);
   if (call != kSend) return field("paths", &paths);
   field("port", &port);
   field("ports", &ports);
@@ -35,7 +36,6 @@ void ObservedCall::fields(FieldVisitor& field) {
   field("receiver", &receiver, kOptional);
   field("received", &received, kIfSet);
   field("own", &own, kIfSet);
-  field("follows_write", &follows_write, kIfSet);
 }
 
 void ObservedPeriod::fields(FieldVisitor& field) {

@@ -432,6 +432,24 @@ TEST_CASE("a write to a file separates two crash states, although it is never sy
   CHECK(parse_observation(observation_json(*seen)).value() == *seen);
 }
 
+TEST_CASE("a part is killed between its write to a file and the file's rename") {
+  ObservedRun run;
+  const bool writes = GENERATE(false, true);
+  const auto seen = run.observe([&](int) {
+    run.fsync("/data/log");
+    run.add("call", {{"part", "api"},
+                     {"call", "rename"},
+                     {"thread", 1},
+                     {"paths", {"/data/state.new", "/data/state"}},
+                     {"follows_write", writes}});
+    run.broadcast();
+  });
+  const auto is_before_rename = [](const std::string& point) {
+    return point.starts_with("api.rename") && point.ends_with(".before");
+  };
+  CHECK(std::ranges::any_of(killed_points(seen.value()), is_before_rename) == writes);
+}
+
 TEST_CASE("traffic that cannot be read is not folded") {
   ObservedRun run;
   const auto seen = run.observe([&](int) {
