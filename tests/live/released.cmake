@@ -24,6 +24,8 @@ tool_test(NAME "the governance folder of an earlier release is read and continue
   COMMAND released_folders_test.py Governance)
 tool_test(NAME "the canary chain of an earlier release is continued" TIMEOUT 60
   COMMAND released_folders_test.py Canary)
+tool_test(NAME "the series of an earlier release is continued" TIMEOUT 180 SLOW
+  COMMAND released_folders_test.py Series)
 
 add_executable(recode_frames recode_frames.cpp)
 target_link_libraries(recode_frames PRIVATE roulette_wire)
@@ -34,6 +36,11 @@ tool_test(NAME "a signing driver for an earlier release still works" TIMEOUT 60
   COMMAND released_protocols_test.py ReleasedProtocols.test_signing_driver)
 tool_test(NAME "a payment driver for an earlier release still works" TIMEOUT 120
   COMMAND released_protocols_test.py ReleasedProtocols.test_payment_driver)
+tool_test(NAME "a driver of real messages for an earlier release still works" TIMEOUT 60
+  COMMAND released_protocols_test.py ReleasedProtocols.test_message_driver)
+tool_test(NAME "drivers of a chain and of customers for an earlier release still work"
+  TIMEOUT 180 SLOW
+  COMMAND released_protocols_test.py ReleasedProtocols.test_chain_and_customer_drivers)
 
 tool_test(NAME "compressed records and bundles give the same results, and damage is refused"
   TIMEOUT 300 COMMAND compression_test.py)

@@ -32,6 +32,7 @@ class Sample:
     def __init__(self, packed, folder, expected):
         self.verdict, self.today = expected["verdict"], expected["today"]
         self.worse = max(self.verdict, self.today, key=RESULTS.index)
+        self.shows_recovery = self.worse == "pass" and expected.get("shows_recovery", True)
         self.folder, self.bundle = folder, plain(packed, folder)
         unpack(self.bundle, folder / "runs")
         self.run = run_tool.run_folder(folder / "runs")
@@ -90,7 +91,7 @@ class ReleasedRuns(unittest.TestCase):
         continuity, = (one for one in run_tool.report_in(again)["controls"]["entries"]
                        if one["reference"] == "500.16")
         self.assertEqual((bool(continuity["evidence"]), bool(continuity["against"])),
-                         (sample.worse == "pass", sample.worse == "fail"), continuity)
+                         (sample.shows_recovery, sample.worse == "fail"), continuity)
 
     @reads_bundles("run")
     def test_worse_counts(self, *stored):

@@ -1,4 +1,4 @@
-"""The governance folders and canary chains of earlier releases can be read and continued."""
+"""The governance folders, canary chains and series of earlier releases can be continued."""
 import json
 import lzma
 import unittest
@@ -69,6 +69,31 @@ class Canary(Folders):
                     "--key", "operator.pem")
         self.assertEqual(len(list(folder.glob("canary-fail/chain/*"))), 3)
         self.assertIn("segment 1: fail", self.expect(0, folder, "verify", "canary-fail"))
+
+
+class Series(Folders):
+    def next_run(self, archive, folder, experiment, series, code):
+        """Returns the verdict of today's run in a stored series."""
+        unpack(archive, folder)
+        folder /= "series"
+        move_to_free_ports(folder / experiment)
+        return json.loads(self.expect(code, folder, "run", experiment, "--series", series,
+                                      "--runs", "runs", "--json"))
+
+    @reads("series.tar.xz")
+    def test_a_stored_nonce_is_found_again(self, archive, folder):
+        """The signer repeats no nonce within a run, so only the stored run can fail this one."""
+        verdict = self.next_run(archive, folder, "sign.yaml", "signatures", 1)
+        self.assertEqual(verdict["findings"][0]["invariant"], "nonce-unique")
+
+    @reads("series.tar.xz")
+    def test_stored_orders_are_compared(self, archive, folder):
+        """The node and the service begin with new data."""
+        verdict = self.next_run(archive, folder, "pay.yaml", "payments", 0)
+        stored, _ = sorted(folder.glob("series/payments/orders/*"))
+        orders = {line["key"] for line in run_tool.records(stored) if "key" in line}
+        claim, = (one for one in verdict["claims"] if one["id"] == "earlier-orders-settled")
+        self.assertEqual(claim["checked"], len(orders), claim)
 
 
 if __name__ == "__main__":

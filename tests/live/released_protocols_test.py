@@ -9,9 +9,10 @@ import unittest
 
 import run_tool
 from released_samples import call, move_to_free_ports, reads, unpack
-from run_tool import PATIENCE, TOOL
+from run_tool import PATIENCE, ROOT, TOOL
 
 RECODE = pathlib.Path(TOOL).parents[1] / "tests/recode_frames"
+ANVIL = next(ROOT.glob("tests/npm/node_modules/@foundry-rs/anvil-linux-*/bin/anvil"), "anvil")
 
 
 def lines_of(file):
@@ -65,16 +66,21 @@ class Agent:
 
 
 class ReleasedProtocols(unittest.TestCase):
-    def drive(self, archive, folder, name):
+    def drive(self, archive, folder, name, *more_conversations):
         unpack(archive, folder)
-        folder /= "driver"
-        recorded = requests_in(folder / f"{name}.ndjson")
-        (folder / f"{name}.ndjson").unlink()
-        move_to_free_ports(folder / f"{name}.yaml")
-        done = call(folder, TOOL, "run", f"{name}.yaml", "--runs", "runs")
+        folder /= archive.name.split(".")[0]
+        files = [folder / f"{one}.ndjson" for one in (name, *more_conversations)]
+        recorded = {file: requests_in(file) for file in files}
+        for file in files:
+            file.unlink()
+        experiment = folder / f"{name}.yaml"
+        move_to_free_ports(experiment)
+        experiment.write_text(experiment.read_text().replace('"anvil"', json.dumps(str(ANVIL))))
+        done = call(folder, TOOL, "run", experiment.name, "--runs", "runs")
         self.assertEqual(done.returncode, 0, done.said)
-        self.assertGreater(len(recorded), 0)
-        self.assertEqual(recorded - requests_in(folder / f"{name}.ndjson"), set())
+        for file, requests in recorded.items():
+            self.assertGreater(len(requests), 0)
+            self.assertEqual(requests - requests_in(file), set())
 
     @reads("driver.tar.xz")
     def test_signing_driver(self, *stored):
@@ -83,6 +89,14 @@ class ReleasedProtocols(unittest.TestCase):
     @reads("driver.tar.xz")
     def test_payment_driver(self, *stored):
         self.drive(*stored, "pay")
+
+    @reads("drivers.tar.xz")
+    def test_message_driver(self, *stored):
+        self.drive(*stored, "messages")
+
+    @reads("drivers.tar.xz")
+    def test_chain_and_customer_drivers(self, *stored):
+        self.drive(*stored, "chain", "customers")
 
     @reads("agent.tar.xz")
     def test_agent(self, archive, folder):
