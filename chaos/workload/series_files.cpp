@@ -2,8 +2,10 @@
 #include "chaos/workload/series_files.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <functional>
 
+#include "chaos/record/run_files.h"
 #include "chaos/record/tolerant_reader.h"
 #include "common/runtime/durable_file.h"
 
@@ -48,14 +50,22 @@ Result<std::vector<std::filesystem::path>> series_files(const std::filesystem::p
 Status read_series_lines(const std::filesystem::path& file,
                          const std::function<void(record::FieldReader&)>& take) {
   bool is_intact = true, follows_torn_line = false;
+  std::int64_t version = record::kRecordVersion;
   const auto take_checked = [&](record::FieldReader& line) {
     is_intact = is_intact && !follows_torn_line;
     follows_torn_line = line.raw().kind != scratch::JsonValue::Kind::Object;
-    if (follows_torn_line || (line.at().line == 1 && line.has("format"))) return;
-    take(line);
+    if (follows_torn_line || version != record::kRecordVersion) return;
+    if (line.at().line == 1 && line.has("format"))
+      version = line.integer("version");
+    else
+      take(line);
     is_intact = is_intact && line.good();
   };
-  if (record::read_each_line(file, take_checked) == record::LinesRead::All && is_intact) return {};
+  const record::LinesRead read = record::read_each_line(file, take_checked);
+  if (is_intact && version != record::kRecordVersion)
+    return Error{ErrorKind::Preflight, file.string() + " has version " + std::to_string(version) +
+                                           ": use the release that wrote it, or another series"};
+  if (read == record::LinesRead::All && is_intact) return {};
   return Error{ErrorKind::Preflight,
                file.string() + " cannot be read: restore it, or remove it to forget that run"};
 }

@@ -156,6 +156,14 @@ TEST_CASE("a damaged line in a series is an error, unless it is an incomplete la
   CHECK_FALSE(is_read_with(order + "\n" + order + R"(,"owed_sat":0})" + "\n"));
 }
 
+TEST_CASE("a series of an unknown version is refused by that version") {
+  const roulette::test::SystemRun run;
+  std::filesystem::create_directories(run.path() + "/series/orders");
+  run.write("series/orders/run-1.ndjson", "{\"format\":\"roulette-orders\",\"version\":9}\n");
+  CHECK_THAT(SeriesOrders::open(run.path() + "/series", "run-2").error().message,
+             Catch::Contains("has version 9"));
+}
+
 TEST_CASE("a series forgets its oldest run only after it has been marked as full") {
   const bool is_full = GENERATE(false, true);
   const roulette::test::SystemRun run;

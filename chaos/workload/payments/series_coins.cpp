@@ -4,7 +4,6 @@
 #include <optional>
 
 #include "chaos/record/record_writer.h"
-#include "chaos/record/tolerant_reader.h"
 #include "chaos/workload/payments/judge/coins.h"
 #include "chaos/workload/series_files.h"
 
@@ -19,7 +18,7 @@ Status recall_usual_coins(const std::filesystem::path& file, NodeFacts& facts) {
     const auto usual = line.read<UsualCoins>();
     if (line.good()) facts.usual = usual;
   };
-  if (record::read_each_line(file, take) == record::LinesRead::All && facts.usual) return {};
+  if (Status read = read_series_lines(file, take); !read || facts.usual) return read;
   return Error{ErrorKind::Io,
                file.string() + " cannot be read: restore it, or remove it to forget that run"};
 }
