@@ -142,7 +142,9 @@ std::optional<PlanDefect> customers_defect(const CustomerPlan& plan,
                                            const experiment::ClientPlan& payment) {
   const std::string at = kCustomersKey;
   if (plan.ids.empty() && !plan.can_create)
-    return PlanDefect{at, "list funded customers under `ids`, or write how to `create` one"};
+    return PlanDefect{at,
+                      "list funded customers under `ids`, or write how to `create` one; with a "
+                      "driver, `create: {}` is enough"};
   if (std::set(plan.ids.begin(), plan.ids.end()).size() != plan.ids.size())
     return PlanDefect{at + "/ids", "a customer is listed twice: remove one"};
   if (const auto id = std::ranges::find_if_not(plan.ids, is_customer_id); id != plan.ids.end())
