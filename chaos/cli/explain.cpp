@@ -11,6 +11,7 @@
 #include "chaos/cli/command.h"
 #include "chaos/evidence/programme/findings_page.h"
 #include "chaos/evidence/programme/run_timeline.h"
+#include "chaos/evidence/views.h"
 #include "chaos/explore/record/grid.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/verdict_summary.h"
@@ -102,6 +103,11 @@ json explanation_json(const judge::Verdict& verdict, const std::string& run_dir)
            {"reasons", json::array()},
            {"violation", evidence::programme::first_violation(verdict)},
            {"story", json::array()}};
+  const html::FirstScreen first = evidence::first_screen_of(verdict);
+  out["first_screen"] = {{"result", first.result},
+                         {"happened", first.happened},
+                         {"strength", first.strength},
+                         {"next", first.next}};
   for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
     const judge::Finding& finding = finding_of_reason(verdict, i);
     out["reasons"].push_back({{"text", verdict.reasons[i]},

@@ -1,9 +1,12 @@
 """The folder of an exploration in `roulette report`, `roulette explain` and the live page.
 
 The folder is written here, around the failed run of an earlier release, so no system is started.
+The live page's first screens are compared with the reports in stored bundles.
 """
+import html
 import json
 import os
+import re
 import shutil
 import tarfile
 import unittest
@@ -47,6 +50,12 @@ def make_exploration(runs, ending):
     return folder
 
 
+def unpack_released(name, runs):
+    with tarfile.open(ROOT / f"tests/released/b17fcfc2/{name}.tar.xz") as archive:
+        archive.extractall(runs)
+        return runs / archive.getnames()[0].split("/")[0]
+
+
 class ExploreViews(unittest.TestCase):
     def test_report_and_explain(self):
         folder = make_exploration(fresh_runs("explore-views"), "a violation was found")
@@ -80,7 +89,8 @@ class ExploreViews(unittest.TestCase):
             shutil.rmtree(named_like_a_run)
             for changed_s, state in ((2 ** 31 - 1, "live"), (1, "broken")):
                 os.utime(file, (changed_s, changed_s))
-                self.assertEqual(server.json("GET", path)["state"], state)
+                page = server.json("GET", path)
+                self.assertEqual((page["state"], page["first_screen"]["result"]), (state, "fail"))
             file.write_text(json.dumps(record("a violation was found")))
             page = server.json("GET", path)
             self.assertEqual((page["state"], page["verdict"], page["findings"][0]["run"]),
@@ -94,6 +104,35 @@ class ExploreViews(unittest.TestCase):
             [row] = server.json("GET", "/v1/explorations")["explorations"]
             self.assertEqual((row["state"], "verdict" in row), ("unreadable", False))
             server.json("GET", f"{path}/report", status=409)
+
+    def test_first_screen_of_a_run(self):
+        runs = fresh_runs("first-screen-run")
+        folders = [unpack_released(name, runs) for name in ("signer-pass", "balances-fail")]
+        with Server(runs) as server:
+            for folder in folders:
+                stored = json.loads((folder / "report.json").read_text())
+                due = {"result": stored["verdict"]["verdict"], **stored["first_screen"]}
+                for _ in ("judged", "kept"):
+                    self.assertEqual(server.json("GET", f"/v1/runs/{folder.name}/first-screen"),
+                                     {"first_screen": due})
+
+    def test_first_screen_of_an_exploration(self):
+        runs = fresh_runs("first-screen-exploration")
+        folder = unpack_released("exploration-pass", runs)
+        file, path = folder / "explore.json", f"/v1/explorations/{folder.name}"
+        stored = [html.unescape(re.sub("</?code>", "`", text)) for text in
+                  re.findall("<dd>(.*?)</dd>", (folder / "report.html").read_text())]
+        with Server(runs) as server:
+            first = server.json("GET", path)["first_screen"]
+            self.assertEqual([first[key] for key in ("result", "happened", "strength", "next")],
+                             ["pass", *stored])
+            # Every cell has held and the closing run has passed, but the call has not ended.
+            file.write_text(json.dumps({**json.loads(file.read_text()), "ending": ""}))
+            for changed_s, result in ((2 ** 31 - 1, "running"), (1, "stopped")):
+                os.utime(file, (changed_s, changed_s))
+                first = server.json("GET", path)["first_screen"]
+                self.assertEqual(first["result"], result)
+                self.assertNotRegex(json.dumps(first), "(?i)pass|held|no violation")
 
 
 if __name__ == "__main__":

@@ -3,3 +3,7 @@ tool_test(NAME "report and explain read the folder of an exploration, and refuse
   TIMEOUT 60 COMMAND explore_views_test.py ExploreViews.test_report_and_explain)
 tool_test(NAME "the live page follows an exploration's record, and opens its runs"
   TIMEOUT 60 COMMAND explore_views_test.py ExploreViews.test_live_page)
+tool_test(NAME "the live page has the first screen of a run's report"
+  TIMEOUT 60 COMMAND explore_views_test.py ExploreViews.test_first_screen_of_a_run)
+tool_test(NAME "the live page has an exploration's first screen, and no pass before its end"
+  TIMEOUT 60 COMMAND explore_views_test.py ExploreViews.test_first_screen_of_an_exploration)

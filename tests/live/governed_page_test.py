@@ -149,6 +149,7 @@ class GovernedPage(unittest.TestCase):
         wait_for((folder / "verdict.json").exists, 90, "it wrote its verdict")
         self.assertEqual([who.ask("GET", f"/v1/runs/{run}/explanation")[0] for who in (bob, vera)],
                          [200, 403])
+        self.assertEqual(vera.ask("GET", f"/v1/runs/{run}/first-screen")[0], 200)
         stopped = next(event["wall_us"] for event in records(folder / "events.ndjson")
                        if event["event"] == "phase" and event["name"] == "settle") / 1e6
         print(f"stopped {1000 * (stopped - engaged):.0f} ms after the button")

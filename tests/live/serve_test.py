@@ -134,6 +134,11 @@ class Serve(unittest.TestCase):
             for last in server.watch(run):
                 if last["schedule"] and last["schedule"]["next"]:
                     due.add(last["schedule"]["next"]["due_ms"])
+                if last["schedule"] and last["schedule"]["injected"]:
+                    self.assertTrue(last["schedule"]["last"])
+                if last["state"] == "live" and last["plan"]["clients"]:
+                    self.assertEqual(last["first_screen"]["result"], "running")
+                    self.assertNotIn("pass", json.dumps(last["first_screen"]))
                 for one in last["processes"]:
                     known = (one["name"], one["since_ms"])
                     if last["state"] == "live" and one["standing"] == "away" and known not in away:
@@ -159,6 +164,7 @@ class Serve(unittest.TestCase):
                              if job["state"] == "running" and job["run"] != run), None)
             other = wait_for(next_run, 30, "the next run began")
             wait_for(lambda: records(runs / other / "history.ndjson"), 60, "it pays")
+            server.json("GET", f"/v1/runs/{other}/first-screen", status=409)
             server.json("POST", f"/v1/runs/{other}/stop")
             self.assertEqual(server.ask("POST", f"/v1/runs/{run}/stop")[0], 409)
             wait_for((runs / other / "verdict.json").exists, 60, "it wrote its verdict")
@@ -167,7 +173,8 @@ class Serve(unittest.TestCase):
             # Last: on a slow machine these take longer than the next run lasts.
             explained = server.json("GET", f"/v1/runs/{run}/explanation")
             self.assertEqual(explained["verdict"], verdict["verdict"])
-            self.assertTrue(explained["summary"], "the page opens with it")
+            self.assertIsNone(last["first_screen"])
+            self.assertEqual(explained["first_screen"]["result"], verdict["verdict"])
             self.downloads(server, run)
 
     def downloads(self, server, run):

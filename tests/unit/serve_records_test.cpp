@@ -5,6 +5,7 @@
 
 #include "chaos/base/files/file_writer.h"
 #include "chaos/record/growing_file.h"
+#include "chaos/view/serve/first_screens.h"
 #include "chaos/view/serve/limits.h"
 #include "chaos/view/serve/run_list.h"
 #include "chaos/view/serve/watched_run.h"
@@ -160,6 +161,21 @@ TEST_CASE("a run that is watched is read from all its logs and followed past its
   watched.look();
   CHECK(watched.picture().processes().at("signer-0").status == ProcessStatus::Away);
   CHECK(watched.done());
+}
+
+TEST_CASE("the first screen of a run without a verdict counts what is read, and shows an alarm") {
+  using Catch::Contains;
+  RunPicture picture;
+  picture.take_event(event(1000, "tool-0", R"("event":"alarm","why":"5000 sat paid twice")"));
+  picture.take_client_record(R"({"key":"k","t_us":6000,"type":"key"})");
+  const auto live = live_run_screen(picture, "payment", true);
+  CHECK_THAT(live.happened, Contains("1 payment requested, 0 accepted"));
+  CHECK_THAT(live_run_screen(picture, "payment", false).happened, !Contains("requested"));
+  for (const auto& first : {live, broken_run_screen(picture)}) {
+    CHECK(first.tone == chaos::html::Tone::Open);
+    CHECK_THAT(first.happened, Contains("0.00005 BTC paid twice"));
+    CHECK_THAT(first_screen_json(first).dump(), !Contains("pass"));
+  }
 }
 
 TEST_CASE("runs are listed newest first by their own names, and links are none") {

@@ -98,24 +98,6 @@ std::string what_happened(const explore::Exploration& exploration) {
   return out + " " + tally;
 }
 
-html::FirstScreen first_screen(const explore::Exploration& exploration) {
-  const std::string word = judge::verdict_name(explore::verdict_of(exploration));
-  const std::vector<record::CellResult> cells = explore::results_of(exploration);
-  std::vector<std::string> counts;
-  for (const record::CellStatusRow& row : record::cell_statuses()) {
-    if (const std::size_t count = count_cells(cells, row.status); count > 0)
-      counts.push_back(std::to_string(count) + " " + std::string(row.word));
-  }
-  const std::string planned =
-      "The plan has " + counted(cells.size(), "cell") +
-      ", each one fault at one step of an operation: " + joined(counts, ", ") + ". ";
-  return {.tone = html::tone_of(word),
-          .result = word,
-          .happened = html::with_amounts_in_btc(what_happened(exploration)),
-          .strength = (cells.empty() ? "" : planned) + explore::effort_of(exploration),
-          .next = next_step(exploration)};
-}
-
 std::string command_block(const std::string& words, const std::string& command,
                           const std::string& path) {
   if (path.empty()) return "";
@@ -287,6 +269,24 @@ std::string gaps_section(const explore::Exploration& exploration) {
 
 }  // namespace
 
+html::FirstScreen exploration_first_screen(const explore::Exploration& exploration) {
+  const std::string word = judge::verdict_name(explore::verdict_of(exploration));
+  const std::vector<record::CellResult> cells = explore::results_of(exploration);
+  std::vector<std::string> counts;
+  for (const record::CellStatusRow& row : record::cell_statuses()) {
+    if (const std::size_t count = count_cells(cells, row.status); count > 0)
+      counts.push_back(std::to_string(count) + " " + std::string(row.word));
+  }
+  const std::string planned =
+      "The plan has " + counted(cells.size(), "cell") +
+      ", each one fault at one step of an operation: " + joined(counts, ", ") + ". ";
+  return {.tone = html::tone_of(word),
+          .result = word,
+          .happened = html::with_amounts_in_btc(what_happened(exploration)),
+          .strength = (cells.empty() ? "" : planned) + explore::effort_of(exploration),
+          .next = next_step(exploration)};
+}
+
 std::string exploration_html(const explore::Exploration& exploration) {
   const bool has_finding = !exploration.findings.empty();
   return html::page_text(
@@ -295,7 +295,7 @@ std::string exploration_html(const explore::Exploration& exploration) {
        .note_html = "Exploration " + code(exploration.id) + ", seed " +
                     std::to_string(exploration.seed) + ", of the experiment with SHA-256 " +
                     code(exploration.experiment_sha256) + ".",
-       .first = first_screen(exploration),
+       .first = exploration_first_screen(exploration),
        .sections = {{"findings", "Findings", findings_section(exploration), false},
                     {"operation", "One operation", operation_section(exploration), !has_finding},
                     {"grid", "What was tried",

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <string>
 
+#include "chaos/base/html/page.h"
 #include "chaos/explore/record/exploration.h"
 
 namespace roulette::chaos::view {
@@ -22,6 +23,9 @@ inline constexpr std::size_t kTextColumns = 80;
 
 // A test case for each cell, each finding and the verdict.
 [[nodiscard]] std::string exploration_junit(const explore::Exploration& exploration);
+
+// What its report and the live page say first.
+[[nodiscard]] html::FirstScreen exploration_first_screen(const explore::Exploration& exploration);
 
 // Complete without scripts or a network. Paths in it are relative to the exploration's folder.
 [[nodiscard]] std::string exploration_html(const explore::Exploration& exploration);

@@ -79,7 +79,10 @@ class Console {
   void watch(const std::filesystem::path& run_dir, const Request& request,
              const Responder& respond);
   void verdict(const std::filesystem::path& run_dir, const Responder& respond) const;
-  void explain(const std::filesystem::path& run_dir, const Responder& respond);
+  // Calls `explained` with the JSON text, or else responds with the problem.
+  void explain(const std::filesystem::path& run_dir, const Responder& respond,
+               std::function<void(const std::string&)> explained);
+  void first_screen(const std::filesystem::path& run_dir, const Responder& respond);
   void make(Made what, const std::filesystem::path& run_dir, const Responder& respond);
   void download(Made what, const std::string& run_id, const Request& request,
                 const Responder& respond);
@@ -103,7 +106,8 @@ class Console {
   ConsoleOptions options_;
   runtime::KernelEntropy entropy_;
   std::uint16_t port_ = 0;
-  std::map<std::string, PageFile> page_;  // by path
+  std::map<std::string, PageFile> page_;                         // by path
+  std::map<std::filesystem::path, ordered_json> first_screens_;  // of finished runs
   RunList runs_;
   ExplorationList explorations_;
   ExperimentList experiments_;

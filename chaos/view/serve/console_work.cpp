@@ -188,8 +188,11 @@ void Console::operate_on_run(const Found& found, const HttpRequest& request,
       return watch(*run_dir, request, respond);
     case ApiOperation::GetVerdict:
       return verdict(*run_dir, respond);
+    case ApiOperation::GetFirstScreen:
+      return first_screen(*run_dir, respond);
     case ApiOperation::GetExplanation:
-      return explain(*run_dir, respond);
+      return explain(*run_dir, respond,
+                     [respond](const std::string& text) { respond(json_text_answer(text)); });
     case ApiOperation::StopRun:
       if (work_->stop(work_->job_of(found.argument))) return respond(json_answer(work_->as_json()));
       return respond(problem(409, "not-ours", "This run cannot be stopped from here",
@@ -224,13 +227,31 @@ void Console::verdict(const fs::path& run_dir, const HttpResponder& respond) con
 }
 
 // In a child process: judging a long run here would block the emergency stop.
-void Console::explain(const fs::path& run_dir, const HttpResponder& respond) {
+void Console::explain(const fs::path& run_dir, const HttpResponder& respond,
+                      std::function<void(const std::string&)> explained) {
   if (state_of(run_dir) != RunState::Finished) return respond(no_verdict(409));
-  const Status started = work_->explain(run_dir, [respond](int code, const std::string& words) {
-    if (code == 0 && Json::accept(words)) return respond(json_text_answer(words));
-    respond(problem(424, "not-made", "The run could not be explained", words));
-  });
+  const Status started = work_->explain(
+      run_dir, [respond, explained = std::move(explained)](int code, const std::string& words) {
+        if (code == 0 && Json::accept(words)) return explained(words);
+        respond(problem(424, "not-made", "The run could not be explained", words));
+      });
   if (!started) respond(busy(started.error()));
+}
+
+// Viewers may ask for it, so it has nothing else of the explanation. It is kept, because judging
+// again takes a core from a live run.
+void Console::first_screen(const fs::path& run_dir, const HttpResponder& respond) {
+  if (const auto known = first_screens_.find(run_dir); known != first_screens_.end())
+    return respond(json_answer(known->second));
+  explain(run_dir, respond, [this, run_dir, respond](const std::string& text) {
+    const Json explanation = parse_shallow<Json>(text);
+    Json out = Json::object();
+    out["first_screen"] =
+        explanation.is_object() ? explanation.value("first_screen", Json()) : Json();
+    if (first_screens_.size() >= kMaxFirstScreensKept) first_screens_.clear();
+    first_screens_[run_dir] = out;
+    respond(json_answer(out));
+  });
 }
 
 // ---- bundle and report ----

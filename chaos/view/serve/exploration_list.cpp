@@ -9,8 +9,11 @@
 
 #include "chaos/base/text/shell_word.h"
 #include "chaos/explore/record/grid.h"
+#include "chaos/view/exploration/views.h"
+#include "chaos/view/serve/first_screens.h"
 #include "chaos/view/serve/limits.h"
 #include "chaos/view/serve/run_list.h"
+#include "common/base/json_text.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 
@@ -125,6 +128,10 @@ Json exploration_page(const ListedExploration& listed) {
   if (!listed.record) return out;
   const Exploration& exploration = *listed.record;
   const explore::Grid grid = grid_of(exploration);
+  const bool is_live = string_member(out, "state") == "live";
+  out["first_screen"] =
+      first_screen_json(exploration.ending.empty() ? open_exploration_screen(exploration, is_live)
+                                                   : exploration_first_screen(exploration));
   out["findings"] = findings_json(exploration, listed.folder);
   out["columns"] = grid.columns;
   out["rows"] = rows_json(grid.rows);

@@ -25,7 +25,7 @@ struct ListedExploration {
   Result<explore::Exploration> record = Error{};
 };
 
-// Its row in the list, and with that its findings, grid, cells and runs.
+// Its row in the list, and with that its first screen, findings, grid, cells and runs.
 [[nodiscard]] ordered_json exploration_row(const ListedExploration& listed);
 [[nodiscard]] ordered_json exploration_page(const ListedExploration& listed);
 

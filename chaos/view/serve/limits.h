@@ -44,6 +44,7 @@ inline constexpr std::size_t kMaxRunsListed = 2000;  // the newest
 inline constexpr std::size_t kMaxRunsWatched = 12;   // in memory
 inline constexpr Duration kWatchedAfterLastLook = seconds(60);
 inline constexpr std::size_t kMaxRecordFileBytes = 8 << 20;  // verdict.json, journal.json, ...
+inline constexpr std::size_t kMaxFirstScreensKept = 500;
 inline constexpr std::size_t kMaxViewers = 64;
 inline constexpr Duration kNewsInterval = milliseconds(500);  // sooner where somebody dies
 inline constexpr Duration kFullUpdateInterval = seconds(60);  // all of it again, against any drift

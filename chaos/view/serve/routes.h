@@ -18,6 +18,7 @@ enum class ApiOperation : std::uint8_t {
   GetRun,
   WatchRun,
   GetVerdict,
+  GetFirstScreen,
   GetExplanation,
   StopRun,
   MakeBundle,

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "chaos/experiment/sequence_text.h"
+#include "chaos/view/serve/first_screens.h"
 #include "chaos/view/serve/limits.h"
 #include "chaos/view/serve/watched_run.h"
 #include "common/json/json.h"
@@ -148,9 +149,10 @@ Json WatchedRun::plan_json() const {
 Json WatchedRun::schedule_json(std::int64_t now_us) const {
   const std::optional<std::int64_t> load_us = picture_.load_begin_us();
   if (!schedule_ || !load_us || state_ != RunState::Live) return nullptr;
-  Json next;
+  Json next, last;
   std::optional<std::pair<bool, std::int64_t>> nearest;
   for (const experiment::FaultInstance& fault : schedule_->instances) {
+    if (picture_.last_injected() == std::int64_t{fault.id}) last = fault_sentence(*plan_, fault);
     const std::int64_t due_ms = ms(*load_us) + fault.at_ms.value_or(0);
     const std::pair distance(due_ms < ms(now_us), std::abs(due_ms - ms(now_us)));
     if (picture_.injected().contains(fault.id) || (nearest && *nearest <= distance)) continue;
@@ -159,6 +161,7 @@ Json WatchedRun::schedule_json(std::int64_t now_us) const {
   }
   return {{"faults", schedule_->instances.size()},
           {"injected", picture_.injected().size()},
+          {"last", std::move(last)},
           {"next", std::move(next)},
           {"load_ends_ms", ms(*load_us) + std::int64_t{plan_->workload.duration_s} * 1000}};
 }
@@ -177,6 +180,13 @@ Json WatchedRun::stop_json() const {
                    {"for_ms", rule.for_ms}});
   }
   return out;
+}
+
+// A finished run has that of its report. A cluster without an experiment awaits no verdict.
+Json WatchedRun::unjudged_screen_json() const {
+  if (state_ == RunState::Broken) return first_screen_json(broken_run_screen(picture_));
+  if (state_ == RunState::Finished || !plan_) return nullptr;
+  return first_screen_json(live_run_screen(picture_, outline_.operation, caught_up_));
 }
 
 Json WatchedRun::read_json() const {
@@ -207,6 +217,7 @@ Json WatchedRun::facts_json(Instant now) const {
   const auto usual = p.usual_per_s(sees_sent ? PaymentStep::Sent : PaymentStep::Accepted);
   return {{"id", dir_.filename().string()},
           {"state", run_state_name(state_)},
+          {"first_screen", unjudged_screen_json()},
           {"begin_unix_ms", ms_or_null(p.begin_wall_us())},
           {"now_ms", ms(now_us)},
           {"begin_t_us", p.begin_us()},

@@ -146,8 +146,10 @@ void RunPicture::take_exit(const record::ExitedEvent& exited, std::int64_t at) {
 void RunPicture::take_fault(const record::FaultEvent& fault, std::int64_t at) {
   const std::string name = shortened(fault.name);
   const std::string_view moment = fault.moment, point = fault.point;
-  if (moment == "sent" && injected_.size() < kMaxFaultsFollowed)
-    injected_.insert(static_cast<std::int64_t>(fault.fault_id));
+  if (moment == "sent") {
+    last_injected_ = static_cast<std::int64_t>(fault.fault_id);
+    if (injected_.size() < kMaxFaultsFollowed) injected_.insert(*last_injected_);
+  }
   if (!supervised_) {
     if (name.starts_with('(')) return;  // "(chain)" or "(client)": no process is down
     // A tap holds or drops one message at its point, and stays up.

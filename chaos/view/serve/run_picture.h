@@ -96,6 +96,7 @@ class RunPicture {
   [[nodiscard]] std::optional<std::int64_t> load_begin_us() const { return load_begin_us_; }
   [[nodiscard]] const std::optional<Settings>& settings() const { return settings_; }
   [[nodiscard]] const std::set<std::int64_t>& injected() const { return injected_; }  // fault ids
+  [[nodiscard]] std::optional<std::int64_t> last_injected() const { return last_injected_; }
   [[nodiscard]] const Series& series() const { return series_; }
   [[nodiscard]] const RecentSeconds& recent() const { return recent_; }
   // Grows with every change of who is up or of the phase.
@@ -173,6 +174,7 @@ class RunPicture {
   std::optional<std::int64_t> load_begin_us_;
   std::optional<Settings> settings_;
   std::set<std::int64_t> injected_;
+  std::optional<std::int64_t> last_injected_;
   bool supervised_ = false;  // `up` and `down` events are written; otherwise only faults tell
 
   Series series_;

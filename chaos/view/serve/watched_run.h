@@ -62,6 +62,7 @@ class WatchedRun {
   [[nodiscard]] ordered_json schedule_json(std::int64_t now_us) const;
   [[nodiscard]] ordered_json read_json() const;
   [[nodiscard]] ordered_json stop_json() const;
+  [[nodiscard]] ordered_json unjudged_screen_json() const;
 
   std::filesystem::path dir_;
   RunState state_ = RunState::Live;
