@@ -97,7 +97,8 @@ async function come_in(browser, size, link) {
   const page = await context.newPage();
   const problems = [];
   // The planted runs have a verdict but no records, so they cannot be explained.
-  const expected = (message) => /-nightly-00ff\/explanation$/.test(message.location().url);
+  const expected = (message) =>
+      /-nightly-00ff\/(explanation|first-screen)$/.test(message.location().url);
   page.on("console", (message) => {
     if (message.type() === "error" && !expected(message)) problems.push(message.text());
   });
@@ -151,6 +152,16 @@ async function look(view, moment, tile = "[data-answer]", count = 3) {
   await page.screenshot({path: join(folder, `${size}-${moment}.png`)});
 }
 
+// The three answers of the first screen in this tile.
+async function first_screen({page, size}, what, tile) {
+  await page.locator(`${tile} dl.first`).waitFor({timeout: PATIENCE_MS});
+  const answers = await page.locator(`${tile} dd`).allInnerTexts();
+  check(
+      `${size}: ${what} says what happened, how strong the test was and what to do next`,
+      answers.length === 3 && answers.every((text) => text.length > 15), answers.join(" | "));
+  return answers.join(" | ");
+}
+
 // ---- the story ----
 
 async function start_run(view, link) {
@@ -172,6 +183,11 @@ async function loss(views) {
   await all(({page}) => level(page, "money", ["good"]));
   await all(({page}) => page.locator(".schedule", {hasText: /load left.*Next fault/}).waitFor());
   await all((view) => look(view, "1-before"));
+  await all(async (view) => {
+    const words = await first_screen(view, "a live run", ".so-far");
+    check(`${view.size}: a live run suggests no pass`, !/pass|held/i.test(words), words);
+  });
+  await look(views[0], "1-so-far", ".so-far", 1);
   await all(({page}) => level(page, "go", ["bad"]));
   await all(({page}) => level(page, "money", ["bad"]));
   await all(({page}) => page.locator(".tile", {hasText: "planned outage"}).waitFor());
@@ -253,13 +269,17 @@ async function stop({page}, link) {
 }
 
 async function end(views) {
+  const told = new Set();
   for (const view of views) {
     await view.page.locator(".state .badge", {hasText: /pass|fail|inconclusive/}).waitFor({
       timeout: PATIENCE_MS
     });
+    told.add(await first_screen(view, "a finished run", ".result"));
+    await view.page.locator(".so-far").waitFor({state: "hidden"});
     await look(view, "4-end", ".result", 1);
     await accessible(view, "a finished run");
   }
+  check("a viewer has the same first screen as an operator", told.size === 1, [...told].join("; "));
   const {page} = views[0];
   // Back into the first loss, by the keyboard.
   const lost = await page.evaluate(async () => {
@@ -297,6 +317,25 @@ async function trends({page, size}, link) {
   await page.locator(".state .badge", {hasText: "fail"}).waitFor();
   await page.locator(".result", {hasText: "The run violated no-duplicate-payment"}).waitFor();
   check(`${size}: its sign opens the run`, page.url().includes("20261117T010203Z"), page.url());
+}
+
+// A stored exploration that passed, and the same one before its end.
+async function exploration(views, link) {
+  const stored = join(here, "../released/b17fcfc2/exploration-pass.tar.xz");
+  execFileSync("tar", ["-xf", stored, "-C", runs]);
+  const file = join(runs, "exploration-pass/explore.json");
+  for (const view of views) {
+    await view.page.goto(`${link.origin}/#/exploration/exploration-pass`);
+    await first_screen(view, "a finished exploration", ".result.good");
+    await look(view, "exploration", ".result", 1);
+    await accessible(view, "an exploration");
+  }
+  writeFileSync(file, JSON.stringify({...JSON.parse(readFileSync(file, "utf8")), ending: ""}));
+  for (const view of views) {
+    const words = await first_screen(view, "an exploration before its end", ".result:not(.good)");
+    check(`${view.size}: it suggests no pass`, !/pass|held/i.test(words), words);
+    await look(view, "exploration-live", ".result", 1);
+  }
 }
 
 const PAGES = {
@@ -341,6 +380,7 @@ try {
   await lever(views, link);
   await stop(views[0], link);
   await other_pages(views, link);
+  await exploration(views, link);
   for (const {size, problems} of views)
     check(`${size}: no error`, problems.length === 0, problems.join("; "));
   const ended = new Promise((done) => server.once("exit", done));

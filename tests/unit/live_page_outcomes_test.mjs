@@ -68,19 +68,30 @@ test("a finished run opens with its result in a sentence, without a whole hash",
   });
   const failed = verdictOf("fail", {reasons: [`order ${"ab".repeat(32)} is wrong`]});
   assert.equal(resultOf(FINISHED, failed).sentence, "order abababababab… is wrong");
-  const explained = {verdict: "fail", summary: "1 of 57 payments was paid twice."};
-  assert.equal(resultOf(FINISHED, failed, explained).sentence, explained.summary);
+});
+
+test("the server's first screen is shown, unless it is better than the stored verdict", () => {
+  const words = {pass: "Passed", inconclusive: "Inconclusive", fail: "Failed"};
+  const order = Object.keys(words);
+  for (const [i, stored] of order.entries()) {
+    for (const [k, result] of order.entries()) {
+      const {word, screen} = resultOf(FINISHED, verdictOf(stored), {result});
+      assert.deepEqual([word, screen !== undefined], [words[order[Math.max(i, k)]], k >= i]);
+    }
+    assert.equal(resultOf(FINISHED, verdictOf(stored), {result: "running"}).screen, undefined);
+  }
+  assert.equal(resultOf(FINISHED, null, {result: "pass"}).level, "unknown");
 });
 
 test("the result is that of the stored verdict, and never good without one", () => {
   const failed = verdictOf("fail", {invariants: [{id: "exact-amounts", status: "fail"}]});
-  const {level, sentence} = resultOf(FINISHED, failed, {verdict: "pass", summary: "All is well."});
+  const {level, sentence} = resultOf(FINISHED, failed, {result: "pass", happened: "All is well."});
   assert.deepEqual([level, sentence], ["bad", "The run violated exact-amounts"]);
   for (const verdict of [undefined, null, {}, verdictOf("live")])
     assert.equal(resultOf(FINISHED, verdict).level, "unknown");
-  const broken = resultOf({state: "broken", not_started: "etcd was not found"}, verdictOf("pass"));
-  assert.equal(broken.level, "bad");
-  assert.match(broken.sentence, /did not start: etcd was not found/);
+  const first_screen = {result: "no verdict"};
+  const broken = resultOf({state: "broken", first_screen}, verdictOf("pass"), {result: "pass"});
+  assert.deepEqual([broken.level, broken.screen], ["bad", first_screen]);
 });
 
 test("a comparison shows what changed, and aligns runs at the start of their load", () => {

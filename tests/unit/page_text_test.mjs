@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import {readFileSync} from "node:fs";
 import {test} from "node:test";
 
-import {element, say} from "../../chaos/view/serve/web/dom.js";
+import {element, firstScreen, say} from "../../chaos/view/serve/web/dom.js";
 
 const OVERRIDDEN = "a\u202eb\\\u2067", SHOWN = "a\\u202eb\\\\u2067";
 
@@ -24,4 +24,15 @@ test("the live page shows each override as an escape, and keeps the values of it
   say(made, OVERRIDDEN);
   assert.deepEqual([made.title, made.children, made.textContent], [SHOWN, [SHOWN, 7], SHOWN]);
   assert.equal(made.value, OVERRIDDEN);
+});
+
+test("the sentences of a first screen stay text, and only backticks make an element", () => {
+  globalThis.document = {
+    createElement: (tag) => ({tag, setAttribute() {}, append(...all) { this.children = all; }})
+  };
+  const flat = (node) => typeof node === "string" ? node : [node.tag, ...node.children.map(flat)];
+  const list = firstScreen({happened: "<img src=x>", strength: OVERRIDDEN, next: "Run `<b>`."});
+  assert.deepEqual(
+      list.children.filter(({tag}) => tag === "dd").map(flat),
+      [["dd", "<img src=x>"], ["dd", SHOWN], ["dd", "Run ", ["code", "<b>"], "."]]);
 });

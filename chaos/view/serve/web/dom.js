@@ -1,6 +1,7 @@
 // Making elements and asking the server.
 //
 // Invariant: every text becomes a text node, whoever wrote it; nothing here takes HTML.
+import {shortHashes} from "./moment.js";
 import {outcomeOf} from "./outcomes.js";
 
 // A direction override could reorder the text around it, so it is shown as its escape.
@@ -30,6 +31,22 @@ const quiet = (words) => element("p", {class: "quiet"}, words);
 const failure = (words) => element("p", {class: "notice bad"}, words);
 const runAddress = (id) => `#/run/${encodeURIComponent(id)}`;
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+
+// Shortens hashes, and sets `this` as code.
+const prose = (text) => shortHashes(text).split(/`([^`]+)`/)
+                            .map((part, i) => i % 2 === 0 ? part : element("code", {}, part));
+
+const FIRST_QUESTIONS = {
+  happened: "What happened",
+  strength: "How strong the test was",
+  next: "What to do next"
+};
+
+// The three answers of a first screen, in the server's words.
+const firstScreen = (screen) => element(
+    "dl", {class: "first"},
+    Object.entries(FIRST_QUESTIONS).flatMap(
+        ([key, question]) => [element("dt", {}, question), element("dd", {}, prose(screen[key]))]));
 
 // Changes only what differs: a selection, a focus or a screen reader's place survive.
 function say(node, words) {
@@ -111,5 +128,5 @@ function badge(run, outcome = outcomeOf) {
 const wallTime = (time) =>
     new Date(time).toLocaleString([], {dateStyle: "medium", timeStyle: "short"});
 
-export {ask, badge, button, confirmed, element, failure, list, notify, pathOf, post, quiet,
-        runAddress, say, sleep, slowly, stopConfirmed, table, visible, wallTime};
+export {ask, badge, button, confirmed, element, failure, firstScreen, list, notify, pathOf, post,
+        prose, quiet, runAddress, say, sleep, slowly, stopConfirmed, table, visible, wallTime};

@@ -2,9 +2,10 @@
 //
 // Invariant: the sentences and the grid are the server's, which the terminal and the report share.
 // The page follows explore.json, which changes after each run.
-import {ask, badge, button, element, list, pathOf, quiet, runAddress, say, table} from "./dom.js";
+import {ask, badge, button, element, firstScreen, list, pathOf, prose, quiet, runAddress, say,
+        table} from "./dom.js";
 import {Polled} from "./lists.js";
-import {capital, shortHashes, span} from "./moment.js";
+import {capital, span} from "./moment.js";
 import {explorationOutcome} from "./outcomes.js";
 import {maySee} from "./rules.js";
 
@@ -19,29 +20,27 @@ const LOOKS = {
 
 const runLink = (id, words) => id ? element("a", {href: runAddress(id)}, words) : null;
 
-// Shortens hashes, and sets `this` as code.
-const prose = (text) => shortHashes(text).split(/`([^`]+)`/)
-                            .map((part, i) => i % 2 === 0 ? part : element("code", {}, part));
-
 function progressOf({state, cells = []}) {
   if (state !== "live" || cells.length === 0) return null;
-  const tried = cells.filter(({status}) => status !== "not tried").length;
-  const words = `${tried} of ${cells.length} cells tried`;
-  return element(
-      "p", {}, element("progress", {value: tried, max: cells.length, "aria-label": words}),
-      ` ${words}`);
+  const value = cells.filter(({status}) => status !== "not tried").length;
+  return element("progress", {value, max: cells.length, "aria-label": "Faults tried"});
 }
 
-function resultTile(exploration) {
+// One that cannot be read has no first screen. `latest` is the element for its latest fault.
+function resultTile(exploration, latest) {
   const {level, word} = explorationOutcome(exploration);
-  const {state, summary, effort, current_run} = exploration;
-  const stopped = state === "broken" ? " It is not running. `roulette explore` continues it." : "";
+  const {first_screen, summary, current_run} = exploration;
   return element(
       "section", {class: `tile result ${level}`}, element("h2", {}, capital(word)),
-      element("p", {}, element("strong", {}, summary)), progressOf(exploration),
-      element(
-          "span", {class: "detail"}, prose(`${effort ?? ""}${stopped} `),
-          runLink(current_run, "Watch the current run")));
+      first_screen ? firstScreen(first_screen) : element("p", {}, element("strong", {}, summary)),
+      progressOf(exploration),
+      element("span", {class: "detail"}, latest, runLink(current_run, "Watch the current run")));
+}
+
+// A run tries many cells, and only its own records say which one it has reached.
+async function latestFault({current_run}) {
+  const run = current_run ? await ask(pathOf("runs", current_run)).catch(() => null) : null;
+  return run?.read.whole && run.schedule?.last ? `Latest fault: ${run.schedule.last}. ` : "";
 }
 
 function findingCard({name, text, cause, faults, remedy, command, run}, index) {
@@ -110,10 +109,16 @@ function gridElements(exploration) {
   ];
 }
 
-function runsTable({runs}) {
-  const rows = runs.map(({id, purpose, cells, verdict, summary, took_s}, i) => [
+// explore.json lists a run from its start, as an error that has taken no time.
+function runState(exploration, verdict, took_s) {
+  if (verdict !== "error") return "finished";
+  return exploration.state === "live" && took_s === 0 ? "live" : "broken";
+}
+
+function runsTable(exploration) {
+  const rows = exploration.runs.map(({id, purpose, cells, verdict, summary, took_s}, i) => [
     runLink(id, `Run ${i + 1}`) ?? `Run ${i + 1}`,
-    badge({state: verdict === "error" ? "broken" : "finished", verdict}), purpose, String(cells),
+    badge({state: runState(exploration, verdict, took_s), verdict}), purpose, String(cells),
     span(took_s * 1000), prose(summary)
   ]);
   return rows.length === 0 ?
@@ -140,10 +145,12 @@ class ExplorationView extends Polled {
 
   async refresh() {
     const exploration = await ask(pathOf("explorations", this.subject));
+    this.latest ??= element("span");
+    say(this.latest, await latestFault(exploration));
     if (!this.changed(exploration)) return;
     say(this.heading, exploration.title || exploration.id);
     this.body.replaceChildren(
-        resultTile(exploration),
+        resultTile(exploration, this.latest),
         ...(exploration.state === "unreadable" ? [] : detailsOf(exploration)));
   }
 }

@@ -13,7 +13,7 @@ const OUTCOMES = {
   broken: {level: "bad", sign: "!", word: "no verdict"},
   finished: {level: "idle", sign: "–", word: "finished"},
 };
-const VERDICTS = ["pass", "fail", "inconclusive"];
+const VERDICTS = ["pass", "inconclusive", "fail"];  // the worst last
 const MOST_WORDS = 110, MOST_NAMES = 2;
 
 // The name of its outcome. What was violated before somebody stopped it counts.
@@ -81,30 +81,32 @@ function tally(runs) {
 
 const OPENINGS = {pass: "Passed", fail: "Failed", inconclusive: "Inconclusive"};
 
-// The opening of a finished run's page: {level, word, sentence, detail}. `verdict` is undefined
-// while it is being read, and null if it cannot be read. `explained` is from `roulette explain`.
-function resultOf(run, verdict, explained) {
-  if (run.state === "broken") {
-    const sentence = run.not_started ? `The run did not start: ${run.not_started}` :
-                                       "The run ended without a verdict";
-    return {level: "bad", word: "No verdict", sentence, detail: "Nothing was proven. Run it again."};
-  }
+// The opening of an ended run's page: {level, word}, with the server's first `screen`, or without
+// one a `sentence`; either may have a `detail`. `verdict` is undefined while it is being read, and
+// null if it cannot be read. `screen` comes from checking the records again, which may give another
+// result than the stored one: the worse counts.
+function resultOf(run, verdict, screen) {
+  if (run.state === "broken") return {level: "bad", word: "No verdict", screen: run.first_screen};
   if (!Object.hasOwn(OPENINGS, verdict?.verdict)) {
     const sentence = verdict === undefined ? "Reading the verdict" : "The verdict cannot be read";
     return {level: "unknown", word: "Unknown", sentence, detail: ""};
+  }
+  if (VERDICTS.indexOf(screen?.result) >= VERDICTS.indexOf(verdict.verdict)) {
+    const detail = screen.result === verdict.verdict ?
+        "" :
+        "Checking the records again gave a worse result than verdict.json has. The worse counts.";
+    return {level: OUTCOMES[screen.result].level, word: OPENINGS[screen.result], screen, detail};
   }
   const {load, faults, invariants, reasons} = verdict;
   const {operations} = run.plan.labels;
   const done = `${number(load.settled)} of ${number(load.requested)} ${operations} completed`;
   const violated = invariants.filter((one) => one.status === "fail").map((one) => one.id);
   const failed = violated.length > 0 ? `The run violated ${violated.join(", ")}` : reasons[0];
-  // `explain` checks the records again, and newer rules may give another result.
-  const summary = explained?.verdict === verdict.verdict ? explained.summary : undefined;
   const injected = `${faults.proven} of ${plural(faults.requested, "planned fault")} confirmed.`;
   return {
     level: OUTCOMES[verdict.verdict].level,
     word: OPENINGS[verdict.verdict],
-    sentence: shortened(summary ?? failed ?? done),
+    sentence: shortened(failed ?? done),
     detail: `${verdict.verdict === "pass" ? "Every required invariant held" : done}. ${injected}`
   };
 }

@@ -1,9 +1,9 @@
-// What the page shows of a run that has ended: the result in a sentence, the timeline of the
+// What the page shows of a run that has ended: its first screen, the timeline of the
 // operation that failed, and the verdict's details.
 //
-// Invariant: the result is that of verdict.json. Hashes and addresses are shortened; the report and
-// the records have them in full.
-import {element, list, table} from "./dom.js";
+// Invariant: the result is never better than that of verdict.json. Hashes and addresses are
+// shortened; the report and the records have them in full.
+import {element, firstScreen, list, table} from "./dom.js";
 import {loadStart, plural, shortHashes, span} from "./moment.js";
 import {resultOf} from "./outcomes.js";
 
@@ -26,15 +26,17 @@ function timeline(run, steps) {
   ];
 }
 
+// `explained` has `first_screen`, and for those who may see a timeline also `story` and `reasons`.
 function resultElements(run, verdict, explained) {
-  const {level, word, sentence, detail} = resultOf(run, verdict, explained);
-  const remedies = new Set(explained?.reasons.map((reason) => reason.remedy).filter(Boolean));
+  const {level, word, screen, sentence, detail} = resultOf(run, verdict, explained?.first_screen);
+  const remedies = new Set(explained?.reasons?.map((reason) => reason.remedy)
+                               .filter((remedy) => remedy && !screen?.next.includes(remedy)));
   return [
     element(
         "section", {class: `tile result ${level}`}, element("h2", {}, word),
-        element("p", {}, element("strong", {}, sentence)),
+        screen ? firstScreen(screen) : element("p", {}, element("strong", {}, sentence)),
         element("span", {class: "detail"}, detail)),
-    ...timeline(run, explained?.story ?? []), ...section("What to do", [...remedies])
+    ...timeline(run, explained?.story ?? []), ...section("Further remedies", [...remedies])
   ];
 }
 

@@ -4,11 +4,11 @@
 // Invariant: what is shown is of one moment, and says which; while the server is silent no answer
 // stays green. A page that looks back keeps listening, and says that it looks back.
 import {drawRun} from "./chart.js";
-import {ask, badge, button, element, notify, pathOf, post, say, sleep, slowly, stopConfirmed,
-        table, visible} from "./dom.js";
+import {ask, badge, button, element, firstScreen, notify, pathOf, post, say, sleep, slowly,
+        stopConfirmed, table, visible} from "./dom.js";
 import {absencesOf, answersAt, capital, clock, loadStart, momentAt, number, scheduleSentence,
         span} from "./moment.js";
-import {outcomeOf} from "./outcomes.js";
+import {outcomeOf, resultOf} from "./outcomes.js";
 import {detailElements, resultElements} from "./result.js";
 import {governed, may, maySee} from "./rules.js";
 import {act} from "./signing.js";
@@ -66,7 +66,7 @@ class RunView {
     this.run = null;
     this.problem = "";  // of the last request for the run
     this.refusal = "";  // of the last thing that the user asked for
-    this.verdict = undefined;  // not asked for yet; null: it cannot be read
+    this.result = undefined;  // "pass", "fail" or "inconclusive", once it is known
     this.cursor = null;  // null: now, or the end
     this.span_ms = SPANS[0][1];
     this.heard_at = performance.now();
@@ -114,15 +114,18 @@ class RunView {
     parts.time.after(parts.answers);  // they appear when the slider moves, and must not shift it
     parts.result.replaceChildren(...resultElements(run));
     if (run.state !== "finished") return;
-    const verdict = this.verdict = await ask(`${path}/verdict`).catch(() => null);
+    const verdict = await ask(`${path}/verdict`).catch(() => null);
+    this.result = verdict?.verdict;
     parts.result.replaceChildren(...resultElements(run, verdict));
     if (verdict === null) return;
-    parts.details.replaceChildren(...detailElements(verdict));
-    if (!maySee()) return;
-    parts.downloads.append(this.download("report"), this.download("bundle"));
-    if (verdict.verdict === "pass") return;
+    parts.details.replaceChildren(element(
+        "details", {}, element("summary", {}, "Strength, coverage and findings"),
+        detailElements(verdict)));
+    if (maySee()) parts.downloads.append(this.download("report"), this.download("bundle"));
+    const what = maySee() && verdict.verdict !== "pass" ? "explanation" : "first-screen";
     await this.attempt(async () => {
-      const explained = await slowly(() => ask(`${path}/explanation`));
+      const explained = await slowly(() => ask(`${path}/${what}`));
+      this.result = resultOf(run, verdict, explained.first_screen).screen?.result ?? this.result;
       parts.result.replaceChildren(...resultElements(run, verdict, explained));
     });
   }
@@ -163,6 +166,7 @@ class RunView {
       result: element("div"),
       answers: element("div", {class: "tiles"}, tiles.map((tile) => tile.box)),
       schedule: element("p", {class: "schedule", hidden: true}),
+      so_far: element("section", {class: "tile so-far idle", hidden: true}),
       time: element(
           "div", {class: "row time"}, slider, moment, now,
           element("span", {class: "spans"}, spans)),
@@ -175,8 +179,8 @@ class RunView {
     };
     main.replaceChildren(
         element("div", {class: "head"}, parts.title, parts.state, parts.stop), parts.notice,
-        parts.result, parts.answers, parts.schedule, parts.time, parts.flow_title, parts.flow,
-        canvas, parts.limits, parts.absences, parts.downloads, parts.details);
+        parts.result, parts.answers, parts.schedule, parts.so_far, parts.time, parts.flow_title,
+        parts.flow, canvas, parts.limits, parts.absences, parts.downloads, parts.details);
     slider.addEventListener(
         "input", () => this.go_to(Number(slider.value) / 1000 * this.run.now_ms));
     canvas.addEventListener("pointerdown", (event) => {
@@ -210,12 +214,13 @@ class RunView {
     parts.answers.hidden = ended && !back;
     for (const tile of parts.tiles) this.answer(tile, answers[tile.name]);
     notify(parts.schedule, silent_ms > 3000 ? "" : scheduleSentence(run));
-    const outcome = {state: run.state, verdict: this.verdict?.verdict};
+    const outcome = {state: run.state, verdict: this.result};
     const sign = live ? SIGNS[answers.money.level] : outcomeOf(outcome).sign;
     // A hidden tab is not kept up to date, so its title gives no answer.
     document.title =
         visible(`${live && document.hidden ? "" : `${sign} `}${run.plan.title ?? run.id}`);
     this.show_head(outcome, live, silent_ms);
+    this.show_so_far(live && silent_ms <= 3000 ? run.first_screen : null);
     this.show_time(ms, live, back);
     this.show_flow(momentAt(run, ms), live && !back);
     this.show_limits(live && !back);
@@ -238,6 +243,14 @@ class RunView {
     parts.state.replaceChildren(
         lost ? element("span", {class: "badge unknown"}, "connection lost") : badge(outcome));
     parts.stop.hidden = !live || !may("operator");
+  }
+
+  show_so_far(screen) {
+    const {so_far} = this.parts, key = JSON.stringify(screen);
+    if (key === this.so_far_key) return;
+    this.so_far_key = key;
+    so_far.hidden = !screen;
+    if (screen) so_far.replaceChildren(element("h2", {}, "No verdict yet"), firstScreen(screen));
   }
 
   show_time(ms, live, back) {
