@@ -18,6 +18,8 @@ const LOOKS = {
   "violated": {level: "bad", sign: "✕"}
 };
 
+const TERMS = "A cell is one planned fault. It has held if the system survived it.";
+
 const runLink = (id, words) => id ? element("a", {href: runAddress(id)}, words) : null;
 
 function progressOf({state, cells = []}) {
@@ -151,6 +153,7 @@ class ExplorationView extends Polled {
     say(this.heading, exploration.title || exploration.id);
     this.body.replaceChildren(
         resultTile(exploration, this.latest),
+        exploration.state === "finished" || exploration.verdict === "fail" ? quiet(TERMS) : "",
         ...(exploration.state === "unreadable" ? [] : detailsOf(exploration)));
   }
 }

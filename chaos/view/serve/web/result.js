@@ -3,11 +3,13 @@
 //
 // Invariant: the result is never better than that of verdict.json. Hashes and addresses are
 // shortened; the report and the records have them in full.
-import {element, firstScreen, list, table} from "./dom.js";
+import {element, firstScreen, list, quiet, table} from "./dom.js";
 import {loadStart, plural, shortHashes, span} from "./moment.js";
 import {resultOf} from "./outcomes.js";
 
 const STEPS_SHOWN = 40;
+const TERMS = "A part is a component of the tested system. It is hit when a fault is injected " +
+    "into it. A point is a step of an operation at which a fault can be aimed.";
 
 const section = (heading, lines) =>
     lines.length === 0 ? [] : [element("h2", {}, heading), list(lines.map(shortHashes))];
@@ -36,6 +38,7 @@ function resultElements(run, verdict, explained) {
         "section", {class: `tile result ${level}`}, element("h2", {}, word),
         screen ? firstScreen(screen) : element("p", {}, element("strong", {}, sentence)),
         element("span", {class: "detail"}, detail)),
+    screen && verdict?.strength ? quiet(TERMS) : "",
     ...timeline(run, explained?.story ?? []), ...section("Further remedies", [...remedies])
   ];
 }
