@@ -17,8 +17,8 @@ import urllib.request
 
 import systemd_root
 from ports import free_ports
-from run_tool import (PATIENCE, TOOL, NodeRpc, alive, children_of, fresh_runs, main, paid_twice,
-                      program, records, run_folder, stat_of, wait_for)
+from run_tool import (PATIENCE, TOOL, NodeRpc, alive, fresh_runs, main, paid_twice, program,
+                      records, run_folder, stat_of, wait_for)
 
 HERE = pathlib.Path(__file__).resolve().parent
 SERVICE = HERE.parents[1] / "chaos/experiments/payout/payout_service.py"
@@ -119,8 +119,8 @@ class Payout(unittest.TestCase):
         """As its owner does; the tool finds it by its pid file. It talks to the node by the tap."""
         place = f"127.0.0.1:{self.tap_port}"
         with open(self.folder / "tap.log", "w") as log:
-            subprocess.Popen([TOOL, "tap", "serve", place, f"127.0.0.1:{self.rpc_port}"],
-                             stdout=log, stderr=log, start_new_session=True)
+            self.tap = subprocess.Popen([TOOL, "tap", "serve", place, f"127.0.0.1:{self.rpc_port}"],
+                                        stdout=log, stderr=log, start_new_session=True)
         wait_for(lambda: connects(self.tap_port), 20, "the tap stands")
         self.launch([PYTHON, self.program, order, "--port", str(self.port), "--node", place,
                      "--cookie", "node/regtest/.cookie", "--books", "books.sqlite", "--pid-file",
@@ -245,9 +245,8 @@ class Payout(unittest.TestCase):
         """The run stops at once, does not fail, and says that the tap is gone."""
         run = self.start_endless_run()
         before = self.service()
-        (tap,) = [pid for pid in children_of(run.pid)
-                  if b"\0tap\0serve\0" in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes()]
-        os.kill(tap, 9)
+        self.tap.kill()
+        self.tap.wait()
         self.assertEqual(run.wait(60 * PATIENCE), 2, (self.folder / "tool.log").read_text())
         journal = json.loads((run_folder(self.folder / "runs") / "journal.json").read_text())
         self.assertTrue(journal["interrupted"])
