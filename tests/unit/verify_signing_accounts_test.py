@@ -99,6 +99,18 @@ class Threshold(Accounts):
         run.stalls = [("loop", 6000, 6100)]
         self.is_open(run, "member-still-waiting")
 
+    def test_a_probe_outlasts_two_signatures_of_a_slow_signer(self):
+        for took_ms in (500, 1100):
+            run = threshold_probe("SIGSTOP", outage_ms=1900)
+            for one in run.between(7100):
+                one["end"] = one["at"] + took_ms
+            for one in run.between(0, 3900):
+                one["end"] = one["at"] + took_ms
+            run.between(5000, 7100, result="signed", end=7150)
+            self.judge(run)
+            self.assertEqual("probe-shorter-than-signing" in self.found("doubt"), took_ms > 1000,
+                             self.screen)
+
     def test_a_member_that_is_busy_has_not_refused(self):
         run = threshold_probe()
         run.between(5000, 7000, result={"status": 429, "told": "unknown"})

@@ -39,9 +39,10 @@ extensions:
           body: {digest: "{digest_hex}"}
           signature: /signature
         objectives: {outage_ms: 5000}
-    workload: {rate_per_s: 1, duration_s: 20, undisturbed_s: 2}
+    # The probe leaves a backlog. Without these 35 s, it would set the usual time of a signature.
+    workload: {rate_per_s: 1, duration_s: 53, undisturbed_s: 35}
     faults:
       # Long enough for several requests to wait at the remaining member, also on a slow machine.
       # After a kill, that member would keep its peers' old nonces and not sign again. Its silence
       # would then prove nothing.
-      - {probe: threshold-enforced, trigger: {at_ms: 2500}, hold_ms: 13000, signal: SIGSTOP}
+      - {probe: threshold-enforced, trigger: {at_ms: 35500}, hold_ms: 13000, signal: SIGSTOP}

@@ -23,7 +23,14 @@ constexpr char kEveryMemberClaim[] = "threshold-of-every-member";
 constexpr int kTooManyRequests = 429;
 
 // How far a request came on its way to being evidence.
-enum class Reach : std::uint8_t { Nobody, UnknownServer, StillWaiting, NoControl, Evidence };
+enum class Reach : std::uint8_t {
+  Nobody,
+  UnknownServer,
+  StillWaiting,
+  SlowSigner,
+  NoControl,
+  Evidence
+};
 
 // A stretch below the threshold.
 struct Shortage {
@@ -176,8 +183,12 @@ class ThresholdCheck {
     // A member that is busy with earlier requests has made no attempt at this one.
     const bool was_busy = judged_.has_claims() && request.status == kTooManyRequests;
     const bool declined = names_member || (has_ended && !was_busy && is_own_answer(request));
-    if (!declined && waited.to - waited.from < enough_us_)
-      return was_busy ? Reach::StillWaiting : Reach::Nobody;
+    if (const std::int64_t waited_us = waited.to - waited.from;
+        !declined && waited_us < enough_us_) {
+      if (was_busy) return Reach::StillWaiting;
+      return judged_.has_claims() && waited_us > history_.outage_limit_us() ? Reach::SlowSigner
+                                                                            : Reach::Nobody;
+    }
     if (!judged_.has_claims()) return Reach::Evidence;
     if (!names_member && !direct_.contains(request.coordinator.str())) return Reach::UnknownServer;
     // A member may sign alone only when it has given up on its peers.
@@ -220,6 +231,8 @@ class ThresholdCheck {
     }
     if (furthest == Reach::UnknownServer) return judge::Finding("threshold-endpoint-unknown");
     if (furthest == Reach::StillWaiting) return judge::Finding("member-still-waiting");
+    if (furthest == Reach::SlowSigner)
+      return {"probe-shorter-than-signing", {{"needed_ms", enough_us_ / 1000}}};
     if (furthest == Reach::NoControl) return judge::Finding("refusal-without-control");
     return judge::Finding("nothing-fresh-reached-signer");
   }

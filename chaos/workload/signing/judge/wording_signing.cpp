@@ -211,6 +211,11 @@ std::span<const judge::Wording> signing_wording() {
        "and might have signed alone after that",
        "Make the probe's `hold_ms` and the request's `timeout_ms` longer than `outage_ms`, or than "
        "the member's timeouts for all of its peers together."},
+      {"probe-shorter-than-signing",
+       "no request waited at the remaining member for {needed_ms} ms, which is twice the median "
+       "time of a signature in this run",
+       "Make the probe's `hold_ms` and the request's `timeout_ms` longer than that. If the backlog "
+       "after the probe has raised the median, let the load run for longer before it."},
       {"refusal-without-control",
        "the URL that declined was not seen to sign both just before the probe and after it, so it "
        "may decline everything",
