@@ -1144,6 +1144,7 @@ TEST_CASE("a probe without evidence is a lasting doubt only if its cause is one"
     return lasting_doubt(service.workload, verdict) != nullptr;
   };
   CHECK_FALSE(lasts("nothing-fresh-reached-signer", false));
+  CHECK_FALSE(lasts("probe-shorter-than-signing", false));
   CHECK(lasts("refusal-without-control", false));
   CHECK_FALSE(lasts("refusal-without-control", true));
 }

@@ -15,8 +15,9 @@ HARMLESS_DOUBTS = {
     # Signing:
     "floor-signed", "last-slot-not-refused", "load-fell-behind", "member-still-waiting",
     "no-conflict-across-kill", "no-conflict-refused", "no-returned-member-needed",
-    "nothing-fresh-reached-signer", "p99-unmeasured", "slow-while-observed",
-    "standby-did-not-refuse", "success-unmeasured", "threshold-endpoint-unknown"}
+    "nothing-fresh-reached-signer", "p99-unmeasured", "probe-shorter-than-signing",
+    "slow-while-observed", "standby-did-not-refuse", "success-unmeasured",
+    "threshold-endpoint-unknown"}
 # A stop causes these even in a correct system, unless they were already overdue.
 UNFINISHED_DOUBTS = {
     "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",

@@ -171,6 +171,7 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
                          "no-returned-member-needed",
                          "nothing-fresh-reached-signer",
                          "p99-unmeasured",
+                         "probe-shorter-than-signing",
                          "slow-while-observed",
                          "standby-did-not-refuse",
                          "success-unmeasured",

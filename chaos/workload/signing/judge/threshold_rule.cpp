@@ -26,8 +26,8 @@ constexpr int kTooManyRequests = 429;
 enum class Reach : std::uint8_t {
   Nobody,
   UnknownServer,
-  StillWaiting,
   SlowSigner,
+  StillWaiting,
   NoControl,
   Evidence
 };
@@ -186,8 +186,8 @@ class ThresholdCheck {
     if (const std::int64_t waited_us = waited.to - waited.from;
         !declined && waited_us < enough_us_) {
       if (was_busy) return Reach::StillWaiting;
-      return judged_.has_claims() && waited_us > history_.outage_limit_us() ? Reach::SlowSigner
-                                                                            : Reach::Nobody;
+      const bool is_slow = enough_us_ != judge::kForever && waited_us > history_.outage_limit_us();
+      return judged_.has_claims() && is_slow ? Reach::SlowSigner : Reach::Nobody;
     }
     if (!judged_.has_claims()) return Reach::Evidence;
     if (!names_member && !direct_.contains(request.coordinator.str())) return Reach::UnknownServer;
