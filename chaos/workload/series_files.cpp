@@ -48,7 +48,8 @@ Result<std::vector<std::filesystem::path>> series_files(const std::filesystem::p
 }
 
 Status read_series_lines(const std::filesystem::path& file,
-                         const std::function<void(record::FieldReader&)>& take) {
+                         const std::function<void(record::FieldReader&)>& take,
+                         const char* remedy) {
   bool is_intact = true, follows_torn_line = false;
   std::int64_t version = record::kRecordVersion;
   const auto take_checked = [&](record::FieldReader& line) {
@@ -66,8 +67,7 @@ Status read_series_lines(const std::filesystem::path& file,
     return Error{ErrorKind::Preflight, file.string() + " has version " + std::to_string(version) +
                                            ": use the release that wrote it, or another series"};
   if (read == record::LinesRead::All && is_intact) return {};
-  return Error{ErrorKind::Preflight,
-               file.string() + " cannot be read: restore it, or remove it to forget that run"};
+  return Error{ErrorKind::Preflight, file.string() + " cannot be read: restore it, or " + remedy};
 }
 
 Status write_series_file(const std::filesystem::path& folder, const std::string& run,

@@ -27,7 +27,8 @@ inline constexpr std::uintmax_t kMaxSeriesBytes = std::uintmax_t{64} << 20;  // 
 // what the line said would be forgotten. Only an incomplete last line is passed over, as a run that
 // was killed leaves it.
 [[nodiscard]] Status read_series_lines(const std::filesystem::path& file,
-                                       const std::function<void(record::FieldReader&)>& take);
+                                       const std::function<void(record::FieldReader&)>& take,
+                                       const char* remedy = "remove it to forget that run");
 // Replaces the file of that run, whole or not at all, with the lines that `fill` writes.
 [[nodiscard]] Status write_series_file(const std::filesystem::path& folder, const std::string& run,
                                        const char* format,

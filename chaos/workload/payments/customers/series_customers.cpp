@@ -14,10 +14,11 @@ Result<std::vector<OpeningLine>> customers_left(const std::filesystem::path& ser
     if (line.read<record::StateLineHead>().kind != OpeningLine::kKind) return;
     out.push_back(line.read<OpeningLine>());
   };
-  if (read_series_lines(files->front(), take)) return out;
-  return Error{ErrorKind::Preflight, files->front().string() +
-                                         " cannot be read: restore it, or remove its folder to "
-                                         "forget the balances of earlier runs"};
+  // Without this file alone, the next run would compare the balances with older ones.
+  const Status read = read_series_lines(files->front(), take,
+                                        "remove its folder to forget the balances of earlier runs");
+  if (!read) return read.error();
+  return out;
 }
 
 Status leave_customers(const std::filesystem::path& series, const std::string& run,
