@@ -116,8 +116,8 @@ def replace_fixture(link, records):
 
 
 def time_out(pid, seconds):
-    print(f"timeout: the test is killed after {seconds} s", flush=True)
-    os.kill(pid, signal.SIGKILL)
+    os.kill(pid, signal.SIGKILL)  # first, because the reader of our output may be gone
+    print(f"timeout: the test was killed after {seconds} s", flush=True)
 
 
 def prctl(option, value):
@@ -142,6 +142,7 @@ def enter_own_session():
 def run(command, environment, timeout_s):
     prctl(PR_SET_CHILD_SUBREAPER, 1)
     signal.signal(signal.SIGINT, lambda *_: None)  # it is sent to the test as well
+    caller = os.getppid()
     enter_own_session()
     began = time.monotonic()
     try:
@@ -149,6 +150,8 @@ def run(command, environment, timeout_s):
     except OSError as error:
         print(f"the test cannot be started: {error}")
         return 127
+    if os.getppid() != caller:  # it ended before there was a test to interrupt
+        os.kill(test.pid, signal.SIGINT)
     signal.signal(signal.SIGALRM, lambda *_: time_out(test.pid, timeout_s))
     signal.alarm(timeout_s)
     code = test.returncode = wait_for_test(test.pid)

@@ -250,7 +250,8 @@ class Payout(unittest.TestCase):
         self.assertEqual(run.wait(60 * PATIENCE), 2, (self.folder / "tool.log").read_text())
         journal = json.loads((run_folder(self.folder / "runs") / "journal.json").read_text())
         self.assertTrue(journal["interrupted"])
-        self.assertRegex((self.folder / "tool.log").read_text(), r"\ncleanup: .*; left: .*tap node-rpc")
+        self.assertRegex((self.folder / "tool.log").read_text(),
+                         r"\ncleanup: .*; left: .*tap node-rpc")
         self.assertEqual(self.service(), before)
 
     def test_dies_by_itself(self):
