@@ -442,6 +442,7 @@ TEST_CASE("a part is killed between its write to a file and the file's rename") 
                      {"thread", 1},
                      {"paths", {"/data/state.new", "/data/state"}},
                      {"follows_write", writes}});
+    run.fsync("/data");
     run.broadcast();
   });
   const auto is_before_rename = [](const std::string& point) {
