@@ -116,8 +116,8 @@ def replace_fixture(link, records):
 
 
 def time_out(pid, seconds):
-    os.kill(pid, signal.SIGKILL)  # first, because the reader of our output may be gone
-    print(f"timeout: the test was killed after {seconds} s", flush=True)
+    os.kill(pid, signal.SIGKILL)
+    print(f"timeout: the test was killed after {seconds} s")  # no flush: the reader may be gone
 
 
 def prctl(option, value):
