@@ -43,7 +43,9 @@ EtcdLog::Options patient(EtcdLog::Options options) {
 // A log with what it handed over.
 struct Reader {
   Reader(runtime::EventLoop& loop_given, const EtcdCluster& etcd, std::size_t first = 0)
-      : loop(loop_given), log(loop, patient(options_for(etcd, "c", first))) {}
+      : Reader(loop_given, options_for(etcd, "c", first)) {}
+  Reader(runtime::EventLoop& loop_given, EtcdLog::Options options)
+      : loop(loop_given), log(loop, patient(std::move(options))) {}
 
   void subscribe() {
     log.subscribe({[this](std::uint64_t index, std::vector<wire::Command> commands) {
@@ -403,11 +405,13 @@ TEST_CASE("a database over its quota refuses by name, and the log does not grow"
 }
 
 TEST_CASE("a member that stands still is left for another one within the deadline") {
-  EtcdCluster etcd(3);
+  EtcdCluster etcd(3, {"--election-timeout", "5000"});  // none because of a busy machine
   runtime::EventLoop loop;
-  const std::size_t follower = (etcd.leader(loop) + 1) % 3;
+  const std::size_t leader = etcd.leader(loop), follower = (leader + 1) % 3;
   Reader reader(loop, etcd, follower);
-  Reader writer(loop, etcd, etcd.leader(loop));
+  EtcdLog::Options leader_only = options_for(etcd, "c", leader);
+  leader_only.members.resize(1);  // the reader's deadline is tested, not the writer's
+  Reader writer(loop, leader_only);
   reader.subscribe();
   writer.subscribe();
   REQUIRE(writer.propose({command_of(1)}) == ProposeOutcome::Accepted);
