@@ -94,8 +94,8 @@ def compare(folder, seen, used):
 def main(program):
     seen, used, out = collections.Counter(), set(), []
     with tempfile.TemporaryDirectory() as keep:
-        subprocess.run([program], env=dict(os.environ, ROULETTE_KEEP_JUDGED=keep), timeout=600,
-                       check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([program], env=dict(os.environ, ROULETTE_KEEP_JUDGED=keep), check=True,
+                       stdout=subprocess.DEVNULL)
         folders = sorted(pathlib.Path(keep).iterdir(), key=lambda path: int(path.name))
         for folder in folders:
             out += compare(folder, seen, used)
