@@ -176,6 +176,7 @@ def main():
     if command[-1].startswith("--list-"):  # CMake asks a Catch2 program for its tests
         os.execv(command[0], command)
 
+    sys.stdout.reconfigure(write_through=False)  # a reader that is gone must not stop the cleanup
     in_memory = not given.setup and memory_is_usable()
     folders = Folders(given.root, command, in_memory)
     environment = folders.environment()
