@@ -112,10 +112,9 @@ function firstScreen(data, tools) {
   return `<div class="verdict ${tone(word)}"><strong>${STATUS_SIGNS[word]} ${escape(word)}</strong><dl>${
       answers.map(([question, text]) => `<dt>${question}</dt><dd>${withCode(text)}</dd>`).join("")}</dl></div>` +
       (data.verdict.strength === undefined ? "" :
-          "<p class=\"note\">A part is a component of the tested system; in the built-in " +
-          "cluster, it is all processes of one role, such as the signers. It is hit when a fault " +
-          "is injected into it. A point is a step of an operation at which a fault can be " +
-          "aimed.</p>") +
+          "<p class=\"note\">A part is a component of the tested system, or a group of " +
+          "processes with one role. It is hit when a fault is injected into it. A point is a " +
+          "step of an operation at which a fault can be aimed.</p>") +
       otherRules(data) +
       (stayedAway(data).length === 0 ? "" : `<p><b>Never ready again after its last fault: ${
           escape(stayedAway(data).join(", "))}.</b> The verdict covers the run without it.</p>`) +
