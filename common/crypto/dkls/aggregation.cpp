@@ -1,6 +1,13 @@
 // The coordinator's part of signing.h, with the output checks of ePrint 2026/929.
 //
 // Invariant: every value here is public, and every returned signature has been verified.
+//
+// The notation is in hashes.cpp.
+//
+// The coordinator needs one well-formed share from each signer ([delivery], [format]). All must
+// have the same session id ([session-id]) and the same R ([same-nonce]). It computes
+// s = Σ w_i / Σ u_i and takes the lower of s and q − s. It returns (r, s) in strict DER only if
+// that verifies under X ([signature]).
 #include "common/crypto/dkls/messages.h"
 #include "common/crypto/dkls/signing.h"
 #include "common/crypto/ecdsa.h"

@@ -1,4 +1,25 @@
 // See base_ot.h.
+
+// The notation is in hashes.cpp.
+//
+// The pair runs 128 instances l of Verified Simplest OT in each direction. The sender s owns b and
+// B. The receiver draws a block Δ of choice bits and 128 scalars a_l.
+//
+//   context = H("base-ot", seed id, s)
+//   K(P) = the first 16 bytes of H("base-ot-key", context, l, A_l, xy(P))
+//   O(k) = H("base-ot-opening", context, l, k)
+//   V(o) = H("base-ot-check", context, l, o)
+//
+// 1. Choices: the receiver sends A_l = a_l·G + Δ_l·B, and keeps k_l = K(a_l·B).
+// 2. Challenges: the sender checks that A_l is a point other than B ([format]). It keeps
+//    k_l0 = K(b·A_l) and k_l1 = K(b·(A_l − B)). With o_l0 = O(k_l0) and o_l1 = O(k_l1), it sends
+//    V(o_l0) ⊕ V(o_l1).
+// 3. Responses: the receiver sends V(O(k_l)) ⊕ Δ_l·challenge.
+// 4. Openings: the sender checks that every response equals V(o_l0) ([base-ot-response]), then
+//    sends o_l0 and o_l1.
+// 5. The receiver checks that the opening selected by Δ_l equals O(k_l), and that the challenge was
+//    V(o_l0) ⊕ V(o_l1) ([base-ot-opening]).
+
 #include "common/crypto/dkls/base_ot.h"
 
 #include "common/crypto/dkls/hashes.h"

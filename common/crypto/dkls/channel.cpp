@@ -1,4 +1,29 @@
 // See channel.h.
+
+// The notation is in hashes.cpp.
+//
+// The messages, by their kind (messages.h has their structs):
+//
+// - 0, hello: D, B, proof, signature. 194 bytes.
+// - 1, choices: 128 points A_l. 4,224 bytes.
+// - 2, challenges, and 3, responses: 128 hashes. 4,096 bytes.
+// - 4, openings: 128 pairs of hashes o_l0, o_l1. 8,192 bytes.
+// - 5, round 1: C_i, U (640 blocks), x' (1 block), t' (128 blocks). 12,336 bytes per digest.
+// - 6, round 2: session id, R_i, salt, P_i, Γ_0, Γ_1, ψ, Y (512 × 3 scalars), η, μ. 49,444 bytes
+//   per digest.
+// - A share has no kind: session id, R, u_i, w_i. 129 bytes per digest.
+//
+// A hello is its kind (1 byte) and its body. A share is only its body, and is addressed to the
+// coordinator. All other messages are sealed for one peer with AES-256-GCM, which adds 57 bytes:
+//
+//   kind (1 byte), seed id (32), counter (8, big endian), encrypted body, authentication tag (16)
+//
+// Each direction has its own key and counts its messages from 0. The GCM nonce is 4 zero bytes and
+// the counter. The associated data is the first 41 bytes, followed by the request digest, or by 32
+// zero bytes during set-up. The receiver does not track the counter, because sessions overlap. A
+// message from other seeds fails [seeds], and one from another request fails [seal]. One from
+// another session of the same request fails [session-id], in round 3.
+
 #include "common/crypto/dkls/channel.h"
 
 #include <openssl/evp.h>

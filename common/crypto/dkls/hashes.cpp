@@ -1,5 +1,36 @@
 // See hashes.h. A 3-of-5 signature takes 35,000 short hashes. OpenSSL's EVP interface allocates
 // memory for each, so Expander uses the older interface, whose state is a plain struct.
+
+// The notation of the specification, which continues in the other sources of this folder:
+//
+// - G, q: The generator and the order of secp256k1. Arithmetic on scalars is modulo q.
+// - x_i, X_i, X: The share of signer i (the polynomial's value at i+1), its public share, and the
+//   public key.
+// - group: The 32-byte id that the same keys have as a `frost` group. It covers t, n, X and every
+//   X_i. A group file has another id, which also covers the scheme.
+// - number: A signer id, index or count: 4 bytes, big endian, starting at 0.
+// - scalar: 32 bytes, big endian, less than q. A hash that is used as a scalar is reduced modulo q.
+// - point: 33 bytes, compressed. The point at infinity is not valid.
+// - xy(P): Both coordinates of P: 64 bytes, big endian.
+// - block: 16 bytes. Bit m is bit m mod 8 of byte m div 8, where bit 0 is the least significant. In
+//   GF(2^128) it is the coefficient of z^m, modulo z^128 + z^7 + z^2 + z + 1.
+// - H(`name`, ...): The BIP 340 tagged SHA-256 hash of the concatenated arguments. The tag is
+//   `quorum-roulette/dkls/1/` followed by the name.
+// - E(`name`, context, index, key): The concatenation of
+//   H(`name`, context, 32 zero bytes, index, key, c) for the single bytes c = 0, 1, 2. The key is a
+//   block. The 96 bytes are read as three scalars, or the first 80 as five blocks.
+// - Sig(`name`, key, message): A 64-byte BIP 340 signature in whose three tags the tag of the name
+//   replaces `BIP0340`.
+//
+// A message is the concatenation of its fields, and has exactly one valid length. A word in square
+// brackets, such as [format], names a check of docs/cluster/threshold-ecdsa.md.
+//
+// A set-up or session takes 32 fresh bytes from the caller's random source. In case that source is
+// weak, each value that signer i draws also depends on its share and on a purpose. A drawn block is
+// the first 16 bytes of a value.
+//
+//   value number c = H("random-value", H("random-key", fresh bytes, x_i, purpose), c)
+
 #define OPENSSL_API_COMPAT 10101
 
 #include "common/crypto/dkls/hashes.h"

@@ -1,4 +1,30 @@
 // See multiplication.h.
+
+// The notation is in hashes.cpp.
+//
+// The extension's sender has two scalars a_0 and a_1, and its receiver obtains a random scalar χ.
+// They end with additive shares of both products: c_k + d_k = a_k·χ. Sums are over the 512 rows n.
+//
+// The sender drew a mask seed in round 1. It sends Y, η and μ:
+//
+//   a_2 = H("input-mask", mask seed, session id, OT digest)
+//   g_n = H("gadget", n)
+//   context = H("multiplication", session id, OT digest)
+//   α_n = E("multiplication-pad", context, n, Q_n)
+//   Y_n = α_n − E("multiplication-pad", context, n, Q_n ⊕ Δ) + (a_0, a_1, a_2)
+//   θ_k = H("multiplication-challenge", H("multiplication-matrix", context, Y), k)
+//   L(y) = θ_0·y_0 + θ_1·y_1 + y_2
+//   η = L(a)    μ = H("multiplication-check", context, L(α_0), ..., L(α_511))
+//   c_k = −Σ g_n·α_nk
+//
+// The receiver checks that Y and η are scalars ([format]), and computes:
+//
+//   χ = Σ g_n·β_n
+//   δ_n = E("multiplication-pad", context, n, T_n) + β_n·Y_n
+//   d_k = Σ g_n·δ_nk
+//
+// It checks that hashing L(δ_n) − β_n·η in place of L(α_n) gives μ ([multiplication]).
+
 #include "common/crypto/dkls/multiplication.h"
 
 #include "common/crypto/dkls/hashes.h"

@@ -1,4 +1,31 @@
 // See ot_extension.h.
+
+// The notation is in hashes.cpp.
+//
+// The extension turns the seeds into 512 OTs with one message. It is SoftSpokenOT with its smallest
+// field, made non-interactive by hashing. The roles are reversed: its receiver i holds k_l0 and
+// k_l1, and its sender holds Δ and k_l. C_i is the receiver's commitment from round 1, which is
+// fresh for each session and digest.
+//
+// The receiver draws five blocks x_0 to x_4. The first four are its choice bits β_0 to β_511, and
+// the last masks them in the check. For each column l and each p from 0 to 4, it computes:
+//
+//   context = H("extension", transcript, request digest, i, digest index, C_i)
+//   T_pl = block p of E("extension-column", context, l, k_l0)
+//   U_pl = T_pl ⊕ x_p ⊕ block p of E("extension-column", context, l, k_l1)
+//   e = H("extension-matrix", context, U)                      U is ordered by p, then by l
+//   e_p = the first 16 bytes of H("extension-challenge", e, p)
+//   F(y) = e_0·y_0 ⊕ e_1·y_1 ⊕ e_2·y_2 ⊕ e_3·y_3 ⊕ y_4         in GF(2^128)
+//   x' = F(x)    t'_l = F(column l of T)
+//   OT digest = H("extension-transcript", e, x', t')
+//
+// It sends U, x' and t'. The sender computes Q_pl = Δ_l·U_pl ⊕ block p of
+// E(`extension-column`, context, l, k_l). It checks that F(column l of Q) = t'_l ⊕ Δ_l·x' for every
+// l ([extension]).
+//
+// Row 128p + m of a matrix is the block whose bit l is bit m of the entry pl. The rows satisfy
+// Q_n = T_n ⊕ β_n·Δ.
+
 #include "common/crypto/dkls/ot_extension.h"
 
 #include "common/crypto/dkls/hashes.h"

@@ -1,4 +1,31 @@
 // See seed_setup.h. A signer can compute its message k once it has the peer's message k-1.
+
+// The notation is in hashes.cpp.
+//
+// The caller gives both signers the same new 32-byte attempt id. They perform the same steps, and
+// each sends messages 0 to 4 in order. No secret is reused by a later attempt. In a list of two,
+// the signer with the lower id comes first.
+//
+// Signer i draws the scalars d and b, and sends its peer j a hello:
+//
+//   purpose = H("setup", group, attempt id, both signer ids)
+//   D = d·G    B = b·G    h = H("hello", purpose, i, j, D, B)
+//   proof = Sig("base-ot-proof", b, h)
+//   signature = Sig("hello-signature", x_i, h followed by proof)
+//
+// The peer verifies the signature under X_i ([seal]), parses both points ([format]), and verifies
+// the proof under B ([base-ot-proof]). Both then derive the following:
+//
+//   seed id = H("seed-id", both hello bodies)
+//   key from i to j = H("channel-key", seed id, xy(d_i·D_j), i)
+//   zero seed = H("zero-seed", seed id, xy(d_i·D_j))
+//
+// The seeds can be used only after step 5 of base_ot.cpp, which follows the hellos. Both signers
+// also keep:
+//
+//   transcript = H("setup-transcript", bodies 0 to 4 of the lower id,
+//                  bodies 0 to 4 of the higher id)
+
 #include "common/crypto/dkls/seed_setup.h"
 
 #include "common/crypto/dkls/hashes.h"

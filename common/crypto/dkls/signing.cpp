@@ -1,4 +1,60 @@
 // A signer's three rounds: ePrint 2023/765, Protocol 3.6. See signing.h.
+
+// The notation is in hashes.cpp.
+//
+// A request names t to n signers in ascending order, the digests, and a 32-byte context that the
+// caller chooses.
+//
+//   request digest = H("request", group, context, number of signers, their ids,
+//                      number of digests, the digests)
+//   purpose = H("signing", request digest, the seed ids with all peers in ascending order of peer)
+//
+// Signer i performs each step once per digest, with independent random values. Sums over j are over
+// its peers. Before each round it checks that it has seeds with every peer ([seeds]). It needs one
+// message from each peer ([delivery]), and authenticates all of them ([seal]) before it uses any.
+//
+// Round 1:
+//
+// The signer draws a nonce r_i, a mask φ_i and a 32-byte salt. It starts an OT extension as
+// receiver with each peer, which determines χ_j, and draws a mask seed. It sends each peer that
+// extension's message and the commitment C_i.
+//
+//   R_i = r_i·G    C_i = H("commitment", request digest, i, digest index, R_i, salt)
+//
+// Round 2:
+//
+//   session id = H("session-id", request digest, all commitments,
+//                  ordered by signer and then by digest)
+//   z_j = H("zero-share", zero seed with j, session id, digest index)
+//   p_i = λ_i·x_i + Σ (z_j if i < j, otherwise −z_j)    P_i = p_i·G
+//
+// λ_i is the signer's Lagrange coefficient at 0. The commitments put fresh bytes from every signer
+// into the session id. The multiplication's pads depend on that id, so they differ even if a peer
+// repeats its round 1 message.
+//
+// For each peer, the signer checks the extension and runs the multiplication as sender with
+// (a_0, a_1) = (r_i, p_i), which gives c_j0 and c_j1. Its message opens the commitment and includes
+// Γ_k = c_jk·G and ψ = φ_i − χ_j.
+//
+// Round 3:
+//
+// The signer checks that all messages have its own session id ([session-id]). It then checks each
+// peer's message:
+//
+// 1. Its points and scalars are valid ([format]).
+// 2. R_j and the salt open C_j ([commitment]).
+// 3. The multiplication's check passes ([multiplication]), which gives d_j0 and d_j1.
+// 4. χ_j·R_j = d_j0·G + Γ_0 ([nonce-product]).
+// 5. χ_j·P_j = d_j1·G + Γ_1 ([key-product]).
+//
+// It then checks that P_i + Σ P_j = X ([key-sum]). R = R_i + Σ R_j must be a valid point, and r,
+// its x coordinate modulo q, must not be zero ([nonce-sum]). With the digest m and the ψ_j that it
+// received, it computes its share and erases the session:
+//
+//   f = φ_i + Σ ψ_j
+//   u_i = r_i·f + Σ (c_j0 + d_j0)
+//   w_i = m·φ_i + r·(p_i·f + Σ (c_j1 + d_j1))
+
 #include "common/crypto/dkls/signing.h"
 
 #include <algorithm>
