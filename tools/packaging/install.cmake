@@ -44,6 +44,8 @@ install(FILES ${echarts}/dist/package.json ${echarts}/dist/echarts.min.js
 install(FILES tools/packaging/copyright README.md DESTINATION ${documents})
 install(DIRECTORY docs/ DESTINATION ${documents}/docs
   PATTERN "*.service" EXCLUDE PATTERN schemas EXCLUDE)
+# docs/cluster/protocol.md links to it for the fields of each message.
+install(FILES common/wire/roulette.proto DESTINATION ${documents}/common/wire)
 install(FILES tools/packaging/roulette.sysusers DESTINATION lib/sysusers.d RENAME roulette.conf)
 
 # What depends on the prefix, or is made by the program itself, is made when it is installed.
