@@ -26,6 +26,44 @@ const std::map<int, std::pair<const char*, const char*>> kErrors{
     {503, {"Busy", "The server is at its limit: try again later"}},
 };
 
+// What run_json.cpp writes: name, meaning.
+constexpr std::pair<const char*, const char*> kRunFields[] = {
+    {"alarm", "The text of the run's first alarm"},
+    {"state", "`live`, `finished`, or `broken` if the run ended without a verdict"},
+    {"not_started", "Why the load never started"},
+    {"first_screen",
+     "`result`, `happened`, `strength` and `next` of a live or broken run. For a finished run, ask "
+     "/v1/runs/{id}/first-screen"},
+    {"plan",
+     "`labels` (what an operation is called), the `steps` that are recorded, `periodic_events`, "
+     "`groups` of targets with their `members` and how many are `needed` (null: a majority), the "
+     "name of the group that is the `quorum`, and the chart's `lane_order` of groups"},
+    {"schedule",
+     "Of a live run: `faults` planned and `injected`, the text of the `last` one, the `next` one "
+     "(`text`, `due_ms`), and `load_ends_ms`"},
+    {"read",
+     "How much of the records is read (`whole`, `share`), any `defect`, and what was left out"},
+    {"now_ms", "The run's clock"},
+    {"heard_ms", "When the tool, the clients and the daemons last wrote"},
+    {"begin_t_us", "`t_us` of the first record"},
+    {"processes", "The state of each process"},
+    {"absences", "The newest 4096 outages, as `[id, name, standing, from, to, why]`"},
+    {"planned_absences", "The ids of the planned outages"},
+    {"health",
+     "The newest 512 changes of health: `since_ms`, `state` (`ok`, `degraded`, `blocked` or "
+     "`unknown`), `why`, `threshold` and `signers`"},
+    {"totals",
+     "The payments that reached each step, from `asked` to `confirmed`; also `refused`, "
+     "`turned_away` (5xx) and `no_answer`"},
+    {"unanswered", "The payments that wait for a response, and the oldest of them"},
+    {"unsent", "The payments that wait for their broadcast, and the oldest of them"},
+    {"latency", "The time from request to acceptance"},
+    {"usual_per_s", "The throughput of the baseline phase"},
+    {"stop", "The experiment's stop rules, with their current values"},
+    {"series", "Counts per step, p50 and p99, in at most 1200 buckets for the whole run"},
+    {"recent", "The same for the last 180 s, by the second"},
+};
+
 Json content(std::string_view media_type, const Json& schema) {
   return {{std::string(media_type), {{"schema", schema}}}};
 }
@@ -65,7 +103,10 @@ Json operation_json(const Route& route) {
     out["requestBody"] = {{"required", route.operation != ApiOperation::PullLever},
                           {"content", content("application/json", Json::parse(route.body))}};
   const auto& [status, description, media_type] = route.success;
-  const Json schema{{"type", media_type == "application/json" ? "object" : "string"}};
+  Json schema{{"type", media_type == "application/json" ? "object" : "string"}};
+  if (route.operation == ApiOperation::GetRun)
+    for (const auto& [name, meaning] : kRunFields)
+      schema["properties"][name]["description"] = meaning;
   Json& responses = out["responses"];
   responses[std::to_string(status)] = {{"description", description},
                                        {"content", content(media_type, schema)}};

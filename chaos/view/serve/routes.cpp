@@ -36,7 +36,7 @@ constexpr Route kRoutes[] = {
      "GET",
      "/v1/runs/{id}",
      "Get the current state of one run",
-     {200, "The state of the run; docs/reference/records.md lists the fields"},
+     {200, "The state of the run; a value that is not known is null"},
      {404, 503},
      "`read.whole` is false while older records are still being read: request it again."},
     {ApiOperation::WatchRun,

@@ -1,4 +1,4 @@
-// A watched run as the page and other programs read it: docs/guides/live-page.md has the fields.
+// A watched run as the page and other programs read it: openapi.cpp describes the fields.
 //
 // Invariant: times are milliseconds since the run's first record; what is not known is null, never
 // 0. Text of users and files stays text.

@@ -13,6 +13,8 @@ for (const [path, operations] of Object.entries(document_.paths)) {
     if (method === "parameters") continue;
     const parameters = [...(operations.parameters ?? []), ...(operation.parameters ?? [])];
     const name = `${method.toUpperCase()} ${path}`;
+    const fields = Object.entries(
+        operation.responses["200"]?.content["application/json"]?.schema.properties ?? {});
     main.append(element(
         "section", {class: "card"}, element("h2", {}, element("code", {}, name)),
         element("p", {}, operation.summary),
@@ -24,6 +26,10 @@ for (const [path, operations] of Object.entries(document_.paths)) {
         table(
             `Responses to ${name}`, ["Status", "Meaning"],
             Object.entries(operation.responses)
-                .map(([status, one]) => [status, named(one).description]))));
+                .map(([status, one]) => [status, named(one).description])),
+        fields.length > 0 ? table(
+                                `Fields of the response to ${name}`, ["Field", "Meaning"],
+                                fields.map(([field, one]) => [field, one.description])) :
+                            null));
   }
 }
