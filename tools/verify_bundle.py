@@ -6688,6 +6688,15 @@ def nonce_point_parity(key: Curve, request: SignRequest) -> int:
     return to_affine([cast(Jacobian, point)])[0][1] % 2
 
 
+def with_low_s(scheme: str, signature: bytes) -> bytes:
+    """In ECDSA, anybody can negate s. A signature of another scheme is returned as it is."""
+    if not scheme.startswith("ecdsa-"):
+        return signature
+    order = (P256 if scheme == "ecdsa-p256" else SECP256K1).n
+    s = int.from_bytes(signature[32:], "big")
+    return signature[:32] + min(s, order - s).to_bytes(32, "big")
+
+
 def state_of_form(signing: SigningTerms, valid: Iterable[SignRequest]) -> str:
     """Of the claim `signature-form`."""
     curve = P256 if signing["scheme"] == "ecdsa-p256" else SECP256K1
@@ -7188,6 +7197,7 @@ class Signer(OwnSystem):
     def nonce_unique(self, outcome: Outcome) -> None:
         valid = Spool(one for one in self.requests if one.valid)
         first: Table[Sequence[object], Tuple[bytes, bytes]] = Table()
+        cosigned: Table[Sequence[object], bytes] = Table()  # the first signature with each nonce
         # There, a retry may be signed by other members.
         is_multisig = "cosigner_keys" in self.signing.get("real_messages", {})
         for one in valid:
@@ -7203,6 +7213,11 @@ class Signer(OwnSystem):
             given = one.answer.signatures
             if self.rules >= CLAIM_RULES and len(set(nonces[:len(given)])) < len(set(given)):
                 outcome.doubts.append(one.answer_where + ": two of its signatures share a nonce")
+            # A key, a message and a nonce fix the signature, so a member's retry repeats it.
+            lows = [with_low_s(self.signing["scheme"], each) for each in given if is_multisig]
+            if self.rules >= CLAIM_RULES and any(cosigned.setdefault(used, low) != low
+                                                 for used, low in zip(nonces, lows)):
+                outcome.doubts.append(one.answer_where + ": another signature had its nonce")
         outcome.checked = len(valid)
         protocol = self.signing["protocol"] or ("single" if len(self.members) == 1 else "")
         outcome.exercised = protocol in ("single", "threshold-ecdsa") or \

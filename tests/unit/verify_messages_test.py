@@ -203,11 +203,39 @@ class Invariants(Judged):
         run.between(5000, 5100, signers=[(0, 88), (2, 88)])
         self.is_open(run, "cosigners-share-nonce")
 
+    def test_two_cosigners_with_one_nonce_in_separate_answers_are_no_pass(self):
+        for scheme in verify_signing_test.SCHEMES:
+            run = MessageRun(scheme, "sha256", multisig=True)  # members 0 and 2 signed digest 1
+            retry = run.ask(2600, digest=1, signers=[(1, 77), (2, 6001)])
+            self.passes(run, "nonce-unique")
+            for signers in ([(1, 1001), (2, 6001)], [(0, 77), (1, 6001)], [(0, 6001), (2, 1001)]):
+                retry["signers"] = signers
+                self.is_open(run, "cosigners-share-nonce")
+
+    def test_two_requests_that_one_message_answers_must_not_share_a_cosigner_s_nonce(self):
+        run = MessageRun(multisig=True)
+        one, other = run.between(5000, 5500)
+        one["message"] = other["message"] = digest_of(one["digest"]) + digest_of(other["digest"])
+        one["signers"] = other["signers"] = [(0, 88), (2, 89)]
+        self.passes(run, "nonce-unique")
+        other["signers"] = [(1, 88), (2, 89)]
+        self.is_open(run, "cosigners-share-nonce")
+
+    def test_a_cosigner_may_negate_its_nonce_in_a_retry_unless_that_reveals_its_key(self):
+        for scheme in verify_signing_test.SCHEMES:
+            run = MessageRun(scheme, "sha256", multisig=True)
+            order = auditor.ED_L if scheme == "ed25519" else signing_run.CURVES[scheme].n
+            run.ask(2600, digest=1, signers=[(0, 1001), (2, order - 6001)])
+            if scheme == "ed25519":  # -R gives another challenge
+                self.is_open(run, "cosigners-share-nonce")
+            else:
+                self.passes(run, "nonce-unique")
+
     def test_a_cosigner_s_nonce_is_compared_with_earlier_runs(self):
         run = MessageRun(multisig=True)
-        for nonce in (78, 6001):
+        for member, nonce in ((2, 78), (2, 6001), (1, 6001)):
             old = run.signed({"digest": 999, "key": {}, "nonce": 0,
-                              "signers": [(0, 77), (2, nonce)]})
+                              "signers": [(0, 77), (member, nonce)]})
             run.earlier = [{"record": "signature", "t_us": 0, "run": "first", "preimage": "run:999",
                             **old}, {"record": "totals", "t_us": 0, "compared": 40}]
             self.passes(run) if nonce == 78 else self.fails(run, "nonce-of-earlier-run")

@@ -15,6 +15,15 @@ def nonce_point_parity(key: Curve, request: SignRequest) -> int:
     return to_affine([cast(Jacobian, point)])[0][1] % 2
 
 
+def with_low_s(scheme: str, signature: bytes) -> bytes:
+    """In ECDSA, anybody can negate s. A signature of another scheme is returned as it is."""
+    if not scheme.startswith("ecdsa-"):
+        return signature
+    order = (P256 if scheme == "ecdsa-p256" else SECP256K1).n
+    s = int.from_bytes(signature[32:], "big")
+    return signature[:32] + min(s, order - s).to_bytes(32, "big")
+
+
 def state_of_form(signing: SigningTerms, valid: Iterable[SignRequest]) -> str:
     """Of the claim `signature-form`."""
     curve = P256 if signing["scheme"] == "ecdsa-p256" else SECP256K1

@@ -20,7 +20,7 @@ from .record_types import Fault, Record, Span
 from .scratch import (Groups, Sorted, Spool, Table, as_key, earliest_end, first_of, latest_end,
                       remembered)
 from .signature_batch import SignatureBatch
-from .signature_form import state_of_form
+from .signature_form import state_of_form, with_low_s
 from .signing_records import (Digest, SignedAnswer, SignRequest, answer_check, commitments_in,
                               digest_of_preimage, is_own_answer, signed_answer, signed_input)
 
@@ -504,6 +504,7 @@ class Signer(OwnSystem):
     def nonce_unique(self, outcome: Outcome) -> None:
         valid = Spool(one for one in self.requests if one.valid)
         first: Table[Sequence[object], Tuple[bytes, bytes]] = Table()
+        cosigned: Table[Sequence[object], bytes] = Table()  # the first signature with each nonce
         # There, a retry may be signed by other members.
         is_multisig = "cosigner_keys" in self.signing.get("real_messages", {})
         for one in valid:
@@ -519,6 +520,11 @@ class Signer(OwnSystem):
             given = one.answer.signatures
             if self.rules >= CLAIM_RULES and len(set(nonces[:len(given)])) < len(set(given)):
                 outcome.doubts.append(one.answer_where + ": two of its signatures share a nonce")
+            # A key, a message and a nonce fix the signature, so a member's retry repeats it.
+            lows = [with_low_s(self.signing["scheme"], each) for each in given if is_multisig]
+            if self.rules >= CLAIM_RULES and any(cosigned.setdefault(used, low) != low
+                                                 for used, low in zip(nonces, lows)):
+                outcome.doubts.append(one.answer_where + ": another signature had its nonce")
         outcome.checked = len(valid)
         protocol = self.signing["protocol"] or ("single" if len(self.members) == 1 else "")
         outcome.exercised = protocol in ("single", "threshold-ecdsa") or \

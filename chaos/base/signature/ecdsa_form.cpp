@@ -14,7 +14,9 @@
 namespace roulette::chaos::inline base::signature {
 namespace {
 
-// SEC 2, 2.4.1 and 2.4.2, rounded down.
+// SEC 2, 2.4.1 and 2.4.2. The halves are rounded down.
+constexpr char kOrderK1[] = "fffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141";
+constexpr char kOrderR1[] = "ffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551";
 constexpr char kHalfOrderK1[] = "7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0";
 constexpr char kHalfOrderR1[] = "7fffffff800000007fffffffffffffffde737d56d38bcf4279dce5617e3192a8";
 constexpr std::size_t kMostRecoveryIdBytes = 4;
@@ -41,6 +43,17 @@ std::optional<std::int64_t> id_around(const Signature& signature, ByteSpan bytes
 bool has_high_s(Scheme scheme, const Signature& signature) {
   return to_hex(half_of(signature, 32)) >
          (scheme == Scheme::EcdsaP256 ? kHalfOrderR1 : kHalfOrderK1);
+}
+
+bool have_opposite_s(Scheme scheme, const Signature& one, const Signature& other) {
+  ByteArray<32> sum{};
+  int carry = 0;
+  for (std::size_t i = sum.size(); i-- > 0; carry /= 256) {
+    carry += one.at(32 + i) + other.at(32 + i);
+    sum.at(i) = static_cast<std::uint8_t>(carry % 256);
+  }
+  return half_of(one, 0) == half_of(other, 0) && carry == 0 &&
+         to_hex(sum) == (scheme == Scheme::EcdsaP256 ? kOrderR1 : kOrderK1);
 }
 
 // s R = r Q + z G. If that does not hold for the point with an even y, it holds for the other.

@@ -15,6 +15,9 @@ namespace roulette::chaos::inline base::signature {
 
 // Whether s is above half of the curve's order. `scheme` is one of ECDSA.
 [[nodiscard]] bool has_high_s(Scheme scheme, const Signature& signature);
+// Whether both have the same r, and each s is the negative of the other. Such a pair is one
+// signature, because anybody can make either from the other. `scheme` is one of ECDSA.
+[[nodiscard]] bool have_opposite_s(Scheme scheme, const Signature& one, const Signature& other);
 // Whether the nonce point has an odd y. Of a valid signature under a key of EcdsaSecp256k1,
 // for a digest below the order, as any hash is in practice.
 [[nodiscard]] bool has_odd_nonce_point(const VerifyingKey& key, const Hash32& digest,

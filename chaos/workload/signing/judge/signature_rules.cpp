@@ -1,9 +1,11 @@
 // What the signatures themselves must satisfy: see signing_rules.h.
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
+#include "chaos/base/signature/ecdsa_form.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
 #include "chaos/workload/signing/nonces.h"
@@ -19,14 +21,15 @@ bool same_signing(const SigningPlan& plan, const SignRequest& a, const SignReque
           a.signature.compare(0, kScalarDigits, b.signature, 0, kScalarDigits) == 0);
 }
 
-// Two members of a multisig with one R: each knows the nonce, and so can compute the other's key.
-// It is only a doubt, because a driver may also list one member's signature with both s and -s.
-bool cosigners_share_nonce(const SigningPlan& plan, const SignRequest& request) {
-  std::map<std::string, std::string> first;  // signature, by nonce
-  for (const std::string& given : all_signatures(request.signature, request.message)) {
-    if (first.emplace(nonce_of(plan, given), given).first->second != given) return true;
-  }
-  return false;
+// In ECDSA, also with -s instead of s.
+bool has_signature(const SigningPlan& plan, const SignRequest& request, const std::string& given) {
+  const signature::Scheme scheme = signature::scheme_named(plan.scheme).value();
+  return std::ranges::any_of(
+      all_signatures(request.signature, request.message), [&](const std::string& own) {
+        return own == given || (signature::is_ecdsa(scheme) &&
+                                signature::have_opposite_s(scheme, array_from_hex<64>(own).value(),
+                                                           array_from_hex<64>(given).value()));
+      });
 }
 
 judge::Finding invalid_answer(const SignRequest& request, const Digest& digest) {
@@ -92,11 +95,37 @@ class NonceUses {
     return true;
   }
 
+  // Of a nonce that was noted.
+  [[nodiscard]] const SignRequest& first_use(const std::string& nonce) const {
+    return judged_.history.requests[first_.at(nonce)];
+  }
+
  private:
   SigningJudgement& judged_;
   judge::Findings& findings_;
   std::map<std::string, std::size_t> first_;  // the request that it was first seen in
 };
+
+// Two members of a multisig with one R, in this answer or in this and an earlier one for the same
+// message: each knows the nonce, and so can compute the other's key. A key, a message and R fix
+// the signature, so one member's retry repeats it. This is only a doubt, because a driver may also
+// list one member's signature with both s and -s.
+std::optional<judge::Finding> nonce_shared_by_cosigners(const SigningHistory& history,
+                                                        const SignRequest& request,
+                                                        const NonceUses& uses) {
+  judge::Finding shared("cosigners-share-nonce", {{"at", history.ref(request.answer_at)}});
+  std::map<std::string, std::string> listed;  // this answer's first signature, by nonce
+  for (const std::string& given : all_signatures(request.signature, request.message)) {
+    const std::string nonce = nonce_of(history.plan(), given);
+    if (listed.emplace(nonce, given).first->second != given) return shared;
+    if (const SignRequest& first = uses.first_use(nonce);
+        !has_signature(history.plan(), first, given)) {
+      shared.records["first"] = history.ref(first.answer_at);
+      return shared;
+    }
+  }
+  return std::nullopt;
+}
 
 }  // namespace
 
@@ -140,8 +169,8 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
   NonceUses in_signatures(judged, findings), in_commitments(judged, findings);
   std::set<std::size_t> digests;
   bool all_committed = true;
-  const SignRequest* shared = nullptr;    // the first that has one commitment twice
-  const SignRequest* cosigned = nullptr;  // the first that has two signatures with one R
+  const SignRequest* shared = nullptr;  // the first that has one commitment twice
+  std::optional<judge::Finding> cosigned;
   for (std::size_t number = 0; number < history.requests.size(); ++number) {
     const SignRequest& request = history.requests[number];
     // An invalid signature reveals nothing, and an aborted round may offer its commitments again.
@@ -149,11 +178,11 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
     digests.insert(request.digest);
     all_committed = all_committed && !request.commitments.empty();
     if (shared == nullptr && repeats_a_nonce(request.commitments)) shared = &request;
-    if (cosigned == nullptr && plan.is_multisig() && cosigners_share_nonce(plan, request))
-      cosigned = &request;
     bool reused = false;
     for (const std::string& given : all_signatures(request.signature, request.message))
       reused = reused || in_signatures.note(nonce_of(plan, given), number, "signing-nonce-reused");
+    if (!reused && !cosigned && plan.is_multisig())
+      cosigned = nonce_shared_by_cosigners(history, request, in_signatures);
     for (const std::string& nonce : nonces_in(request.commitments))
       reused = reused || in_commitments.note(nonce, number, "commitment-reused");
     findings.checked();
@@ -161,8 +190,7 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
   check_earlier_nonces(judged, findings);
   if (shared != nullptr && judged.has_claims() && !findings.failed())
     findings.inconclusive({"commitment-listed-twice", {{"at", history.ref(shared->answer_at)}}});
-  if (cosigned != nullptr && judged.has_claims() && !findings.failed())
-    findings.inconclusive({"cosigners-share-nonce", {{"at", history.ref(cosigned->answer_at)}}});
+  if (cosigned && judged.has_claims() && !findings.failed()) findings.inconclusive(*cosigned);
   check_members_listed(judged);
   if (digests.size() < 2) return findings.inconclusive({"too-few-signatures"});
   if (all_committed) return judged.note("nonce-unique", judge::Finding("commitments-trusted"));

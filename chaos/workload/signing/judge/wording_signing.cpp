@@ -270,8 +270,8 @@ std::span<const judge::Wording> signing_wording() {
        "Give each member its own source of randomness. If the driver repeats a commitment, make it "
        "list each once."},
       {"cosigners-share-nonce",
-       "two signatures of one message have the same nonce, so one cosigner may be able to compute "
-       "the other's key",
+       "two signatures of one message have the same nonce[ ({first})], so one cosigner may be able "
+       "to compute the other's key",
        "Let each cosigner derive its nonce from its own key and the message (RFC 6979). If the "
        "driver repeats a signature, make it list each once."},
       {"commitments-too-few",
