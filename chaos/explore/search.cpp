@@ -102,7 +102,7 @@ void Search::record(const Trial& trial, const RunOutcome& outcome) {
 
 // Without a plan there is no pass, and the next call starts a new exploration.
 void Search::rule_out_pass(std::size_t run, const std::string& why) {
-  if (!exploration_.cells.empty()) add({{gap_cell("run " + std::to_string(run + 1), why)}, {}});
+  if (!exploration_.cells.empty()) add({{gap_cell(gap_name_of_run(run), why)}, {}});
 }
 
 // The trial's cells may be what the tool cannot cope with, so others get their turn first.

@@ -116,6 +116,34 @@ class ExploreViews(unittest.TestCase):
                     self.assertEqual(server.json("GET", f"/v1/runs/{folder.name}/first-screen"),
                                      {"first_screen": due})
 
+    def test_first_screen_of_a_changed_run(self):
+        runs = fresh_runs("first-screen-changed")
+        folder = unpack_released("signer-pass", runs)
+        file, path = folder / "environment.json", f"/v1/runs/{folder.name}/first-screen"
+        original, before = file.read_bytes(), file.stat()
+        with Server(runs) as server:
+            for content, due in ((original, "pass"), (original[:-1] + b" ", "inconclusive"),
+                                 (original, "pass")):
+                file.write_bytes(content)  # with the same size and time
+                os.utime(file, ns=(before.st_atime_ns, before.st_mtime_ns))
+                self.assertEqual(server.json("GET", path)["first_screen"]["result"], due)
+            (folder / "journal.json").unlink()
+            server.json("GET", path, status=424)
+
+    def test_runs_of_a_resumed_exploration(self):
+        runs = fresh_runs("resumed-exploration")
+        file = make_exploration(runs, "") / "explore.json"
+        resumed = record("")
+        resumed["runs"] += [{**resumed["runs"][0], "folder": "", "verdict": "error",
+                             "took_s": 0}] * 2
+        file.write_text(json.dumps(resumed))
+        with Server(runs) as server:
+            for changed_s, last in ((2 ** 31 - 1, "live"), (1, "broken")):
+                os.utime(file, (changed_s, changed_s))
+                page = server.json("GET", "/v1/explorations/explore-payout")
+                self.assertEqual([run["state"] for run in page["runs"]],
+                                 ["finished", "broken", last])
+
     def test_first_screen_of_an_exploration(self):
         runs = fresh_runs("first-screen-exploration")
         folder = unpack_released("exploration-pass", runs)

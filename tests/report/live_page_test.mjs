@@ -96,7 +96,7 @@ async function come_in(browser, size, link) {
   const context = await browser.newContext(SIZES[size]);
   const page = await context.newPage();
   const problems = [];
-  // The planted runs have a verdict but no records, so they cannot be explained.
+  // The planted runs have a verdict but no records, so they cannot be explained: see unconfirmed().
   const expected = (message) =>
       /-nightly-00ff\/(explanation|first-screen)$/.test(message.location().url);
   page.on("console", (message) => {
@@ -319,6 +319,21 @@ async function trends({page, size}, link) {
   check(`${size}: its sign opens the run`, page.url().includes("20261117T010203Z"), page.url());
 }
 
+// A planted pass has no records, so checking it again gives an error.
+async function unconfirmed({page, size}, link) {
+  const answered = page.waitForResponse(/-nightly-00ff\/first-screen$/);
+  await page.goto(`${link.origin}/#/run/20261101T010203Z-nightly-00ff`);
+  check(`${size}: a run without records cannot be checked`, (await answered).status() === 424);
+  await page.locator(".result.unknown h2", {hasText: "Not confirmed"}).waitFor();
+  await page.locator(".notice", {hasText: "The run could not be explained"}).waitFor();
+  const shown = [
+    await page.title(), await page.locator(".state").innerText(),
+    await page.locator(".result").innerText()
+  ].join(" | ");
+  check(`${size}: its stored pass is not shown`, !/pass|held|✓/i.test(shown), shown);
+  await accessible({page, size}, "a pass that is not confirmed");
+}
+
 // A stored exploration that passed, and the same one before its end.
 async function exploration(views, link) {
   const stored = join(here, "../released/b17fcfc2/exploration-pass.tar.xz");
@@ -353,6 +368,7 @@ async function other_pages(views, link) {
       await view.page.screenshot({path: join(folder, `${view.size}-${name}.png`)});
     }
     await trends(view, link);
+    await unconfirmed(view, link);
     await view.page.goto(`${link.origin}/api.html`);
     await view.page.locator(".card").first().waitFor();
     await accessible(view, "the API's page");

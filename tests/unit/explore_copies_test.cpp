@@ -147,4 +147,13 @@ TEST_CASE("copies: each needs its own closing run, and each that was killed rule
     add_run(explore::Purpose::Close, 1, "pass");
     CHECK(verdict_of(state) == VerdictKind::Inconclusive);
   }
+  SECTION("the next call does not take the runs of a killed one for its own") {
+    add_run(explore::Purpose::Close, 1, "error");
+    add_run(explore::Purpose::Close, 2, "error");
+    CHECK((is_under_way(state, 2) && is_under_way(state, 3)));
+    search.account_for_errors();
+    add_run(explore::Purpose::Close, 1, "error");
+    for (std::size_t run = 0; run < state.runs.size(); ++run)
+      CHECK(is_under_way(state, run) == (run == 4));
+  }
 }

@@ -60,11 +60,11 @@ const verdictOf = (verdict, rest = {}) => ({
 });
 
 test("a finished run opens with its result in a sentence, without a whole hash", () => {
-  assert.deepEqual(resultOf(FINISHED, verdictOf("pass")), {
-    level: "good",
-    word: "Passed",
-    sentence: "57 of 57 payments completed",
-    detail: "Every required invariant held. 1 of 1 planned fault confirmed."
+  assert.deepEqual(resultOf(FINISHED, verdictOf("inconclusive", {reasons: ["too few faults"]})), {
+    level: "care",
+    word: "Inconclusive",
+    sentence: "too few faults",
+    detail: "57 of 57 payments completed. 1 of 1 planned fault confirmed."
   });
   const failed = verdictOf("fail", {reasons: [`order ${"ab".repeat(32)} is wrong`]});
   assert.equal(resultOf(FINISHED, failed).sentence, "order abababababab… is wrong");
@@ -81,6 +81,18 @@ test("the server's first screen is shown, unless it is better than the stored ve
     assert.equal(resultOf(FINISHED, verdictOf(stored), {result: "running"}).screen, undefined);
   }
   assert.equal(resultOf(FINISHED, null, {result: "pass"}).level, "unknown");
+});
+
+test("a stored pass counts only once the records were checked again", () => {
+  const opening = (stored, screen) => {
+    const {level, word} = resultOf(FINISHED, verdictOf(stored), screen);
+    return [level, word];
+  };
+  assert.deepEqual(opening("pass", undefined), ["unknown", "Checking"]);
+  for (const screen of [null, {}, {result: "running"}]) {
+    assert.deepEqual(opening("pass", screen), ["unknown", "Not confirmed"]);
+    assert.deepEqual(opening("fail", screen), ["bad", "Failed"]);
+  }
 });
 
 test("the result is that of the stored verdict, and never good without one", () => {

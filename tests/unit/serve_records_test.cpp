@@ -5,6 +5,7 @@
 
 #include "chaos/base/files/file_writer.h"
 #include "chaos/record/growing_file.h"
+#include "chaos/view/serve/file_stamps.h"
 #include "chaos/view/serve/first_screens.h"
 #include "chaos/view/serve/limits.h"
 #include "chaos/view/serve/run_list.h"
@@ -201,6 +202,59 @@ TEST_CASE("runs are listed newest first by their own names, and links are none")
   CHECK(list.find(kRun).has_value());
   CHECK_FALSE(list.find("../" + kRun).has_value());
   CHECK_FALSE(list.find("20261226T010203Z-link-0a0b").has_value());
+}
+
+TEST_CASE("a listed run follows its verdict when that is changed or removed") {
+  const TemporaryFolder runs;
+  const fs::path verdict = runs / kRun / "verdict.json";
+  append(verdict, R"({"verdict":"pass"})");
+  append(runs / kRun / "journal.json", "{}");
+  RunList list(runs.path());
+  const auto row = [&] {
+    REQUIRE(list.refresh().ok());
+    return ordered_json::parse(list.as_text())["runs"][0];
+  };
+  CHECK(row()["verdict"] == "pass");
+  std::ofstream(verdict) << R"({"verdict":"inconclusive"})";
+  CHECK(row()["verdict"] == "inconclusive");
+  fs::remove(verdict);
+  CHECK(row()["state"] == "broken");
+}
+
+TEST_CASE("the stamp of a run changes with each record, and not with its work folder") {
+  const TemporaryFolder runs;
+  const fs::path run = runs / kRun;
+  append(run / "history.ndjson", "a\n");
+  append(run / "state" / "blocks.ndjson", "a\n");
+  append(run / "work" / "log", "a\n");
+  const std::optional<Hash32> before = stamp_of_records(run);
+  REQUIRE(before.has_value());
+  append(run / "work" / "log", "b\n");
+  CHECK(stamp_of_records(run) == before);
+  const fs::path file = run / GENERATE(as<std::string>{}, "history.ndjson", "state/blocks.ndjson");
+  SECTION("longer") {
+    append(file, "b\n");
+  }
+  SECTION("removed") {
+    fs::remove(file);
+  }
+  SECTION("renamed") {
+    fs::rename(file, run / "state" / "other.ndjson");
+  }
+  CHECK(stamp_of_records(run) != before);
+}
+
+TEST_CASE("a run that died before its first log line is not live for ever") {
+  const TemporaryFolder runs;
+  const fs::path work = runs / kRun / "work";
+  fs::create_directories(work);
+  CHECK(state_of(runs / kRun) == RunState::Live);
+  auto lock = std::make_optional(runtime::FolderLock::take(work));
+  REQUIRE(lock->ok());
+  fs::last_write_time(work, fs::last_write_time(work) - std::chrono::seconds(2 * kBeforeLogS));
+  CHECK(state_of(runs / kRun) == RunState::Live);
+  lock.reset();
+  CHECK(state_of(runs / kRun) == RunState::Broken);
 }
 
 TEST_CASE("a listed run says why it ended, and what it did not measure is null, never 0") {

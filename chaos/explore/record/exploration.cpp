@@ -7,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include "chaos/explore/record/cell_labels.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/runtime/durable_file.h"
 
@@ -51,6 +52,20 @@ bool end_alike(const Cell& one, const Cell& other) {
 bool is_last_of_copy(const Exploration& exploration, std::size_t run) {
   const auto later = std::span(exploration.runs).subspan(run + 1);
   return std::ranges::find(later, exploration.runs[run].copy, &RunEntry::copy) == later.end();
+}
+
+std::string gap_name_of_run(std::size_t run) {
+  return "run " + std::to_string(run + 1);
+}
+
+// A run is listed from its start, as an error that has taken no time.
+bool is_under_way(const Exploration& exploration, std::size_t run) {
+  const RunEntry& entry = exploration.runs.at(run);
+  if (!exploration.ending.empty() || entry.verdict != "error" || entry.took_s != 0) return false;
+  const std::string gap = labelled_gap(gap_name_of_run(run)).result.id;
+  return is_last_of_copy(exploration, run) &&
+         std::ranges::none_of(exploration.cells,
+                              [&gap](const Cell& cell) { return cell.result.id == gap; });
 }
 
 judge::VerdictKind verdict_of(const Exploration& exploration) {

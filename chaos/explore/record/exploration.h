@@ -140,6 +140,11 @@ struct Exploration {
 
 // Whether no later run was made on its copy of the system.
 [[nodiscard]] bool is_last_of_copy(const Exploration& exploration, std::size_t run);
+// Of the gap that a run without a usable verdict leaves. `run` is an index.
+[[nodiscard]] std::string gap_name_of_run(std::size_t run);
+// Whether the last call had started it, and had not seen its end when it last saved. A run that an
+// earlier call left behind is not.
+[[nodiscard]] bool is_under_way(const Exploration& exploration, std::size_t run);
 [[nodiscard]] judge::VerdictKind verdict_of(const Exploration& exploration);
 [[nodiscard]] RepetitionRate rate_of(const Exploration& exploration,
                                      const ExplorationFinding& finding);

@@ -23,6 +23,7 @@
 #include "chaos/view/serve/run_list.h"
 #include "chaos/view/serve/viewers.h"
 #include "chaos/view/serve/work.h"
+#include "common/base/bytes.h"
 #include "common/runtime/event_loop.h"
 #include "common/runtime/http_server.h"
 #include "common/runtime/process.h"
@@ -62,6 +63,10 @@ class Console {
  private:
   struct PageFile {
     std::string type, content;
+  };
+  struct KeptScreen {
+    Hash32 records{};  // their stamp, from before the check
+    ordered_json answer;
   };
   using Request = runtime::HttpRequest;
   using Responder = runtime::HttpResponder;
@@ -106,8 +111,8 @@ class Console {
   ConsoleOptions options_;
   runtime::KernelEntropy entropy_;
   std::uint16_t port_ = 0;
-  std::map<std::string, PageFile> page_;                         // by path
-  std::map<std::filesystem::path, ordered_json> first_screens_;  // of finished runs
+  std::map<std::string, PageFile> page_;                       // by path
+  std::map<std::filesystem::path, KeptScreen> first_screens_;  // of finished runs
   RunList runs_;
   ExplorationList explorations_;
   ExperimentList experiments_;

@@ -5,6 +5,7 @@
 #include "chaos/view/exploration/views.h"
 #include "chaos/view/serve/answers.h"
 #include "chaos/view/serve/console.h"
+#include "chaos/view/serve/file_stamps.h"
 #include "chaos/view/serve/limits.h"
 #include "common/base/json_text.h"
 #include "common/base/whole_number.h"
@@ -238,18 +239,20 @@ void Console::explain(const fs::path& run_dir, const HttpResponder& respond,
   if (!started) respond(busy(started.error()));
 }
 
-// Viewers may ask for it, so it has nothing else of the explanation. It is kept, because judging
-// again takes a core from a live run.
+// Viewers may ask for it, so it has nothing else of the explanation. It is kept until the records
+// change, because judging again takes a core from a live run.
 void Console::first_screen(const fs::path& run_dir, const HttpResponder& respond) {
-  if (const auto known = first_screens_.find(run_dir); known != first_screens_.end())
-    return respond(json_answer(known->second));
-  explain(run_dir, respond, [this, run_dir, respond](const std::string& text) {
+  const std::optional<Hash32> stamp = stamp_of_records(run_dir);
+  if (const auto known = first_screens_.find(run_dir);
+      known != first_screens_.end() && known->second.records == stamp)
+    return respond(json_answer(known->second.answer));
+  explain(run_dir, respond, [this, run_dir, stamp, respond](const std::string& text) {
     const Json explanation = parse_shallow<Json>(text);
     Json out = Json::object();
     out["first_screen"] =
         explanation.is_object() ? explanation.value("first_screen", Json()) : Json();
     if (first_screens_.size() >= kMaxFirstScreensKept) first_screens_.clear();
-    first_screens_[run_dir] = out;
+    if (stamp) first_screens_[run_dir] = {*stamp, out};
     respond(json_answer(out));
   });
 }

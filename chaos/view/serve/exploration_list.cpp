@@ -94,6 +94,23 @@ Json legend_json(const Exploration& exploration) {
   return out;
 }
 
+Json explored_runs_json(const Exploration& exploration, bool is_live) {
+  Json out = Json::array();
+  for (std::size_t i = 0; i < exploration.runs.size(); ++i) {
+    const explore::RunEntry& run = exploration.runs[i];
+    RunState state = run.verdict == "error" ? RunState::Broken : RunState::Finished;
+    if (is_live && is_under_way(exploration, i)) state = RunState::Live;
+    out.push_back({{"id", run_id(run.folder)},
+                   {"state", run_state_name(state)},
+                   {"purpose", purpose_name(run.purpose)},
+                   {"cells", run.cells.size()},
+                   {"verdict", run.verdict},
+                   {"summary", run.summary},
+                   {"took_s", run.took_s}});
+  }
+  return out;
+}
+
 Result<Exploration> read_listed(const ListedExploration& listed) {
   if (listed.bytes <= kMaxRecordFileBytes) return explore::read_exploration(listed.folder);
   return Error{ErrorKind::Preflight, "explore.json is larger than " +
@@ -145,14 +162,7 @@ Json exploration_page(const ListedExploration& listed) {
                             {"status", status_row(cell.result.status).word},
                             {"reason", cell.result.reason},
                             {"run", run_id(cell.result.run_folder)}});
-  out["runs"] = Json::array();
-  for (const explore::RunEntry& run : exploration.runs)
-    out["runs"].push_back({{"id", run_id(run.folder)},
-                           {"purpose", purpose_name(run.purpose)},
-                           {"cells", run.cells.size()},
-                           {"verdict", run.verdict},
-                           {"summary", run.summary},
-                           {"took_s", run.took_s}});
+  out["runs"] = explored_runs_json(exploration, is_live);
   return out;
 }
 

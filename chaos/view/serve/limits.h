@@ -45,6 +45,9 @@ inline constexpr std::size_t kMaxRunsWatched = 12;   // in memory
 inline constexpr Duration kWatchedAfterLastLook = seconds(60);
 inline constexpr std::size_t kMaxRecordFileBytes = 8 << 20;  // verdict.json, journal.json, ...
 inline constexpr std::size_t kMaxFirstScreensKept = 500;
+inline constexpr std::size_t kMaxFilesStamped = 4096;  // of a run; with more it is always rechecked
+// A run that has not begun its log counts as live for so long, even without its lock.
+inline constexpr std::int64_t kBeforeLogS = 30;
 inline constexpr std::size_t kMaxViewers = 64;
 inline constexpr Duration kNewsInterval = milliseconds(500);  // sooner where somebody dies
 inline constexpr Duration kFullUpdateInterval = seconds(60);  // all of it again, against any drift

@@ -59,8 +59,9 @@ constexpr Route kRoutes[] = {
      "Get what the report of a finished run says first",
      {200, "`first_screen`, with `result`, `happened`, `strength` and `next`"},
      {404, 409, 424, 503},
-     "The first request checks the records again, which can take minutes for a long run. A run "
-     "without a verdict has `first_screen` in its state."},
+     "The first request checks the records again, and so does the first after they have changed. "
+     "That can take minutes for a long run. A run without a verdict has `first_screen` in its "
+     "state."},
     {ApiOperation::GetExplanation,
      "GET",
      "/v1/runs/{id}/explanation",
@@ -114,7 +115,8 @@ constexpr Route kRoutes[] = {
      "Get the findings, the grid and the runs of one exploration",
      {200, "Its row, with `first_screen`, `findings`, `columns`, `rows`, `cells` and `runs`"},
      {404},
-     "The id of each of its runs is valid under /v1/runs/{id}, but /v1/runs does not list them."},
+     "The id of each of its runs is valid under /v1/runs/{id}, but /v1/runs does not list them. "
+     "Each run has a `state`: `live`, `finished` or `broken`."},
     {ApiOperation::GetExplorationReport,
      "GET",
      "/v1/explorations/{id}/report",

@@ -11,6 +11,7 @@
 #include "chaos/record/event_lines.h"
 #include "chaos/record/growing_file.h"
 #include "chaos/record/tolerant_reader.h"
+#include "chaos/view/serve/file_stamps.h"
 #include "chaos/view/serve/limits.h"
 #include "common/base/json_text.h"
 #include "common/runtime/durable_file.h"
@@ -170,10 +171,12 @@ Status RunList::refresh() {
     text_.clear();
   for (const std::string& name : names) {
     const auto known = runs_.find(name);
-    if (known != runs_.end() && known->second.state != RunState::Live) continue;
+    const std::string stamp = stamp_of_file(dir_ / name / "verdict.json");
+    const bool is_unchanged = known != runs_.end() && known->second.verdict_stamp == stamp;
+    if (is_unchanged && known->second.state != RunState::Live) continue;
     const RunState state = state_of(dir_ / name);
-    if (known != runs_.end() && state == RunState::Live) continue;
-    runs_[name] = {state, facts_of(dir_ / name, name, state)};
+    if (is_unchanged && state == RunState::Live) continue;
+    runs_[name] = {state, facts_of(dir_ / name, name, state), stamp};
     text_.clear();
   }
   return {};

@@ -1,7 +1,7 @@
 // The runs of one folder, newest first: what each was, whether it still runs, and its verdict.
 //
 // Invariant: a run is reached by an id that was listed, never by a path that somebody sent. What a
-// finished run's records say is read once. Links are not followed.
+// finished run's records say is read again only if its verdict has changed. Links are not followed.
 #pragma once
 
 #include <cstdint>
@@ -34,6 +34,7 @@ class RunList {
   struct Listed {
     RunState state = RunState::Live;
     ordered_json facts;
+    std::string verdict_stamp;
   };
   std::filesystem::path dir_;
   std::map<std::string, Listed, std::greater<>> runs_;

@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <array>
+#include <ctime>
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 
 #include "chaos/base/files/record_file.h"
 #include "chaos/record/line_check.h"
@@ -32,6 +34,11 @@ bool somebody_holds(const fs::path& lock) {
   return fd && ::flock(fd.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
+bool has_just_begun(const fs::path& work) {
+  struct stat seen {};
+  return ::stat(work.c_str(), &seen) == 0 && std::time(nullptr) - seen.st_mtime < kBeforeLogS;
+}
+
 }  // namespace
 
 const char* run_state_name(RunState state) {
@@ -42,10 +49,10 @@ const char* run_state_name(RunState state) {
 RunState state_of(const fs::path& run_dir) {
   const auto has = [&](const char* name) { return there(run_dir / name); };
   if (has("verdict.json")) return RunState::Finished;
-  // Without the tool's log it has just begun, or its work/ was removed by hand.
-  const bool live = has("work/tool-0.events.ndjson") ? somebody_holds(run_dir / "work" / "lock")
-                                                     : has("work") && !has("events.ndjson");
-  if (live) return RunState::Live;
+  // Without the tool's log it has just begun, died at once, or its work/ was removed by hand.
+  const bool begins = !has("work/tool-0.events.ndjson") && !has("events.ndjson") &&
+                      has_just_begun(run_dir / "work");
+  if (begins || somebody_holds(run_dir / "work" / "lock")) return RunState::Live;
   // The tool writes the verdict and lets go of the folder: both may have come since the first look.
   return has("verdict.json") ? RunState::Finished : RunState::Broken;
 }

@@ -111,16 +111,9 @@ function gridElements(exploration) {
   ];
 }
 
-// explore.json lists a run from its start, as an error that has taken no time.
-function runState(exploration, verdict, took_s) {
-  if (verdict !== "error") return "finished";
-  return exploration.state === "live" && took_s === 0 ? "live" : "broken";
-}
-
 function runsTable(exploration) {
-  const rows = exploration.runs.map(({id, purpose, cells, verdict, summary, took_s}, i) => [
-    runLink(id, `Run ${i + 1}`) ?? `Run ${i + 1}`,
-    badge({state: runState(exploration, verdict, took_s), verdict}), purpose, String(cells),
+  const rows = exploration.runs.map(({id, state, purpose, cells, verdict, summary, took_s}, i) => [
+    runLink(id, `Run ${i + 1}`) ?? `Run ${i + 1}`, badge({state, verdict}), purpose, String(cells),
     span(took_s * 1000), prose(summary)
   ]);
   return rows.length === 0 ?

@@ -80,11 +80,24 @@ function tally(runs) {
 }
 
 const OPENINGS = {pass: "Passed", fail: "Failed", inconclusive: "Inconclusive"};
+const CHECKING = {
+  level: "unknown",
+  word: "Checking",
+  sentence: "The stored verdict is pass, and the records are being checked again",
+  detail: "That can take minutes for a long run."
+};
+const NOT_CONFIRMED = {
+  level: "unknown",
+  word: "Not confirmed",
+  sentence: "The records could not be checked again, so the stored verdict does not count",
+  detail: "Reload the page to try again, or run roulette explain on the run's folder."
+};
 
 // The opening of an ended run's page: {level, word}, with the server's first `screen`, or without
 // one a `sentence`; either may have a `detail`. `verdict` is undefined while it is being read, and
 // null if it cannot be read. `screen` comes from checking the records again, which may give another
-// result than the stored one: the worse counts.
+// result than the stored one: the worse counts. It too is undefined until then, and null if that
+// check gave an error. A stored pass counts only once the check has confirmed it.
 function resultOf(run, verdict, screen) {
   if (run.state === "broken") return {level: "bad", word: "No verdict", screen: run.first_screen};
   if (!Object.hasOwn(OPENINGS, verdict?.verdict)) {
@@ -97,6 +110,7 @@ function resultOf(run, verdict, screen) {
         "Checking the records again gave a worse result than verdict.json has. The worse counts.";
     return {level: OUTCOMES[screen.result].level, word: OPENINGS[screen.result], screen, detail};
   }
+  if (verdict.verdict === "pass") return screen === undefined ? CHECKING : NOT_CONFIRMED;
   const {load, faults, invariants, reasons} = verdict;
   const {operations} = run.plan.labels;
   const done = `${number(load.settled)} of ${number(load.requested)} ${operations} completed`;
@@ -107,7 +121,7 @@ function resultOf(run, verdict, screen) {
     level: OUTCOMES[verdict.verdict].level,
     word: OPENINGS[verdict.verdict],
     sentence: shortened(failed ?? done),
-    detail: `${verdict.verdict === "pass" ? "Every required invariant held" : done}. ${injected}`
+    detail: `${done}. ${injected}`
   };
 }
 

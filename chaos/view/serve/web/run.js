@@ -115,19 +115,23 @@ class RunView {
     parts.result.replaceChildren(...resultElements(run));
     if (run.state !== "finished") return;
     const verdict = await ask(`${path}/verdict`).catch(() => null);
-    this.result = verdict?.verdict;
-    parts.result.replaceChildren(...resultElements(run, verdict));
+    this.show_result(verdict);
     if (verdict === null) return;
     parts.details.replaceChildren(element(
         "details", {}, element("summary", {}, "Strength, coverage and findings"),
         detailElements(verdict)));
     if (maySee()) parts.downloads.append(this.download("report"), this.download("bundle"));
     const what = maySee() && verdict.verdict !== "pass" ? "explanation" : "first-screen";
-    await this.attempt(async () => {
-      const explained = await slowly(() => ask(`${path}/${what}`));
-      this.result = resultOf(run, verdict, explained.first_screen).screen?.result ?? this.result;
-      parts.result.replaceChildren(...resultElements(run, verdict, explained));
-    });
+    let explained = {};
+    await this.attempt(async () => explained = await slowly(() => ask(`${path}/${what}`)));
+    this.show_result(verdict, {first_screen: null, ...explained});
+  }
+
+  show_result(verdict, explained) {
+    const {level, screen} = resultOf(this.run, verdict, explained?.first_screen);
+    this.result = level === "unknown" ? undefined : screen?.result ?? verdict.verdict;
+    this.parts.result.replaceChildren(...resultElements(this.run, verdict, explained));
+    if (!this.closed) this.show();
   }
 
   async attempt(request) {
