@@ -103,11 +103,7 @@ json explanation_json(const judge::Verdict& verdict, const std::string& run_dir)
            {"reasons", json::array()},
            {"violation", evidence::programme::first_violation(verdict)},
            {"story", json::array()}};
-  const html::FirstScreen first = evidence::first_screen_of(verdict);
-  out["first_screen"] = {{"result", first.result},
-                         {"happened", first.happened},
-                         {"strength", first.strength},
-                         {"next", first.next}};
+  out["first_screen"] = json(html::first_screen_json(evidence::first_screen_of(verdict)));
   for (std::size_t i = 0; i < verdict.reasons.size(); ++i) {
     const judge::Finding& finding = finding_of_reason(verdict, i);
     out["reasons"].push_back({{"text", verdict.reasons[i]},

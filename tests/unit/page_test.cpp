@@ -24,6 +24,11 @@ TEST_CASE("amounts on a first screen are in BTC, exactly, and nothing else is ta
     CHECK(html::with_amounts_in_btc(other) == other);
 }
 
+TEST_CASE("the JSON of a first screen has its result and its three answers") {
+  CHECK(html::first_screen_json({html::Tone::Fail, "fail", "a", "b", "c"}).dump() ==
+        R"({"result":"fail","happened":"a","strength":"b","next":"c"})");
+}
+
 TEST_CASE("a page escapes its texts, folds its sections and leaves out empty ones") {
   const std::string page =
       html::page_text({.kind = "test",

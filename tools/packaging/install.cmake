@@ -30,7 +30,7 @@ install(DIRECTORY chaos/experiments docs/schemas DESTINATION ${shipped}
   PATTERN __pycache__ EXCLUDE PATTERN node_modules EXCLUDE PATTERN runs EXCLUDE)
 install(FILES chaos/evidence/web/charts.js chaos/evidence/web/live.js
   chaos/evidence/web/package.json chaos/evidence/web/page.js chaos/evidence/web/render.mjs
-  chaos/evidence/web/report.css
+  chaos/evidence/web/report.css chaos/evidence/web/terms.js
   DESTINATION ${shipped}/report)
 install(DIRECTORY chaos/view/serve/web/ DESTINATION ${shipped}/live-page
   PATTERN package.json EXCLUDE)

@@ -53,6 +53,13 @@ Tone tone_of(std::string_view verdict) {
   return verdict == "fail" ? Tone::Fail : Tone::Open;
 }
 
+ordered_json first_screen_json(const FirstScreen& first) {
+  return {{"result", first.result},
+          {"happened", first.happened},
+          {"strength", first.strength},
+          {"next", first.next}};
+}
+
 std::string page_text(const Page& page) {
   const std::string head =
       "<meta charset=\"utf-8\">" + tag("title", escaped(page.first.result + ": " + page.title)) +

@@ -9,6 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "common/json/json.h"
+
 namespace roulette::chaos::inline base::html {
 
 enum class Tone : std::uint8_t { Pass, Fail, Open };
@@ -21,6 +23,8 @@ struct FirstScreen {
   std::string result;  // a word or two
   std::string happened, strength, next;
 };
+// `first_screen` of `roulette explain --json` and of the live page's API.
+[[nodiscard]] ordered_json first_screen_json(const FirstScreen& first);
 
 struct Section {
   std::string id, title;

@@ -3,6 +3,7 @@
 // Invariant: every text that comes from the run is escaped; a section without facts says so and
 // names the command that makes them. Nothing is rounded into looking better than it is. All that is
 // particular to the system under test comes from `data.labels`.
+import {TERMS} from "./terms.js";
 
 const STATUS_SIGNS = {"pass": "✔", "fail": "✖", "inconclusive": "?", "not-exercised": "–"};
 
@@ -111,10 +112,7 @@ function firstScreen(data, tools) {
   const answers = [["What happened", happened], ["How strong the test was", strength], ["What to do next", next]];
   return `<div class="verdict ${tone(word)}"><strong>${STATUS_SIGNS[word]} ${escape(word)}</strong><dl>${
       answers.map(([question, text]) => `<dt>${question}</dt><dd>${withCode(text)}</dd>`).join("")}</dl></div>` +
-      (data.verdict.strength === undefined ? "" :
-          "<p class=\"note\">A part is a component of the tested system, or a group of " +
-          "processes with one role. It is hit when a fault is injected into it. A point is a " +
-          "step of an operation at which a fault can be aimed.</p>") +
+      (data.verdict.strength === undefined ? "" : `<p class="note">${TERMS}</p>`) +
       otherRules(data) +
       (stayedAway(data).length === 0 ? "" : `<p><b>Never ready again after its last fault: ${
           escape(stayedAway(data).join(", "))}.</b> The verdict covers the run without it.</p>`) +

@@ -4,6 +4,7 @@
 #include "chaos/experiment/desktop_files.h"
 #include "chaos/view/serve/answers.h"
 #include "chaos/view/serve/limits.h"
+#include "chaos/view/serve/terms.js.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::view::serve {
@@ -77,6 +78,7 @@ Status Console::read_page() {
     page_[name == "index.html" ? "/" : "/" + name] = {type, {content->begin(), content->end()}};
   }
   page_["/openapi.json"] = {"application/json", openapi_document()};
+  page_["/terms.js"] = {type_of("terms.js"), embedded::kTermsScript};
   if (page_.contains("/")) return {};
   return Error{
       ErrorKind::Preflight,

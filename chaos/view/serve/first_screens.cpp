@@ -63,11 +63,4 @@ html::FirstScreen open_exploration_screen(const explore::Exploration& exploratio
           .next = is_live ? "Wait for the verdict. Ctrl-C in its terminal stops it." : resume};
 }
 
-ordered_json first_screen_json(const html::FirstScreen& first) {
-  return {{"result", first.result},
-          {"happened", first.happened},
-          {"strength", first.strength},
-          {"next", first.next}};
-}
-
 }  // namespace roulette::chaos::view::serve

@@ -8,7 +8,6 @@
 #include "chaos/base/html/page.h"
 #include "chaos/explore/record/exploration.h"
 #include "chaos/view/serve/run_picture.h"
-#include "common/json/json.h"
 
 namespace roulette::chaos::view::serve {
 
@@ -19,8 +18,5 @@ namespace roulette::chaos::view::serve {
 // Of one that has recorded no ending. A failure shows at once.
 [[nodiscard]] html::FirstScreen open_exploration_screen(const explore::Exploration& exploration,
                                                         bool is_live);
-
-// The same keys as `first_screen` of `roulette explain --json`.
-[[nodiscard]] ordered_json first_screen_json(const html::FirstScreen& first);
 
 }  // namespace roulette::chaos::view::serve

@@ -6,11 +6,9 @@
 import {element, firstScreen, list, quiet, table} from "./dom.js";
 import {loadStart, plural, shortHashes, span} from "./moment.js";
 import {resultOf} from "./outcomes.js";
+import {TERMS} from "./terms.js";  // the report's file, which the server has built in
 
 const STEPS_SHOWN = 40;
-const TERMS = "A part is a component of the tested system, or a group of processes with one " +
-    "role. It is hit when a fault is injected into it. A point is a step of an operation at " +
-    "which a fault can be aimed.";
 
 const section = (heading, lines) =>
     lines.length === 0 ? [] : [element("h2", {}, heading), list(lines.map(shortHashes))];
