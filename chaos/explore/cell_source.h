@@ -23,6 +23,9 @@ struct CellSource {
   // Of an observed cell that has held in this run.
   Result<CellPlan> (*after)(const experiment::Experiment& explored, const PlanContext& context,
                             const Cell& held, const std::string& run_dir) = nullptr;
+  // Optional. Why its cells cannot be shared among several copies of the system; empty if they can.
+  std::string (*why_one_copy)(const experiment::Experiment& explored,
+                              const experiment::ExploreScope& scope) = nullptr;
 };
 
 // Those of all sources, for one exploration.

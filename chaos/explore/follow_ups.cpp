@@ -10,6 +10,7 @@
 
 #include "chaos/explore/cell_source.h"
 #include "chaos/explore/checked_cells.h"
+#include "chaos/explore/idle_taps.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/observe/folding.h"
 #include "chaos/explore/run_lessons.h"
@@ -87,7 +88,17 @@ class FollowUps {
       CellPlan more = sources.after(cell, folder_ / run.folder);
       std::ranges::move(more.cells, std::back_inserter(out_.cells));
       std::ranges::move(more.not_planned, std::back_inserter(out_.not_planned));
+      if (is_observed(cell)) add_idle_taps();
     }
+  }
+
+  // The first plan has left them to the procedures.
+  void add_idle_taps() {
+    std::vector<Cell> all = exploration_.cells;
+    all.insert(all.end(), out_.cells.begin(), out_.cells.end());
+    std::ranges::move(
+        idle_tap_gaps(topology_of(explored_, scope_, workload_), exploration_.observation, all),
+        std::back_inserter(out_.cells));
   }
 
   // What a system does during a recovery shows only once it has had one.

@@ -67,13 +67,6 @@ void note_blindness(const PlanContext& context, const std::vector<FaultPlace>& p
   if (sender != context.topology.parts.end())
     plan.cells.push_back(gap_cell("a crash of its sender", sender->signal_obstacle->crash_gap));
   if (plan.cells.size() == planned) note_untried_hand_overs(context, places, plan);
-  for (const ExploredTap& tap : context.topology.taps) {
-    const auto passes_it = [&](const FaultPlace& place) { return place.step->via == tap.name; };
-    if (std::ranges::none_of(places, passes_it) && !has_rare_point(context.observation, tap.name))
-      plan.cells.push_back(
-          gap_cell("tap " + tap.name, "no message passed it. Point your service at " + tap.address +
-                                          ", or remove the tap from the file"));
-  }
 }
 
 }  // namespace

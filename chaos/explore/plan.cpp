@@ -8,7 +8,9 @@
 
 #include "chaos/experiment/part_plan.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/explore/cell_source.h"
 #include "chaos/explore/checked_cells.h"
+#include "chaos/explore/idle_taps.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/network_cells.h"
 #include "chaos/explore/omissions.h"
@@ -66,6 +68,10 @@ class Planner {
       offer(at.site, at);
     out_.cells = checked_cells(explored_, workload_, observation_, std::move(out_.cells));
     note_omissions(context_, places, out_);
+    const CellPlan sourced =
+        SourcedCells(explored_, context_.scope, workload_, observation_).first();
+    for (Cell& gap : idle_tap_gaps(topology_, observation_, sourced.cells))
+      out_.cells.push_back(std::move(gap));
     if (explored_.system->leader && topology_.leaders.empty())
       out_.not_planned.emplace_back(
           "faults of the leader as such: a part that can lead is in pods, or may not be hit");

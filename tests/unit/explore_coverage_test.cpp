@@ -13,6 +13,7 @@
 #include "chaos/experiment/prng.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/cell_drafts.h"
+#include "chaos/explore/cell_source.h"
 #include "chaos/explore/checked_cells.h"
 #include "chaos/explore/doubts.h"
 #include "chaos/explore/follow_ups.h"
@@ -1117,6 +1118,40 @@ TEST_CASE("to remove what the observation could not see gives no pass") {
   REQUIRE(verdict_of(doctored) == chaos::judge::VerdictKind::Pass);
   CHECK(planned.claims(doctored).check_cells() ==
         Sentences{"something that a pass needs is left out: no message passed the tap db"});
+}
+
+TEST_CASE("a tap that no operation uses allows a pass only if a procedure has a fault there") {
+  std::string text = kPayouts;
+  text.insert(text.find("      taps:"),
+              "      procedures: {rotate: {command: [rotate], repeatable: true}}\n");
+  Service service(text.c_str());
+  std::erase_if(service.seen.steps, [](const Step& step) { return step.via == "db"; });
+  Planned planned(service);
+  const CellPlan first =
+      SourcedCells(service.file, planned.scope, service.workload, service.seen).first();
+  REQUIRE(first.cells.size() == 1);
+  planned.add(first);
+  REQUIRE(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
+  const auto has_gap_after_procedure = [&] {
+    RunEntry run = planned.state.runs.front();
+    run.cells = {first.cells.front().result.id};
+    const runtime::test::TemporaryFolder empty;
+    const CellPlan more = plan_after_run(service.file, planned.scope, service.workload,
+                                         planned.state, empty.path(), run);
+    return std::ranges::any_of(
+        more.cells, [](const Cell& cell) { return cell.result.id == "(missing)/tap db"; });
+  };
+  CHECK(has_gap_after_procedure());
+  CHECK(planned.claims(planned.state).check_cells() ==
+        Sentences{"something that a pass needs is left out: no message passed the tap db"});
+
+  CellRule loss{.kind = "lose-request", .target = {TargetKind::Tap, "db"}};
+  loss.trigger = CellTrigger{.point = "db.rotate.request.before"};
+  loss.during_recovery = true;
+  planned.add({{labelled_cell("", {}, {first.cells.front().rules.front(), loss})}, {}});
+  CHECK_FALSE(has_gap_after_procedure());
+  CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
+  CHECK(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
 }
 
 TEST_CASE("a hand-over whose sender is not a part prevents a pass") {

@@ -6,6 +6,7 @@
 #include "chaos/experiment/footprint.h"
 #include "chaos/experiment/outline.h"
 #include "chaos/experiment/schedule.h"
+#include "chaos/explore/strategy/explore_copies.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/judge/fault_claims.h"
 
@@ -138,6 +139,18 @@ TEST_CASE("a removed member is outside the quorum, and is probed only after its 
   CHECK_THAT(refusal_of(", removes: [e]", kReshare), Contains("no part 'e'"));
   CHECK_THAT(refusal_of(", removes: [d]", probe + ", " + kReshare), Contains("move this probe"));
   CHECK(refusal_of(", removes: [d]", kReshare + (", " + probe)) == "accepted");
+}
+
+TEST_CASE("a procedure that removes a member is not explored on several copies") {
+  const experiment::Experiment file = parsed(file_with(", removes: [d]", kReshare));
+  const experiment::ExploreScope scope = experiment::explore_scope(file).value();
+  const Status checked = explore::check_copies(file, scope, 2);
+  const auto prepared = explore::prepare_copies(file, scope, 2);
+  REQUIRE((!checked.ok() && !prepared.ok()));
+  for (const Error& error : {checked.error(), prepared.error()}) {
+    CHECK(error.kind == ErrorKind::Usage);
+    CHECK_THAT(error.message, Contains("--copies: procedure reshare has `removes`"));
+  }
 }
 
 TEST_CASE("an upgrade of several parts is one fault for each, in the order of the file") {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "chaos/explore/idle_taps.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/observe/folding.h"
 #include "chaos/explore/places.h"
@@ -301,6 +302,8 @@ std::size_t RequiredCells::cells_needed(const Required& required, const List& al
 
 Sentences RequiredCells::lacking() const {
   Sentences out = sites_.not_observed();
+  for (const explore::ExploredTap& tap : explore::idle_taps(topology_, observation_, cells_))
+    out.push_back("no message passed the tap " + tap.name);
   for (std::string& what : lacking_of(at_sites(sites_.all()))) out.push_back(std::move(what));
   return out;
 }

@@ -173,11 +173,6 @@ Sentences RequiredSites::not_observed() const {
         !can_be_hit(step.senders) && std::ranges::none_of(topology_.parts, is_left_out))
       record::note_once(out, "the sender of " + step.point + " cannot be killed");
   }
-  for (const explore::ExploredTap& tap : topology_.taps) {
-    const auto passes_it = [&](const Point& point) { return point.step->via == tap.name; };
-    if (std::ranges::none_of(points_, passes_it) && !has_rare_point(observation_, tap.name))
-      out.push_back("no message passed the tap " + tap.name);
-  }
   return out;
 }
 

@@ -10,8 +10,10 @@
 #include <unistd.h>
 
 #include "chaos/evidence/govern/governed.h"
+#include "chaos/experiment/registry.h"
 #include "chaos/experiment/run_rules.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/explore/cell_source.h"
 #include "chaos/targets/system/data_directory.h"
 #include "common/base/strings.h"
 
@@ -91,6 +93,16 @@ Status check_stack_is_whole(const experiment::SystemPlan& system) {
   return {};
 }
 
+Status check_cells_can_be_shared(const experiment::Experiment& explored,
+                                 const experiment::ExploreScope& scope, std::uint32_t count) {
+  for (const auto& [name, source] : experiment::registry().all<CellSource>()) {
+    if (count == 1 || source->why_one_copy == nullptr) continue;
+    if (const std::string why = source->why_one_copy(explored, scope); !why.empty())
+      return not_copied(why);
+  }
+  return {};
+}
+
 // In a set, a folder is followed by all that lie in it.
 std::vector<fs::path> outermost(const std::set<fs::path>& folders) {
   std::vector<fs::path> out;
@@ -144,6 +156,7 @@ Result<std::vector<fs::path>> folders_to_copy(const experiment::Experiment& expl
 
 Status check_copies(const experiment::Experiment& explored, const experiment::ExploreScope& scope,
                     std::uint32_t count) {
+  if (Status shared = check_cells_can_be_shared(explored, scope, count); !shared) return shared;
   if (!explored.stack) {
     const Result<std::vector<fs::path>> written = folders_to_copy(explored, scope, false);
     return written ? engine::check_namespaces() : written.error();
@@ -156,6 +169,8 @@ Status check_copies(const experiment::Experiment& explored, const experiment::Ex
 Result<std::vector<fs::path>> prepare_copies(const experiment::Experiment& explored,
                                              const experiment::ExploreScope& scope,
                                              std::uint32_t count) {
+  if (const Status shared = check_cells_can_be_shared(explored, scope, count); !shared)
+    return shared.error();
   if (!explored.stack) {
     Result<std::vector<fs::path>> written = folders_to_copy(explored, scope);
     const Status possible = written ? engine::check_namespaces() : written.error();

@@ -325,10 +325,22 @@ Result<explore::CellPlan> later_cells(const experiment::Experiment& explored,
   return MaintenanceCells(explored, context).after(held, run_dir);
 }
 
+// `quorum` describes the group after such a procedure. A copy that has not run it has another.
+std::string why_not_on_copies(const experiment::Experiment& explored,
+                              const experiment::ExploreScope& scope) {
+  for (const auto& [name, one] : maintenance_of(*explored.system).procedures) {
+    if (!one.removes.empty() && scope.allows(kRun))
+      return "procedure " + name +
+             " has `removes`, so it must come before any other fault, and only one copy would "
+             "begin with it: leave out --copies";
+  }
+  return "";
+}
+
 }  // namespace
 
 explore::CellSource procedure_cells() {
-  return {first_cells, is_observed_cell, later_cells};
+  return {first_cells, is_observed_cell, later_cells, why_not_on_copies};
 }
 
 }  // namespace roulette::chaos::fault::procedure

@@ -1,0 +1,59 @@
+// See idle_taps.h.
+#include "chaos/explore/idle_taps.h"
+
+#include <algorithm>
+#include <string>
+
+#include "chaos/experiment/part_plan.h"
+#include "chaos/explore/cell_source.h"
+
+namespace roulette::chaos::explore {
+namespace {
+
+bool begins_with_procedure(const Cell& cell) {
+  return !cell.rules.empty() && cell.rules.front().target.kind == TargetKind::Procedure;
+}
+
+bool has_yet_to_observe(const Cell& cell) {
+  return begins_with_procedure(cell) && is_observed(cell) &&
+         cell.result.status != record::CellStatus::Exercised;
+}
+
+bool has_fault_at_tap(const Cell& cell, const std::string& tap) {
+  return std::ranges::any_of(cell.rules, [&tap](const CellRule& rule) {
+    return rule.trigger && rule.trigger->point.starts_with(tap + ".") &&
+           !experiment::parse_call_point(rule.trigger->point);
+  });
+}
+
+}  // namespace
+
+std::vector<ExploredTap> idle_taps(const Topology& topology, const Observation& observation,
+                                   const std::vector<Cell>& cells) {
+  if (std::ranges::any_of(cells, has_yet_to_observe)) return {};
+  std::vector<ExploredTap> out = topology.taps;
+  std::erase_if(out, [&](const ExploredTap& tap) {
+    const auto is_tried_in_procedure = [&tap](const Cell& cell) {
+      return begins_with_procedure(cell) && has_fault_at_tap(cell, tap.name);
+    };
+    return std::ranges::count(observation.steps, tap.name, &Step::via) > 0 ||
+           std::ranges::count(observation.background, tap.name, &Step::via) > 0 ||
+           has_rare_point(observation, tap.name) ||
+           std::ranges::any_of(cells, is_tried_in_procedure);
+  });
+  return out;
+}
+
+std::vector<Cell> idle_tap_gaps(const Topology& topology, const Observation& observation,
+                                const std::vector<Cell>& cells) {
+  const std::string seen = std::ranges::any_of(cells, begins_with_procedure)
+                               ? "no operation passed it, and no procedure has a fault there"
+                               : "no message passed it";
+  std::vector<Cell> out;
+  for (const ExploredTap& tap : idle_taps(topology, observation, cells))
+    out.push_back(gap_cell("tap " + tap.name, seen + ". Point your service at " + tap.address +
+                                                  ", or remove the tap from the file"));
+  return out;
+}
+
+}  // namespace roulette::chaos::explore

@@ -1,0 +1,24 @@
+// The taps that no message passed in the observing run. The service may bypass such a tap, so it
+// prevents a pass, unless a procedure uses it.
+//
+// Invariant: an exploration passes with such a tap only if a fault has held at one of its messages
+// during a procedure. `verify` asks idle_taps() too, so it must not name more for stored ones.
+#pragma once
+
+#include <vector>
+
+#include "chaos/explore/plan.h"
+
+namespace roulette::chaos::explore {
+
+// Without those at which one of `cells` has a fault during a procedure. None while a procedure has
+// yet to be observed: its cell prevents a pass until then.
+[[nodiscard]] std::vector<ExploredTap> idle_taps(const Topology& topology,
+                                                 const Observation& observation,
+                                                 const std::vector<Cell>& cells);
+// A gap_cell() for each of them.
+[[nodiscard]] std::vector<Cell> idle_tap_gaps(const Topology& topology,
+                                              const Observation& observation,
+                                              const std::vector<Cell>& cells);
+
+}  // namespace roulette::chaos::explore
