@@ -203,6 +203,7 @@ std::vector<TimelineStep> readable_timeline(std::vector<TimelineStep> steps) {
   const auto middle = out.begin() + kMostSteps / 2;
   middle->what = "(" + std::to_string(dropped + 1) + " steps are omitted here)";
   middle->who = "-";
+  middle->aside.clear();
   out.erase(middle + 1, middle + 1 + static_cast<std::ptrdiff_t>(dropped));
   return out;
 }

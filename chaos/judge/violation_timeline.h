@@ -15,6 +15,8 @@ struct TimelineStep {
   std::optional<std::int64_t> t_us;  // nothing: blocks have no time of this clock
   std::string who, what;             // "client", "asks for 20000 sat to bcrt1..."
   std::string record;                // "history.ndjson:12"
+  // Follows `what` on screens. A bundle's views leave it out, so it needs no new version of them.
+  std::string aside = {};
 };
 
 // A write that a remedy asks for. The run's records do not show every write to a local file.

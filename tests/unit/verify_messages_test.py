@@ -163,6 +163,17 @@ class Invariants(Judged):
         conflict["result"] = "signed"
         self.fails(run, "slot-signed-twice")
 
+    def test_the_timeline_has_the_digests_that_the_finding_names(self):
+        run, _, conflict = with_slot()
+        conflict["result"] = "signed"
+        self.fails(run, "slot-signed-twice")
+        story = json.loads(self.tool("explain", self.folder, "--json").stdout)["story"]
+        steps = {step["record"]: step["text"] for step in story}
+        found, = (one for one in self.verdict["findings"] if one["kind"] == "violation")
+        for digest, record in (("digest", "at"), ("first_digest", "first")):
+            self.assertIn("of a message with digest " + found["arguments"][digest][:12],
+                          steps[found["records"][record]])
+
     def test_a_retry_must_not_get_another_message_signed_in_its_slot(self):
         run, request, _ = with_slot()
         retry = run.ask(2600, digest=request["digest"], key=request["key"], nonce=77)

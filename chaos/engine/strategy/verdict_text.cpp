@@ -108,7 +108,7 @@ void add_timeline(const judge::Verdict& verdict, VerdictLines& out) {
     const std::string when =
         step.t_us ? formatted("%+.3f s", static_cast<double>(*step.t_us - began) / 1e6) : "";
     out.after(formatted("  %10s  %-*s ", when.c_str(), static_cast<int>(width), step.who.c_str()),
-              step.what);
+              step.what + step.aside);
   }
   if (verdict.stories.size() > 1)
     out.sentence("and " + std::to_string(verdict.stories.size() - 1) +

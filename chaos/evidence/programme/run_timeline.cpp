@@ -161,7 +161,7 @@ class TimelineBuilder {
 std::vector<Moment> moments_of(const judge::Verdict& verdict) {
   std::vector<Moment> out;
   for (const judge::TimelineStep& step : verdict.stories.front().steps)
-    out.push_back({step.t_us.value_or(0), step.who, step.what, step.record});
+    out.push_back({step.t_us.value_or(0), step.who, step.what + step.aside, step.record});
   return out;
 }
 

@@ -85,6 +85,10 @@ void add_request(const SigningHistory& history, const SignRequest& request,
   const std::string& why = request.answered ? request.problem : request.error;
   if (!why.empty()) result += " (" + why + ")";
   steps.push_back({request.answered_us, "client", result, history.where(request.answer_at)});
+  // A finding about a nonce or a slot names what was signed.
+  if (request.valid && history.plan().real_messages)
+    steps.back().aside =
+        " of a message with digest " + judge::short_hash(to_hex(request.signed_hash));
 }
 
 judge::ViolationTimeline timeline_of(const SigningHistory& history,
