@@ -1972,15 +1972,29 @@ def check_time_stamp(archive, report):
 
 
 # ---- verifier/trusted_key.py ---------------------------------------------------------------------
-# Reads --trust: a fingerprint, or a file with one public key, as `roulette key show` writes it.
+# Reads --trust: a fingerprint, or a file with one key, from `roulette key show` or `key new`.
 #
 # Text around the key is ignored, except a fingerprint. `roulette verify` has the same rules.
 MOST_KEY_FILE_BYTES = 4096
 DER_KEY_START = bytes.fromhex("302a300506032b6570032100")  # RFC 8410, 4
+DER_PRIVATE_KEY_START = bytes.fromhex("302e020100300506032b657004220420")  # RFC 8410, 7
 
 
-def key_of_file(data: bytes) -> bytes:
-    """Raises ValueError unless the file names exactly one key."""
+def public_key_of_private_file(data: bytes, mode: int) -> bytes:
+    """RFC 8032, 5.1.5. As for OpenSSL, the block begins at the start of a line."""
+    if mode & 0o077:
+        raise ValueError("other users can read or write this key; run chmod 600 on it")
+    found = re.search(rb"(?:\A\xef\xbb\xbf|^)-----BEGIN PRIVATE KEY-----[ \t\r]*\n"
+                      rb"([A-Za-z0-9+/\s]*)^-----END PRIVATE KEY-----[ \t\r]*$", data, re.MULTILINE)
+    der = base64.b64decode(found[1]) if found else b""
+    if der[:-32] != DER_PRIVATE_KEY_START:
+        raise ValueError("not an Ed25519 private key in PEM format")
+    scalar = int.from_bytes(hashlib.sha512(der[-32:]).digest()[:32], "little")
+    return ed_encode(ed_times(scalar & (2**254 - 8) | 2**254, ED_BASE))
+
+
+def key_of_file(data: bytes, mode: int) -> bytes:
+    """The public key. Raises ValueError unless the file names exactly one key."""
     if len(data) > MOST_KEY_FILE_BYTES:
         raise ValueError("larger than %d bytes, so not a key file" % MOST_KEY_FILE_BYTES)
     if data[:-32] == DER_KEY_START:
@@ -1992,7 +2006,7 @@ def key_of_file(data: bytes) -> bytes:
     if written.count("-----BEGIN") > 1 or written.count("-----END") > 1:
         raise ValueError("it holds more than one key; keep only the one that you mean")
     if "PRIVATE KEY-----" in written:
-        raise ValueError("it holds a private key; use the output of `roulette key show`")
+        return public_key_of_private_file(data, mode)
     found = re.search(PEM_START.strip() + "(.*)" + PEM_END.strip(), written, re.DOTALL)
     key = key_of_pem(PEM_START + re.sub(r"[ \t\r\n]", "", found[1]) + PEM_END) if found else None
     if key is None:
@@ -2010,7 +2024,8 @@ def trusted_of(word: str) -> str:
     if word.startswith("SHA256:") and not os.path.exists(word):
         raise ValueError("not a valid fingerprint (SHA256: and 64 hex digits)")
     with open(word, "rb") as file:
-        return fingerprint(key_of_file(file.read(MOST_KEY_FILE_BYTES + 1)))
+        return fingerprint(key_of_file(file.read(MOST_KEY_FILE_BYTES + 1),
+                                       os.fstat(file.fileno()).st_mode))
 
 
 # ---- verifier/history.py -------------------------------------------------------------------------

@@ -96,11 +96,28 @@ class KeyFiles(Bundles):
         self.both(self.trusted.upper(), 0, "signed by the trusted key")
         self.both(self.trusted[:-1], 64, "not a valid fingerprint")
 
-    def test_only_the_tool_takes_a_private_key(self):
-        self.assertEqual(tool("verify", self.whole, "--trust", self.private)[0], 1)
-        code, out = verified(self.whole, "--trust", str(self.private))
-        self.assertEqual(code, 64, out)
-        self.assertIn("roulette key show", out)
+    def private_file(self, content, mode=0o600):
+        file = self.file.with_name("private")
+        file.write_bytes(content)
+        file.chmod(mode)
+        return file
+
+    def test_a_private_key_stands_for_its_public_key(self):
+        for name, saved in SAVED_AS.items():
+            if name in ("key alone", "capital hex digits"):
+                continue
+            with self.subTest(name):
+                file = self.private_file(saved(self.private.read_text()))
+                if name in ("CR", "PowerShell", "UTF-16, big-endian", "indented in a mail", "DER"):
+                    self.both(file, 64)
+                else:
+                    self.both(file, 1, "the trusted key is " + self.stranger.split()[0])
+
+    def test_a_private_key_is_refused_if_others_can_read_it_or_it_is_cut(self):
+        text = self.private.read_text()
+        self.both(self.private_file(text.encode(), 0o640), 64, "chmod 600")
+        self.both(self.private_file((text[:60] + text[64:]).encode()), 64,
+                  "not an Ed25519 private key")
 
     def test_governance_reads_a_person_s_key_by_the_same_rules(self):
         def init(content):

@@ -139,6 +139,9 @@ Result<std::string> trusted_fingerprint(const std::string& trust) {
   if (!key) return Error{ErrorKind::Usage, "--trust " + trust + ": " + key.error().message};
   if (key->has_value()) return fingerprint(**key);
   const Result<OperatorKey> own = read_operator_key(trust);
+  if (!own && std::string(content->begin(), content->end()).find("PRIVATE KEY-----") !=
+                  std::string::npos)
+    return Error{ErrorKind::Usage, "--trust " + own.error().message};
   if (!own)
     return Error{ErrorKind::Usage, "--trust " + trust + ": not an Ed25519 key in PEM format"};
   return fingerprint(own->public_key());
