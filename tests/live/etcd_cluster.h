@@ -18,6 +18,7 @@
 namespace roulette::ledger::test {
 
 inline constexpr Duration kPatience = seconds(20);
+inline constexpr Duration kSlowAnswer = seconds(10);  // of a member on a busy machine
 
 // Of those that no other test has.
 inline std::uint16_t free_port() {
@@ -133,7 +134,7 @@ class EtcdCluster {
     call.method = "POST";
     call.target = target;
     call.body = body;
-    call.deadline = seconds(2);
+    call.deadline = kSlowAnswer;
     std::optional<json> answer;
     client.call(std::move(call), [&answer](Result<runtime::HttpResponse> response) {
       answer = response && response->status == 200
@@ -150,20 +151,21 @@ class EtcdCluster {
     options.port = port(i);
     etcd_api::Client client(loop, options);
     std::optional<Result<typename etcd_api::AnswerOf<Request>::Type>> answer;
-    client.ask(request, seconds(10), [&answer](auto given) { answer = std::move(given); });
+    client.ask(request, kSlowAnswer, [&answer](auto given) { answer = std::move(given); });
     REQUIRE(loop.run_until([&] { return answer.has_value(); }, kPatience));
     REQUIRE(answer->ok());
     return std::move(**answer);
   }
   // The position of the leader.
   std::size_t leader(runtime::EventLoop& loop) const {
-    for (int tries = 0; tries < 100; ++tries) {
+    for (const Instant end = loop.now() + kPatience; loop.now() < end;) {
       for (std::size_t i = 0; i < members_.size(); ++i) {
         if (!members_[i].process) continue;
         const auto status = call(loop, i, "/v3/maintenance/status", "{}");
         if (!status.is_object() || !status.contains("leader")) continue;
         if (status["leader"] == status["header"]["member_id"]) return i;
       }
+      (void)loop.run_until([] { return false; }, milliseconds(25));  // an election is under way
     }
     FAIL("no leader");
     return 0;
@@ -176,7 +178,7 @@ class EtcdCluster {
     std::unique_ptr<runtime::test::Child> process;
   };
   void wait_healthy(runtime::EventLoop& loop) const {
-    for (int tries = 0; tries < 400; ++tries) {
+    for (const Instant end = loop.now() + kPatience * 3; loop.now() < end;) {
       // A linearizable read answers when there is a leader.
       const auto answer = call(loop, 0, "/v3/kv/range", R"({"key":"YQ=="})");
       if (answer.is_object() && answer.contains("header")) return;

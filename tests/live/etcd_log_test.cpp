@@ -24,19 +24,16 @@ class NoEntropy final : public EntropySource {
   }
 };
 
+// A slow answer on a busy machine is waited for. A test of a deadline sets its own.
 EtcdLog::Options options_for(const EtcdCluster& etcd, const std::string& cluster,
-                             std::size_t first = 0) {
+                             std::size_t first = 0, Duration deadline = kSlowAnswer) {
   EtcdLog::Options options;
+  options.deadline = deadline;
+  options.page_deadline = std::max(options.page_deadline, deadline);
   options.cluster = cluster;
   for (std::size_t i = 0; i < etcd.size(); ++i) {
     options.members.push_back({"127.0.0.1", etcd.port((first + i) % etcd.size())});
   }
-  return options;
-}
-
-// Where nobody else could be asked, a slow answer on a busy machine is waited for.
-EtcdLog::Options patient(EtcdLog::Options options) {
-  if (options.members.size() == 1) options.deadline = options.page_deadline = seconds(10);
   return options;
 }
 
@@ -45,7 +42,7 @@ struct Reader {
   Reader(runtime::EventLoop& loop_given, const EtcdCluster& etcd, std::size_t first = 0)
       : Reader(loop_given, options_for(etcd, "c", first)) {}
   Reader(runtime::EventLoop& loop_given, EtcdLog::Options options)
-      : loop(loop_given), log(loop, patient(std::move(options))) {}
+      : loop(loop_given), log(loop, std::move(options)) {}
 
   void subscribe() {
     log.subscribe({[this](std::uint64_t index, std::vector<wire::Command> commands) {
@@ -319,6 +316,7 @@ TEST_CASE("a page that was read before the head it meets is not a log that begin
   REQUIRE(port.ok());
   EtcdLog::Options log_options;
   log_options.cluster = "c";
+  log_options.deadline = log_options.page_deadline = kSlowAnswer;
   log_options.members.push_back({"127.0.0.1", *port});
   EtcdLog log(loop, log_options);
   std::vector<std::uint64_t> trimmed;
@@ -408,7 +406,8 @@ TEST_CASE("a member that stands still is left for another one within the deadlin
   EtcdCluster etcd(3, {"--election-timeout", "5000"});  // none because of a busy machine
   runtime::EventLoop loop;
   const std::size_t leader = etcd.leader(loop), follower = (leader + 1) % 3;
-  Reader reader(loop, etcd, follower);
+  // Long enough that only the paused member misses it.
+  Reader reader(loop, options_for(etcd, "c", follower, seconds(4)));
   EtcdLog::Options leader_only = options_for(etcd, "c", leader);
   leader_only.members.resize(1);  // the reader's deadline is tested, not the writer's
   Reader writer(loop, leader_only);
@@ -481,9 +480,9 @@ TEST_CASE("the leader of the cluster that took a write is found, and never anoth
 // One replica in this process; its coordinator is the test.
 struct Replica {
   Replica(runtime::EventLoop& loop_given, const EtcdCluster& etcd, std::uint16_t id,
-          std::uint16_t replicas, std::uint8_t life = 1)
+          std::uint16_t replicas, std::uint8_t life = 1, Duration deadline = kSlowAnswer)
       : loop(loop_given),
-        log(loop, options_for(etcd, "story", id)),
+        log(loop, options_for(etcd, "story", id, deadline)),
         machine(config_of(id, replicas, life)),
         timer(loop, [this] { step(DeadlineReached{}); }) {
     step(Started{});
@@ -584,7 +583,7 @@ TEST_CASE(
     "outcomes that were lost with the connection are resolved: each command is in the log once") {
   EtcdCluster etcd(1);
   runtime::EventLoop loop;
-  Replica replica(loop, etcd, 0, 1);
+  Replica replica(loop, etcd, 0, 1, 1, EtcdLog::Options().deadline);
   REQUIRE(replica.wait_ready());
   std::uint64_t request = 0;
   for (int round = 0; round < 4; ++round) {
@@ -632,7 +631,7 @@ TEST_CASE("a replica restarted with nothing replays the log to the same digest")
 TEST_CASE("three members: the log goes on when the leader is killed, and when it stands still") {
   EtcdCluster etcd(3);
   runtime::EventLoop loop;
-  Replica replica(loop, etcd, 0, 1);
+  Replica replica(loop, etcd, 0, 1, 1, EtcdLog::Options().deadline);
   REQUIRE(replica.wait_ready());
   std::uint64_t request = 0;
   const auto pay = [&](int count) {

@@ -7,12 +7,16 @@ import os
 import pathlib
 import re
 import signal
+import sys
 
 import ssh_hosts
-from host_runs import PYTHON, HostRuns, command_line
+from host_runs import EXAMPLES, PYTHON, HostRuns, command_line
 from run_tool import TOOL, run_folder
 from ssh_hosts import wait_for
 from tested_software_test import SIGNER, digest, recorded
+
+sys.path.append(str(EXAMPLES / "signing"))
+from toy_signer import PEER_TIMEOUT_S  # noqa: E402
 
 LONG_LOAD = {"rate_per_s": 3, "duration_s": 120, "undisturbed_s": 1}
 
@@ -63,9 +67,10 @@ class Faults(Signers):
         first["version"] = {"command": ["hostname"], "timeout_ms": 60000}
         second = self.start_by_pid_file(system["parts"]["signer-2"])
         before = second()
-        # A member waits 2 s for a paused peer, so a shorter pause may show no failover.
+        # A member waits that long for a paused peer, so a shorter pause may show no failover.
+        pause_ms = PEER_TIMEOUT_S * 1000 + 1500
         faults = [fault("signer-1", "SIGKILL"),
-                  fault("signer-2", "SIGSTOP", how="continue", after_ms=3500)]
+                  fault("signer-2", "SIGSTOP", how="continue", after_ms=pause_ms)]
         path = self.experiment(system=system, faults=faults, workload=LONG_LOAD, sequence={})
         self.assertEqual(self.run_to("pass", path)["faults"]["proven"], 2)
         # The kernel reports this to the parent only of a process that had stopped.
