@@ -73,7 +73,8 @@ class Command(unittest.TestCase):
     def benchmark(self, code, findings, *words, runs=(), tool=ROOT / "tools/known-bugs"):
         cell = {"id": "c", "sentence": "Kill it", "status": "not-tried"}
         (self.folder / "given.json").write_text(
-            json.dumps({"used_s": 120, "cells": [cell], "findings": findings, "runs": runs}))
+            json.dumps({"used_s": 120, "cells": [cell], "findings": findings, "runs": runs,
+                        "verdict": "fail" if findings else "inconclusive"}))
         stand_in = self.folder / "stand-in"
         stand_in.write_text(STAND_IN.format(folder='"$(dirname "$0")"', code=code))
         stand_in.chmod(0o755)
@@ -106,6 +107,28 @@ class Command(unittest.TestCase):
         self.assertEqual([self.benchmark(code, [], "wallet/none")[0] for code in (70, 0, 1)],
                          [2, 0, 0])
         self.assertEqual((self.folder / "calls").read_text(), "call\n" * 3)
+
+    def test_other_minutes_keep_what_is_still_valid(self):
+        def twin(code, minutes):
+            """The exit code, and whether `roulette` was called. An exploration takes 2 minutes."""
+            (self.folder / "calls").unlink(missing_ok=True)
+            done = self.benchmark(code, [], "wallet/none", "--twin-minutes", str(minutes))
+            return done[0], (self.folder / "calls").exists()
+        self.assertEqual(twin(2, 3), (1, True))
+        kept = self.folder / "out/seed-1/wallet.none/exploration/kept"
+        kept.touch()
+        self.assertEqual([twin(0, minutes) for minutes in (1, 3)], [(1, False)] * 2)
+        self.assertEqual([twin(64, 5), twin(0, 5)], [(1, True), (1, False)])  # it is complete
+        self.assertEqual(twin(0, 10), (0, True))
+        self.assertEqual([twin(2, minutes) for minutes in (20, 2)], [(0, False)] * 2)
+        self.assertTrue(kept.exists())
+        self.assertEqual(twin(2, 1), (1, True))
+        self.assertFalse(kept.exists())
+
+    def test_a_late_finding_counts_once_there_are_more_minutes(self):
+        late = [self.FOUND | {"after_s": 301}]
+        self.assertEqual(self.benchmark(1, late, "wallet/keys-expire")[0], 1)
+        self.assertEqual(self.benchmark(64, late, "wallet/keys-expire", "--minutes", "6")[0], 0)
 
     def test_a_missing_program_is_a_skip(self):
         design = self.folder / "copy/tests/known_bugs/other"

@@ -40,3 +40,5 @@ python_test("unit: both verifiers name an unparsable line appended to any record
   ${rules_test} AppendedLines)
 python_test("unit: both verifiers reject Ed25519 points of small order"
   ${rules_test} Ed25519 KeyOfNobody)
+python_test("unit: no late request of an abandoned refresh damages the resharing twin"
+  ${CMAKE_CURRENT_SOURCE_DIR}/resharing_twin_test.py)

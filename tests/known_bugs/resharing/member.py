@@ -157,6 +157,10 @@ class Member:
             if not self.changed.wait_for(has_all, None if self.flaw == "stale-peer-session" else 1):
                 raise Failure(409, "a subshare is missing")
             offset = sum(self.received.pop(request["session"]).values())
+            # An abandoned refresh and the next one can choose the same epoch. Each stores at the
+            # first member first, so only one of them gets further.
+            if request["epoch"] <= max(self.shares, default=0):
+                raise Failure(409, "another refresh has stored this epoch, or a later one")
             shares = self.shares | {
                 request["epoch"]: (self.shares[request["base"]] + offset) % CURVE.order}
             if self.flaw == "old-share-deleted-first":
@@ -165,10 +169,14 @@ class Member:
             self.shares = shares
         return {}
 
+    # The request of an abandoned refresh can come after the next one has stored its epoch.
     def retire(self, request: Json) -> Json:
         with self.changed:
+            if request["epoch"] not in self.shares:
+                raise Failure(409, "this member has no share of that epoch")
             if self.flaw != "old-shares-kept":
-                shares = {request["epoch"]: self.shares[request["epoch"]]}
+                shares = {epoch: share for epoch, share in self.shares.items()
+                          if epoch >= request["epoch"]}
                 write_shares(self.folder, shares)
                 self.shares = shares
         return {}
