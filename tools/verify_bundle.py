@@ -4198,6 +4198,18 @@ def procedure_unproven(fault: Fault) -> bool:
     return [step.program for step in procedure_steps(fault)[:1]] != [PROCEDURES[fault["signal"]]]
 
 
+def seen_images(fault: Fault, moment: str) -> List[str]:
+    """The digests that the containers of its victim ran "before" or "after" it."""
+    images = (fault["proof"].get("seen") or {}).get("images_" + moment)
+    return images if isinstance(images, list) else []
+
+
+def switch_unproven(fault: Fault) -> bool:
+    before, after = seen_images(fault, "before"), seen_images(fault, "after")
+    return not isinstance((fault["proof"].get("seen") or {}).get("command"), str) and \
+        (not before or not after or any(image in before for image in after))
+
+
 def takes_nothing_down(fault: Fault) -> bool:
     """It affects one message at a tap, the chain, a client or a procedure."""
     return fault["signal"] in ("lose-request", "lose-answer", "delay", "overtake", *ERROR_ANSWERS,
@@ -4776,9 +4788,8 @@ class OwnSystem(Run):
         elif fault["signal"] in PROCEDURE_FAULTS:
             if procedure_unproven(fault):
                 return "its record does not show what became of the procedure's programs"
-        elif fault["signal"] in BUILD_SWITCHES and \
-                not isinstance((proof.get("seen") or {}).get("command"), str):
-            return "its record has no command for the next start"
+        elif fault["signal"] in BUILD_SWITCHES and switch_unproven(fault):
+            return "its record has no command for the next start, and shows no other image"
         elif fault["signal"] in POD_REMOVALS and \
                 not isinstance((proof.get("seen") or {}).get("container_id"), str):
             return "its container was not seen to end"
@@ -5144,10 +5155,15 @@ def needed_both_builds(system: OwnSystem, started_by_run: List[str], proven: Lis
         (one["victim"], gone_at(one), one.get("restarted_us") or FOREVER) for one in proven
         if one["signal"] == "SIGSTOP" or
         one["victim"] in started_by_run and one["proof"].get("reaped_us") is not None]
-    changes = sorted({FOREVER, *(time for _, start, end in absences for time in (start, end))})
+    # The run does not decide when a container starts.
+    unclear = [(one["proof"]["sent_us"], ready_at(one)) for one in switches
+               if seen_images(one, "before")]
+    changes = sorted({FOREVER, *(time for _, start, end in absences for time in (start, end)),
+                      *(time for times in unclear for time in times)})
     signing = system.terms["signing"]
     for start, end in zip(changes, changes[1:]):
-        if success_after(start) >= end:
+        if success_after(start) >= end or any(sent <= start and end <= ready
+                                              for sent, ready in unclear):
             continue
         builds = {one["victim"]: one["signal"] for one in switches
                   if (one.get("restarted_us") or 0) <= start}

@@ -48,7 +48,7 @@ struct PartTarget {
   bool pausable = false;
   bool removable = false;
   bool on_nodes = false;
-  bool upgradable = false;
+  bool upgradable = false, replaces_images = false;
   std::optional<SignalObstacle> signal_obstacle;
 
   // ---- wording ----

@@ -8,6 +8,7 @@
 #include "chaos/base/text/words.h"
 #include "chaos/experiment/experiment.h"
 #include "chaos/experiment/registry.h"
+#include "chaos/experiment/section_kind.h"
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
@@ -144,8 +145,10 @@ std::optional<PlanDefect> disk_fault_defect(const SystemPlan& system, const Faul
 }
 
 void allow(PartPlan& part, const FaultRule& rule) {
+  const bool others_stop_it =
+      rule.fault->removal || (rule.fault->switches_build && !part.needs.image.empty());
   part.signals.kill |= rule.fault->effect == fault::FaultEffect::Kills;
-  part.signals.term |= rule.fault->effect == fault::FaultEffect::Stops && !rule.fault->removal;
+  part.signals.term |= rule.fault->effect == fault::FaultEffect::Stops && !others_stop_it;
   part.needs.eviction |= rule.fault->removal == targets::PodRemoval::Evict;
   part.needs.deletion |= rule.fault->removal == targets::PodRemoval::Delete;
   part.needs.node_loss |= rule.fault->network == fault::NetworkAction::LoseNode;
@@ -288,6 +291,7 @@ SystemPlan with_part_signals(const Experiment& experiment) {
     part.needs.resolves = std::ranges::count(out.via, part.name) > 0;
     part.needs.network =
         out.sites.longest_round_trip_ms() > 0 && !out.sites.site_of(part.name).empty();
+    for (const auto& section : out.sections) section->add_needs(part);
     for (const FaultRule& rule : experiment.faults) {
       if (std::ranges::count(possible_victim_parts(out, rule), &part) > 0) allow(part, rule);
       // Only rules in a peer's own pod affect the traffic to its Service.

@@ -63,6 +63,7 @@ struct PartNeeds {
   bool network = false, node_loss = false;  // rules in its network namespace, or its node's
   bool taps = false;                        // beside it
   bool resolves = false;                    // the names of the run's requests: it is in `via`
+  std::string image = {};                   // that an upgrade gives it
   std::vector<Redirect> redirects = {};     // set by the run
 
   [[nodiscard]] bool changes_data() const { return power_loss || wipe || rollback; }

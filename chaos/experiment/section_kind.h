@@ -31,6 +31,8 @@ struct SectionPlan {
   [[nodiscard]] virtual std::vector<SectionCommand> commands() const = 0;
   // Adds to Outline::locations, which approvers read and sign.
   virtual void describe(std::map<std::string, std::string>& locations) const = 0;
+  // For with_part_signals(), whatever the faults are.
+  virtual void add_needs(PartPlan& /*part*/) const {}
   // Adds to terms_json().
   virtual void add_terms(const SystemPlan& system, json& terms) const = 0;
 };

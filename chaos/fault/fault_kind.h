@@ -100,6 +100,7 @@ struct FaultTraits {
   bool is_activity = false;
   // Several parts get it in turn, each when the one before is back and an operation has succeeded.
   bool one_by_one = false;
+  bool switches_build = false;    // a part with PartNeeds::image is stopped by its own orchestrator
   std::string mistaken_for = {};  // a kind that is suggested when its target is another one
   std::optional<NetworkAction> network = {};        // of a network fault
   std::optional<targets::PodRemoval> removal = {};  // of a fault that asks Kubernetes to stop a pod

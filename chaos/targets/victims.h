@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -107,6 +108,16 @@ class Victims {
                                             const std::vector<std::string>& /*command*/) {
     return Error{ErrorKind::Refused, victim.name + " cannot be upgraded"};
   }
+  // For a victim in containers. An empty image means the one that the run found.
+  [[nodiscard]] virtual bool lacks_image(const Victim&, const std::string& /*image*/) const {
+    return false;
+  }
+  // Like a signal to one container. The others follow in turn, and serves() comes after the last.
+  [[nodiscard]] virtual int replace_image(const Victim&, const std::string& /*image*/) {
+    return -EOPNOTSUPP;
+  }
+  // The digests of the images that it runs now.
+  [[nodiscard]] virtual std::set<std::string> images(const Victim&) const { return {}; }
   // `known` gets "KIND VALUE" of each program or image that it runs now, from the loop.
   using Identified = std::function<void(std::vector<std::string>)>;
   virtual void identify(const Victim&, const Identified& /*known*/) {}

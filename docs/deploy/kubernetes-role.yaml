@@ -2,7 +2,7 @@
 #   kubectl --context CONTEXT --namespace NAMESPACE apply -f kubernetes-role.yaml
 #   kubectl --context CONTEXT --namespace NAMESPACE create rolebinding roulette \
 #     --role roulette --user USER
-# Remove the rules that your experiments do not use.
+# Remove the rules that your experiments do not use, and uncomment the one for upgrades if they do.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -16,6 +16,8 @@ rules:
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
   # For delete-pod, and for `replaceable: true`.
   - {apiGroups: [""], resources: [pods], verbs: [delete]}
+  # For `upgrade: {image: NAME}`. It lets the user run any image in these pods, with their secrets.
+  # - {apiGroups: [""], resources: [pods], verbs: [patch]}
   # For `discover`, and for a file that names only a namespace or a release.
   - {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [list]}
   - {apiGroups: [""], resources: [services], verbs: [list]}

@@ -6,6 +6,7 @@
 #include "chaos/experiment/footprint.h"
 #include "chaos/experiment/outline.h"
 #include "chaos/experiment/schedule.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/judge/fault_claims.h"
 
@@ -44,6 +45,16 @@ extensions:
 
 constexpr char kReshare[] = "{target: {procedure: reshare}, do: procedure}";
 
+// With `a` in a pod.
+std::string file_with_pod(const std::string& upgrade) {
+  std::string text = file_with("", "{target: {part: a}, do: upgrade}");
+  const std::size_t from = text.find("parts:");
+  return text.replace(from, text.find("        b:") - from,
+                      "kubernetes: {context: test}\n      parts:\n"
+                      "        a: {pods: {namespace: pay, pod: a-0}, upgrade: " +
+                          upgrade + "}\n");
+}
+
 experiment::Experiment parsed(const std::string& text) {
   const auto read = experiment::parse_experiment(text, "file.yaml");
   INFO((read ? "" : read.error().message));
@@ -81,6 +92,11 @@ struct MadeRecords : RunRecords {
       fault.restarted_us = to_us - 1;
     }
     return fault;
+  }
+
+  void add_image_switch(const char* victim, std::int64_t from_us, std::int64_t to_us) {
+    add("upgrade", victim, from_us, to_us).seen.lists = {{"images_before", {"sha256:1"}},
+                                                         {"images_after", {"sha256:2"}}};
   }
 
   void add_procedure(const std::vector<TestStep>& steps) {
@@ -230,6 +246,59 @@ TEST_CASE("two builds work together only if a signature needed members of both")
   run.add("upgrade", "b", 300, 400);
   CHECK(run.stated(kClaim) == "shown");
   run.outage = {300, 400};
+  CHECK(run.stated(kClaim) == "open builds-not-mixed");
+}
+
+TEST_CASE("a part in containers is upgraded by an image, and any other by a command") {
+  const auto refusal = [](const std::string& text) {
+    const auto read = experiment::parse_experiment(text, "file.yaml");
+    return read ? "accepted" : read.error().message;
+  };
+  for (const char* keys : {"{}", "{command: [x]}", "{command: [x], image: x}"})
+    CHECK_THAT(refusal(file_with_pod(keys)), Contains("`upgrade: {image: NAME}`"));
+  CHECK(refusal(file_with_pod("{image: 'a?b'}")) != "accepted");
+  std::string local = file_with("", kReshare);
+  const std::string command = "command: [signer-2]";
+  local.replace(local.find(command), command.size(), "image: x");
+  CHECK_THAT(refusal(local), Contains("the run starts this part"));
+}
+
+TEST_CASE("an approval binds the image of an upgrade, which needs no signal") {
+  const experiment::Experiment file = parsed(file_with_pod("{image: 'signer:2'}"));
+  CHECK_THAT(experiment::outline_of(file).locations.at("a"), Contains("upgrade: image signer:2"));
+  CHECK(experiment::footprint_of(file).at("basis") !=
+        experiment::footprint_of(parsed(file_with_pod("{image: 'signer:3'}"))).at("basis"));
+  const experiment::PartPlan part = experiment::with_part_signals(file).parts.front();
+  CHECK(part.needs.image == "signer:2");
+  CHECK_FALSE(part.signals.term);
+}
+
+TEST_CASE("a change of image is proven only if no container has kept its digest") {
+  const auto defect = [](const std::vector<std::string>& before,
+                         const std::vector<std::string>& after) -> std::string {
+    fault::FaultFacts facts;
+    facts.reaped_us = 1;
+    facts.seen.lists = {{"images_before", before}, {"images_after", after}};
+    const auto found = fault::find_fault("upgrade")->defect(facts, {});
+    return found ? found->code : "none";
+  };
+  const std::vector<std::string> old{"sha256:1"}, other{"sha256:2"}, both{old[0], other[0]};
+  CHECK(defect(old, other) == "none");
+  CHECK(defect(old, old) == "image-not-changed");
+  CHECK(defect(old, both) == "image-not-changed");
+  CHECK(defect(old, {}) == "image-not-changed");
+  CHECK(defect({}, other) == "image-not-changed");
+}
+
+TEST_CASE("two images work together only by a signature outside the time of any change") {
+  constexpr char kClaim[] = "builds-work-together";
+  MadeRecords run;
+  run.experiment = parsed(file_with_pod("{image: x}"));
+  run.add("upgrade", "b", 100, 200);
+  run.add("SIGSTOP", "c", 250, 500).restarted_us = 500;
+  CHECK(run.stated(kClaim) == "shown");
+  run.add_image_switch("a", 300, 400);
+  run.outage = {250, 320};  // `a` may have had either image when the next one was made
   CHECK(run.stated(kClaim) == "open builds-not-mixed");
 }
 

@@ -76,6 +76,18 @@ def procedure_unproven(fault: Fault) -> bool:
     return [step.program for step in procedure_steps(fault)[:1]] != [PROCEDURES[fault["signal"]]]
 
 
+def seen_images(fault: Fault, moment: str) -> List[str]:
+    """The digests that the containers of its victim ran "before" or "after" it."""
+    images = (fault["proof"].get("seen") or {}).get("images_" + moment)
+    return images if isinstance(images, list) else []
+
+
+def switch_unproven(fault: Fault) -> bool:
+    before, after = seen_images(fault, "before"), seen_images(fault, "after")
+    return not isinstance((fault["proof"].get("seen") or {}).get("command"), str) and \
+        (not before or not after or any(image in before for image in after))
+
+
 def takes_nothing_down(fault: Fault) -> bool:
     """It affects one message at a tap, the chain, a client or a procedure."""
     return fault["signal"] in ("lose-request", "lose-answer", "delay", "overtake", *ERROR_ANSWERS,

@@ -12,7 +12,7 @@ from .fault_proofs import (BUILD_SWITCHES, CHAIN_FAULTS, CLIENT_FAULTS, ERROR_AN
                            NETWORK_FAULTS, OVERDRAW_ORDERS, POD_REMOVALS, PROCEDURE_FAULTS,
                            PROXY_STATUSES, chain_unproven, gone_at, keeps_running, network_unproven,
                            power_was_lost, procedure_unproven, ready_at, stays_down,
-                           takes_nothing_down)
+                           switch_unproven, takes_nothing_down)
 from .findings import Unreadable
 from .formats import CLAIM_RULES, FIRST_RULES, NONCE_RULES
 from .history import Request
@@ -174,9 +174,8 @@ class OwnSystem(Run):
         elif fault["signal"] in PROCEDURE_FAULTS:
             if procedure_unproven(fault):
                 return "its record does not show what became of the procedure's programs"
-        elif fault["signal"] in BUILD_SWITCHES and \
-                not isinstance((proof.get("seen") or {}).get("command"), str):
-            return "its record has no command for the next start"
+        elif fault["signal"] in BUILD_SWITCHES and switch_unproven(fault):
+            return "its record has no command for the next start, and shows no other image"
         elif fault["signal"] in POD_REMOVALS and \
                 not isinstance((proof.get("seen") or {}).get("container_id"), str):
             return "its container was not seen to end"

@@ -4,7 +4,7 @@ from typing import Callable, Dict, List, Optional, Tuple
 
 from .deadlines import deadlines_of
 from .fault_proofs import (BUILD_SWITCHES, PROCEDURES, ProcedureStep, gone_at, procedure_steps,
-                           ready_at, takes_nothing_down)
+                           ready_at, seen_images, takes_nothing_down)
 from .own_system import FOREVER, OwnSystem
 from .record_types import Fault, Record
 
@@ -77,10 +77,15 @@ def needed_both_builds(system: OwnSystem, started_by_run: List[str], proven: Lis
         (one["victim"], gone_at(one), one.get("restarted_us") or FOREVER) for one in proven
         if one["signal"] == "SIGSTOP" or
         one["victim"] in started_by_run and one["proof"].get("reaped_us") is not None]
-    changes = sorted({FOREVER, *(time for _, start, end in absences for time in (start, end))})
+    # The run does not decide when a container starts.
+    unclear = [(one["proof"]["sent_us"], ready_at(one)) for one in switches
+               if seen_images(one, "before")]
+    changes = sorted({FOREVER, *(time for _, start, end in absences for time in (start, end)),
+                      *(time for times in unclear for time in times)})
     signing = system.terms["signing"]
     for start, end in zip(changes, changes[1:]):
-        if success_after(start) >= end:
+        if success_after(start) >= end or any(sent <= start and end <= ready
+                                              for sent, ready in unclear):
             continue
         builds = {one["victim"]: one["signal"] for one in switches
                   if (one.get("restarted_us") or 0) <= start}

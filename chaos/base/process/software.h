@@ -13,8 +13,11 @@
 
 namespace roulette::chaos::inline base {
 
+// The kind of an image that a part does not run yet.
+inline constexpr char kUpgradeImage[] = "upgrade-image";
+
 struct SoftwareItem {
-  std::string kind;  // "version", "image", "executable" or "script"
+  std::string kind;  // "version", "image", "executable", "script" or kUpgradeImage
   std::string name;
   std::string value;         // the version, or "sha256:HEX"
   std::string problem = {};  // why there is no value

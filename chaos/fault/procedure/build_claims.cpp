@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "chaos/base/process/software.h"
 #include "chaos/fault/procedure/entries.h"
 #include "chaos/fault/procedure/procedure_plan.h"
 #include "chaos/judge/fault_proof.h"
@@ -34,6 +35,10 @@ Faults switches_of(const judge::RunRecords& records) {
   }
   std::ranges::stable_sort(out, {}, [](const auto* fault) { return fault->restarted_us; });
   return out;
+}
+
+bool switches_image(const judge::FaultRecord* fault) {
+  return !fault->seen.list(kSeenImagesBefore).empty();
 }
 
 bool is_upgraded(const Faults& switches, const std::string& part, std::int64_t t_us) {
@@ -66,9 +71,17 @@ bool needed_both(const judge::RunRecords& records, const experiment::QuorumPlan&
     absences.emplace(fault.victim, *time);
     changes.insert({time->from, time->to});
   }
+  std::vector<judge::Interval> unclear;  // the run does not decide when a container starts
+  for (const judge::FaultRecord* fault : switches) {
+    if (!switches_image(fault)) continue;
+    unclear.push_back({fault->sent_us, fault->ready_us.value_or(judge::kForever)});
+    changes.insert({unclear.back().from, unclear.back().to});
+  }
   for (auto to = std::next(changes.begin()); to != changes.end(); ++to) {
     const std::int64_t from_us = *std::prev(to);
-    if (first_success(from_us).value_or(judge::kForever) >= *to) continue;
+    if (first_success(from_us).value_or(judge::kForever) >= *to ||
+        std::ranges::any_of(unclear, [&](const auto& one) { return one.contains(from_us, *to); }))
+      continue;
     std::map<bool, std::uint32_t> present;  // by build
     for (const std::string& member : quorum.parts) {
       const auto [first, last] = absences.equal_range(member);
@@ -83,26 +96,37 @@ bool needed_both(const judge::RunRecords& records, const experiment::QuorumPlan&
   return false;
 }
 
+std::string image_names(const Words& digests) {
+  return joined(digests, " and ", [](const std::string& digest) {
+    return digest.substr(0, std::string_view("sha256:").size() + kBuildDigits);
+  });
+}
+
 // Of lines "KIND VALUE". A version that the file states is that of the old build.
 std::string build_name(const std::vector<std::string>& software) {
   std::set<std::string> lines(software.begin(), software.end());
-  std::erase_if(lines, [](const std::string& line) { return line.starts_with("version "); });
+  std::erase_if(lines, [](const std::string& line) {
+    return line.starts_with("version ") || line.starts_with(kUpgradeImage);
+  });
   if (lines.empty()) return "(not identified)";
   return to_hex(crypto::sha256(as_bytes(joined(lines, "\n") + "\n"))).substr(0, kBuildDigits);
 }
 
-std::map<std::string, std::string> builds_at_start(const std::string& run_dir) {
+// `by_image`: a part in containers is named by its image.
+std::map<std::string, std::string> builds_at_start(const std::string& run_dir, bool by_image) {
   const json environment =
       judge::read_document(run_dir + "/environment.json", "roulette-environment");
   std::map<std::string, std::string> out;
   if (!environment.contains("software") || !environment.at("software").is_object()) return out;
   for (const auto& [part, items] : environment.at("software").items()) {
-    std::vector<std::string> lines;
+    Words lines, images;
     for (const json& item : items) {
-      if (item.contains("value") && !item.contains("at_end"))
-        lines.push_back(string_member(item, "kind") + " " + string_member(item, "value"));
+      if (!item.contains("value") || item.contains("at_end")) continue;
+      const std::string kind = string_member(item, "kind"), value = string_member(item, "value");
+      lines.push_back(kind + " " + value);
+      if (by_image && kind == "image") images.push_back(value);
     }
-    out[part] = build_name(lines);
+    out[part] = images.empty() ? build_name(lines) : image_names(images);
   }
   return out;
 }
@@ -112,13 +136,18 @@ void note_builds(const judge::RunRecords& records, const Faults& switches, judge
   struct Meeting {
     std::set<std::string> parts, beside;
   };
-  std::map<std::string, std::string> old = builds_at_start(out.run_dir);
+  std::map<std::string, std::string> old =
+      builds_at_start(out.run_dir, std::ranges::any_of(switches, switches_image));
   std::map<std::pair<std::string, std::string>, Meeting> meetings;
   for (const experiment::PartPlan& part : records.experiment.system->parts)
     old.emplace(part.name, build_name({}));
   for (const judge::FaultRecord* fault : switches) {
     if (fault->signal != kUpgrade || !fault->ready_us) continue;
-    Meeting& meeting = meetings[{old[fault->victim], build_name(fault->seen.list(kSeenSoftware))}];
+    const record::Seen& seen = fault->seen;
+    Meeting& meeting = switches_image(fault)
+                           ? meetings[{image_names(seen.list(kSeenImagesBefore)),
+                                       image_names(seen.list(kSeenImagesAfter))}]
+                           : meetings[{old[fault->victim], build_name(seen.list(kSeenSoftware))}];
     meeting.parts.insert(fault->victim);
     for (const auto& [part, build] : old) {
       if (!is_upgraded(switches, part, *fault->ready_us))

@@ -33,6 +33,7 @@ constexpr judge::Wording kProcedureWording[] = {
      "After the first upgrade, add `probe: member-rejoins` for that member."},
     {"nothing-after-upgrade", "no operation that was sent after the upgrade of {parts} succeeded",
      "Let the load go on for longer after the upgrade."},
+    {"image-not-changed", "no container was seen to run another image, or one still ran the same"},
     {"builds-met", "{parts} ran build {new_build} in place of {old_build}[, beside {beside}]"}};
 
 bool has_procedures(const experiment::SystemPlan& system) {

@@ -94,7 +94,7 @@ class MaintenanceCells {
     Status planned;
     if (first.kind == kRun) planned = after_procedure(first.target.name, *faults, run_dir);
     for (const std::string& part : first.kind == kRun ? Words{} : upgraded_parts()) {
-      if (planned) planned = after_upgrade(part, *faults, run_dir);
+      if (planned && !has_image(part)) planned = after_upgrade(part, *faults, run_dir);
     }
     if (!planned) return planned.error();
     return std::move(out_);
@@ -125,7 +125,8 @@ class MaintenanceCells {
   [[nodiscard]] CellRule switch_rule(const char* kind, const std::string& part) const {
     return {.kind = kind,
             .target = part_target(part),
-            .recover = explore::CellRecovery{targets::RecoverHow::Restart, down_ms(part)}};
+            .recover = explore::CellRecovery{targets::RecoverHow::Restart,
+                                             has_image(part) ? kShortDownMs : down_ms(part)}};
   }
 
   [[nodiscard]] std::optional<CellRule> kill_of(const std::string& part) const {
@@ -254,10 +255,16 @@ class MaintenanceCells {
 
   // ---- upgrades ----
 
+  [[nodiscard]] bool has_image(const std::string& part) const {
+    return !plan_.upgrades.at(part).image.empty();
+  }
+
+  // A change of image needs no signal.
   [[nodiscard]] Words upgraded_parts() const {
     Words out;
-    for (const auto& [part, command] : plan_.upgrades) {
-      if (context_.topology.takes_signals(part)) out.push_back(part);
+    for (const auto& [part, build] : plan_.upgrades) {
+      if (has_image(part) ? context_.scope.hits(part) : context_.topology.takes_signals(part))
+        out.push_back(part);
     }
     return out;
   }
@@ -272,13 +279,17 @@ class MaintenanceCells {
     CellRules each, rollout;
     for (const std::string& part : parts) {
       const CellRule up = switch_rule(kUpgrade, part), down = switch_rule(kDowngrade, part);
-      each = each + CellRules{up} + probe_of(part) + CellRules{down, up, down};
+      if (has_image(part))
+        out_.not_planned.push_back("kills at the start of the new image of " + part +
+                                   ": a container gets no fault until it is ready");
+      else
+        each = each + CellRules{up} + probe_of(part) + CellRules{down, up, down};
       rollout = rollout + CellRules{up} + probe_of(part);
     }
     for (const std::string& part : parts | std::views::reverse)
       rollout = rollout + CellRules{switch_rule(kDowngrade, part)} + probe_of(part);
     // An observed run cannot fail by an outage, so the rollout is a cell of its own.
-    add({}, std::move(each), kAtOwnWrite);
+    if (!each.empty()) add({}, std::move(each), kAtOwnWrite);
     add(part_target(parts.front()), std::move(rollout), kOfRollout);
   }
 

@@ -38,7 +38,9 @@ std::shared_ptr<const experiment::SectionPlan> read_maintenance(const json& syst
   for (const auto& [name, object] : procedures.items())
     out->procedures[name] = read_procedure(object);
   for (const auto& [name, part] : system.at("parts").items()) {
-    if (part.contains("upgrade")) read_key(part.at("upgrade"), "command", out->upgrades[name]);
+    if (!part.contains("upgrade")) continue;
+    read_key(part.at("upgrade"), "command", out->upgrades[name].command);
+    read_key(part.at("upgrade"), "image", out->upgrades[name].image);
   }
   if (out->procedures.empty() && out->upgrades.empty()) return nullptr;
   return out;
@@ -61,16 +63,30 @@ Found procedure_defect(const ProcedurePlan& plan, const experiment::SystemPlan& 
   return std::nullopt;
 }
 
+// Empty if the part can have this upgrade.
+std::string why_no_upgrade(const UpgradePlan& plan, const experiment::PartPlan& part) {
+  const bool takes_command = part.target.upgradable && !part.is_remote();
+  if (!takes_command && !part.target.replaces_images)
+    return "only a part with `command` on this machine, a Compose service and pods can be "
+           "upgraded: for any other, write your deployment's command under `procedures`";
+  if (takes_command)
+    return plan.command.empty() || !plan.image.empty()
+               ? "the run starts this part: write `upgrade: {command: [PROGRAM, ...]}`"
+               : "";
+  return plan.image.empty() || !plan.command.empty()
+             ? "this part runs in containers: write `upgrade: {image: NAME}`"
+             : "";
+}
+
 Found keys_defect(const MaintenancePlan& plan, const experiment::SystemPlan& system) {
   for (const auto& [name, one] : plan.procedures) {
     if (const Found defect = procedure_defect(one, system))
       return PlanDefect{"/system/procedures/" + name + defect->pointer, defect->what};
   }
   for (const experiment::PartPlan& part : system.parts) {
-    if (plan.upgrades.contains(part.name) && (!part.target.upgradable || part.is_remote()))
-      return PlanDefect{"/system/parts/" + part.name + "/upgrade",
-                        "only a part with `command` on this machine can be upgraded: for any "
-                        "other, write your deployment's command under `procedures`"};
+    if (!plan.upgrades.contains(part.name)) continue;
+    if (const std::string why = why_no_upgrade(plan.upgrades.at(part.name), part); !why.empty())
+      return PlanDefect{"/system/parts/" + part.name + "/upgrade", why};
   }
   return std::nullopt;
 }
@@ -140,7 +156,9 @@ std::vector<experiment::SectionCommand> MaintenancePlan::commands() const {
       if (!words->empty()) out.push_back({"procedure " + name, *words});
     }
   }
-  for (const auto& [part, words] : upgrades) out.push_back({"upgrade of " + part, words});
+  for (const auto& [part, plan] : upgrades) {
+    if (plan.image.empty()) out.push_back({"upgrade of " + part, plan.command});
+  }
   return out;
 }
 
@@ -151,8 +169,13 @@ void MaintenancePlan::describe(std::map<std::string, std::string>& locations) co
     if (!plan.check.empty()) text += "; check: " + quoted_command(plan.check);
     if (!plan.undo.empty()) text += "; undo: " + quoted_command(plan.undo);
   }
-  for (const auto& [part, words] : upgrades)
-    locations[part] += "; upgrade: " + quoted_command(words);
+  for (const auto& [part, plan] : upgrades)
+    locations[part] +=
+        "; upgrade: " + (plan.image.empty() ? quoted_command(plan.command) : "image " + plan.image);
+}
+
+void MaintenancePlan::add_needs(experiment::PartPlan& part) const {
+  if (upgrades.contains(part.name)) part.needs.image = upgrades.at(part.name).image;
 }
 
 void MaintenancePlan::add_terms(const experiment::SystemPlan& system, json& terms) const {

@@ -1,6 +1,7 @@
 // `system.procedures`, and `upgrade` of the parts.
 //
-// Invariant: in a file without a defect, every fault of this folder has the command that it needs.
+// Invariant: in a file without a defect, every fault of this folder has the command or the image
+// that it needs.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +26,8 @@ inline constexpr char kTargetKey[] = "procedure";
 inline constexpr char kSeenCommand[] = "command";
 inline constexpr char kSeenOutput[] = "output";      // of the last program that failed
 inline constexpr char kSeenSoftware[] = "software";  // after an upgrade: see Victims::identify()
+// In place of `command` and `software`: the digests that the part's containers ran.
+inline constexpr char kSeenImagesBefore[] = "images_before", kSeenImagesAfter[] = "images_after";
 
 using Words = std::vector<std::string>;
 
@@ -36,15 +39,22 @@ struct ProcedurePlan {
   std::vector<std::string> removes;
 };
 
+// One of the two.
+struct UpgradePlan {
+  Words command;
+  std::string image;
+};
+
 struct MaintenancePlan final : experiment::SectionPlan {
   std::map<std::string, ProcedurePlan> procedures;
-  std::map<std::string, Words> upgrades;  // by part
+  std::map<std::string, UpgradePlan> upgrades;  // by part
 
   // Of a fault's victim; null if there is none.
   [[nodiscard]] const ProcedurePlan* procedure_of(const std::string& victim) const;
 
   [[nodiscard]] std::vector<experiment::SectionCommand> commands() const override;
   void describe(std::map<std::string, std::string>& locations) const override;
+  void add_needs(experiment::PartPlan& part) const override;
   void add_terms(const experiment::SystemPlan& system, json& terms) const override;
 };
 

@@ -1,7 +1,10 @@
 // The faults `upgrade` and `downgrade`: a stop as by SIGTERM, and a start of the other build.
 //
-// Invariant: no signal is sent unless the part's next start is that of the other build.
+// Invariants: no signal is sent unless the part's next start is that of the other build. A change
+// of image is proven only by the digests that the engine or the kubelet has reported.
+#include <algorithm>
 #include <memory>
+#include <set>
 
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/fault/kinds/registration.h"
@@ -11,27 +14,61 @@
 namespace roulette::chaos::fault::procedure {
 namespace {
 
+constexpr Duration kImageLook = milliseconds(200);
+
+// A new image that never becomes ready has been tried all the same.
+void await_other_image(Injection& run) {
+  if (run.over) return;
+  std::set<std::string> others = run.victims.images(run.victim);
+  for (const std::string& image : run.facts.seen.list(kSeenImagesBefore)) others.erase(image);
+  if (others.empty()) return run.after(kImageLook, [&run] { await_other_image(run); });
+  run.facts.seen.lists[kSeenImagesAfter].assign(others.begin(), others.end());
+}
+
+void note_images(Injection& run, const char* name) {
+  const std::set<std::string> images = run.victims.images(run.victim);
+  run.facts.seen.lists[name].assign(images.begin(), images.end());
+}
+
+void switch_image(Injection& run, const std::string& image) {
+  if (!run.victims.lacks_image(run.victim, image))
+    return run.give_up(run.victim.name + " runs that build already");
+  note_images(run, kSeenImagesBefore);
+  run.sent(run.victims.replace_image(run.victim, image));
+  await_other_image(run);
+}
+
+bool shows_other_images(const Seen& seen) {
+  const Words before = seen.list(kSeenImagesBefore), after = seen.list(kSeenImagesAfter);
+  return !before.empty() && !after.empty() &&
+         std::ranges::find_first_of(after, before) == after.end();
+}
+
 class SwitchBuild final : public FaultKind {
  public:
   SwitchBuild(const char* its_name, const char* its_summary, const char* its_verb,
               const char* timeline)
       : FaultKind({.name = its_name,
                    .summary = its_summary,
-                   .proof = "The part was gone, and the record has the command of its next start.",
+                   .proof =
+                       "The part was gone, and the record has the command of its next start, or "
+                       "the digests of two different images that it ran.",
                    .verb = its_verb,
                    .noun = its_name,
                    .in_timeline = timeline,
                    .effect = FaultEffect::Stops,
                    .targets = {FaultTarget::Part},
                    .recoveries = {targets::RecoverHow::Restart},
-                   .one_by_one = true}) {}
+                   .one_by_one = true,
+                   .switches_build = true}) {}
 
   void inject(Injection& run) const override {
     if (run.system == nullptr || !maintenance_of(*run.system).upgrades.contains(run.victim.name))
       return run.give_up("this run has no other build of it");
-    const Words& upgraded = maintenance_of(*run.system).upgrades.at(run.victim.name);
-    const Words original;
+    const auto& [upgraded, image] = maintenance_of(*run.system).upgrades.at(run.victim.name);
     const bool forward = name == kUpgrade;
+    if (!image.empty()) return switch_image(run, forward ? image : "");
+    const Words original;
     const Status switched = run.victims.switch_build(run.victim, forward ? upgraded : original);
     if (!switched) return run.give_up(switched.error().message);
     const auto part =
@@ -47,6 +84,7 @@ class SwitchBuild final : public FaultKind {
   void serves(Injection& run) const override {
     FaultKind::serves(run);
     if (!run.over) return;
+    if (run.facts.seen.lists.contains(kSeenImagesBefore)) return note_images(run, kSeenImagesAfter);
     run.victims.identify(run.victim, [&run](std::vector<std::string> software) {
       if (!software.empty()) run.facts.seen.lists[kSeenSoftware] = std::move(software);
     });
@@ -54,7 +92,9 @@ class SwitchBuild final : public FaultKind {
 
   [[nodiscard]] std::optional<ProofDefect> defect(const FaultFacts& facts,
                                                   const ProofTerms& /*terms*/) const override {
-    if (!facts.seen.texts.contains(kSeenCommand)) return ProofDefect{"no-proof"};
+    if (!facts.seen.texts.contains(kSeenCommand) && !shows_other_images(facts.seen))
+      return ProofDefect{facts.seen.lists.contains(kSeenImagesBefore) ? "image-not-changed"
+                                                                      : "no-proof"};
     return not_gone(facts);
   }
 };

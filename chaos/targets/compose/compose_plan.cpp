@@ -33,7 +33,7 @@ experiment::PartTarget read_service_part(const json& part, const experiment::Pla
   const ServicePlan service = read_service(part.at(kServiceKey));
   experiment::PartTarget out;
   out.own = service;
-  out.remote = out.own_network = out.is_container = out.pausable = true;
+  out.remote = out.own_network = out.is_container = out.pausable = out.replaces_images = true;
   out.replicated = service.replicas > 1;
   const auto* stack = experiment::place_plan<ComposePlan>(places);
   out.location = (service.replica ? "replica " + std::to_string(*service.replica) + " of " : "") +

@@ -15,21 +15,6 @@ namespace {
 constexpr std::int64_t kNanosecondsInMicrosecond = 1000;
 constexpr std::uint64_t kLongestStopS = 900;
 
-// Docker has the text of the file, "SIGINT" or "INT". Podman has the number.
-int stop_signal_of(const std::string& written) {
-  if (const auto number = read_whole_number<std::uint8_t>(written, 1)) return *number;
-  const std::string name = lower_case(written);
-  for (int number = 1; number < SIGRTMIN; ++number) {
-    const char* known = ::sigabbrev_np(number);
-    if (known != nullptr && (name == lower_case(known) || name == "sig" + lower_case(known)))
-      return number;
-  }
-  const std::size_t real_time = name.find("rtmin+");
-  if (real_time == std::string::npos) return SIGTERM;
-  const auto offset = read_whole_number<std::uint8_t>(name.substr(name.find('+') + 1));
-  return offset ? SIGRTMIN + *offset : SIGTERM;
-}
-
 void read_health_check(const json& config, ContainerFacts& out) {
   const json& check = member_or_null(config, "Healthcheck");
   const json& test = member_or_null(check, "Test");
@@ -87,6 +72,7 @@ void read_data_in_memory(const json& inspected, ContainerFacts& out) {
 void read_labels(const json& labels, ContainerFacts& out) {
   out.project = string_member(labels, kProjectLabel);
   out.service = string_member(labels, kServiceLabel);
+  out.replaces = string_member(labels, kReplacesLabel);
   out.is_one_off = string_member(labels, "com.docker.compose.oneoff") == "True";
   const auto number = read_whole_number<std::uint32_t>(
       string_member(labels, "com.docker.compose.container-number"), 1);
@@ -100,6 +86,21 @@ void read_labels(const json& labels, ContainerFacts& out) {
 }
 
 }  // namespace
+
+// Docker has the text of the file, "SIGINT" or "INT". Podman has the number.
+int stop_signal_of(const std::string& written) {
+  if (const auto number = read_whole_number<std::uint8_t>(written, 1)) return *number;
+  const std::string name = lower_case(written);
+  for (int number = 1; number < SIGRTMIN; ++number) {
+    const char* known = ::sigabbrev_np(number);
+    if (known != nullptr && (name == lower_case(known) || name == "sig" + lower_case(known)))
+      return number;
+  }
+  const std::size_t real_time = name.find("rtmin+");
+  if (real_time == std::string::npos) return SIGTERM;
+  const auto offset = read_whole_number<std::uint8_t>(name.substr(name.find('+') + 1));
+  return offset ? SIGRTMIN + *offset : SIGTERM;
+}
 
 const json& member_or_null(const json& object, std::string_view key) {
   static const json null;

@@ -18,11 +18,13 @@ namespace roulette::chaos::targets::compose {
 
 inline constexpr char kProjectLabel[] = "com.docker.compose.project";
 inline constexpr char kServiceLabel[] = "com.docker.compose.service";
+inline constexpr char kReplacesLabel[] = "quorum-roulette.replaces";
 
 struct ContainerFacts {
   std::string id, name, project, service;
   std::uint32_t number = 1;  // among the replicas of its service
   std::string image, image_id;
+  std::string replaces;  // of a replacement (replacement.h): the name of the original
 
   std::string status;  // "running", "exited", ...
   std::int64_t pid = 0, exit_code = 0;
@@ -47,6 +49,9 @@ using Containers = std::vector<ContainerFacts>;
 
 // Of the response to GET /containers/ID/json.
 [[nodiscard]] Result<ContainerFacts> read_container_facts(const json& inspected);
+
+// Of the `StopSignal` of a container or an image.
+[[nodiscard]] int stop_signal_of(const std::string& written);
 
 // `object[key]`; null if either is missing. The engines write null for an empty map or list.
 [[nodiscard]] const json& member_or_null(const json& object, std::string_view key);

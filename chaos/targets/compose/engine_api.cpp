@@ -82,6 +82,17 @@ Result<EngineFacts> EngineApi::facts() const {
   return out;
 }
 
+Result<ContainerFacts> EngineApi::container(const std::string& id) const {
+  const Result<json> inspected = ask("GET", "/containers/" + id + "/json");
+  return inspected ? read_container_facts(*inspected) : inspected.error();
+}
+
+Result<std::string> EngineApi::image_id(const std::string& image) const {
+  const Result<json> inspected = ask("GET", "/images/" + image + "/json");
+  if (!inspected) return inspected.error();
+  return string_member(*inspected, "Id");
+}
+
 Result<Containers> EngineApi::containers(const std::string& project) const {
   const Result<json> listed = list_of_project("/containers/json", project);
   if (!listed) return listed.error();

@@ -35,6 +35,9 @@ class EngineApi {
                                              const std::string& project) const;
 
   [[nodiscard]] Result<EngineFacts> facts() const;
+  [[nodiscard]] Result<ContainerFacts> container(const std::string& id) const;
+  // Of an image that it has. Nothing is pulled.
+  [[nodiscard]] Result<std::string> image_id(const std::string& image) const;
   // Also those that have ended, but none of `compose run`. By service and number.
   [[nodiscard]] Result<Containers> containers(const std::string& project) const;
   // Runs the container's health check now. Its schedule may be slow, and Podman has none without

@@ -16,5 +16,7 @@ inline constexpr Duration kNodeSearchLimit = seconds(60);
 inline constexpr Duration kStartHoldLimit = seconds(10);
 // From the stop signal to SIGKILL, when a container is restarted for its taps.
 inline constexpr Duration kClientStopLimit = seconds(5);
+// The same for a container without a `stop_grace_period` whose image is replaced.
+inline constexpr Duration kUsualStopLimit = seconds(5);
 
 }  // namespace roulette::chaos::targets::compose

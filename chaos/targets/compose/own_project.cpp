@@ -204,9 +204,8 @@ bool OwnProject::can_continue() {
     return false;
   const Result<Containers> containers = engine_.containers(name());
   const auto is_current = [this](const ContainerFacts& one) {
-    const Result<json> image = engine_.ask("GET", "/images/" + one.image + "/json");
-    return (one.runs() || one.has_completed()) && image &&
-           string_member(*image, "Id") == one.image_id;
+    const Result<std::string> image = engine_.image_id(one.image);
+    return (one.runs() || one.has_completed()) && image && *image == one.image_id;
   };
   if (!containers || std::ranges::none_of(*containers, &ContainerFacts::runs) ||
       !std::ranges::all_of(*containers, is_current) || !write_note(false))

@@ -8,6 +8,7 @@
 #include "chaos/targets/agent/kept_agents.h"
 #include "chaos/targets/compose/agent_transport.h"
 #include "chaos/targets/compose/description.h"
+#include "chaos/targets/compose/replacement.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::targets::compose {
@@ -42,7 +43,13 @@ Status ProjectConnection::open(const Line& say) {
   const Result<EngineFacts> facts = all ? engine().facts() : all.error();
   if (!facts) return facts.error();
   engine_version_ = facts->version;
-  for (const ContainerFacts& one : *all) containers_.push_back({one});
+  for (const ContainerFacts& one : *all) {
+    if (!one.replaces.empty())
+      return Error{ErrorKind::Preflight,
+                   "container " + one.name + " is the upgrade of another run: if that run has " +
+                       "ended, undo it with `" + undo_replacement(one.replaces) + "`"};
+    containers_.push_back({one});
+  }
   if (Status chosen = choose_containers(); !chosen) return chosen;
   std::optional<agent::KeptAgent> kept =
       agent::take_agent(agent_key(plan_, engine()), places_.loop());
@@ -113,6 +120,8 @@ void ProjectConnection::update(ProjectContainer& container, ContainerState state
   }
   if (now.addresses != before.addresses) list_names();
   if (now.credentials != before.credentials) set_found_cookie(now.credentials);
+  if (now.unreplaced != before.unreplaced && !now.unreplaced.empty())
+    places_.trouble("container " + container.facts.name + " was not replaced: " + now.unreplaced);
   if (now.untapped != before.untapped)
     places_.trouble("some messages of container " + container.facts.name +
                     " may have missed its taps: " + now.untapped);

@@ -19,7 +19,8 @@ struct ProjectContainer {
   ContainerFacts facts;  // as of the start of the run
   ContainerState state = {};
   bool is_watched = false;
-  Instant changed = {};  // when it last ended, started or was released
+  Instant changed = {};    // when it last ended, started or was released
+  std::string image = {};  // that the run has last asked for; empty: its own
 
   [[nodiscard]] bool runs() const { return !state.process.empty() && !state.held; }
 };

@@ -9,11 +9,13 @@
 #include <csignal>
 #include <future>
 #include <map>
+#include <set>
 #include <tuple>
 #include <utility>
 
 #include "chaos/record/fault_line.h"
 #include "chaos/targets/compose/project_connection.h"
+#include "chaos/targets/compose/replacement.h"
 #include "chaos/targets/system/part_software.h"
 #include "chaos/targets/system/process/kill_hazard.h"
 #include "common/base/strings.h"
@@ -25,6 +27,22 @@ constexpr Duration kHealthInterval = milliseconds(250);
 constexpr Duration kHealthLifetime = seconds(1);
 
 using Replicas = std::vector<ProjectContainer*>;
+
+// A replacement has the health check of its own image, if that has one.
+Status check_current_health(const EngineApi& engine, const ContainerFacts& original,
+                            const std::string& current) {
+  Result<ContainerFacts> facts = current == original.id ? original : engine.container(current);
+  if (!facts) return facts.error();
+  if (facts->health_check.empty()) facts->health_check = original.health_check;
+  return engine.check_health(*facts);
+}
+
+Software upgrade_software(const EngineApi& engine, const std::string& image) {
+  const Result<std::string> id = engine.image_id(image);
+  SoftwareItem out = id ? image_item(image, *id) : SoftwareItem{"", image, "", id.error().message};
+  out.kind = kUpgradeImage;
+  return {out};
+}
 
 // The health checks of one incarnation, off the loop.
 class HealthChecks {
@@ -57,9 +75,11 @@ class HealthChecks {
 };
 
 class ServiceControl final : public PartControl,
+                             public Checkable,
                              public Identifiable,
                              public ReportsReadiness,
                              public Pausable,
+                             public ReplacesImages,
                              public Located,
                              public ChoosesVictims,
                              public Reconnectable,
@@ -68,6 +88,22 @@ class ServiceControl final : public PartControl,
  public:
   explicit ServiceControl(const PartContext& context)
       : part_(context.plan), places_(*context.places) {}
+
+  Status check_start() const override {
+    const std::string& image = part_.needs.image;
+    if (image.empty() || replicas().empty()) return {};
+    const Result<std::string> id = project().engine().image_id(image);
+    if (!id)
+      return id.error().with_context("pull or build " + image + ", the image of its upgrade");
+    for (const ProjectContainer* one : replicas()) {
+      if (one->facts.image_id == *id)
+        return Error{ErrorKind::Preflight, name_of(one) + " has the image " + image +
+                                               " already: name another one under `upgrade`"};
+      // Even if it is disposable, because a downgrade starts it again.
+      if (!one->state.hazard.empty()) return Error{ErrorKind::Refused, one->state.hazard};
+    }
+    return refuse_hazards(hazards(), {}, part_.disposable);
+  }
 
   // All of its containers, or only the one that was aimed at.
   Result<Incarnation> find() override {
@@ -95,7 +131,7 @@ class ServiceControl final : public PartControl,
     const Replicas all = replicas();
     const auto down = std::ranges::find_if_not(all, &ProjectContainer::runs);
     if (down == all.end()) return "";
-    return engine_container((*down)->facts.id, project().engine().socket())->log_end();
+    return engine_container((*down)->state.current, project().engine().socket())->log_end();
   }
 
   bool is_left_down() override {
@@ -114,15 +150,16 @@ class ServiceControl final : public PartControl,
   }
 
   Status ready(const Incarnation& now) override {
-    std::vector<ContainerFacts> checked;
+    std::vector<std::pair<ContainerFacts, std::string>> checked;
     for (const ProjectContainer* one : replicas()) {
       if (!one->runs()) return Error{ErrorKind::Preflight, name_of(one) + " does not run"};
-      checked.push_back(one->facts);
+      checked.emplace_back(one->facts, one->state.current);
     }
     if (!service().health_check) return {};
     return health_.passes(now.id, places_.loop().now(), [engine = project().engine(), checked] {
-      for (const ContainerFacts& one : checked) {
-        if (Status healthy = engine.check_health(one); !healthy) return healthy;
+      for (const auto& [original, current] : checked) {
+        if (Status healthy = check_current_health(engine, original, current); !healthy)
+          return healthy;
       }
       return Status{};
     });
@@ -132,6 +169,9 @@ class ServiceControl final : public PartControl,
     PendingSoftware out;
     for (const ProjectContainer* one : replicas())
       out.push_back(known_software({image_item(image_name(one->facts), one->facts.image_id)}));
+    if (!part_.needs.image.empty() && !out.empty())
+      out.push_back(
+          std::async(std::launch::async, upgrade_software, project().engine(), part_.needs.image));
     return out;
   }
 
@@ -175,17 +215,58 @@ class ServiceControl final : public PartControl,
       return Error{ErrorKind::Preflight, "another of its containers is paused"};
     const Incarnation hit{(*victim)->state.process, name_of(*victim)};
     if (const Status sent = send("signal", **victim, hit.id, number); !sent) return sent.error();
-    victim_ = *victim;
     paused_ = nullptr;
-    return hit_ = hit;
+    return expect_end(**victim, hit);
+  }
+
+  bool lacks_image(const std::string& image) const override {
+    return std::ranges::any_of(replicas(),
+                               [&image](const auto* one) { return one->image != image; });
+  }
+
+  Result<Incarnation> replace_image(const std::string& image) override {
+    Replicas lacking = in_rotation();
+    std::erase_if(lacking, [&image](const auto* one) { return one->image == image; });
+    // The last one to get the new image may be what keeps the part from being ready.
+    ProjectContainer& victim = image.empty() ? *lacking.back() : *lacking.front();
+    Incarnation hit{victim.state.process, name_of(&victim)};
+    victim.image = image;  // also if the reply is lost
+    last_hit_[&victim] = ++turn_;
+    if (const Status sent = project().ask(victim, "replace", {{"image", image}}); !sent)
+      return sent.error();
+    if (!victim.state.process.empty()) hit.id = victim.state.process;  // it may have just restarted
+    return expect_end(victim, hit);
+  }
+
+  std::set<std::string> images() const override {
+    std::set<std::string> out;
+    for (const ProjectContainer* one : replicas()) {
+      if (one->runs() && !one->state.image.empty()) out.insert(one->state.image);
+    }
+    return out;
+  }
+
+  std::string restore_by_hand() const override {
+    Replicas left = replicas();
+    std::erase_if(left, [](const ProjectContainer* one) {
+      return one->image.empty() && one->state.current == one->facts.id;
+    });
+    return joined(left, "; ", [](const auto* one) { return undo_replacement(one->facts.name); });
   }
 
   std::string survivors() override {
-    return victim_ != nullptr && victim_->state.process == hit_.id ? hit_.description : "";
+    return !hit_.id.empty() && victim_->state.process == hit_.id ? hit_.description : "";
+  }
+
+  // The engine kills a container that is replaced only after its grace period.
+  Duration death_limit() const override {
+    const bool is_replaced = !part_.needs.image.empty();
+    return PartControl::death_limit() +
+           (is_replaced ? grace_period().value_or(Duration{}) : Duration{});
   }
 
   std::map<std::string, std::string> proof() const override {
-    std::map<std::string, std::string> out{{"container_id", victim_->facts.id},
+    std::map<std::string, std::string> out{{"container_id", hit_container_},
                                            {"pid", hit_.id.substr(0, hit_.id.find('@'))}};
     if (service().health_check) out[record::kSeenReadyBy] = "exec";
     return out;
@@ -237,8 +318,9 @@ class ServiceControl final : public PartControl,
     return Error{ErrorKind::Network, "the agent of part " + part_.name + " was lost"};
   }
   std::string start_by_hand() const override {
-    return "docker start " +
-           joined(replicas(), " ", [](const auto* one) { return one->facts.name; });
+    return "docker start " + joined(replicas(), " ", [](const auto* one) {
+             return one->state.current == one->facts.id ? one->facts.name : one->state.current;
+           });
   }
 
  private:
@@ -295,6 +377,12 @@ class ServiceControl final : public PartControl,
     return all.front();
   }
 
+  Incarnation expect_end(ProjectContainer& victim, const Incarnation& hit) {
+    victim_ = &victim;
+    hit_container_ = victim.state.current;
+    return hit_ = hit;
+  }
+
   Status send(const char* operation, ProjectContainer& victim, const std::string& process,
               int number) {
     last_hit_[&victim] = ++turn_;
@@ -319,7 +407,8 @@ class ServiceControl final : public PartControl,
   std::map<const ProjectContainer*, std::uint64_t> last_hit_;
   std::map<std::string, std::ptrdiff_t> open_taps_;  // by network
   ProjectContainer *victim_ = nullptr, *paused_ = nullptr;
-  Incarnation hit_;  // of `victim_`
+  Incarnation hit_;            // of `victim_`
+  std::string hit_container_;  // its id at that time
 };
 
 }  // namespace

@@ -20,7 +20,7 @@ bool loses_pods(const experiment::PartPlan& part) {
 }
 
 bool loses_containers(const experiment::PartPlan& part) {
-  return loses_pods(part) || part.signals.kill || part.signals.term;
+  return loses_pods(part) || part.signals.kill || part.signals.term || !part.needs.image.empty();
 }
 
 bool probes_its_start(const PodFacts& pod) {
@@ -107,6 +107,7 @@ Status check_pod_access(KubernetesApi& api, const experiment::SystemPlan& system
     needed.emplace_back("get", plan.workload.substr(0, plan.workload.find('/')) + "s.apps");
   if (part.needs.eviction) needed.emplace_back("create", "pods/eviction");
   if (part.needs.deletion || replaces_killed_pods(part)) needed.emplace_back("delete", "pods");
+  if (!part.needs.image.empty()) needed.emplace_back("patch", "pods");
   for (const auto& [verb, resource] : needed) {
     if (const Status allowed = api.may(verb, resource, plan.name_space); !allowed)
       return pods_refused(allowed.error().message);

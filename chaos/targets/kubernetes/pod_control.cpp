@@ -23,6 +23,7 @@
 #include "chaos/targets/kubernetes/node_loss.h"
 #include "chaos/targets/kubernetes/nodes/node_agents.h"
 #include "chaos/targets/kubernetes/pod_checks.h"
+#include "chaos/targets/kubernetes/pod_images.h"
 #include "chaos/targets/kubernetes/pod_watch.h"
 #include "chaos/targets/system/part_software.h"
 #include "common/base/json_text.h"
@@ -60,6 +61,7 @@ class PodControl final : public PartControl,
                          public ReportsReadiness,
                          public Pausable,
                          public Removable,
+                         public ReplacesImages,
                          public Located,
                          public ChoosesVictims,
                          public OnNodes,
@@ -228,6 +230,41 @@ class PodControl final : public PartControl,
     return obstacle_;
   }
 
+  bool lacks_image(const std::string& image) const override {
+    return watch_ && !pods_lacking(watch_->pods(), image).empty();
+  }
+
+  Result<Incarnation> replace_image(const std::string& image) override {
+    const std::vector<PodFacts> pods = in_rotation(), lacking = pods_lacking(pods, image);
+    if (const Status safe = image.empty() ? Status{} : check_pods(places_.plan(), part_, pods);
+        !safe)
+      return safe.error();
+    // The last one to get the new image may be what keeps the part from being ready.
+    const auto hit =
+        std::make_shared<PodHit>(PodHit{image.empty() ? lacking.back() : lacking.front()});
+    client_.call(image_request(api(), plan(), hit->pod, image),
+                 [this, hit](const Result<runtime::HttpResponse>& response) {
+                   conclude(*hit, refusal_in(api_answer(response)));
+                 });
+    is_upgraded_ = !image.empty();
+    back_offs_.note_kill(hit->pod);
+    back_off_timer_.arm(places_.loop().now());
+    return expect_end({hit}, {hit->pod.container_id, name_of(hit->pod)});
+  }
+
+  std::set<std::string> images() const override {
+    std::set<std::string> out;
+    for (const PodFacts& pod : watch_->pods()) {
+      if (!pod.container_id.empty()) out.insert(image_item("", pod.image_id).value);
+    }
+    out.erase("");
+    return out;
+  }
+
+  std::string restore_by_hand() const override {
+    return watch_ ? undo_images(api(), plan(), watch_->pods()) : "";
+  }
+
   std::string survivors() override {
     end_is_awaited_ = !alive(ending_).empty();
     return joined(alive(ending_), ", ", [this](const std::shared_ptr<PodHit>& hit) {
@@ -260,7 +297,8 @@ class PodControl final : public PartControl,
     for (const auto& hit : ending_) {
       add("pod", plan().name_space + "/" + hit->pod.name);
       add("container_id", hit->pod.container_id);
-      add("exit_code", watch_->ends().at(hit->pod.container_id).exit_code);
+      if (!hit->pod.container_id.empty())
+        add("exit_code", watch_->ends().at(hit->pod.container_id).exit_code);
       add("node", hit->pod.node);
     }
     const auto probe = [](const std::shared_ptr<PodHit>& hit) {
@@ -317,7 +355,12 @@ class PodControl final : public PartControl,
 
   Duration longest_back_off() const override {
     const bool is_killed = part_.signals.kill || part_.signals.term;
-    return is_killed && !replaces_killed_pods(part_) ? kLongestBackOff : Duration{};
+    const bool waits = (is_killed && !replaces_killed_pods(part_)) || !part_.needs.image.empty();
+    return waits ? kLongestBackOff : Duration{};
+  }
+
+  Status follow_return(bool /*found*/, Instant /*now*/) override {
+    return is_upgraded_ ? check_pulled(watch_->pods()) : Status{};
   }
 
   Status end(runtime::EventLoop& /*loop*/, Duration /*limit*/) override {
@@ -352,6 +395,7 @@ class PodControl final : public PartControl,
                                              ": check the names, or deploy it first"};
     if (Status safe = check_pods(places_.plan(), part_, pods); !safe) return safe;
     if (Status own = check_pods_are_unshared(api(), places_.plan(), part_, pods); !own) return own;
+    if (Status usable = check_images(api(), part_, pods); !usable) return usable;
     full_ = query->replicas;
     watch_ = std::move(watch);
     return {};
@@ -391,7 +435,11 @@ class PodControl final : public PartControl,
     if (!settled_) return;
     for (const PodFacts& pod : watch_->pods()) {
       // A replacement waits for its turn, and may need an agent on another node.
-      if (last_hit_.try_emplace(pod.uid, turn_ + 1).second) ++turn_;
+      const bool is_new = last_hit_.try_emplace(pod.uid, turn_ + 1).second;
+      if (is_new) ++turn_;
+      if (is_new && is_upgraded_)
+        places_.trouble("part " + part_.name + ": " + name_of(pod) + " was made during its " +
+                        "upgrade, with the old image: remove pods only after the `downgrade`");
       static_cast<void>(agent_on(pod.node));
       // The kubelet may have restarted it just as its pod was deleted.
       if (replaced_.contains(pod.uid))
@@ -494,7 +542,8 @@ class PodControl final : public PartControl,
   PodHits alive(PodHits hits) const {
     const auto has_ended = [this](const std::string& id) { return watch_->has_ended(id); };
     std::erase_if(hits, [&](const std::shared_ptr<PodHit>& hit) {
-      return hit->accepted && has_ended(hit->pod.container_id) &&
+      // The old image is also restored where no container runs.
+      return hit->accepted && (hit->pod.container_id.empty() || has_ended(hit->pod.container_id)) &&
              (!hit->whole_pod || std::ranges::all_of(hit->pod.others_running, has_ended));
     });
     return hits;
@@ -577,7 +626,7 @@ class PodControl final : public PartControl,
   void follow_back_offs() {
     const Instant now = places_.loop().now();
     for (const PodFacts& pod : back_offs_.look(watch_->pods(), now, places_.stalls())) {
-      if (!replaces_killed_pods(part_)) continue;
+      if (!replaces_killed_pods(part_) || is_upgraded_) continue;  // it would have the old image
       replaced_.insert(pod.uid);
       client_.call(removal_request(pod, PodRemoval::Delete),
                    [this, name = name_of(pod)](const Result<runtime::HttpResponse>& response) {
@@ -615,6 +664,7 @@ class PodControl final : public PartControl,
   std::string aimed_, obstacle_;
   Instant obstacle_until_;
   bool prefers_disposable_ = false, was_unreachable_ = false;
+  bool is_upgraded_ = false;  // from its first pod's upgrade to the first downgrade
   std::map<std::string, Instant> lost_until_;  // the nodes that a fault has cut off
   std::uint64_t turn_ = 0;
   std::map<std::string, std::uint64_t> last_hit_;  // pod uid -> turn

@@ -122,6 +122,9 @@ PodFacts pod_facts(const json& pod, const std::string& container) {
   for (const json& one : api_field(status, "/podIPs"))
     out.addresses.push_back(string_member(one, "ip"));
   read_containers(spec, status, container, out);
+  const std::string annotation = kOldImagePrefix + string_member(out.spec, "name");
+  out.old_image = string_member(api_field(metadata, "/annotations"), annotation.c_str());
+  if (out.old_image == string_member(out.spec, "image")) out.old_image.clear();  // undone by hand
   if (const json& stated = api_field(out.spec, "/lifecycle/stopSignal"); stated.is_string())
     stated.get_to(out.stop_signal);
   out.ready = out.ready && true_condition(status, "Ready").is_object();

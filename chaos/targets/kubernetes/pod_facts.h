@@ -16,6 +16,9 @@ namespace roulette::chaos::targets::kubernetes {
 // Null where `object` has nothing at this JSON pointer.
 [[nodiscard]] const json& api_field(const json& object, const char* pointer);
 
+// With a container's name, an annotation of a pod: the image that it had before its upgrade.
+inline constexpr char kOldImagePrefix[] = "old-image.quorum-roulette/";
+
 struct ContainerEnd {
   std::string pod, pod_uid, exit_code;
 };
@@ -36,6 +39,7 @@ struct PodFacts {
   json spec;                 // null if the pod has none of that name
   std::string container_id;  // empty unless it runs
   std::string image_id;      // "registry/name@sha256:HEX"
+  std::string old_image;     // empty unless a run has given it another one
   std::string waiting;       // "CrashLoopBackOff"
   std::string stop_signal;   // "SIGINT"; empty unless the API has it
   std::uint64_t restarts = 0;

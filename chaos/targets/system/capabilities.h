@@ -94,6 +94,21 @@ class Upgradable {
   [[nodiscard]] virtual bool is_upgraded() const = 0;
 };
 
+// Its containers can be replaced by ones of another image: that of PartNeeds::image, or, for an
+// empty text, the one that the run found.
+class ReplacesImages {
+ public:
+  virtual ~ReplacesImages() = default;
+  // Whether one of them is yet to be given this image.
+  [[nodiscard]] virtual bool lacks_image(const std::string& image) const = 0;
+  // Like PartControl::signal(), for one of those, even if it is down. It comes back with the image.
+  [[nodiscard]] virtual Result<Incarnation> replace_image(const std::string& image) = 0;
+  // The digests of those that run, as their engine or kubelet reports them.
+  [[nodiscard]] virtual std::set<std::string> images() const = 0;
+  // The command that brings the old image back; empty if it is back.
+  [[nodiscard]] virtual std::string restore_by_hand() const = 0;
+};
+
 // For power loss, and for kill points at system calls.
 class Interceptable {
  public:

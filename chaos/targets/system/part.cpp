@@ -68,6 +68,11 @@ bool Part::has_exited() const {
   return launcher != nullptr && launcher->has_exited();
 }
 
+bool Part::lacks_image(const std::string& image) const {
+  const auto* replacer = control_->as<ReplacesImages>();
+  return replacer != nullptr && replacer->lacks_image(image);
+}
+
 Status Part::launch() {
   auto* launcher = control_->as<Launchable>();
   return launcher == nullptr ? Status{} : launcher->launch();
@@ -236,6 +241,21 @@ Status Part::remove(PodRemoval how, const Done& gone) {
   return follow_death(removable->remove(how), gone);
 }
 
+Status Part::replace_image(const std::string& image, const Done& gone) {
+  if (!lacks_image(image)) return named(Error{ErrorKind::Preflight, "it has no image to replace"});
+  Status sent = follow_death(control_->as<ReplacesImages>()->replace_image(image), gone);
+  if (sent) next_image_ = image;
+  return sent;
+}
+
+void Part::roll_to(const std::string& image, Duration limit, const Back& back) {
+  const auto gone = [this, limit, back](const Status& ended) {
+    const Status waits = ended ? bring_back(limit, back) : ended;
+    if (!waits) back(waits.error());
+  };
+  if (const Status sent = replace_image(image, gone); !sent) back(sent.error());
+}
+
 Status Part::follow_death(const Result<Incarnation>& signalled, const Done& gone) {
   if (!signalled) return named(signalled.error());
   signalled_ = *signalled;
@@ -284,6 +304,7 @@ Status Part::bring_back(Duration limit, const Back& back, bool force) {
   // A part that is waited for already is not started a second time.
   if (Status started = returning_ ? Status{} : launch(); !started) return started;
   returning_ = true;
+  return_limit_ = limit;
   if (restart_ != nullptr) restart_->expect_return(force);
   again({}, [this, until = loop_.now() + limit, back] { await_return(until, back); });
   return {};
@@ -312,6 +333,8 @@ void Part::await_return(Instant limit, const Back& back) {
       now && now->id != signalled_.id && (!now->start || now->start != signalled_.start);
   if (restarted && is_ready(*now)) {
     if (restart_ != nullptr) restart_->returned();
+    const std::optional<std::string> image = std::exchange(next_image_, std::nullopt);
+    if (image && lacks_image(*image)) return roll_to(*image, return_limit_, back);
     return report(now);
   }
   if (restart_ != nullptr) {

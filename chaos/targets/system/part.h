@@ -33,12 +33,13 @@ class Part {
   [[nodiscard]] bool belongs_to_run() const { return plan_.is_started_by_run(); }
   [[nodiscard]] bool was_launched() const { return first_start_.has_value(); }
   [[nodiscard]] PartControl& control() const { return *control_; }
-  // The next five ask a capability, and have a neutral result for a control without it.
+  // The next six ask a capability, and have a neutral result for a control without it.
   [[nodiscard]] CallWatch* call_watch() const;
   [[nodiscard]] std::vector<std::string> warnings() const;
   [[nodiscard]] std::vector<Location> locations() const;
   [[nodiscard]] bool is_steady() const;
   [[nodiscard]] bool has_exited() const;
+  [[nodiscard]] bool lacks_image(const std::string& image) const;
   // What a signal would reach now.
   [[nodiscard]] Result<Incarnation> find() const;
   // Why it cannot be seen now whether it runs; empty if that can be seen.
@@ -72,6 +73,11 @@ class Part {
   [[nodiscard]] Status kill(int signal, const Done& gone);
   // The same for a pod that Kubernetes is asked to stop.
   [[nodiscard]] Status remove(PodRemoval how, const Done& gone);
+  // The same for one container that lacks the image. bring_back() then replaces the others, each
+  // when the part is ready again and with a `limit` of its own.
+  [[nodiscard]] Status replace_image(const std::string& image, const Done& gone);
+  // Both of these. `back` is called at once if nothing can be done.
+  void roll_to(const std::string& image, Duration limit, const Back& back);
   // `paused` is called once, from the loop, when none of it runs.
   [[nodiscard]] Status pause(const Done& paused);
   // After a pause. Refused where it has not outlived it.
@@ -116,7 +122,9 @@ class Part {
   std::function<void()> look_;
   runtime::Timer timer_;
   Incarnation signalled_;
-  bool checked_ = false;    // by check_start()
+  std::optional<std::string> next_image_;  // until all of its containers have it
+  Duration return_limit_;                  // of the last bring_back()
+  bool checked_ = false;                   // by check_start()
   bool returning_ = false;  // it is waited for, and was started where the run does that
 };
 

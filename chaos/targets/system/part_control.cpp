@@ -15,6 +15,7 @@ std::unique_ptr<PartControl> control_of(const PartContext& context) {
   // A file's faults were accepted for what its kinds declare.
   ROULETTE_ASSERT(!target.pausable || control->as<Pausable>() != nullptr);
   ROULETTE_ASSERT(!target.removable || control->as<Removable>() != nullptr);
+  ROULETTE_ASSERT(!target.replaces_images || control->as<ReplacesImages>() != nullptr);
   ROULETTE_ASSERT(!target.on_nodes || control->as<OnNodes>() != nullptr);
   ROULETTE_ASSERT(!target.own_network || control->as<Located>() != nullptr);
   ROULETTE_ASSERT(!target.runs_probes || control->as<ReportsReadiness>() != nullptr);

@@ -159,6 +159,11 @@ void PartVictims::account(Cleanup& out) {
     if (member.has_lost_data) out.left["data " + name] = "a fault has changed the data of " + name;
     const bool was_used = part.belongs_to_run() ? part.was_launched() : has_started_;
     if (!was_used) continue;
+    if (const auto* replacer = part.control().as<ReplacesImages>()) {
+      const std::string command = replacer->restore_by_hand();
+      out.left["image " + name] =
+          command.empty() ? "" : name + " may still have its upgrade (undo it: " + command + ")";
+    }
     const Result<Incarnation> now = part.control().find();
     const std::string unknown = now ? "" : part.control().why_unknown();
     std::string& left = out.left["part " + name];

@@ -20,6 +20,7 @@ constexpr Duration kBeyondObjective = seconds(10);  // with one to say how late 
 constexpr Duration kMaxReturnLimit = seconds(900);  // but not for ever
 constexpr Duration kLastProbeLimit = seconds(5);    // for a part that is on its way back by itself
 constexpr Duration kWaitAfterLoss = seconds(3);
+constexpr Duration kRollBackLimit = seconds(3600);  // each container has a shorter one
 constexpr Duration kLastProbeInterval = milliseconds(100);
 
 // A restart breaks the connections of a part's clients, so they come after it.
@@ -130,7 +131,8 @@ Duration PartVictims::return_limit() const {
   Duration longest = kReturnLimit;
   for (const auto& [name, member] : members_) {
     const experiment::PartPlan& part = member.part.plan();
-    const bool stops = part.signals.term || part.needs.eviction || part.needs.deletion;
+    const bool stops = part.signals.term || part.needs.eviction || part.needs.deletion ||
+                       !part.needs.image.empty();
     const auto grace = stops ? member.part.control().grace_period() : std::nullopt;
     longest = std::max(longest, return_limit_of(member.part) + grace.value_or(Duration{}));
   }
@@ -288,6 +290,21 @@ Status PartVictims::switch_build(const Victim& victim, const std::vector<std::st
   if (upgradable->is_upgraded() != command.empty())
     return Error{ErrorKind::Refused, victim.name + " runs that build already"};
   return upgradable->switch_build(command);
+}
+
+bool PartVictims::lacks_image(const Victim& victim, const std::string& image) const {
+  return members_.at(victim.name).part.lacks_image(image);
+}
+
+int PartVictims::replace_image(const Victim& victim, const std::string& image) {
+  return end_part(victim.name, false, [&image](Part& part, const Part::Done& gone) {
+    return part.replace_image(image, gone);
+  });
+}
+
+std::set<std::string> PartVictims::images(const Victim& victim) const {
+  const auto* replacer = members_.at(victim.name).part.control().as<ReplacesImages>();
+  return replacer == nullptr ? std::set<std::string>{} : replacer->images();
 }
 
 void PartVictims::identify(const Victim& victim, const Identified& known) {
@@ -465,6 +482,22 @@ void PartVictims::restore(const std::string& name) {
   await_back(member);
 }
 
+// It is no fault, so the fault engine hears nothing of it.
+void PartVictims::restore_image(Member& member) {
+  if (member.part.plan().needs.image.empty() || !member.part.lacks_image("")) return;
+  const auto back = [this, &member](const Result<Incarnation>& now) {
+    member.awaited = false;
+    if (!now) return system_.check(now.error().with_context("its old image was to be restored"));
+    member.up = member.was_restarted = true;
+    member.dead = member.given_up = false;
+  };
+  member.up = false;
+  member.awaited = true;
+  member.part.roll_to("", return_limit_of(member.part), back);
+  static_cast<void>(await_part(
+      member, [&member] { return !member.awaited; }, kRollBackLimit));
+}
+
 // After a loss, a signal to a remote part may never have been sent, and its return may go unseen.
 bool PartVictims::await_part(const Member& member, const std::function<bool()>& done,
                              Duration limit) {
@@ -518,8 +551,9 @@ void PartVictims::check_all_serve() {
 }
 
 void PartVictims::end_all() {
-  for (const auto& [name, member] : members_) {
+  for (auto& [name, member] : members_) {
     if (member.left_down && (member.paused != 0 || !member.part.belongs_to_run())) restore(name);
+    restore_image(member);
     // It ran when the run began. Only now, because a witness must not be asked after a restart.
     if (!member.dead || member.part.belongs_to_run()) continue;
     start_dead(name);

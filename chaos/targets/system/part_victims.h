@@ -122,6 +122,9 @@ class PartVictims final : public Victims {
   void end_workload_fault() override;
   [[nodiscard]] Status switch_build(const Victim& victim,
                                     const std::vector<std::string>& command) override;
+  [[nodiscard]] bool lacks_image(const Victim& victim, const std::string& image) const override;
+  [[nodiscard]] int replace_image(const Victim& victim, const std::string& image) override;
+  [[nodiscard]] std::set<std::string> images(const Victim& victim) const override;
   void identify(const Victim& victim, const Identified& known) override;
   [[nodiscard]] std::string log_path(const std::string& name) const override {
     return system_.log_of(name);
@@ -156,7 +159,8 @@ class PartVictims final : public Victims {
   void restore_all();
   // Reports each part that should serve and does not. Runs the loop.
   void check_all_serve();
-  // Stops the parts that the run started, and restores others that were left down. Runs the loop.
+  // Stops the parts that the run started, and restores others that were left down or with another
+  // image. Runs the loop.
   void end_all();
 
   // ---- parts that die by themselves (part_deaths.cpp), after start()
@@ -184,6 +188,7 @@ class PartVictims final : public Victims {
   void await_back(const Member& member);
   [[nodiscard]] static power::SyncGate* gate_at_points(const Member& member);
   void restore(const std::string& name);
+  void restore_image(Member& member);
   // `send` ends the part, and calls its argument when it is gone.
   int end_part(const std::string& name, bool killed,
                const std::function<Status(Part&, const Part::Done&)>& send);

@@ -23,7 +23,8 @@ SoftwareRecord::ByPart SoftwareRecord::survey() const {
   for (const auto& [name, member] : parts_.members()) {
     // The record of its upgrade has that build.
     const auto* upgradable = member.part.control().as<Upgradable>();
-    if (upgradable != nullptr && upgradable->is_upgraded()) continue;
+    if ((upgradable != nullptr && upgradable->is_upgraded()) || member.part.lacks_image(""))
+      continue;
     if (member.up && !cancelled_) pending[name] = software_of(member.part);
   }
   const Instant until = system_.loop.now() + kSurveyLimit;

@@ -1,7 +1,7 @@
 // The agent's service for the containers of a Compose project, and its messages.
 //
 // Invariant: when the lease ends, every container that it watches runs again: none stays paused,
-// held or killed.
+// held, killed or replaced.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +23,7 @@ ROULETTE_JSON_MEMBERS(WatchedContainer, id, engine, stop_signal, is_node)
 
 struct ContainerState {
   std::uint64_t sequence = 0;  // rises with every change
+  std::string current, image;  // the ids of it or its replacement, and of the image of that
   std::string process;         // its first one, as namespace_of_process() names it; empty: none
   std::string network;         // a Location::pod_uid; it changes only with the namespace
   std::vector<std::string> addresses;
@@ -31,13 +32,15 @@ struct ContainerState {
   bool backed_off = false;  // the engine has put off its last restart
   bool left_down = false;   // the engine will not restart it
   std::string terms, why_down;
-  std::string hazard;    // why a kill would destroy data
-  std::string untapped;  // why some of its messages may have missed its taps
+  std::string hazard;      // why a kill would destroy data
+  std::string untapped;    // why some of its messages may have missed its taps
+  std::string unreplaced;  // why the last `replace` has failed
   std::string credentials;
   bool operator==(const ContainerState&) const = default;
 };
-ROULETTE_JSON_MEMBERS(ContainerState, sequence, process, network, addresses, held, paused,
-                      backed_off, left_down, terms, why_down, hazard, untapped, credentials)
+ROULETTE_JSON_MEMBERS(ContainerState, sequence, current, image, process, network, addresses, held,
+                      paused, backed_off, left_down, terms, why_down, hazard, untapped, unreplaced,
+                      credentials)
 
 // Every operation has the container's `id`, which is also the topic of its ContainerState.
 //   find_node {id, engine}        replies {found, regtest, port, problem}, and needs no `watch`
@@ -47,6 +50,7 @@ ROULETTE_JSON_MEMBERS(ContainerState, sequence, process, network, addresses, hel
 //                                 first. Nothing is sent if `process` has ended
 //   pause {id, process}, resume {id}
 //   start {id}                    once it is down, unless its restart policy does so in time
+//   replace {id, image}           see replace_container(); the next `start` is for the result
 //   hold_starts {id, on}          whether it is held when it has a new network
 //   release {id, network}
 //   reconnect {id, ports}         restarts it if it has, or has lost, a connection to such a port

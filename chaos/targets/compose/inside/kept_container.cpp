@@ -12,6 +12,7 @@
 
 #include "chaos/base/process/proc_files.h"
 #include "chaos/targets/compose/engine_api.h"
+#include "chaos/targets/compose/replacement.h"
 #include "chaos/targets/system/carry/name_rules.h"
 #include "chaos/targets/system/network/network_namespace.h"
 #include "common/base/json_text.h"
@@ -53,7 +54,9 @@ Result<Kept> look_at(Restarter& restarter) {
 KeptContainer::KeptContainer(const WatchedContainer& watched, Changed changed)
     : watched_(watched),
       changed_(std::move(changed)),
-      restarter_(engine_container(watched.id, watched.engine)) {}
+      id_(watched.id),
+      restarter_(engine_container(watched.id, watched.engine)),
+      stop_signal_(watched.stop_signal) {}
 
 Result<std::unique_ptr<KeptContainer>> KeptContainer::open(const WatchedContainer& watched,
                                                            Changed changed) {
@@ -61,6 +64,8 @@ Result<std::unique_ptr<KeptContainer>> KeptContainer::open(const WatchedContaine
   Result<Kept> kept = look_at(*out->restarter_);
   if (!kept) return kept.error();
   out->state_.terms = kept->terms.substr(kept->terms.find(", ") + 2);  // without the id
+  out->state_.current = watched.id;
+  out->state_.image = kept->images.front().value;
   if (!kept->hazards.empty()) out->state_.hazard = kept->hazards.front().what;
   out->on_end(instant_now());
   if (std::optional<HeldProcess>& process = kept->process)
@@ -109,6 +114,8 @@ Status KeptContainer::act(const std::string& operation, const json& arguments) {
   if (operation == "start") {
     is_wanted_ = !process_ || was_signalled_;
     next_question_ = {};
+  } else if (operation == "replace") {
+    replace(arguments.at("image").text());
   } else if (operation == "hold_starts") {
     holds_starts_ = arguments.at("on");
     had_taps_ = true;
@@ -134,7 +141,7 @@ Status KeptContainer::send(int number) {
   Result<HeldProcess> root = hold_again();
   if (!root) return root.error();
   if (number == SIGTERM) {
-    if (Status sent = root->signal(watched_.stop_signal); !sent) return sent;
+    if (Status sent = root->signal(stop_signal_); !sent) return sent;
   } else if (const auto tree = signal_tree(std::move(root).value(), SIGKILL); !tree) {
     return tree.error();
   }
@@ -183,17 +190,28 @@ Status KeptContainer::reconnect(const std::set<std::uint16_t>& ports) {
   return {};
 }
 
+void KeptContainer::replace(const std::string& image) {
+  go_on();
+  next_image_ = image;
+  was_signalled_ = process_.has_value();
+  is_wanted_ = false;
+  state_.unreplaced.clear();
+}
+
 void KeptContainer::restore() {
   const std::lock_guard lock(mutex_);
   holds_starts_ = false;
   is_restoring_ = true;
-  is_wanted_ = is_wanted_ || was_signalled_ || (!process_ && was_ended_by_run_);
+  if (is_being_replaced() || id_ != watched_.id) replace("");
+  is_wanted_ =
+      is_wanted_ || was_signalled_ || is_being_replaced() || (!process_ && was_ended_by_run_);
   go_on();
   if (was_signalled_ && !kill_at_) kill_at_ = instant_now() + kClientStopLimit;
 }
 
 bool KeptContainer::is_restored() {
   const std::lock_guard lock(mutex_);
+  if (is_being_replaced()) return false;
   return is_gone_ || has_completed_ || (process_ && !process_->gone() && !was_signalled_);
 }
 
@@ -205,7 +223,9 @@ Duration KeptContainer::step(Instant now) {
     kill_at_.reset();
     static_cast<void>(send(SIGKILL));  // if it stays, the run reports that it has not come back
   }
-  if (std::optional<HeldProcess> next = start_ ? start_->find() : std::nullopt)
+  follow_replacement(now);
+  if (std::optional<HeldProcess> next =
+          start_ && !is_being_replaced() ? start_->find() : std::nullopt)
     adopt(std::move(*next), now);
   ask_engine(now);
   if (state_.held && now >= held_until_) {
@@ -229,9 +249,31 @@ void KeptContainer::on_end(Instant now) {
   state_.process.clear();
   state_.why_down = "it has no process now";
   state_.left_down = false;
-  start_.emplace(watched_.id);
+  start_.emplace(id_);
   down_since_ = now;
   next_question_ = {};
+}
+
+void KeptContainer::follow_replacement(Instant now) {
+  if (replacing_.valid()) {
+    if (replacing_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return;
+    const Result<ContainerFacts> next = replacing_.get();
+    if (!next) {
+      state_.unreplaced = next.error().message;
+      was_signalled_ = false;
+      was_ended_by_run_ = was_stopped_by_engine_ = true;
+      return;
+    }
+    id_ = state_.current = next->id;
+    state_.image = image_item(next->image, next->image_id).value;
+    restarter_ = engine_container(id_, watched_.engine);
+    stop_signal_ = next->stop_signal;
+    on_end(now);
+    was_ended_by_run_ = was_stopped_by_engine_ = true;
+  }
+  if (!next_image_ || asking_.valid()) return;  // that may be about to start it
+  replacing_ = std::async(std::launch::async, replace_container, EngineApi(watched_.engine),
+                          watched_.id, id_, *std::exchange(next_image_, std::nullopt));
 }
 
 // The engine also finds a container that shares its pids with others.
@@ -239,7 +281,7 @@ void KeptContainer::ask_engine(Instant now) {
   if (asking_.valid()) {
     if (asking_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return;
     Result<Kept> kept = asking_.get();
-    if (process_) return;
+    if (process_ || is_being_replaced()) return;
     is_gone_ = is_restoring_ && !kept && now - down_since_ > kRestartOverdue * 2;
     state_.left_down = kept && !kept->coming && !kept->why_down.empty();
     if (!kept) state_.why_down = kept.error().message;
@@ -247,8 +289,9 @@ void KeptContainer::ask_engine(Instant now) {
     std::optional<HeldProcess> found = kept ? std::move(kept->process) : std::nullopt;
     if (found && !found->gone()) adopt(std::move(*found), now);
   }
-  if (process_ || now < next_question_) return;
-  const Start start = is_wanted_ ? Start::Yes : is_restoring_ ? Start::UnlessCompleted : Start::No;
+  if (process_ || is_being_replaced() || now < next_question_) return;
+  const Start wanted = was_stopped_by_engine_ ? Start::AtOnce : Start::Yes;
+  const Start start = is_wanted_ ? wanted : is_restoring_ ? Start::UnlessCompleted : Start::No;
   next_question_ = now + (start != Start::No ? kQuestionWhileWanted : kQuestionOtherwise);
   asking_ = std::async(std::launch::async, &KeptContainer::look_and_start, this, start,
                        now - down_since_);
@@ -259,17 +302,16 @@ Result<Kept> KeptContainer::look_and_start(Start start, Duration down_for) {
   Result<Kept> kept = restarter_->look();
   if (!kept || kept->process || start == Start::No) return kept;
   const EngineApi engine(watched_.engine);
-  const std::string path = "/containers/" + watched_.id;
-  const Result<json> inspected = engine.ask("GET", path + "/json");
-  const Result<ContainerFacts> facts =
-      inspected ? read_container_facts(*inspected) : inspected.error();
+  const std::string path = "/containers/" + id_;
+  const Result<ContainerFacts> facts = engine.container(id_);
   if (!facts) return facts.error();
   // Both calls return only when the container runs, which includes the time for which it is held.
   Result<json> started = json();
   if (facts->status == "restarting") {
     if (down_for >= kUsualRestartDelay) backed_off_ = true;
     if (is_overdue) started = engine.ask("POST", path + "/restart?t=0");
-  } else if (!kept->coming && !facts->runs() && (kept->ours_to_start || is_overdue)) {
+  } else if (!facts->runs() &&
+             (start == Start::AtOnce || (!kept->coming && (kept->ours_to_start || is_overdue)))) {
     has_completed_ = start == Start::UnlessCompleted && facts->has_completed();
     if (!has_completed_) started = engine.ask("POST", path + "/start");
   }
@@ -285,7 +327,7 @@ void KeptContainer::adopt(HeldProcess process, Instant now) {
   if (!network || process.gone()) return;
   process_ = std::move(process);
   start_.reset();
-  is_wanted_ = false;
+  is_wanted_ = was_stopped_by_engine_ = false;
   state_.backed_off = backed_off_.exchange(false);
   state_.process = namespace_of_process(facts);
   if (is_same_namespace(network_, *network))
