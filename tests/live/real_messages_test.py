@@ -14,6 +14,10 @@ from signer_examples_test import Copy, side_by_side
 
 ETHEREUM_KEY = "024bc2a31265153f07e70e0bab08724e6b85e217f8cd628ceb62974247bb493382"
 ADDRESS = "0x9d8a62f656a8d1615c1294fd71e9cfb3e4855a4f"
+# The first of anvil's public development accounts.
+ANVIL_KEY = "038318535b54105d4a7aae60c08fc45f9687181b4fdfc625bd1a753fa7397fed75"
+ANVIL_ADDRESS = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"
+KILL = {"target": {"part": "signer"}, "trigger": {"at_ms": 1500}, "signal": "SIGKILL"}
 SHIPPED_DRIVER = ["docs/examples/drivers/ethereum_driver.py"]
 PREFIXED = {"form": {"low_s": True, "recovery_id": 27},
             "real_messages": {"worthless": True, "hash": "keccak256"}}
@@ -42,10 +46,22 @@ class Checkout(Copy):
         port, = free_ports(1)
         url = f"http://127.0.0.1:{port}/"
         command = [sys.executable, "-B", *driver, url, ADDRESS, "--refused=already used", *flags]
+        signer = {"command": ["node", "tests/live/ethereum_signer.mjs", str(port)],
+                  "ready": {"http": url}}
+        return self.run_signer(signer, command, {"test_key": ETHEREUM_KEY, **signing}, faults)
+
+    def killed_anvil(self, signing, *flags):
+        port, = free_ports(1)
+        command = [sys.executable, "-B", *SHIPPED_DRIVER, f"http://127.0.0.1:{port}/",
+                   ANVIL_ADDRESS, *flags]
+        signer = {"command": ["tests/known_bugs/anvil.sh", f"--port={port}"],
+                  "ready": {"tcp": f"127.0.0.1:{port}"}}
+        return self.run_signer(signer, command, {"test_key": ANVIL_KEY, **signing}, [KILL])
+
+    def run_signer(self, signer, command, signing, faults):
         system = {
-            "parts": {"signer": {"command": ["node", "tests/live/ethereum_signer.mjs", str(port)],
-                                 "ready": {"http": url}}},
-            "signing": {"scheme": "ecdsa-secp256k1", "test_key": ETHEREUM_KEY,
+            "parts": {"signer": signer},
+            "signing": {"scheme": "ecdsa-secp256k1",
                         "quorum": {"parts": ["signer"], "threshold": 1},
                         "driver": {"command": command, "timeout_ms": 2000}, **signing}}
         (self.folder / "e.yaml").write_text(json.dumps({
@@ -65,14 +81,23 @@ class Checkout(Copy):
 
 class Ethereum(unittest.TestCase):
     def test_shipped_driver(self):
-        kill = {"target": {"part": "signer"}, "trigger": {"at_ms": 1500}, "signal": "SIGKILL"}
         prefixed, transactions, killed = side_by_side(
             lambda: Checkout(self, "prefixed").ethereum(PREFIXED, flags=["--personal"]),
             lambda: Checkout(self, "transactions").ethereum(TRANSACTIONS),
-            lambda: Checkout(self, "killed").ethereum(TRANSACTIONS, faults=[kill]))
+            lambda: Checkout(self, "killed").ethereum(TRANSACTIONS, faults=[KILL]))
         prefixed.expect()
         self.assertIn("one-signature-per-slot", transactions.expect().invariants("pass"))
         self.assertIn("VIOLATION", killed.expect("one-signature-per-slot").python_says)
+
+    def test_anvil(self):
+        in_slots = {**TRANSACTIONS, "conflicting_slots": False, "first_slot": 120}
+        prefixed, transactions, conflicting = side_by_side(
+            lambda: Checkout(self, "anvil-prefixed").killed_anvil(PREFIXED, "--personal"),
+            lambda: Checkout(self, "anvil-transactions").killed_anvil(in_slots),
+            lambda: Checkout(self, "anvil-conflicting").killed_anvil(TRANSACTIONS))
+        for run in (prefixed, transactions):
+            self.assertIn("signature-valid", run.expect().invariants("pass"))
+        conflicting.expect("one-signature-per-slot")  # anvil signs any nonce again
 
     def test_first_request(self):
         wrong_hash = {"real_messages": {"worthless": True, "hash": "sha256"}}

@@ -37,6 +37,8 @@ tool_test(NAME "a nonce or a slot of an earlier run of the series fails the late
   TIMEOUT 150 COMMAND signer_accounts_test.py Service.test_series)
 tool_test(NAME "the Ethereum driver's messages verify, and a nonce signed again after a kill fails"
   TIMEOUT 100 COMMAND real_messages_test.py Ethereum.test_shipped_driver)
+tool_test(NAME "anvil's transactions and prefixed messages verify across a kill"
+  TIMEOUT 100 SLOW COMMAND real_messages_test.py Ethereum.test_anvil)
 tool_test(NAME "a run of real messages does not start without the opt-in, or with a wrong hash"
   TIMEOUT 100 SLOW COMMAND real_messages_test.py Ethereum.test_first_request)
 tool_test(NAME "a driver that replays a message, changes the slot or hangs does not pass"
