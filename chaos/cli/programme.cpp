@@ -11,6 +11,7 @@
 #include "chaos/evidence/programme/audit_logs.h"
 #include "chaos/evidence/programme/programme.h"
 #include "chaos/experiment/desktop_files.h"
+#include "common/base/saved_text.h"
 #include "common/base/strings.h"
 #include "common/runtime/durable_file.h"
 
@@ -37,7 +38,7 @@ Result<evidence::programme::ProgrammeFile> read_file(const fs::path& folder) {
     return Error{ErrorKind::Usage, text.error().message +
                                        "; this file names the operator and the testers: see "
                                        "docs/audit/programme.md for a template"};
-  return evidence::programme::parse_programme({text->begin(), text->end()}, path);
+  return evidence::programme::parse_programme(text_of_file(*text), path);
 }
 
 Result<std::vector<std::string>> bundles_in(const fs::path& folder) {

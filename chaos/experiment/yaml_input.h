@@ -20,7 +20,8 @@ struct YamlDocument {
   std::map<std::string, int> offsets;  // of keys in the file, by JSON pointer: the tree sorts them
 };
 
-// The whole text of a file or pipe. ErrorKind::Usage for a folder, or for more than 1 MiB.
+// The whole text of a file or pipe, with UTF-16 decoded. ErrorKind::Usage for a folder, or for more
+// than 1 MiB.
 [[nodiscard]] Result<std::string> read_input_file(const std::string& path);
 
 // Every document that is not empty.

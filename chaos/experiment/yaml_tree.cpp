@@ -19,6 +19,7 @@
 
 #include "chaos/base/text/secret_text.h"
 #include "chaos/experiment/yaml_input.h"
+#include "common/base/saved_text.h"
 #include "common/base/utf8.h"
 #include "common/base/whole_number.h"
 #include "common/json/json.h"
@@ -460,7 +461,8 @@ Result<std::string> read_input_file(const std::string& path) {
   if (in.bad()) return Error{ErrorKind::Usage, path + ": cannot be read: " + std::strerror(errno)};
   text.resize(static_cast<std::size_t>(in.gcount()));
   if (text.size() > kMaxTextBytes) return error_at(path, 1, "larger than 1 MiB");
-  return text;
+  // A byte order mark of UTF-8 stays, because approvals name the hash of this text.
+  return with_utf16_decoded(as_bytes(text));
 }
 
 }  // namespace roulette::chaos::experiment

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "common/base/saved_text.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/transaction.h"
 #include "common/runtime/config_file.h"
@@ -76,8 +77,7 @@ Result<ClientListPtr> read_clients_file(const std::filesystem::path& path,
     return Error{ErrorKind::Preflight, path.string() + ": the clients file is missing"};
   const auto bytes = read_whole_file(path, kMaxConfigFileBytes);
   if (!bytes) return bytes.error();
-  return clients_from_json({reinterpret_cast<const char*>(bytes->data()), bytes->size()},
-                           path.string(), cluster_id);
+  return clients_from_json(text_of_file(*bytes), path.string(), cluster_id);
 }
 
 Result<ClientListPtr> configured_clients(const std::filesystem::path& path,

@@ -186,7 +186,8 @@ Result<ConfigFile> ConfigFile::parse(std::string_view text, std::string name) {
   auto state = std::make_shared<ConfigObject::State>();
   state->name = std::move(name);
   if (text.find('\0') != std::string_view::npos)  // the parser would stop there and be content
-    return Error{ErrorKind::Usage, state->name + ": contains a NUL byte"};
+    return Error{ErrorKind::Usage,
+                 state->name + ": contains a NUL byte; if this is UTF-16, save the file as UTF-8"};
   DuplicateKeyFinder finder;
   try {
     state->document = Json::parse(text, std::ref(finder));

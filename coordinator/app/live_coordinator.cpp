@@ -7,6 +7,7 @@
 
 #include <utility>
 
+#include "common/base/saved_text.h"
 #include "common/bitcoin/transaction.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/clients_file.h"
@@ -87,15 +88,13 @@ Status LiveCoordinator::start() {
 }
 
 Status LiveCoordinator::open_tokens() {
-  auto token = runtime::read_whole_file(settings_.token, kMaxTokenBytes);
+  const auto file = runtime::read_whole_file(settings_.token, kMaxTokenBytes);
+  const Result<std::string> token = file ? bearer_token_of_file(*file) : file.error();
   if (!token)
     return Error{ErrorKind::Preflight, settings_.token.string() + ": " + token.error().message};
-  while (!token->empty() && (token->back() == '\n' || token->back() == '\r')) token->pop_back();
-  if (token->empty())
-    return Error{ErrorKind::Preflight, settings_.token.string() + ": the token is empty"};
   // The tool's own: its load is what experiments measure, so it has no rate.
   tokens_ = std::make_unique<Tokens>(
-      Token{"token", Scope::Operator, {}, crypto::sha256(*token), std::nullopt});
+      Token{"token", Scope::Operator, {}, crypto::sha256(as_bytes(*token)), std::nullopt});
   return token_file_.open(*tokens_);
 }
 

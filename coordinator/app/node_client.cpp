@@ -4,14 +4,16 @@
 #include <algorithm>
 #include <deque>
 #include <filesystem>
-#include <fstream>
 #include <set>
 
 #include <sys/stat.h>
 
 #include "common/base/base64.h"
+#include "common/base/saved_text.h"
 #include "common/json/json.h"
+#include "common/runtime/durable_file.h"
 #include "common/runtime/http_client.h"
+#include "common/runtime/limits.h"
 #include "common/wire/limits.h"
 
 namespace roulette::coordinator {
@@ -163,9 +165,8 @@ class NodeLink {
     const bool there = ::stat(cookie_.c_str(), &now) == 0;
     const CookieFile file{now.st_ino, now.st_size, now.st_mtim.tv_sec, now.st_mtim.tv_nsec};
     if (there && file == read_from_) return authorization_;
-    std::ifstream cookie_file(cookie_);
-    std::string cookie;
-    std::getline(cookie_file, cookie);
+    const Result<Bytes> content = runtime::read_whole_file(cookie_, runtime::kMaxConfigFileBytes);
+    const std::string cookie = content ? first_line_of_file(*content) : "";
     authorization_ = "Basic " + encode_base64(as_bytes(cookie));
     // What is being written is read again at the next call.
     read_from_ = there && !cookie.empty() ? file : CookieFile{};

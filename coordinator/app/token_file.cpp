@@ -1,6 +1,7 @@
 // Reading the tokens file again: see token_file.h.
 #include "coordinator/app/token_file.h"
 
+#include "common/base/saved_text.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/limits.h"
 
@@ -16,8 +17,7 @@ TokenFile::Identity TokenFile::identity() const {
 Status TokenFile::read(Tokens& tokens) const {
   const auto bytes = runtime::read_whole_file(path_, runtime::kMaxConfigFileBytes);
   if (!bytes) return Error{ErrorKind::Preflight, path_.string() + ": " + bytes.error().message};
-  auto read = tokens_from_json({reinterpret_cast<const char*>(bytes->data()), bytes->size()},
-                               path_.string(), rate_);
+  auto read = tokens_from_json(text_of_file(*bytes), path_.string(), rate_);
   if (!read) return read.error();
   tokens.replace(std::move(read).value());
   return {};

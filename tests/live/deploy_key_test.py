@@ -99,7 +99,7 @@ class DeployKey(unittest.TestCase):
         self.assertIn("signer-0 is missing", self.deploy("--host-keys", told, code=64).stderr)
         told.write_text("".join(lines[1:]) + lines[1].replace("signer-1", "signer-0"))
         self.assertIn("the same host key", self.deploy("--host-keys", told, code=64).stderr)
-        told.write_text("".join(lines))
+        told.write_text(" \n".join(lines), encoding="utf-16", newline="\r\n")  # from PowerShell
         members_hash = self.deploy("--host-keys", told).stderr.split("hash ")[1].split(".")[0]
 
         said = self.ceremony(members_hash)

@@ -67,6 +67,44 @@ class Input(unittest.TestCase):
             with self.subTest(new):
                 self.assertIn("would be sent literally", self.refused(old, new, line))
 
+    def test_utf16(self):
+        """Each file is saved as PowerShell's `>` saves it, and gives the same result as before."""
+        def same_in_utf16(name, text, result):
+            found = []
+            for encoding, newline in (("utf-8", "\n"), ("utf-16", "\r\n")):
+                (self.folder / name).write_text(text, encoding=encoding, newline=newline)
+                found.append(result())
+            self.assertEqual(*found)
+
+        def said(*words, code=0, **variables):
+            done = self.tool(*words, **variables)
+            self.assertEqual(done.returncode, code, done.stderr)
+            return done.stdout
+
+        def written(name, *words, code=0):
+            (self.folder / name).unlink(missing_ok=True)
+            said(*words, code=code)
+            return (self.folder / name).read_text()
+
+        def planned():
+            plan = said("govern", "plan", "e.yaml", "--govern", "rules", "--key", "a.pem")
+            return plan.partition(": ")[2].partition("The plan is valid")[0]
+
+        for name in ("a.pem", "b.pem"):
+            said("key", "new", "--key", name)
+        said("govern", "init", "rules", "--person", "a:operator:a.pem", "--person",
+             "b:approver:b.pem", "--approvals", "1", "--key", "a.pem")
+        same_in_utf16("a.pem", (self.folder / "a.pem").read_text(),
+                      lambda: said("key", "show", "--key", "a.pem"))
+        same_in_utf16("e.yaml", SYSTEM, planned)
+        same_in_utf16("governance.yaml", f"folder: {self.folder.resolve()}/rules\n",
+                      lambda: said("govern", "status", ROULETTE_EXTRA_CONFIG=str(self.folder)))
+        same_in_utf16("theirs", "docker kill payout\n",
+                      lambda: written("ours.yaml", "import", "theirs", "--out", "ours.yaml"))
+        year = (ROOT / "docs/examples/programme.yaml").read_text().partition("tests:")[0]
+        same_in_utf16("programme.yaml", year.replace("Ana", "Zo\u00eb"), lambda: written(
+            "programme.json", "programme", ".", "--as-of", "2026-12-31", code=1))
+
     def test_yaml(self):
         for old, new, line, words in (
                 ('headers: {Account: "${account}"}', 'headers:\n            A: "b', 18, "quote"),

@@ -19,6 +19,8 @@ tool_test(NAME "a variable is filled in or refused, and never sent as it is" TIM
   COMMAND input_test.py Input.test_variables)
 tool_test(NAME "YAML that would be misread is refused by its line" TIMEOUT 60
   COMMAND input_test.py Input.test_yaml)
+tool_test(NAME "a file in UTF-16 is read like the same file in UTF-8" TIMEOUT 60
+  COMMAND input_test.py Input.test_utf16)
 tool_test(NAME "an error in an experiment file does not show a secret" TIMEOUT 60
   COMMAND input_test.py Input.test_secrets)
 tool_test(NAME "an empty value of any flag is refused" TIMEOUT 60

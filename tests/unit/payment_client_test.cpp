@@ -277,7 +277,9 @@ TEST_CASE("the node's cookie is read as editors and bitcoind write it") {
     CHECK(server.requests().back().find("Authorization: Basic dTpw\r\n") != std::string::npos);
   }
   CHECK(ask("rpcpassword=Sesame").error().message.ends_with("begin with a line user:password"));
-  CHECK(ask(std::string("\xff\xfeu\0:\0p\0", 8)).error().message.ends_with("as UTF-8 text"));
+  CHECK(ask(std::string("\xff\xfeu\0:\0p\0", 8)).value() == 7);
+  CHECK(server.requests().back().find("Authorization: Basic dTpw\r\n") != std::string::npos);
+  CHECK(ask(std::string("u\0:\0p\0", 6)).error().message.ends_with("as UTF-8 text"));
   chain.cookie = "u:Sesame";
   CHECK(ask("").error().message.ends_with("write a path, not the secret itself"));
 }

@@ -97,6 +97,8 @@ TEST_CASE("a token's file is made for its owner alone, and one that others can r
   REQUIRE(::stat((folder / "serve.token").c_str(), &facts) == 0);
   CHECK((facts.st_mode & 0777) == 0600);
   CHECK(*read_or_make_token(folder / "serve.token", entropy) == *made);
+  std::ofstream(folder / "serve.token") << "\xef\xbb\xbf" << *made << " \r\n";
+  CHECK(*read_or_make_token(folder / "serve.token", entropy) == *made);
   REQUIRE(::chmod((folder / "serve.token").c_str(), 0640) == 0);
   CHECK_THAT(read_or_make_token(folder / "serve.token", entropy).error().message,
              Catch::Contains("others can read it"));

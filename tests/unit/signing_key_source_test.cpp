@@ -50,6 +50,7 @@ TEST_CASE("a series does not go on under another key") {
   CHECK_FALSE(reads("not a key", "one"));
   CHECK(reads(kSourcedKey, "one"));
   CHECK(reads(kSourcedKey, "one"));
+  CHECK(reads("\xef\xbb\xbf" + kSourcedKey + "\r", "one"));
   CHECK_FALSE(reads(kReplacedKey, "one"));
   CHECK(reads(kReplacedKey, "two"));
 }

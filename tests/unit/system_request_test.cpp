@@ -88,6 +88,8 @@ TEST_CASE("secrets are read from the environment and from files when a request i
   request.headers[1].second.from = HeaderValue::From::UserAndPassword;
   std::ofstream(path) << "Aladdin:open sesame\n";  // RFC 7617
   CHECK(render(request, kOrder)->request.headers[1].second == "Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==");
+  std::ofstream(path) << "u:p \r\n \r\n";  // the password ends with a space
+  CHECK(render(request, kOrder)->request.headers[1].second == "Basic dTpwIA==");
   std::ofstream(path) << "two\nInjected: header\n";
   const auto refused = render(request, kOrder);
   REQUIRE_FALSE(refused.ok());

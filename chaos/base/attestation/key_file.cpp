@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "chaos/base/attestation/operator_key.h"
-#include "chaos/base/signature/containers.h"
+#include "common/base/saved_text.h"
 
 namespace roulette::chaos::inline base {
 namespace {
@@ -62,7 +62,7 @@ bool has_other_fingerprint(std::string text, const PublicKey& key) {
 
 Result<std::optional<PublicKey>> public_key_of_file(ByteSpan content) {
   if (const std::optional<PublicKey> key = key_in_der(content)) return key;
-  const std::string text = signature::text_of_file(content);
+  const std::string text = text_of_file(content);
   if (text.find('\0') != std::string::npos)
     return Error{ErrorKind::Usage, "it has a NUL byte; if this is UTF-16, save the file as UTF-8"};
   if (occurs_twice(text, "-----BEGIN") || occurs_twice(text, "-----END"))

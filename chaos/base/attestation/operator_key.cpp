@@ -14,6 +14,7 @@
 #include "chaos/base/attestation/key_file.h"
 #include "chaos/base/attestation/memory_bio.h"
 #include "common/base/freed_by.h"
+#include "common/base/saved_text.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/environment.h"
 
@@ -42,7 +43,7 @@ Result<std::string> key_file(const fs::path& path) {
                  path.string() + ": other users can read or write this key; run chmod 600 on it"};
   const Result<Bytes> content = runtime::read_whole_file(path, kMaxKeyFile);
   if (!content) return content.error();
-  return std::string(content->begin(), content->end());
+  return text_of_file(*content);
 }
 
 Error taken(const fs::path& path) {

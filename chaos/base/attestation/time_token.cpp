@@ -23,6 +23,7 @@
 #include "chaos/base/signature/containers.h"
 #include "chaos/base/text/secret_text.h"
 #include "common/base/freed_by.h"
+#include "common/base/saved_text.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::inline base {
@@ -217,7 +218,7 @@ std::string time_stamp_request(const Hash32& digest) {
 std::string as_time_stamp_response(ByteSpan given) {
   Bytes bytes(given.begin(), given.end());
   if (!bytes.empty() && bytes.front() != signature::kDerSequence) {
-    const std::string text = signature::text_of_file(given);
+    const std::string text = text_of_file(given);
     const std::vector<signature::PemBlock> blocks = signature::pem_blocks(text);
     const auto decoded = blocks.size() == 1 ? blocks[0].content : signature::from_any_base64(text);
     if (decoded && !decoded->empty()) bytes = *decoded;

@@ -12,6 +12,7 @@
 #include "chaos/base/http/found_cookie.h"
 #include "chaos/base/text/secret_text.h"
 #include "common/base/base64.h"
+#include "common/base/saved_text.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 #include "common/runtime/durable_file.h"
@@ -24,7 +25,6 @@ using Encoder = std::string (*)(std::string_view);
 
 constexpr std::size_t kMaxSecretBytes = 16 * 1024;
 constexpr std::string_view kAsNumber = "|number}";
-constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
 void replace_all(std::string& text, std::string_view what, const std::string& by) {
   for (std::size_t at = 0; (at = text.find(what, at)) != std::string::npos; at += by.size())
@@ -243,17 +243,19 @@ Result<TlsFiles> readable_tls(const TlsFiles& written) {
 Result<std::string> read_secret(const HeaderValue& source) {
   Result<std::string> read = read_source(source);
   if (!read) return read;
-  std::string text = std::move(read).value();
-  if (text.starts_with(kByteOrderMark)) text.erase(0, kByteOrderMark.size());
   const bool cookie = source.from == HeaderValue::From::Cookie;
-  if (cookie) text = text.substr(0, text.find('\n'));
-  while (text.ends_with('\n') || text.ends_with('\r')) text.pop_back();
+  std::string text = cookie ? first_line_of_file(as_bytes(*read)) : text_of_file(as_bytes(*read));
+  // A password may end with a space, so only what follows its line is dropped.
+  const std::size_t line_end = text.find_first_of("\r\n");
+  if (line_end != std::string::npos &&
+      text.find_first_not_of(" \t\r\n", line_end) == std::string::npos)
+    text.erase(line_end);
   if (text.find('\0') != std::string::npos)
     return unreadable(source.value + " is binary or UTF-16: save it as UTF-8 text");
   if (cookie && text.find(':') == std::string::npos)
     return unreadable(source.value + " does not begin with a line user:password");
   if (text.empty() || std::ranges::any_of(text, [](unsigned char c) { return std::iscntrl(c); }))
-    return unreadable(source.value + " is empty or has more than one line");
+    return unreadable(source.value + " is empty, or has a tab or more than one line");
   return text;
 }
 

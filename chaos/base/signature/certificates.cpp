@@ -9,6 +9,7 @@
 
 #include "chaos/base/signature/containers.h"
 #include "common/base/freed_by.h"
+#include "common/base/saved_text.h"
 
 namespace roulette::chaos::inline base::signature {
 namespace {

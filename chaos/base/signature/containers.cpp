@@ -14,21 +14,6 @@ constexpr std::size_t kMostLengthBytes = 4;
 
 }  // namespace
 
-std::string text_of_file(ByteSpan content) {
-  const bool little = content.size() >= 2 && content[0] == 0xFF && content[1] == 0xFE;
-  const bool big = content.size() >= 2 && content[0] == 0xFE && content[1] == 0xFF;
-  std::string text;
-  if (!little && !big) {
-    text.assign(content.begin(), content.end());
-    return text.starts_with("\xEF\xBB\xBF") ? text.substr(3) : text;
-  }
-  for (std::size_t at = 2; at + 1 < content.size(); at += 2) {
-    const std::uint8_t low = content[little ? at : at + 1], high = content[little ? at + 1 : at];
-    text += high == 0 && low < 0x80 ? static_cast<char>(low) : '?';
-  }
-  return text;
-}
-
 std::optional<Bytes> from_any_base64(std::string_view text) {
   std::string plain;
   for (std::size_t i = 0; i < text.size(); ++i) {

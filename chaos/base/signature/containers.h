@@ -1,4 +1,4 @@
-// The containers in which keys, certificates and time stamps travel: text files, PEM and DER.
+// The containers in which keys, certificates and time stamps travel: base64, PEM and DER.
 //
 // Invariant: nothing here judges what a container holds, and nothing reads beyond its input.
 #pragma once
@@ -12,10 +12,6 @@
 #include "common/base/bytes.h"
 
 namespace roulette::chaos::inline base::signature {
-
-// A text file without its byte order mark. PowerShell's `>` writes UTF-16, of which only the ASCII
-// characters are kept: any other becomes '?'.
-[[nodiscard]] std::string text_of_file(ByteSpan content);
 
 // RFC 4648, sections 4 and 5, with or without padding. White space is ignored, and so are line
 // breaks that are still escaped as in a JSON string.

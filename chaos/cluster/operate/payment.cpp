@@ -11,6 +11,7 @@
 #include "chaos/base/text/shell_word.h"
 #include "chaos/cluster/operate/running_cluster.h"
 #include "common/base/json_text.h"
+#include "common/base/saved_text.h"
 #include "common/base/strings.h"
 #include "common/bitcoin/address.h"
 #include "common/bitcoin/payment_uri.h"
@@ -310,9 +311,9 @@ Result<int> pay_command(const PayOptions& options) {
   if (!order) return order.error();
   const auto token = runtime::read_whole_file(cluster->token_file, kMostApiTokenBytes);
   if (!token) return token.error();
-  std::string token_text(token->begin(), token->end());
-  while (token_text.ends_with('\n')) token_text.pop_back();
-  Api api(*cluster, token_text);
+  const Result<std::string> bearer = bearer_token_of_file(*token);
+  if (!bearer) return bearer.error().with_context(cluster->token_file);
+  Api api(*cluster, *bearer);
   PaymentFollower payment(api, *order, api.now() + seconds(options.seconds));
   std::cerr << "requesting " << order->amount_sat << " sat from " << order->account << " to "
             << order->address << ", idempotency key " << order->key << std::endl;

@@ -1,19 +1,21 @@
 // See deployed_key.h.
 #include "chaos/cluster/provision/deployed_key.h"
 
-#include <fstream>
 #include <map>
+#include <sstream>
 #include <string_view>
 
 #include "chaos/base/text/exit_code.h"
 #include "chaos/cluster/target/cluster_folder.h"
 #include "chaos/experiment/desktop_files.h"
+#include "common/base/saved_text.h"
 #include "common/bitcoin/address.h"
 #include "common/crypto/schemes.h"
 #include "common/runtime/config_file.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/group_file.h"
 #include "common/runtime/key_proof_file.h"
+#include "common/runtime/limits.h"
 #include "common/runtime/members_file.h"
 
 namespace roulette::chaos::cluster {
@@ -68,12 +70,13 @@ Result<std::vector<fs::path>> folders_of(const fs::path& deployment, std::string
 using HostKeys = std::map<std::string, crypto::PubKey33>;  // by signer's name
 
 Status read_host_keys(const std::string& file, HostKeys& out) {
-  std::ifstream in(file);
-  if (!in) return Error{ErrorKind::Preflight, file + ": cannot be read"};
+  const Result<Bytes> content = runtime::read_whole_file(file, runtime::kMaxConfigFileBytes);
+  if (!content) return Error{ErrorKind::Preflight, content.error().message};
+  std::istringstream in(text_of_file(*content));
   int number = 0;
   for (std::string line; std::getline(in, line);) {
     ++number;
-    if (line.empty()) continue;
+    if (line.find_first_not_of(" \t\r") == std::string::npos) continue;
     const std::string where = file + ":" + std::to_string(number) + ": ";
     const json output = json::parse(line, nullptr, false);
     const bool text = output.is_object() && output.value("name", json()).is_string() &&

@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "chaos/base/request/web_address.h"
+#include "common/base/saved_text.h"
 #include "common/base/strings.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/event_log.h"
@@ -38,7 +39,7 @@ Result<CurlRequest> read_webhook(const fs::path& file) {
                       .max_response_bytes = kMaxWebhookBytes,
                       .own_connection = true,
                       .is_direct = true};
-  std::istringstream lines(text->substr(text->starts_with("\xef\xbb\xbf") ? 3 : 0));
+  std::istringstream lines(text_of_file(as_bytes(*text)));
   std::size_t number = 0;
   const auto expected = [&](const char* what) {
     return Error{ErrorKind::Usage, formatted("%s:%zu: expected %s", file.c_str(), number, what)};

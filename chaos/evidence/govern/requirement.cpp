@@ -5,6 +5,7 @@
 
 #include "chaos/evidence/govern/audit_log.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "common/base/saved_text.h"
 #include "common/json/json.h"
 #include "common/runtime/durable_file.h"
 #include "common/runtime/environment.h"
@@ -30,7 +31,7 @@ Result<Requirement> read_machine_file(const fs::path& file) {
   const auto bytes = runtime::read_whole_file(file, kMostConfigurationBytes);
   if (!bytes) return bytes.error();
   json document;
-  auto lines = experiment::parse_yaml({bytes->begin(), bytes->end()}, file.string(), document);
+  auto lines = experiment::parse_yaml(text_of_file(*bytes), file.string(), document);
   if (!lines) return lines.error();
   Requirement out{file.string(), {}, {}};
   if (!document.is_object()) document = json::object();

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "chaos/view/serve/limits.h"
+#include "common/base/saved_text.h"
 #include "common/crypto/hash.h"
 #include "common/runtime/durable_file.h"
 
@@ -64,9 +65,7 @@ Result<std::string> read_or_make_token(const std::filesystem::path& path, Entrop
             ": others can read it, or it is not a regular file: delete it to get a new token"};
   const auto text = runtime::read_whole_file(path, kMaxTokenFileBytes);
   if (!text) return Error{ErrorKind::Preflight, text.error().message};
-  const std::string token(runtime::trimmed(
-      std::string_view(reinterpret_cast<const char*>(text->data()), text->size())));
-  const std::string line = token.substr(0, token.find_first_of("\r\n"));
+  const std::string line(runtime::trimmed(first_line_of_file(*text)));
   if (line.size() < kSecretBytes)
     return Error{ErrorKind::Preflight,
                  path.string() +

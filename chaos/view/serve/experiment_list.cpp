@@ -5,6 +5,7 @@
 #include "chaos/experiment/experiment_input.h"
 #include "chaos/experiment/short_form.h"
 #include "chaos/view/serve/limits.h"
+#include "common/base/saved_text.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::view::serve {
@@ -34,7 +35,7 @@ ExperimentFile read(const fs::path& path, bool shipped, fs::file_time_type chang
     out.defect = text.error().message;
     return out;
   }
-  const std::string words(text->begin(), text->end());
+  const std::string words = text_of_file(*text);
   if (!looks_like_experiment(words)) return out;
   const auto plan = experiment::parse_experiment_input(words, path.filename().string());
   if (!plan) {

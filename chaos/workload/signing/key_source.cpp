@@ -8,6 +8,7 @@
 #include "chaos/base/http/filled_request.h"
 #include "chaos/workload/client/response_meaning.h"
 #include "chaos/workload/client/service_json.h"
+#include "common/base/saved_text.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::workload::signing {
@@ -21,7 +22,7 @@ constexpr char kSeriesKeyFile[] = "test-key";
 Result<std::string> text_of_key_file(const std::filesystem::path& path) {
   const Result<Bytes> content = runtime::read_whole_file(path, kMostKeySourceBytes);
   if (!content) return content.error();
-  return std::string(content->begin(), content->end());
+  return text_of_file(*content);
 }
 
 Result<std::string> text_at_key_url(const RequestTemplate& request) {
