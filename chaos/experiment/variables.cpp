@@ -2,8 +2,11 @@
 #include "chaos/experiment/variables.h"
 
 #include <algorithm>
+#include <functional>
+#include <map>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "chaos/experiment/document_text.h"
 #include "chaos/experiment/experiment_input.h"
@@ -88,23 +91,40 @@ std::string with_uses_replaced(const std::string& line, Filling& filling) {
   return out + line.substr(done);
 }
 
-// `key: VALUE` or `"key": VALUE` within a line, the value given anew; nothing where the line has
-// no such thing.
-std::optional<std::string> with_value(const std::string& line, const std::string& key,
-                                      const std::string& value) {
+// Where the value of a variable begins and ends. Other keys may have its name, in JSON even on its
+// line, so the parser confirms the place.
+std::optional<std::pair<std::size_t, std::size_t>> place_of_value(const std::string& text,
+                                                                  const std::string& key) {
+  const json::json_pointer pointer("/configuration/" + key);
   for (const std::string& lead : {"\"" + key + "\":", key + ":"}) {
-    std::size_t found = line.find(lead);
-    while (found != std::string::npos && found > 0 &&
-           kNameLetters.find(line[found - 1]) != std::string_view::npos)
-      found = line.find(lead, found + 1);  // the end of a longer name
-    if (found == std::string::npos) continue;
-    const std::size_t begin = line.find_first_not_of(" \t", found + lead.size());
-    if (begin == std::string::npos) return std::nullopt;
-    const std::size_t end = std::min(line.find_first_of(" \t,}#\r", begin), line.size());
-    if (begin == end) return std::nullopt;
-    return line.substr(0, begin) + value + line.substr(end);
+    for (std::size_t found = 0; (found = text.find(lead, found)) != std::string::npos; ++found) {
+      const std::size_t begin = text.find_first_not_of(" \t", found + lead.size());
+      const std::size_t end = std::min(text.find_first_of(" \t,}#\r\n", begin), text.size());
+      if (begin >= end) continue;
+      json marked;  // no variable can have the value ?
+      if (parse_yaml(text.substr(0, begin) + "\"?\"" + text.substr(end), "", marked) &&
+          marked.contains(pointer) && marked.at(pointer) == json("?"))
+        return std::pair(begin, end);
+    }
   }
   return std::nullopt;
+}
+
+// The text with the values of `--var` in its `configuration`.
+Result<std::string> with_overrides(std::string text, const std::string& name, const LineMap& lines,
+                                   const Variables& variables, const Filling& filling) {
+  // From the last place to the first, so that no replacement moves another.
+  std::map<std::pair<std::size_t, std::size_t>, std::string, std::greater<>> values;
+  for (const auto& [key, value] : variables) {
+    const auto place = place_of_value(text, key);
+    if (!place)
+      return error_at(name, lines.at("/configuration/" + key),
+                      "configuration/" + key + ": write name and value on one line");
+    values.emplace(*place, filling.quoted.contains(key) ? '"' + value + '"' : value);
+  }
+  for (const auto& [place, value] : values)
+    text.replace(place.first, place.second - place.first, value);
+  return text;
 }
 
 }  // namespace
@@ -159,27 +179,19 @@ Result<std::string> filled_text(const std::string& text, const std::string& name
     if (document.at("configuration").at(key).is_string() && changes_without_quotes(value))
       filling.quoted.insert(key);
   }
+  const Result<std::string> given = with_overrides(text, name, *lines, variables, filling);
+  if (!given) return given;
   std::string out;
   int number = 0;
-  for (std::size_t begin = 0; begin < text.size();) {
-    const std::size_t end = std::min(text.find('\n', begin), text.size());
+  for (std::size_t begin = 0; begin < given->size();) {
+    const std::size_t end = std::min(given->find('\n', begin), given->size());
     ++number;
-    std::string line = with_uses_replaced(text.substr(begin, end - begin), filling);
+    out += with_uses_replaced(given->substr(begin, end - begin), filling);
     if (filling.unknown)
       return error_at(name, number,
                       "'" + *filling.unknown + "' is not a variable of the file's configuration; " +
                           names_of(*values));
-    for (const auto& [key, value] : variables) {
-      if (lines->at("/configuration/" + key) != number) continue;
-      const auto given =
-          with_value(line, key, filling.quoted.contains(key) ? '"' + value + '"' : value);
-      if (!given)
-        return error_at(name, number,
-                        "configuration/" + key + ": write name and value on one line");
-      line = *given;
-    }
-    out += line;
-    if (end < text.size()) out += '\n';
+    if (end < given->size()) out += '\n';
     begin = end + 1;
   }
   if (!filling.unused.empty())

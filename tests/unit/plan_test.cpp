@@ -209,6 +209,16 @@ TEST_CASE("a variable of the configuration has its value wherever the file uses 
   CHECK(again->text == longer->text);
 }
 
+TEST_CASE("an override changes its variable, and no other key of that name on its line", "[plan]") {
+  const auto filled = write_out_variables(
+      R"({"a":{"n":1,"m":2},"b":"n: 3","configuration":{"n":4,"m":5},"c":["${n}","${m}"]})", "f",
+      {{"n", "600"}, {"m", "x"}});
+  CHECK(filled.value() ==
+        R"({"a":{"n":1,"m":2},"b":"n: 3","configuration":{"n":600,"m":x},"c":[600,x]})");
+  CHECK_FALSE(write_out_variables("configuration:\n  n:\n    1\nc: \"${n}\"", "f", {{"n", "2"}})
+                  .ok());
+}
+
 TEST_CASE("a variable that is unknown, unused or no word is refused by name", "[plan]") {
   const std::string uses = replaced("every_ms: 4000", "every_ms: \"${every}\"");
   check_refusal(uses, "17", "'every' is not a variable");
