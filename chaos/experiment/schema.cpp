@@ -205,6 +205,27 @@ bool may_be_secret(const std::string& pointer, const json& value) {
   return value.is_string() && value.get<std::string>().find_first_of("@?=") != std::string::npos;
 }
 
+// "'title'", or "item 2 of 'command'".
+std::string place_in_words(const json& document, const json::json_pointer& place) {
+  if (place.empty()) return "the file";
+  json::json_pointer list = place;
+  list.pop_back();
+  if (list.empty() || !document.contains(place) || !document.at(list).is_array())
+    return "'" + place.back() + "'";
+  return "item " + std::to_string(std::stoul(place.back()) + 1) + " of '" + list.back() + "'";
+}
+
+// "${port}" alone loses its quotes, so it is a number if the variable is one.
+std::string variable_remedy(const json& document, const json* wanted, const json& value) {
+  if (wanted == nullptr || wanted->value("type", json()) != "string" || value.is_string() ||
+      !document.contains("configuration") || !document.at("configuration").is_object())
+    return "";
+  for (const auto& [name, defined] : document.at("configuration").items()) {
+    if (defined == value) return " (for ${" + name + "}, quote its value in `configuration`)";
+  }
+  return "";
+}
+
 SchemaViolation in_plain_words(const std::string& pointer, const std::string& description,
                                const json& schema, const json& document) {
   const bool unknown = description.find("could not be validated using") != std::string::npos;
@@ -219,9 +240,11 @@ SchemaViolation in_plain_words(const std::string& pointer, const std::string& de
     if (!defect.empty()) return {pointer, defect};
   }
   const std::string wanted = what_is_wanted(schema, place);
-  const std::string name_of_place = place.empty() ? "the file" : "'" + place.back() + "'";
+  const std::string name_of_place = place_in_words(document, place);
   if (document.contains(place) && document.at(place).is_primitive()) {
-    const std::string write = remedy(schema_of(schema, place), document.at(place));
+    const json* node = schema_of(schema, place);
+    std::string write = remedy(node, document.at(place));
+    if (!write.empty()) write += variable_remedy(document, node, document.at(place));
     const std::string value = may_be_secret(pointer, document.at(place))
                                   ? "this value (not shown, it may hold a secret)"
                                   : document.at(place).dump();

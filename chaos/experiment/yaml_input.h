@@ -2,7 +2,7 @@
 //
 // parse_yaml() also reads the experiment files inside released bundles, so it must keep accepting
 // what it once accepted. New input is refused in addition for an unclosed quote, a tag on a list,
-// map or key, and an escaped NUL. Both readers are in yaml_tree.cpp.
+// map or key, an escaped NUL, and a `//` comment in a list. Both readers are in yaml_tree.cpp.
 #pragma once
 
 #include <map>

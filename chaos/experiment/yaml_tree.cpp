@@ -134,6 +134,8 @@ Problem stumbled(const std::string& text, int line, const std::string& what) {
     if (i + 1 < line) continue;
     if (found.starts_with("```"))
       return {i, what + " (this line is a Markdown code fence: remove it)"};
+    if (found.find("// ") != std::string::npos)
+      return {i, what + " (a comment begins with #, not with //)"};
     if (found.substr(0, found.find_first_not_of(" \t")).find('\t') != std::string::npos)
       return {i, what + " (the line begins with a tab: indent with spaces)"};
     if (const std::string odd = odd_character(found); !odd.empty())
@@ -227,7 +229,12 @@ class TreeBuilder final : public YAML::EventHandler {
       refuse_tag(mark, tag, "str");
       return key(mark, text);
     }
-    if (tag == "?" || tag.empty()) return value(mark, resolve_plain(text));
+    const bool plain = tag == "?" || tag.empty();
+    // In a list, the parser joins such a comment with the next item.
+    if (strict_ && plain && (text.starts_with("//") || text.starts_with("/*")) &&
+        text.find(' ') != std::string::npos)
+      throw Problem{mark.line + 1, "a comment begins with #; if this is a text, put it in quotes"};
+    if (plain) return value(mark, resolve_plain(text));
     if (tag == "!" || tag == "tag:yaml.org,2002:str") return value(mark, text);
     throw Problem{mark.line + 1, kNoTags};
   }

@@ -232,7 +232,13 @@ Status Module::enter(CK_SLOT_ID slot) {
                    ": restarts will try it again and may lock the token");
   if (code == CKR_OK || code == CKR_USER_ALREADY_LOGGED_IN) return {};
   session = CK_INVALID_HANDLE;
-  return refused("login failed", code);
+  const Error failed = refused("login failed", code);
+  // Such bytes are not dropped, because a token may have been initialised with them.
+  const auto is_printable = [](std::uint8_t byte) { return byte >= ' ' && byte <= '~'; };
+  if (!wrong || std::all_of(pin.bytes.data(), pin.bytes.data() + pin.length, is_printable))
+    return failed;
+  return failed.with_remark("; a carriage return or a byte order mark in " +
+                            place.pin_file.string() + " counts as part of the PIN");
 }
 
 CK_RV Module::find(std::vector<CK_ATTRIBUTE> wanted, std::vector<CK_OBJECT_HANDLE>& out) {

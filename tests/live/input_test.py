@@ -103,12 +103,16 @@ class Input(unittest.TestCase):
                       lambda: written("ours.yaml", "import", "theirs", "--out", "ours.yaml"))
         year = (ROOT / "docs/examples/programme.yaml").read_text().partition("tests:")[0]
         same_in_utf16("programme.yaml", year.replace("Ana", "Zo\u00eb"), lambda: written(
-            "programme.json", "programme", ".", "--as-of", "2026-12-31", code=1))
+            "programme.json", "programme", ".", "--as-of", "2026-12-31", code=2))
 
     def test_yaml(self):
         for old, new, line, words in (
                 ('headers: {Account: "${account}"}', 'headers:\n            A: "b', 18, "quote"),
                 ("[200]", "!include [200]", 13, "tag"),
+                ("[sh, -c, ", "[sh, // the shell\n          -c, ", 11, "comment begins with #"),
+                ("[200]", '["200" // fine\n          ]', 13, "comment begins with #"),
+                ("[sh, -c, ", '[sh, "${port}", -c, ', 11, "item 2 of 'command'"),
+                ("[sh, -c, ", '[sh, "${port}", -c, ', 11, "for ${port}, quote its value"),
                 ("/nonexistent/cookie", r'"/a\0b"', 10, "NUL"),
                 ("title: t", r'title: "\_"', 1, "escapes"),
                 ("title: t", r'title: "\ud83c"', 1, "unicode")):

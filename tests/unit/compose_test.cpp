@@ -215,6 +215,7 @@ TEST_CASE("a file is refused if it could reach another stack, or hit a container
 TEST_CASE("a Compose file is known by a key at its top level") {
   CHECK(line_of_top_key("\xef\xbb\xbfservices:\r\n\"x-roulette\":\r\n", "services") == 1);
   CHECK(line_of_top_key("services:\r\n\"x-roulette\":\r\n", "x-roulette") == 2);
+  CHECK(line_of_top_key("{\n  \"services\": {}\n}\n", "services") == 2);
   CHECK_FALSE(experiment_in_compose_file("f", "title: a\n  services: b\n").value().has_value());
 }
 

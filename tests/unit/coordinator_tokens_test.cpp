@@ -191,7 +191,9 @@ TEST_CASE("tokens rotate with the file, a broken or missing one leaves the old s
   REQUIRE(file.open(tokens).ok());
   CHECK(holder_of(tokens, "old") == "old");
   CHECK_FALSE(file.look(tokens));
-  write(file_with(line("newer", R"("scope":"auditor")")));
+  std::string utf16 = "\xff\xfe";  // as PowerShell saves it
+  for (const char c : file_with(line("newer", R"("scope":"auditor")"))) utf16 += {c, '\0'};
+  write(utf16);
   auto change = file.look(tokens);
   REQUIRE(change);
   CHECK(change->taken);

@@ -92,6 +92,8 @@ TEST_CASE("each way a token can be the wrong one has its own words", "[token]") 
   TokenPlace wrong = v.place;
   wrong.pin_file = v.tokens.write_pin("wrong", "4711471147");
   CHECK_THAT(open_refusal(wrong), Contains("the PIN is wrong"));
+  wrong.pin_file = v.tokens.write_pin("from-windows", "4711471147\r");
+  CHECK_THAT(open_refusal(wrong), Contains("counts as part of the PIN"));
   wrong = v.place;
   wrong.label = "signer-9";
   CHECK_THAT(open_refusal(wrong), Contains("not found; the module has signer-0"));

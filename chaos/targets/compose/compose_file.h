@@ -13,7 +13,7 @@ namespace roulette::chaos::targets::compose {
 [[nodiscard]] Result<std::optional<experiment::YamlDocument>> experiment_in_compose_file(
     const std::string& path, const std::string& text);
 
-// From 1; nothing if no line begins with this key.
+// From 1; nothing if the top level lacks this key.
 [[nodiscard]] std::optional<int> line_of_top_key(const std::string& text, const std::string& key);
 // `path`, and the override file that Compose would merge into it if it were not named.
 [[nodiscard]] std::vector<std::string> with_override_file(const std::string& path);
