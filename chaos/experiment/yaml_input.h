@@ -2,7 +2,7 @@
 //
 // parse_yaml() also reads the experiment files inside released bundles, so it must keep accepting
 // what it once accepted. New input is refused in addition for an unclosed quote, a tag on a list,
-// map or key, and an escaped NUL. Both readers are in yaml_tree.cpp.
+// map or key, an escaped NUL, and a `//` comment in a list. Both readers are in yaml_tree.cpp.
 #pragma once
 
 #include <map>
@@ -20,7 +20,8 @@ struct YamlDocument {
   std::map<std::string, int> offsets;  // of keys in the file, by JSON pointer: the tree sorts them
 };
 
-// The whole text of a file or pipe. ErrorKind::Usage for a folder, or for more than 1 MiB.
+// The whole text of a file or pipe, with UTF-16 decoded. ErrorKind::Usage for a folder, or for more
+// than 1 MiB.
 [[nodiscard]] Result<std::string> read_input_file(const std::string& path);
 
 // Every document that is not empty.
