@@ -1,8 +1,4 @@
 // See seed_links.h.
-//
-// A coordinator that sees a pair without common seeds sends `SetupRequest` to the one with the
-// lower id, which draws the attempt id. Each replaces its old seeds when the new ones are complete.
-// A set-up without progress for 1 s is started again, and that timeout doubles up to 8 s.
 #include "coordinator/core/seed_links.h"
 
 #include <algorithm>

@@ -7,25 +7,6 @@
 // Invariant: a job has at most n-t+1 live sessions, and gets a further one only from signers that
 // are much quicker than those that it waits for. A wrong signature blames nobody (rule
 // blame-by-proof): the job tries the other signer sets first.
-
-// What the coordinator does:
-//
-// - A member's connection closes, or it refuses: it cancels the session and opens another at once.
-// - A member is late, so that no round is completed for 50 to 500 ms, depending on the usual
-//   duration: it opens another session without the members that are behind, and only with signers
-//   whose recent rounds took at most half of that wait.
-// - No member completes a round for 1 s, and for twice as long as the members' recent rounds took:
-//   it cancels the session, and tries the other signer sets first. The timeout doubles each time
-//   for that transaction, up to 8 s.
-// - A member reports a failed check or missing seeds, or the signature is wrong: it tries the other
-//   signer sets first. If no other set is available, it starts over after 500 ms.
-// - A share is malformed, or comes before its signer has sent both rounds: it blames that signer,
-//   and keeps the share as proof.
-//
-// A signer sends each round to its peers in ascending order, and the coordinator drops anything
-// else. A session has one multiplication per peer and input. The coordinator opens no session with
-// a signer that has 16 of them open.
-
 #include <algorithm>
 
 #include "common/base/mutants.h"

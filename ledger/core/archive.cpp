@@ -4,9 +4,6 @@
 // good before one that is. Their keys stay, and what others still need of them: deposits (marked as
 // spent for ever) and change that nobody archived has spent. One page goes at a time, so that a log
 // that hears of the archive late is held up by nobody.
-//
-// A page has 256 withdrawals, and is never deleted from the store. A snapshot waits until its pages
-// are stored.
 #include "ledger/core/archive.h"
 
 #include <algorithm>

@@ -46,6 +46,10 @@ install(DIRECTORY docs/ DESTINATION ${documents}/docs
   PATTERN "*.service" EXCLUDE PATTERN schemas EXCLUDE)
 # docs/cluster/protocol.md links to it for the fields of each message.
 install(FILES common/wire/roulette.proto DESTINATION ${documents}/common/wire)
+# docs/cluster/threshold-ecdsa.md links to these for the specification.
+foreach(step hashes channel seed_setup base_ot ot_extension multiplication signing aggregation)
+  install(FILES common/crypto/dkls/${step}.cpp DESTINATION ${documents}/common/crypto/dkls)
+endforeach()
 install(FILES tools/packaging/roulette.sysusers DESTINATION lib/sysusers.d RENAME roulette.conf)
 
 # What depends on the prefix, or is made by the program itself, is made when it is installed.

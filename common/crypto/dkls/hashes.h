@@ -1,4 +1,4 @@
-// Internal: the functions H and E of docs/cluster/threshold-ecdsa.md.
+// Internal: the functions H and E of the specification, which begins in hashes.cpp.
 //
 // Invariant: each name is used for one purpose, with arguments whose lengths are unambiguous.
 #pragma once

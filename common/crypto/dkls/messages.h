@@ -1,4 +1,4 @@
-// Internal: the bodies of all messages, as specified in docs/cluster/threshold-ecdsa.md.
+// Internal: the bodies of all messages, as specified in channel.cpp.
 //
 // Invariant: a body has a fixed size and no padding, so its bytes in memory are its encoding.
 // Points and scalars remain bytes here, and are validated where they are used.
