@@ -101,6 +101,10 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
   out.skipped = skip;
   out.requested = also;
   read_key(object, "untapped", out.untapped);
+  Names taps;
+  for (const TapPlan& tap : system.taps) taps.push_back(tap.name);
+  if (auto defect = names_defect(object, "procedure_taps", taps)) return defect;
+  read_key(object, "procedure_taps", out.procedure_taps);
   read_key(object, "copy", out.copied);
   out.copied.insert(out.copied.end(), terms.copied_folders.begin(), terms.copied_folders.end());
   for (const PartPlan& part : system.parts) {

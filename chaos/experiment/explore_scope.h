@@ -28,6 +28,7 @@ struct ExploreScope {
   std::vector<std::string> spared_parts = {};    // that may not be hit
   std::vector<std::string> copied = {};    // folders, of which each copy of the system has its own
   std::vector<std::string> untapped = {};  // connections that need no tap: "worker:443"
+  std::vector<std::string> procedure_taps = {};  // whose servers no operation uses
 
   [[nodiscard]] bool hits(const std::string& part) const;
   [[nodiscard]] bool allows(const std::string& kind) const;

@@ -26,11 +26,19 @@ bool has_fault_at_tap(const Cell& cell, const std::string& tap) {
   });
 }
 
+std::string why_idle(const ExploredTap& tap, bool has_procedure) {
+  const std::string to_tap = " at " + tap.address + ", or remove the tap from the file";
+  if (tap.is_for_procedures) return "no procedure has a fault there. Point your procedure" + to_tap;
+  if (!has_procedure) return "no message passed it. Point your service" + to_tap;
+  return "no operation passed it. Point your service" + to_tap +
+         ". If only a procedure uses its server, list it under `explore.procedure_taps`";
+}
+
 }  // namespace
 
 std::vector<ExploredTap> idle_taps(const Topology& topology, const Observation& observation,
                                    const std::vector<Cell>& cells) {
-  if (std::ranges::any_of(cells, has_yet_to_observe)) return {};
+  const bool is_undecided = std::ranges::any_of(cells, has_yet_to_observe);
   std::vector<ExploredTap> out = topology.taps;
   std::erase_if(out, [&](const ExploredTap& tap) {
     const auto is_tried_in_procedure = [&tap](const Cell& cell) {
@@ -39,20 +47,18 @@ std::vector<ExploredTap> idle_taps(const Topology& topology, const Observation& 
     return std::ranges::count(observation.steps, tap.name, &Step::via) > 0 ||
            std::ranges::count(observation.background, tap.name, &Step::via) > 0 ||
            has_rare_point(observation, tap.name) ||
-           std::ranges::any_of(cells, is_tried_in_procedure);
+           (tap.is_for_procedures &&
+            (is_undecided || std::ranges::any_of(cells, is_tried_in_procedure)));
   });
   return out;
 }
 
 std::vector<Cell> idle_tap_gaps(const Topology& topology, const Observation& observation,
                                 const std::vector<Cell>& cells) {
-  const std::string seen = std::ranges::any_of(cells, begins_with_procedure)
-                               ? "no operation passed it, and no procedure has a fault there"
-                               : "no message passed it";
+  const bool has_procedure = std::ranges::any_of(cells, begins_with_procedure);
   std::vector<Cell> out;
   for (const ExploredTap& tap : idle_taps(topology, observation, cells))
-    out.push_back(gap_cell("tap " + tap.name, seen + ". Point your service at " + tap.address +
-                                                  ", or remove the tap from the file"));
+    out.push_back(gap_cell("tap " + tap.name, why_idle(tap, has_procedure)));
   return out;
 }
 

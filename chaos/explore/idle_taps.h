@@ -1,8 +1,9 @@
 // The taps that no message passed in the observing run. The service may bypass such a tap, so it
-// prevents a pass, unless a procedure uses it.
+// prevents a pass. A procedure's traffic does not rule that out: only the user knows it.
 //
-// Invariant: an exploration passes with such a tap only if a fault has held at one of its messages
-// during a procedure. `verify` asks idle_taps() too, so it must not name more for stored ones.
+// Invariant: an exploration passes with such a tap only if `explore.procedure_taps` lists it, and a
+// fault has held at one of its messages during a procedure. `verify` asks idle_taps() too, so it
+// must not name more for stored ones.
 #pragma once
 
 #include <vector>
@@ -11,8 +12,8 @@
 
 namespace roulette::chaos::explore {
 
-// Without those at which one of `cells` has a fault during a procedure. None while a procedure has
-// yet to be observed: its cell prevents a pass until then.
+// A listed tap is left out if one of `cells` has a fault there during a procedure, and while a
+// procedure has yet to be observed: its cell prevents a pass until then.
 [[nodiscard]] std::vector<ExploredTap> idle_taps(const Topology& topology,
                                                  const Observation& observation,
                                                  const std::vector<Cell>& cells);

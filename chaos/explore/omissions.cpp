@@ -100,6 +100,8 @@ void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& p
   for (const auto& [missing, parts] : without_signals)
     note("crashes, pauses and partitions of ", parts, ": " + missing);
   note("faults at the connections ", context.scope.untapped, ": listed under `explore.untapped`");
+  note("faults of operations that bypass the taps ", context.scope.procedure_taps,
+       ": listed under `explore.procedure_taps`");
   note("faults of the kinds ", context.scope.skipped, ": listed under `explore.skip`");
   note("faults of the kinds ", context.scope.unapproved, ": the approval does not name them");
   std::ranges::copy(spared_sentences(observation), std::back_inserter(plan.not_planned));

@@ -29,7 +29,8 @@ struct ExploredPart {
 
 struct ExploredTap {
   std::string name;
-  std::string address;  // that its clients connect to
+  std::string address;             // that its clients connect to
+  bool is_for_procedures = false;  // `explore.procedure_taps` lists it
 };
 
 struct Topology {

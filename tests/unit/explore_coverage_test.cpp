@@ -1120,8 +1120,10 @@ TEST_CASE("to remove what the observation could not see gives no pass") {
         Sentences{"something that a pass needs is left out: no message passed the tap db"});
 }
 
-TEST_CASE("a tap that no operation uses allows a pass only if a procedure has a fault there") {
+TEST_CASE("a tap without operations allows a pass only if it is listed and a procedure uses it") {
+  const bool is_listed = GENERATE(false, true);
   std::string text = kPayouts;
+  if (is_listed) text += "    explore: {procedure_taps: [db]}\n";
   text.insert(text.find("      taps:"),
               "      procedures: {rotate: {command: [rotate], repeatable: true}}\n");
   Service service(text.c_str());
@@ -1131,6 +1133,9 @@ TEST_CASE("a tap that no operation uses allows a pass only if a procedure has a 
       SourcedCells(service.file, planned.scope, service.workload, service.seen).first();
   REQUIRE(first.cells.size() == 1);
   planned.add(first);
+  // The service may bypass a tap that the file does not list, whatever the procedure does.
+  CHECK((verdict_of(planned.state) == chaos::judge::VerdictKind::Pass) == is_listed);
+  if (!is_listed) planned.state = planned.without("(missing)/tap db");
   REQUIRE(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
   const auto has_gap_after_procedure = [&] {
     RunEntry run = planned.state.runs.front();
@@ -1149,9 +1154,20 @@ TEST_CASE("a tap that no operation uses allows a pass only if a procedure has a 
   loss.trigger = CellTrigger{.point = "db.rotate.request.before"};
   loss.during_recovery = true;
   planned.add({{labelled_cell("", {}, {first.cells.front().rules.front(), loss})}, {}});
-  CHECK_FALSE(has_gap_after_procedure());
-  CHECK(planned.claims(planned.state).check_cells() == kNoSentences);
-  CHECK(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
+  CHECK(has_gap_after_procedure() == !is_listed);
+  chaos::evidence::Claims claims = planned.claims(planned.state);
+  CHECK(claims.check_cells().empty() == is_listed);
+  const std::string caveat =
+      "faults of operations that bypass the taps db: listed under `explore.procedure_taps`";
+  CHECK(lists(claims.caveats().not_covered, caveat) == is_listed);
+  CHECK(lists(planned.state.not_planned, caveat) == is_listed);
+}
+
+TEST_CASE("only a tap of the file can be listed as one for procedures") {
+  const Service service((std::string(kPayouts) + "    explore: {procedure_taps: [bd]}\n").c_str());
+  const auto scope = chaos::experiment::explore_scope(service.file);
+  REQUIRE_FALSE(scope.ok());
+  CHECK_THAT(scope.error().message, Catch::Contains("'bd' is not one of"));
 }
 
 TEST_CASE("a hand-over whose sender is not a part prevents a pass") {

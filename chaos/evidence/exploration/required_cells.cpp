@@ -442,6 +442,8 @@ Sentences RequiredCells::not_covered() const {
     if (!names.empty()) out.push_back(what + joined(names, ", ") + ": " + why);
   };
   note("faults of ", spared, "not listed under `explore.parts`");
+  note("faults of operations that bypass the taps ", scope_.procedure_taps,
+       "listed under `explore.procedure_taps`");
   note("faults of the kinds ", scope_.skipped, "listed under `explore.skip`");
   note("faults of the kinds ", scope_.unapproved, "the approval does not name them");
   note("faults of the kinds ", unused, "the file allows them, but no cell has them");
