@@ -5,6 +5,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/workload/signing/series_memory.h"
 #include "tests/unit/runtime_fixture.h"
 #include "tests/unit/scripted_server.h"
 
@@ -52,6 +53,46 @@ TEST_CASE("a series does not go on under another key") {
   CHECK(reads(kSourcedKey, "one"));
   CHECK_FALSE(reads(kReplacedKey, "one"));
   CHECK(reads(kReplacedKey, "two"));
+}
+
+TEST_CASE("a key of a series keeps its cosigners, its threshold and its form of message") {
+  const std::string third = "c6047f9441ed7d6d3045406e95c07cd85c778e4b8cef3ca7abac09b95c709ee5";
+  const std::string fourth = "e493dbf1c10d80f3581e4904930b1404cc6c13900ee0758474fa94abe8c4cd13";
+  const runtime::test::TemporaryFolder folder;
+  int runs = 0;
+  const auto joins = [&](const SigningPlan& plan, bool signs) {
+    SeriesMemory memory(plan, test_key_of(plan).value(),
+                        folder / ("run-" + std::to_string(++runs)));
+    if (!memory.open(folder / "series")) return false;
+    if (signs) REQUIRE(memory.keep_keys().ok());
+    return true;
+  };
+  const auto multisig = [](const std::string& test_key, std::vector<std::string> cosigners) {
+    SigningPlan plan;
+    plan.scheme = "bip340";
+    plan.test_key = test_key;
+    plan.quorum.threshold = 2;
+    plan.real_messages = MessagePlan{true, "sha256", std::nullopt, std::move(cosigners)};
+    return plan;
+  };
+  SigningPlan plan = multisig(kSourcedKey, {kReplacedKey, third});
+  CHECK(joins(multisig(kSourcedKey, {fourth, third}), false));  // a mistake, which signs nothing
+  CHECK(joins(plan, true));
+  CHECK(joins(multisig(kSourcedKey, {third, kReplacedKey}), true));
+  CHECK_FALSE(joins(multisig(kSourcedKey, {fourth, third}), true));
+  CHECK_FALSE(joins(multisig(fourth, {kReplacedKey, third}), true));
+  CHECK_FALSE(joins(multisig(third, {kReplacedKey, kSourcedKey}), true));
+  CHECK(joins(multisig(fourth, {}), true));  // no earlier run had this key
+  SECTION("another threshold") {
+    plan.quorum.threshold = 3;
+  }
+  SECTION("another hash") {
+    plan.real_messages->hash = "sha256d";
+  }
+  SECTION("test digests") {
+    plan.real_messages.reset();
+  }
+  CHECK_FALSE(joins(plan, true));
 }
 
 TEST_CASE("the servers of the key and of redirects are among those that a run calls") {

@@ -469,6 +469,7 @@ TEST_CASE("a later run asks for the last slot of its series until the signer ans
   options.run_dir = folder / "run-1";
   SigningRun first(loop, options);
   first.visit_series(folder / "series");
+  CHECK(std::filesystem::exists(folder / "series" / ("key-" + std::string(kTestKey, 16))));
   const std::int64_t last = first.service->highest_slot;
 
   options.run_dir = folder / "run-2";

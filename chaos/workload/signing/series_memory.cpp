@@ -8,13 +8,13 @@
 #include "chaos/base/signature/test_digest.h"
 #include "chaos/workload/series_files.h"
 #include "chaos/workload/signing/nonces.h"
+#include "chaos/workload/signing/series_keys.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::size_t kKeyDigitsInName = 16;
 constexpr std::uint32_t kLinesAtOnce = 1000;
 
 Status read_series_file(const fs::path& file, const std::function<void(SeriesSignature)>& take,
@@ -44,8 +44,9 @@ SeriesMemory::SeriesMemory(const SigningPlan& plan, signature::VerifyingKey key,
       run_name_(fs::path(run_dir_).filename()) {}
 
 Status SeriesMemory::open(const fs::path& series) {
-  const fs::path folder =
-      series / ("signatures-" + to_hex(check_.keys().front().bytes()).substr(0, kKeyDigitsInName));
+  series_ = series;
+  if (Status same = check_series_keys(series, plan_, check_); !same) return same;
+  const fs::path folder = series / ("signatures-" + key_in_file_name(check_.keys().front()));
   auto files = series_files(folder);
   if (!files) return files.error();
   earlier_ = std::move(files).value();
@@ -54,6 +55,10 @@ Status SeriesMemory::open(const fs::path& series) {
   own_path_ = folder / name;
   const Status made = own_.create(folder, {name.c_str(), kEarlierSignaturesRecord.format});
   return made ? made : Error{ErrorKind::Preflight, made.error().message};
+}
+
+Status SeriesMemory::keep_keys() const {
+  return keep_series_keys(series_, plan_, check_);
 }
 
 Status SeriesMemory::find_slots() {

@@ -29,6 +29,8 @@ class SeriesMemory {
   SeriesMemory(const SigningPlan& plan, signature::VerifyingKey key, std::string run_dir);
 
   [[nodiscard]] Status open(const std::filesystem::path& series);
+  // After the first valid signature: see series_keys.h.
+  [[nodiscard]] Status keep_keys() const;
   // Of the earlier runs; nothing without slots.
   [[nodiscard]] std::optional<std::int64_t> highest_signed() const { return highest_signed_; }
   [[nodiscard]] std::optional<std::int64_t> next_slot() const { return next_slot_; }
@@ -59,7 +61,7 @@ class SeriesMemory {
   AnswerCheck check_;
   std::string run_dir_, run_name_;
   std::vector<std::filesystem::path> earlier_;  // the newest first
-  std::filesystem::path own_path_;
+  std::filesystem::path series_, own_path_;
   record::RecordWriter own_;
   std::optional<std::int64_t> highest_signed_, next_slot_;
   Stage stage_ = Stage::BeforeLoad;

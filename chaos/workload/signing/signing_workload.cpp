@@ -73,6 +73,7 @@ Status SigningWorkload::first_operation(ExtraOperations& extra, const targets::S
   if (!took) return took.error();
   say(formatted("signing: the first signature verifies under the test key (%s, %.0f ms)",
                 setup_.plan.scheme.c_str(), static_cast<double>(took->us) / 1000));
+  if (Status kept = series_ ? series_->keep_keys() : Status{}; !kept) return kept;
   extra_ = &extra;
   if (series_) series_->note_load();
   if (setup_.plan.conflicting_slots)
