@@ -19,6 +19,8 @@ const LOOKS = {
 };
 
 const TERMS = "A cell is one planned fault. It has held if the system survived it.";
+const UNCHECKED = "This page shows the results that the exploration stored. To check them again, " +
+    "run roulette bundle on its folder, and then roulette verify.";
 
 const runLink = (id, words) => id ? element("a", {href: runAddress(id)}, words) : null;
 
@@ -129,7 +131,7 @@ function detailsOf(exploration) {
     ...(not_covered.length === 0 ?
             [] :
             [element("h2", {}, "What was not covered"), list(not_covered.map(prose))]),
-    ...runsTable(exploration), maySee() ? element("p", {}, report) : ""
+    ...runsTable(exploration), quiet(UNCHECKED), maySee() ? element("p", {}, report) : ""
   ];
 }
 

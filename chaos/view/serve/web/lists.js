@@ -9,6 +9,7 @@ import {governed, may} from "./rules.js";
 import {act} from "./signing.js";
 
 const AGAIN_MS = 2000;
+const AS_STORED = "Results are listed as they were stored. Open a run to check its records again.";
 
 // A page that asks again and again, and says when it could not.
 class Polled {
@@ -85,7 +86,8 @@ class RunsView extends Polled {
             "Newest first",
             ["Run", "Result", "Started", "Completed", "Faults confirmed", "p99 with faults",
              "Reason"], rows),
-        left_out > 0 ? element("p", {}, `${left_out} older runs are not shown.`) : "");
+        left_out > 0 ? element("p", {}, `${left_out} older runs are not shown.`) : "",
+        quiet(AS_STORED));
   }
 }
 
@@ -202,4 +204,4 @@ class WorkView extends Polled {
   }
 }
 
-export {Polled, RunsView, WorkView};
+export {AS_STORED, Polled, RunsView, WorkView};

@@ -2,9 +2,9 @@
 //
 // Invariant: every run that ended is there, whatever its end; a figure that it did not measure is a
 // gap. Whoever chooses another experiment keeps his place on the page.
-import {ask, badge, element, runAddress, table, wallTime} from "./dom.js";
+import {ask, badge, element, quiet, runAddress, table, wallTime} from "./dom.js";
 import {lineChart} from "./lines.js";
-import {Polled} from "./lists.js";
+import {AS_STORED, Polled} from "./lists.js";
 import {number, percent, span} from "./moment.js";
 import {outcomeOf, tally, whyOf} from "./outcomes.js";
 
@@ -56,7 +56,8 @@ class TrendsView extends Polled {
             "option", {value: label, selected: label === name}, `${label} (${all.length} runs)`)));
     const runs = [...those].reverse().map((run, i) => ({...run, number: i + 1}));
     this.chosen.replaceChildren(
-        signs(runs), ...reasons(runs), ...charts(runs), tableOf([...runs].reverse()));
+        signs(runs), ...reasons(runs), ...charts(runs), tableOf([...runs].reverse()),
+        quiet(AS_STORED));
   }
 }
 
