@@ -314,4 +314,16 @@ TEST_CASE("each replica gets its image only when the one before it is ready") {
         (image == "new" ? Lines{"new", "new", "new"} : Lines{"broken", "", ""}));
 }
 
+TEST_CASE("a rollout that is stopped replaces no further replica") {
+  runtime::EventLoop loop;
+  experiment::PartPlan plan;
+  plan.target.runs_probes = true;
+  Part part(loop, plan, std::make_unique<ThreeReplicas>());
+  bool is_back = false;
+  part.roll_to("new", seconds(60), [&is_back](const Result<Incarnation>&) { is_back = true; });
+  part.stop_rolling();
+  REQUIRE(loop.run_until([&is_back] { return is_back; }, seconds(60)));
+  CHECK(part.control().as<ThreeReplicas>()->running == Lines{"new", "", ""});
+}
+
 }  // namespace roulette::chaos::targets::image_upgrade_test

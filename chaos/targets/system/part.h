@@ -78,6 +78,8 @@ class Part {
   [[nodiscard]] Status replace_image(const std::string& image, const Done& gone);
   // Both of these. `back` is called at once if nothing can be done.
   void roll_to(const std::string& image, Duration limit, const Back& back);
+  // No further container gets the image.
+  void stop_rolling() { next_image_.reset(); }
   // `paused` is called once, from the loop, when none of it runs.
   [[nodiscard]] Status pause(const Done& paused);
   // After a pause. Refused where it has not outlived it.

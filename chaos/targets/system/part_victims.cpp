@@ -518,6 +518,8 @@ void PartVictims::await_back(const Member& member) {
 }
 
 void PartVictims::restore_all() {
+  // First for all of them, because the loop runs while one is waited for.
+  for (auto& [name, member] : members_) member.part.stop_rolling();
   for (const auto& [name, member] : members_) {
     if (!member.left_down) restore(name);
     taps_.outages().end(name);
