@@ -134,7 +134,10 @@ Duration PartVictims::return_limit() const {
     const bool stops = part.signals.term || part.needs.eviction || part.needs.deletion ||
                        !part.needs.image.empty();
     const auto grace = stops ? member.part.control().grace_period() : std::nullopt;
-    longest = std::max(longest, return_limit_of(member.part) + grace.value_or(Duration{}));
+    // An upgrade replaces its containers in turn.
+    const std::int64_t turns = part.needs.image.empty() ? 1 : std::ssize(member.part.locations());
+    longest = std::max(longest, (return_limit_of(member.part) + grace.value_or(Duration{})) *
+                                    std::max<std::int64_t>(turns, 1));
   }
   return longest;
 }
