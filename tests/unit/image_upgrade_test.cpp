@@ -266,6 +266,17 @@ TEST_CASE("one request changes the image of a pod and notes the old one") {
     "spec": {"containers": [{"name": "db", "image": "db:1"}]}})"));
 }
 
+TEST_CASE("pods get an image one by one, but all that are not ready get the old one at once") {
+  std::vector<kubernetes::PodFacts> pods(3, pod_with("db:2", "db:1"));
+  pods.front().ready = true;
+  const auto unready = kubernetes::next_pods(pods, "");
+  CHECK(unready.size() == 2);
+  CHECK(std::ranges::none_of(unready, &kubernetes::PodFacts::ready));
+  for (kubernetes::PodFacts& pod : pods) pod.ready = true;
+  CHECK(kubernetes::next_pods(pods, "").size() == 1);
+  CHECK(kubernetes::next_pods({pod_with("db:1"), pod_with("db:1")}, "db:2").size() == 1);
+}
+
 TEST_CASE("a run refuses a pod that a killed run has left upgraded, and says how to undo that") {
   const ApiAt api("");
   CHECK_THAT(refusal_in(kubernetes::check_images(api, pod_part(""), {pod_with("db:2", "db:1")})),

@@ -235,21 +235,22 @@ class PodControl final : public PartControl,
   }
 
   Result<Incarnation> replace_image(const std::string& image) override {
-    const std::vector<PodFacts> pods = in_rotation(), lacking = pods_lacking(pods, image);
+    const std::vector<PodFacts> pods = in_rotation();
     if (const Status safe = image.empty() ? Status{} : check_pods(places_.plan(), part_, pods);
         !safe)
       return safe.error();
-    // The last one to get the new image may be what keeps the part from being ready.
-    const auto hit =
-        std::make_shared<PodHit>(PodHit{image.empty() ? lacking.back() : lacking.front()});
-    client_.call(image_request(api(), plan(), hit->pod, image),
-                 [this, hit](const Result<runtime::HttpResponse>& response) {
-                   conclude(*hit, refusal_in(api_answer(response)));
-                 });
+    PodHits hits;
+    for (const PodFacts& pod : next_pods(pods, image)) {
+      client_.call(image_request(api(), plan(), pod, image),
+                   [this, hit = hits.emplace_back(std::make_shared<PodHit>(PodHit{pod}))](
+                       const Result<runtime::HttpResponse>& response) {
+                     conclude(*hit, refusal_in(api_answer(response)));
+                   });
+      back_offs_.note_kill(pod);
+    }
     is_upgraded_ = !image.empty();
-    back_offs_.note_kill(hit->pod);
     back_off_timer_.arm(places_.loop().now());
-    return expect_end({hit}, {hit->pod.container_id, name_of(hit->pod)});
+    return expect_end(hits, {hits.front()->pod.container_id, name_of(hits.front()->pod)});
   }
 
   std::set<std::string> images() const override {

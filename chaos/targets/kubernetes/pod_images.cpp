@@ -39,6 +39,15 @@ std::vector<PodFacts> pods_lacking(std::vector<PodFacts> pods, const std::string
   return pods;
 }
 
+std::vector<PodFacts> next_pods(const std::vector<PodFacts>& pods, const std::string& image) {
+  std::vector<PodFacts> out = pods_lacking(pods, image);
+  if (image.empty() && !std::ranges::all_of(out, &PodFacts::ready))
+    std::erase_if(out, [](const PodFacts& pod) { return pod.ready; });
+  else if (!out.empty())
+    out.resize(1);
+  return out;
+}
+
 // A strategic merge finds the container by its name. The uid protects a successor of the same name.
 CurlRequest image_request(const KubernetesApi& api, const PodsPlan& plan, const PodFacts& pod,
                           const std::string& image) {

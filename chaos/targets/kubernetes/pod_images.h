@@ -15,6 +15,10 @@ namespace roulette::chaos::targets::kubernetes {
 
 [[nodiscard]] std::vector<PodFacts> pods_lacking(std::vector<PodFacts> pods,
                                                  const std::string& image);
+// Those that get the image next: the first that lacks it. The old image goes at once to all that
+// are not ready, because the part would not be ready for the next one before.
+[[nodiscard]] std::vector<PodFacts> next_pods(const std::vector<PodFacts>& pods,
+                                              const std::string& image);
 [[nodiscard]] CurlRequest image_request(const KubernetesApi& api, const PodsPlan& plan,
                                         const PodFacts& pod, const std::string& image);
 // The command for those of them that a run has changed; empty if there are none.
