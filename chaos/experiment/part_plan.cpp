@@ -292,8 +292,12 @@ SystemPlan with_part_signals(const Experiment& experiment) {
     part.needs.network =
         out.sites.longest_round_trip_ms() > 0 && !out.sites.site_of(part.name).empty();
     for (const auto& section : out.sections) section->add_needs(part);
+    bool is_upgraded = false;
     for (const FaultRule& rule : experiment.faults) {
-      if (std::ranges::count(possible_victim_parts(out, rule), &part) > 0) allow(part, rule);
+      if (std::ranges::count(possible_victim_parts(out, rule), &part) > 0) {
+        allow(part, rule);
+        is_upgraded = is_upgraded || rule.fault->switches_build;
+      }
       // Only rules in a peer's own pod affect the traffic to its Service.
       part.needs.network |=
           part.target.own_network && std::ranges::count(rule.fault.peers, part.name) > 0;
@@ -302,6 +306,8 @@ SystemPlan with_part_signals(const Experiment& experiment) {
           (point->call == "send" ? part.needs.send_points : part.needs.file_points) = true;
       }
     }
+    // Every run records an engine's image. That of pods needs a permission, and tells nothing.
+    if (part.target.on_nodes && !is_upgraded) part.needs.image.clear();
   }
   return out;
 }

@@ -273,6 +273,12 @@ TEST_CASE("an approval binds the image of an upgrade, which needs no signal") {
   CHECK_FALSE(part.signals.term);
 }
 
+TEST_CASE("pods need nothing for an upgrade that no fault uses") {
+  experiment::Experiment file = parsed(file_with_pod("{image: 'signer:2'}"));
+  file.faults.clear();
+  CHECK(experiment::with_part_signals(file).parts.front().needs.image.empty());
+}
+
 TEST_CASE("a change of image is proven only if no container has kept its digest") {
   const auto defect = [](const std::vector<std::string>& before,
                          const std::vector<std::string>& after) -> std::string {

@@ -4,11 +4,13 @@
 #include <algorithm>
 
 #include "chaos/engine/strategy/dry_run.h"
+#include "chaos/experiment/section_kind.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/strategy/explore_copies.h"
 #include "chaos/explore/topology.h"
 #include "chaos/explore/workload_cells.h"
+#include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -32,6 +34,13 @@ experiment::SystemPlan with_explored_needs(const experiment::Experiment& explore
       part.needs.network = part.needs.network || (cuts && has_own_cut);
       part.needs.wipe = part.needs.wipe || (kind->role == KindRole::Disk && part.data.disposable);
     }
+  }
+  const bool upgrades = std::ranges::all_of(fault::fault_table(), [&scope](const auto* kind) {
+    return !kind->switches_build || scope.allows(kind->name);
+  });
+  for (experiment::PartPlan& part : out.parts) {
+    if (!upgrades || !scope.hits(part.name)) continue;
+    for (const auto& section : out.sections) section->add_needs(part);
   }
   return out;
 }
