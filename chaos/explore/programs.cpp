@@ -18,6 +18,7 @@
 #include "chaos/base/process/software.h"
 #include "chaos/base/text/words.h"
 #include "chaos/experiment/section_kind.h"
+#include "chaos/fault/fault_kind.h"
 #include "common/base/bytes.h"
 #include "common/crypto/hash.h"
 #include "common/json/json.h"
@@ -234,6 +235,15 @@ bool replaces_one_of(const SoftwareItem& item, const Software& earlier, const So
   return !is_in(earlier, item) && (had_name || (had_kind && !one_remains));
 }
 
+bool gives_pods_a_tag(const experiment::SystemPlan& system, const CellRule& rule) {
+  const fault::FaultKind* kind = fault::find_fault(rule.kind);
+  const auto named = std::ranges::find(system.parts, rule.target.name, &experiment::PartPlan::name);
+  if (kind == nullptr || !kind->switches_build || named == system.parts.end()) return false;
+  experiment::PartPlan part = *named;
+  for (const auto& section : system.sections) section->add_needs(part);
+  return part.target.on_nodes && part.needs.image.find('@') == std::string::npos;
+}
+
 }  // namespace
 
 std::string programs_digest(const experiment::SystemPlan& system) {
@@ -283,6 +293,24 @@ Status check_same_programs(const fs::path& earlier_run, const fs::path& later_ru
     }
   }
   return {};
+}
+
+bool reopen_tagged_upgrades(const experiment::SystemPlan& system, Exploration& exploration) {
+  const auto has_tag = [&system](const CellRule& rule) { return gives_pods_a_tag(system, rule); };
+  bool out = false;
+  for (Cell& cell : exploration.cells) {
+    record::CellResult& result = cell.result;
+    if (result.status != record::CellStatus::Exercised || std::ranges::none_of(cell.rules, has_tag))
+      continue;
+    result.status = record::CellStatus::NotRun;
+    result.run_folder.clear();
+    result.victim_names.clear();
+    result.fault_id = 0;
+    cell.rule = cell.attempts = 0;
+    cell.danger = 0;  // or it would take the time of every call
+    out = true;
+  }
+  return out;
 }
 
 }  // namespace roulette::chaos::explore

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "chaos/experiment/system_plan.h"
+#include "chaos/explore/record/exploration.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::explore {
@@ -23,5 +24,10 @@ namespace roulette::chaos::explore {
 // process that only came or went is not another build.
 [[nodiscard]] Status check_same_programs(const std::filesystem::path& earlier_run,
                                          const std::filesystem::path& later_run);
+
+// Before an exploration is continued: a held cell that gives pods an image by its tag has to be
+// tried again, because only a pull shows whether the tag has moved. Returns whether there was one.
+[[nodiscard]] bool reopen_tagged_upgrades(const experiment::SystemPlan& system,
+                                          Exploration& exploration);
 
 }  // namespace roulette::chaos::explore

@@ -3,10 +3,14 @@
 #include <string>
 
 #include "chaos/evidence/govern/plan_facts.h"
+#include "chaos/experiment/explore_scope.h"
 #include "chaos/experiment/footprint.h"
 #include "chaos/experiment/outline.h"
 #include "chaos/experiment/schedule.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/explore/cell_source.h"
+#include "chaos/explore/programs.h"
+#include "chaos/explore/search.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/judge/fault_claims.h"
 
@@ -60,6 +64,23 @@ experiment::Experiment parsed(const std::string& text) {
   INFO((read ? "" : read.error().message));
   REQUIRE(read.ok());
   return *read;
+}
+
+// The first cells of the file with `a` in a pod, and `b` with another command.
+explore::CellPlan upgrade_cells(const experiment::Experiment& file) {
+  const experiment::ExploreScope scope = experiment::explore_scope(file).value();
+  const explore::WorkloadCells workload = explore::workload_cells(file);
+  const explore::Observation observation;
+  explore::CellPlan out = explore::SourcedCells(file, scope, workload, observation).first();
+  std::erase_if(out.cells, [](const explore::Cell& cell) {
+    return cell.result.id.find("(upgrade)") == std::string::npos;
+  });
+  return out;
+}
+
+experiment::Experiment explored_with_pod(const std::string& image) {
+  const std::string text = file_with_pod("{image: '" + image + "'}");
+  return parsed(text.substr(0, text.find("    sequence:")));
 }
 
 std::string refusal_of(const std::string& keys, const std::string& faults) {
@@ -277,6 +298,36 @@ TEST_CASE("pods need nothing for an upgrade that no fault uses") {
   experiment::Experiment file = parsed(file_with_pod("{image: 'signer:2'}"));
   file.faults.clear();
   CHECK(experiment::with_part_signals(file).parts.front().needs.image.empty());
+}
+
+TEST_CASE("an exploration rolls an image out and back, and observes only the start of a command") {
+  const explore::CellPlan plan = upgrade_cells(explored_with_pod("signer:2"));
+  const auto steps = [](const explore::Cell& cell) {
+    std::string out;
+    for (const explore::CellRule& rule : cell.rules)
+      out += rule.kind + " " + rule.target.name + ";";
+    return out + cell.result.reason;
+  };
+  REQUIRE(plan.cells.size() == 2);
+  CHECK(steps(plan.cells[0]) == "upgrade b;downgrade b;upgrade b;downgrade b;");
+  CHECK(explore::is_observed(plan.cells[0]));
+  CHECK(steps(plan.cells[1]) == "upgrade a;upgrade b;downgrade b;downgrade a;");
+  CHECK_FALSE(explore::is_observed(plan.cells[1]));
+  REQUIRE(plan.not_planned.size() == 1);
+  CHECK_THAT(plan.not_planned.front(), Contains("the new image of a"));
+}
+
+TEST_CASE("a continued exploration upgrades pods again, unless the file names a digest") {
+  const bool has_tag = GENERATE(true, false);
+  const experiment::Experiment file =
+      explored_with_pod(has_tag ? "signer:2" : "signer@sha256:" + std::string(64, '0'));
+  explore::Exploration exploration;
+  exploration.cells = upgrade_cells(file).cells;
+  REQUIRE(exploration.cells.size() == 2);
+  for (explore::Cell& cell : exploration.cells) cell.result.status = record::CellStatus::Exercised;
+  CHECK(explore::reopen_tagged_upgrades(*file.system, exploration) == has_tag);
+  CHECK_FALSE(explore::is_open(exploration.cells[0]));
+  CHECK(explore::is_open(exploration.cells[1]) == has_tag);
 }
 
 TEST_CASE("a change of image is proven only if no container has kept its digest") {

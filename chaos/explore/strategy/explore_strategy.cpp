@@ -111,6 +111,9 @@ class ExploreStrategy final : public engine::Strategy {
 Status ExploreStrategy::resume() {
   search_.account_for_errors();
   state_.ending.clear();
+  if (state_.findings.empty() && reopen_tagged_upgrades(*explored_.system, state_))
+    std::cerr << "the upgrade is tried again, because its tag may have moved: name the image by "
+                 "its digest to avoid that\n";
   const ExplorationFinding* finding = finding_to_repeat(state_);
   if (finding == nullptr) return {};
   const auto run = std::ranges::find(state_.runs, finding->first_run, &RunEntry::folder);
