@@ -4201,7 +4201,7 @@ def procedure_unproven(fault: Fault) -> bool:
 def seen_images(fault: Fault, moment: str) -> List[str]:
     """The digests that the containers of its victim ran "before" or "after" it."""
     images = (fault["proof"].get("seen") or {}).get("images_" + moment)
-    return images if isinstance(images, list) else []
+    return images if isinstance(images, list) and all(type(one) is str for one in images) else []
 
 
 def switch_unproven(fault: Fault) -> bool:

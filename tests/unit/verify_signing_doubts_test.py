@@ -31,6 +31,34 @@ def behind(at_ms: int, late_ms: int) -> dict[str, Any]:
             "cause": "generator"}
 
 
+class UpgradeRun(SigningRun):
+    """The container of m1 gets another image. Then m2 is paused, so that m1 has to sign."""
+
+    def __init__(self, images: dict[str, Any]) -> None:
+        super().__init__([fault("m1", 3000, signal="upgrade") | {"proof": {"seen": images}},
+                          fault("m2", 5000, 2000, "SIGSTOP")], supervised=True)
+
+    def rule(self, one: dict[str, Any]) -> dict[str, Any]:
+        rule: dict[str, Any] = super().rule(one)
+        if one["signal"] == "upgrade":
+            rule["do"] = rule.pop("signal")
+        return rule
+
+    def experiment(self) -> str:
+        file = json.loads(super().experiment())
+        system = file["extensions"][0]["system"]
+        system["compose"] = {"project": "group"}
+        system["parts"]["m1"] = {"service": "m1", "ready": system["parts"]["m1"]["ready"],
+                                 "upgrade": {"image": "signer:2"}}
+        return json.dumps(file, indent=1)
+
+    def environment(self) -> dict[str, Any]:
+        out: dict[str, Any] = super().environment()
+        out["parts"]["m1"] = {"found": "container group-m1-1"}
+        out["terms"]["maintenance"] = {"procedures": {}, "started_by_run": []}
+        return out
+
+
 class Records(Judged):
     def is_invalid(self, run: SigningRun, words: str, edit: Optional[Edit] = None) -> None:
         """A reader's complaints have one code between them, so their words tell them apart."""
@@ -106,6 +134,16 @@ class Records(Judged):
         self.is_open(run, "data-not-changed")
         run.part_records = [wiped, {**wiped, "record": "restored"}]
         self.is_invalid(run, "unknown record 'restored'")
+
+    def test_an_upgrade_of_a_container_needs_two_different_images(self) -> None:
+        old, new = "sha256:" + "1" * 64, "sha256:" + "2" * 64
+        self.passes(UpgradeRun({"images_before": [old], "images_after": [new]}))
+        passed = self.verdict
+        for before, after in (([old], [old]), ([old], [old, new]), ([old], []), ([], [new]),
+                              ([old], new)):
+            run = UpgradeRun({"images_before": before, "images_after": after})
+            self.assertEqual(self.judge(run), "inconclusive", self.screen)
+            self.assertIn("shows no other image", " ".join(self.objections(passed)))
 
 
 class Evidence(Judged):
