@@ -1,6 +1,6 @@
-"""Another image for the services of a project that runs already."""
+"""Another image for the services of a project."""
 import json
-import pathlib
+import signal
 import sys
 import unittest
 
@@ -14,6 +14,11 @@ MEMBERS = ["signer-1", "signer-2", "signer-3"]
 SIGNER = ("exec python3 -B /app/toy_signer.py --data /data/$$(cat /build || echo old) "
           "--hosts signer-1 signer-2 signer-3 --ports 7000 7000 7000 --member 1")
 IDLE = "trap 'exit 0' TERM; while :; do sleep 1 & wait; done"
+SERVICES = {"signer-1": {"entrypoint": ["sh", "-c", SIGNER], "volumes": ["/data"]},
+            "idle": {"image": OLD, "command": ["sh", "-c", IDLE], "deploy": {"replicas": 2}}}
+LOAD = {"workload": {"rate_per_s": 4, "duration_s": 120, "undisturbed_s": 1}, "sequence": {}}
+UPGRADE = {"target": {"part": "signer-1"}, "do": "upgrade"}
+REJOINS = {"probe": "member-rejoins", "member": "signer-1"}
 
 
 def image_id(image):
@@ -24,7 +29,11 @@ def states():
     return {name: (one["Id"], one["State"]["Running"]) for name, one in stack.containers().items()}
 
 
-class Upgrade(stack.StackTest):
+def idle_pids():
+    return {one["State"]["Pid"] for name, one in stack.containers().items() if "idle" in name}
+
+
+class WithNewImage(stack.StackTest):
     STACK = "signers"
 
     def setUp(self):
@@ -34,9 +43,23 @@ class Upgrade(stack.StackTest):
         stack.output("podman", "cp", self.folder / "build", "draft:/build")
         stack.output("podman", "commit", "--quiet", "draft", NEW)
         stack.output("podman", "rm", "draft")
-        (self.folder / "compose.override.yaml").write_text(json.dumps({"services": {
-            "signer-1": {"entrypoint": ["sh", "-c", SIGNER], "volumes": ["/data"]},
-            "idle": {"image": OLD, "command": ["sh", "-c", IDLE], "deploy": {"replicas": 2}}}}))
+
+
+class OwnProject(WithNewImage):
+    def test_an_upgrade_under_x_roulette_is_added_to_the_part_that_was_found(self):
+        (self.folder / "compose.override.yaml").write_text(json.dumps({
+            "services": {"signer-1": SERVICES["signer-1"]},
+            "x-roulette": {"parts": {"signer-1": {"upgrade": {"image": NEW}}}, **LOAD,
+                           "faults": [UPGRADE, REJOINS]}}))
+        verdict = self.call(0, "run", "compose.yaml", "--json")
+        self.assertIn(f"ran build {image_id(NEW)[:19]} in place of {image_id(OLD)[:19]}", verdict)
+        self.check_nothing_is_left()
+
+
+class RunningProject(WithNewImage):
+    def setUp(self):
+        super().setUp()
+        (self.folder / "compose.override.yaml").write_text(json.dumps({"services": SERVICES}))
         stack.output("docker-compose", "--project-name=group", "up", "--detach", cwd=self.folder,
                      env=self.variables)
         self.before = states()
@@ -50,14 +73,11 @@ class Upgrade(stack.StackTest):
                         "quorum": {"parts": MEMBERS, "threshold": 2},
                         "request": {"urls": [f"http://{name}:7000/sign" for name in MEMBERS],
                                     "body": {"digest": "{digest_hex}"}, "signature": "/signature"}},
-            "workload": {"rate_per_s": 4, "duration_s": 120, "undisturbed_s": 1},
-            "sequence": {}, "faults": faults}))
+            **LOAD, "faults": faults}))
 
     def test_the_new_image_signs_and_the_old_one_comes_back(self):
         self.write_experiment(
-            {"target": {"part": "signer-1"}, "do": "upgrade"},
-            {"probe": "member-rejoins", "member": "signer-1"},
-            {"target": {"part": "signer-1"}, "do": "downgrade"},
+            UPGRADE, REJOINS, UPGRADE | {"do": "downgrade"},
             {"target": {"part": "idle"}, "do": "upgrade"})  # the end of the run takes this back
         verdict = json.loads(self.call(0, "run", "upgrade.yaml", "--json"))
         self.assertEqual(states(), self.before)
@@ -81,20 +101,33 @@ class Upgrade(stack.StackTest):
         stack.output(sys.executable, "-B", ROOT / "tools/verify_bundle.py", "upgrade.tar",
                      "--trust", trust, cwd=self.folder)
 
+    def test_ctrl_c_upgrades_no_further_replica_and_the_old_image_is_back(self):
+        self.write_experiment(UPGRADE, {"target": {"part": "idle"}, "do": "upgrade",
+                                        "recover": {"after_ms": 60000}})
+        idle = idle_pids()
+        tool = self.start("run", "upgrade.yaml", "--json")
+        wait_for(lambda: "group-idle-1-upgrade" in states(), 60, "a replica is between its images")
+        self.assertTrue(states()["group-signer-1-1-upgrade"][1])
+        tool.send_signal(signal.SIGINT)
+        verdict = json.loads(tool.communicate()[0])
+        self.assertEqual(tool.returncode, 2, self.log())
+        self.assertIn("interrupted", [finding["code"] for finding in verdict["findings"]])
+        self.assertEqual(states(), self.before)
+        self.assertEqual(len(idle & idle_pids()), 1)
+        self.assertNotIn("may still have its upgrade", " ".join(self.log().split()))
+
     def test_after_kill_9_the_old_image_is_back(self):
-        self.write_experiment({"target": {"part": "signer-1"}, "do": "upgrade"},
-                              {"target": {"part": "idle"}, "signal": "SIGSTOP",
-                               "recover": {"after_ms": 60000}})
+        self.write_experiment(UPGRADE, {"target": {"part": "idle"}, "signal": "SIGSTOP",
+                                        "recover": {"after_ms": 60000}})
+        idle = idle_pids()
         tool = self.start("run", "upgrade.yaml")
-        idle = [one["State"]["Pid"] for name, one in stack.containers().items() if "idle" in name]
         wait_for(lambda: any(map(stack.is_stopped, idle)), 60, "the upgrade is over")
         self.assertTrue(states()["group-signer-1-1-upgrade"][1])
         original = stack.containers()["group-signer-1-1"]["State"]
         self.assertFalse(original["Running"])
         tool.kill()
-        pid = ("podman", "inspect", "--format={{.State.Pid}}", "group-signer-1-1")
-        wait_for(lambda: pathlib.Path("/proc", stack.output(*pid).strip()).exists(), 30,
-                 "the original runs")
+        runs = ("podman", "inspect", "--format={{.State.Running}}", "group-signer-1-1")
+        wait_for(lambda: stack.output(*runs).strip() == "true", 30, "the original runs")
         self.assertEqual(states(), self.before)
 
     def test_a_dry_run_refuses_an_image_that_is_missing_or_the_same(self):
