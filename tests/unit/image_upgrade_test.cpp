@@ -266,6 +266,17 @@ TEST_CASE("one request changes the image of a pod and notes the old one") {
     "spec": {"containers": [{"name": "db", "image": "db:1"}]}})"));
 }
 
+TEST_CASE("pods get an image one by one, but all that are not ready get the old one at once") {
+  std::vector<kubernetes::PodFacts> pods(3, pod_with("db:2", "db:1"));
+  pods.front().ready = true;
+  const auto unready = kubernetes::next_pods(pods, "");
+  CHECK(unready.size() == 2);
+  CHECK(std::ranges::none_of(unready, &kubernetes::PodFacts::ready));
+  for (kubernetes::PodFacts& pod : pods) pod.ready = true;
+  CHECK(kubernetes::next_pods(pods, "").size() == 1);
+  CHECK(kubernetes::next_pods({pod_with("db:1"), pod_with("db:1")}, "db:2").size() == 1);
+}
+
 TEST_CASE("a run refuses a pod that a killed run has left upgraded, and says how to undo that") {
   const ApiAt api("");
   CHECK_THAT(refusal_in(kubernetes::check_images(api, pod_part(""), {pod_with("db:2", "db:1")})),
@@ -312,6 +323,18 @@ TEST_CASE("each replica gets its image only when the one before it is ready") {
   CHECK(is_back == std::optional(image == "new"));
   CHECK(part.control().as<ThreeReplicas>()->running ==
         (image == "new" ? Lines{"new", "new", "new"} : Lines{"broken", "", ""}));
+}
+
+TEST_CASE("a rollout that is stopped replaces no further replica") {
+  runtime::EventLoop loop;
+  experiment::PartPlan plan;
+  plan.target.runs_probes = true;
+  Part part(loop, plan, std::make_unique<ThreeReplicas>());
+  bool is_back = false;
+  part.roll_to("new", seconds(60), [&is_back](const Result<Incarnation>&) { is_back = true; });
+  part.stop_rolling();
+  REQUIRE(loop.run_until([&is_back] { return is_back; }, seconds(60)));
+  CHECK(part.control().as<ThreeReplicas>()->running == Lines{"new", "", ""});
 }
 
 }  // namespace roulette::chaos::targets::image_upgrade_test
