@@ -125,6 +125,21 @@ int line_of(const std::string& text, std::size_t at) {
   return 1 + static_cast<int>(std::count(text.begin(), end, '\n'));
 }
 
+// "// note" or "/* note */", but not a path such as "//host/a b".
+bool begins_like_comment(std::string_view text) {
+  return (text.starts_with("//") || text.starts_with("/*")) && text.find(' ') < text.find('/', 2);
+}
+
+// Whether a line has "// " outside of quotes and of a # comment.
+bool has_slash_comment(std::string_view line) {
+  for (std::size_t at = 0; at < line.size() && line[at] != '#'; ++at) {
+    if (line.substr(at).starts_with("// ")) return true;
+    if (line[at] == '"' || line[at] == '\'')
+      at = std::min(line.find(line[at], at + 1), line.size());
+  }
+  return false;
+}
+
 // What the parser stumbled over: something in this line, or in the one before it, that is not what
 // it looks like; else what the parser says.
 Problem stumbled(const std::string& text, int line, const std::string& what) {
@@ -134,12 +149,11 @@ Problem stumbled(const std::string& text, int line, const std::string& what) {
     if (i + 1 < line) continue;
     if (found.starts_with("```"))
       return {i, what + " (this line is a Markdown code fence: remove it)"};
-    if (found.find("// ") != std::string::npos)
-      return {i, what + " (a comment begins with #, not with //)"};
     if (found.substr(0, found.find_first_not_of(" \t")).find('\t') != std::string::npos)
       return {i, what + " (the line begins with a tab: indent with spaces)"};
     if (const std::string odd = odd_character(found); !odd.empty())
       return {i, what + " (the line contains " + odd + ")"};
+    if (has_slash_comment(found)) return {i, what + " (a comment begins with #, not with //)"};
   }
   return {line, what};
 }
@@ -230,19 +244,20 @@ class TreeBuilder final : public YAML::EventHandler {
       return key(mark, text);
     }
     const bool plain = tag == "?" || tag.empty();
-    // In a list, the parser joins such a comment with the next item.
-    if (strict_ && plain && (text.starts_with("//") || text.starts_with("/*")) &&
-        text.find(' ') != std::string::npos)
+    // Between brackets, the parser joins such a comment with the next item.
+    if (strict_ && plain && !levels_.empty() && levels_.back().in_brackets &&
+        begins_like_comment(text))
       throw Problem{mark.line + 1, "a comment begins with #; if this is a text, put it in quotes"};
     if (plain) return value(mark, resolve_plain(text));
     if (tag == "!" || tag == "tag:yaml.org,2002:str") return value(mark, text);
     throw Problem{mark.line + 1, kNoTags};
   }
   void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t,
-                       YAML::EmitterStyle::value) override {
+                       YAML::EmitterStyle::value style) override {
     refuse_tag(mark, tag, "seq");
     must_be_text(mark);
     open(mark, json::array());
+    levels_.back().in_brackets = style == YAML::EmitterStyle::Flow;
   }
   void OnSequenceEnd() override { close(); }
   void OnMapStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t,
@@ -266,6 +281,7 @@ class TreeBuilder final : public YAML::EventHandler {
     json node;
     std::string pointer;
     std::optional<std::string> key;
+    bool in_brackets = false;
   };
 
   void refuse_tag(const YAML::Mark& mark, const std::string& tag, const std::string& usual) const {

@@ -118,6 +118,11 @@ class Input(unittest.TestCase):
                 ("title: t", r'title: "\ud83c"', 1, "unicode")):
             with self.subTest(new):
                 self.assertIn(words, self.refused(old, new, line))
+        for old, new in (("description: d", "description: // not a comment"),
+                         ("[sh, -c, ", "[sh, //host/a b, /*/a b, -c, ")):
+            done = self.dry_run(SYSTEM.replace(old, new))
+            self.assertEqual(done.returncode, 2, done.stderr)  # valid, but there is no node
+        self.assertNotIn("comment", self.refused("[200]", '["a // b" "c"] # d // e', 13))
         pair = r"\ud83c\udfb2"
         self.assertIn("'\U0001f3b2'", self.refused("title: t", f'"{pair}": 1\ntitle: t', 1))
         self.assertIn(f"'{pair}'", self.refused("title: t", f"'{pair}': 1\ntitle: t", 1))
