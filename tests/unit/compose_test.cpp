@@ -1,5 +1,6 @@
 // Compose stacks, from answers in the shapes that Podman and Docker give.
 #include <csignal>
+#include <fstream>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -18,6 +19,8 @@
 #include "chaos/targets/compose/engine_api.h"
 #include "chaos/targets/compose/inside/container_probes.h"
 #include "chaos/targets/system/carry/inside.h"
+#include "chaos/targets/system/destination.h"
+#include "tests/unit/runtime_fixture.h"
 
 namespace roulette::chaos::targets::compose {
 namespace {
@@ -217,6 +220,16 @@ TEST_CASE("a Compose file is known by a key at its top level") {
   CHECK(line_of_top_key("services:\r\n\"x-roulette\":\r\n", "x-roulette") == 2);
   CHECK(line_of_top_key("{\n  \"services\": {}\n}\n", "services") == 2);
   CHECK_FALSE(experiment_in_compose_file("f", "title: a\n  services: b\n").value().has_value());
+}
+
+TEST_CASE("an approval names the hash of a Compose file's bytes, also in UTF-16") {
+  const runtime::test::TemporaryFolder folder;
+  const std::string saved("\xff\xfe#\0", 4);
+  ComposePlan plan;
+  plan.engine = (folder / "no-engine").string();
+  plan.files.push_back((folder / "compose.yaml").string());
+  std::ofstream(plan.files[0]) << saved;
+  CHECK(plan.destinations().back() == plan.files[0] + " has SHA-256 " + short_digest(saved));
 }
 
 TEST_CASE("a client gets one tap for each port, under a name that no part has") {

@@ -8,18 +8,20 @@
 
 #include "chaos/base/http/carried_route.h"
 #include "chaos/experiment/read_key.h"
-#include "chaos/experiment/yaml_input.h"
 #include "chaos/targets/compose/compose.schema.json.h"
 #include "chaos/targets/compose/service.schema.json.h"
 #include "chaos/targets/system/destination.h"
 #include "chaos/targets/system/process/restarter.h"
 #include "common/base/strings.h"
+#include "common/runtime/durable_file.h"
 #include "common/runtime/environment.h"
 
 namespace roulette::chaos::targets::compose {
 namespace {
 
 using experiment::read_key;
+
+constexpr std::size_t kMostComposeFileBytes = 1 << 20;
 
 constexpr char kOnlyLocalEngines[] =
     "only an engine on this machine can be used: write the absolute path of its socket, such as "
@@ -111,8 +113,10 @@ std::vector<std::string> ComposePlan::destinations() const {
   const Result<std::string> socket = engine_of(*this);
   std::vector<std::string> out{text() + " runs on " + (socket ? *socket : kNotConfigured)};
   for (const std::string& file : files) {
-    const Result<std::string> content = experiment::read_input_file(file);
-    out.push_back(file + (content ? " has SHA-256 " + short_digest(*content) : " is missing"));
+    // Not decoded: approvals name the hash of the bytes that Compose reads.
+    const Result<Bytes> bytes = runtime::read_whole_file(file, kMostComposeFileBytes);
+    out.push_back(file + (bytes ? " has SHA-256 " + short_digest({bytes->begin(), bytes->end()})
+                                : " is missing"));
   }
   return out;
 }
