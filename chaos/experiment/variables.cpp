@@ -94,18 +94,24 @@ std::string with_uses_replaced(const std::string& line, Filling& filling) {
 // Where the value of a variable begins and ends. Other keys may have its name, in JSON even on its
 // line, so the parser confirms the place.
 std::optional<std::pair<std::size_t, std::size_t>> place_of_value(const std::string& text,
-                                                                  const std::string& key) {
+                                                                  const std::string& key,
+                                                                  int line) {
   const json::json_pointer pointer("/configuration/" + key);
-  for (const std::string& lead : {"\"" + key + "\":", key + ":"}) {
-    for (std::size_t found = 0; (found = text.find(lead, found)) != std::string::npos; ++found) {
-      const std::size_t begin = text.find_first_not_of(" \t", found + lead.size());
-      const std::size_t end = std::min(text.find_first_of(" \t,}#\r\n", begin), text.size());
-      if (begin >= end) continue;
-      json marked;  // no variable can have the value ?
-      if (parse_yaml(text.substr(0, begin) + "\"?\"" + text.substr(end), "", marked) &&
-          marked.contains(pointer) && marked.at(pointer) == json("?"))
-        return std::pair(begin, end);
-    }
+  // Each try parses the whole text, so only the key's line is searched.
+  std::size_t at = 0;
+  for (int number = 1; number < line; ++number) at = text.find('\n', at) + 1;
+  const std::size_t line_end = std::min(text.find('\n', at), text.size());
+  for (at = std::max(at, text.find("configuration")); (at = text.find(key, at)) < line_end; ++at) {
+    if (at > 0 && kNameLetters.find(text[at - 1]) != std::string_view::npos) continue;
+    const std::size_t colon = text.find_first_not_of("\"' \t", at + key.size());
+    if (colon >= line_end || text[colon] != ':') continue;
+    const std::size_t begin = text.find_first_not_of(" \t", colon + 1);
+    const std::size_t end = std::min(text.find_first_of(" \t,}#\r", begin), line_end);
+    if (begin >= end) continue;
+    json marked;  // no variable can have the value ?
+    if (parse_yaml(text.substr(0, begin) + "\"?\"" + text.substr(end), "", marked) &&
+        marked.contains(pointer) && marked.at(pointer) == json("?"))
+      return std::pair(begin, end);
   }
   return std::nullopt;
 }
@@ -116,10 +122,10 @@ Result<std::string> with_overrides(std::string text, const std::string& name, co
   // From the last place to the first, so that no replacement moves another.
   std::map<std::pair<std::size_t, std::size_t>, std::string, std::greater<>> values;
   for (const auto& [key, value] : variables) {
-    const auto place = place_of_value(text, key);
+    const int line = lines.at("/configuration/" + key);
+    const auto place = place_of_value(text, key, line);
     if (!place)
-      return error_at(name, lines.at("/configuration/" + key),
-                      "configuration/" + key + ": write name and value on one line");
+      return error_at(name, line, "configuration/" + key + ": write name and value on one line");
     values.emplace(*place, filling.quoted.contains(key) ? '"' + value + '"' : value);
   }
   for (const auto& [place, value] : values)

@@ -215,6 +215,11 @@ TEST_CASE("an override changes its variable, and no other key of that name on it
       {{"n", "600"}, {"m", "x"}});
   CHECK(filled.value() ==
         R"({"a":{"n":1,"m":2},"b":"n: 3","configuration":{"n":600,"m":x},"c":[600,x]})");
+  const auto named_earlier = write_out_variables(
+      R"({"t":"configuration","a":{"n":1},"configuration":{"n" : 4},"c":"${n}"})", "f",
+      {{"n", "6"}});
+  CHECK(named_earlier.value() ==
+        R"({"t":"configuration","a":{"n":1},"configuration":{"n" : 6},"c":6})");
   CHECK_FALSE(write_out_variables("configuration:\n  n:\n    1\nc: \"${n}\"", "f", {{"n", "2"}})
                   .ok());
 }

@@ -36,6 +36,7 @@ std::optional<int> line_of_top_key(const std::string& text, const std::string& k
       if (line.starts_with(quote + key + quote + ":")) return number;
     }
   }
+  if (text.find(key) == std::string::npos) return std::nullopt;
   const auto whole = experiment::parse_yaml_input(text, "");  // JSON indents its keys
   if (whole && whole->lines.contains("/" + key)) return whole->lines.at("/" + key);
   return std::nullopt;
