@@ -28,6 +28,7 @@ std::string with_utf16_decoded(ByteSpan content) {
     return std::uint32_t{content[little ? at + 1 : at]} << 8 | content[little ? at : at + 1];
   };
   std::string text;
+  text.reserve(content.size() / 2 * 3);  // growing would leave copies of a secret
   for (std::size_t at = 2; at + 1 < content.size(); at += 2) {
     const std::uint32_t unit = unit_at(at), next = at + 3 < content.size() ? unit_at(at + 2) : 0;
     if ((unit & 0xf800U) != 0xd800) {
@@ -44,13 +45,15 @@ std::string with_utf16_decoded(ByteSpan content) {
 }
 
 std::string text_of_file(ByteSpan content) {
-  const std::string text = with_utf16_decoded(content);
-  return text.substr(text.starts_with("\xef\xbb\xbf") ? 3 : 0);
+  std::string text = with_utf16_decoded(content);
+  if (text.starts_with("\xef\xbb\xbf")) text.erase(0, 3);
+  return text;
 }
 
 std::string first_line_of_file(ByteSpan content) {
-  const std::string text = text_of_file(content);
-  return text.substr(0, text.find_first_of("\r\n"));
+  std::string text = text_of_file(content);
+  if (const auto end = text.find_first_of("\r\n"); end != std::string::npos) text.erase(end);
+  return text;
 }
 
 Result<std::string> bearer_token_of_file(ByteSpan content) {

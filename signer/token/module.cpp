@@ -234,9 +234,10 @@ Status Module::enter(CK_SLOT_ID slot) {
   session = CK_INVALID_HANDLE;
   const Error failed = refused("login failed", code);
   // Such bytes are not dropped, because a token may have been initialised with them.
-  const auto is_printable = [](std::uint8_t byte) { return byte >= ' ' && byte <= '~'; };
-  if (!wrong || std::all_of(pin.bytes.data(), pin.bytes.data() + pin.length, is_printable))
-    return failed;
+  const std::string_view given(reinterpret_cast<const char*>(pin.bytes.data()), pin.length);
+  const bool from_editor =
+      given.ends_with('\r') || given.starts_with("\xef\xbb\xbf") || given.starts_with("\xff\xfe");
+  if (!wrong || !from_editor) return failed;
   return failed.with_remark("; a carriage return or a byte order mark in " +
                             place.pin_file.string() + " counts as part of the PIN");
 }

@@ -94,6 +94,8 @@ TEST_CASE("each way a token can be the wrong one has its own words", "[token]") 
   CHECK_THAT(open_refusal(wrong), Contains("the PIN is wrong"));
   wrong.pin_file = v.tokens.write_pin("from-windows", "4711471147\r");
   CHECK_THAT(open_refusal(wrong), Contains("counts as part of the PIN"));
+  wrong.pin_file = v.tokens.write_pin("accented", "47114711\xc3\xa4");
+  CHECK_THAT(open_refusal(wrong), !Contains("counts as part of the PIN"));
   wrong = v.place;
   wrong.label = "signer-9";
   CHECK_THAT(open_refusal(wrong), Contains("not found; the module has signer-0"));
