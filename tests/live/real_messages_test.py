@@ -42,13 +42,14 @@ class Checkout(Copy):
         self.results = max(self.folder.glob("results/*/journal.json"), default=self.folder).parent
         return self
 
-    def ethereum(self, signing, driver=SHIPPED_DRIVER, flags=(), faults=()):
+    def ethereum(self, signing, driver=SHIPPED_DRIVER, flags=(), faults=(), encoding="utf-8"):
         port, = free_ports(1)
         url = f"http://127.0.0.1:{port}/"
         command = [sys.executable, "-B", *driver, url, ADDRESS, "--refused=already used", *flags]
         signer = {"command": ["node", "tests/live/ethereum_signer.mjs", str(port)],
                   "ready": {"http": url}}
-        return self.run_signer(signer, command, {"test_key": ETHEREUM_KEY, **signing}, faults)
+        return self.run_signer(signer, command, {"test_key": ETHEREUM_KEY, **signing}, faults,
+                               encoding)
 
     def killed_anvil(self, signing, *flags):
         port, = free_ports(1)
@@ -58,7 +59,7 @@ class Checkout(Copy):
                   "ready": {"tcp": f"127.0.0.1:{port}"}}
         return self.run_signer(signer, command, {"test_key": ANVIL_KEY, **signing}, [KILL])
 
-    def run_signer(self, signer, command, signing, faults):
+    def run_signer(self, signer, command, signing, faults, encoding="utf-8"):
         system = {
             "parts": {"signer": signer},
             "signing": {"scheme": "ecdsa-secp256k1",
@@ -68,7 +69,8 @@ class Checkout(Copy):
             "title": "An Ethereum signer", "description": "A test.", "extensions": [{
                 "name": "quorum-roulette", "version": 1, "seed": 1, "system": system,
                 "faults": list(faults),
-                "workload": {"rate_per_s": 5, "duration_s": 4, "undisturbed_s": 1}}]}))
+                "workload": {"rate_per_s": 5, "duration_s": 4, "undisturbed_s": 1}}]}),
+            encoding=encoding)
         return self.run("e.yaml")
 
     def explore(self, file, **values):
@@ -83,7 +85,7 @@ class Ethereum(unittest.TestCase):
     def test_shipped_driver(self):
         prefixed, transactions, killed = side_by_side(
             lambda: Checkout(self, "prefixed").ethereum(PREFIXED, flags=["--personal"]),
-            lambda: Checkout(self, "transactions").ethereum(TRANSACTIONS),
+            lambda: Checkout(self, "transactions").ethereum(TRANSACTIONS, encoding="utf-16"),
             lambda: Checkout(self, "killed").ethereum(TRANSACTIONS, faults=[KILL]))
         prefixed.expect()
         self.assertIn("one-signature-per-slot", transactions.expect().invariants("pass"))
