@@ -220,8 +220,8 @@ TEST_CASE("an override changes its variable, and no other key of that name on it
       {{"n", "6"}});
   CHECK(named_earlier.value() ==
         R"({"t":"configuration","a":{"n":1},"configuration":{"n" : 6},"c":6})");
-  CHECK_FALSE(write_out_variables("configuration:\n  n:\n    1\nc: \"${n}\"", "f", {{"n", "2"}})
-                  .ok());
+  CHECK_FALSE(
+      write_out_variables("configuration:\n  n:\n    1\nc: \"${n}\"", "f", {{"n", "2"}}).ok());
 }
 
 TEST_CASE("a variable that is unknown, unused or no word is refused by name", "[plan]") {
