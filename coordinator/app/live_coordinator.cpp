@@ -5,6 +5,7 @@
 
 #include <unistd.h>
 
+#include <iostream>
 #include <utility>
 
 #include "common/base/saved_text.h"
@@ -88,13 +89,21 @@ Status LiveCoordinator::start() {
 }
 
 Status LiveCoordinator::open_tokens() {
-  const auto file = runtime::read_whole_file(settings_.token, kMaxTokenBytes);
-  const Result<std::string> token = file ? bearer_token_of_file(*file) : file.error();
+  auto token = runtime::read_whole_file(settings_.token, kMaxTokenBytes);
   if (!token)
     return Error{ErrorKind::Preflight, settings_.token.string() + ": " + token.error().message};
+  const Result<std::string> bearer = bearer_token_of_file(*token);
+  while (!token->empty() && (token->back() == '\n' || token->back() == '\r')) token->pop_back();
+  if (token->empty())
+    return Error{ErrorKind::Preflight, settings_.token.string() + ": the token is empty"};
+  // No request can carry such a token, but those of the tokens file still work.
+  if (!bearer) std::cerr << settings_.token.string() << ": " << bearer.error().message << "\n";
   // The tool's own: its load is what experiments measure, so it has no rate.
-  tokens_ = std::make_unique<Tokens>(
-      Token{"token", Scope::Operator, {}, crypto::sha256(as_bytes(*token)), std::nullopt});
+  tokens_ = std::make_unique<Tokens>(Token{"token",
+                                           Scope::Operator,
+                                           {},
+                                           crypto::sha256(bearer ? as_bytes(*bearer) : *token),
+                                           std::nullopt});
   return token_file_.open(*tokens_);
 }
 
