@@ -95,6 +95,8 @@ def habit(name: str) -> Disguise:
 
 def no_status(setup: Setup) -> None:
     del setup.client["status"]
+    # An order now ends at its first confirmation, before the service releases its hold.
+    setup.client.get("customers", {}).pop("settles_within_s", None)
 
 
 def starved(setup: Setup) -> None:
