@@ -117,6 +117,14 @@ class ComposeProject(unittest.TestCase):
         self.assertFalse((self.folder / "started").exists())
         self.assertEqual(self.engine.deleted, [])
 
+    def test_a_file_that_is_too_large_for_an_approval_to_bind_is_refused(self):
+        with open(self.folder / "compose.yaml", "a") as file:
+            file.write("# a comment\n" * 700_000)
+        (self.folder / "stack.yaml").write_text(json.dumps(
+            {"compose": {"file": "compose.yaml"}, **MODEL["x-roulette"]}))
+        self.assertIn("compose.yaml: larger than 8 MiB", self.call(64, "run", "stack.yaml").stderr)
+        self.assertFalse((self.folder / "started").exists())
+
     def test_under_governance_nothing_starts_without_an_approval(self):
         people = {"ada": "operator", "bob": "approver", "carol": "approver"}
         for name in people:

@@ -9,6 +9,7 @@
 #include "chaos/base/http/carried_route.h"
 #include "chaos/experiment/read_key.h"
 #include "chaos/targets/compose/compose.schema.json.h"
+#include "chaos/targets/compose/limits.h"
 #include "chaos/targets/compose/service.schema.json.h"
 #include "chaos/targets/system/destination.h"
 #include "chaos/targets/system/process/restarter.h"
@@ -20,8 +21,6 @@ namespace roulette::chaos::targets::compose {
 namespace {
 
 using experiment::read_key;
-
-constexpr std::size_t kMostComposeFileBytes = 1 << 20;
 
 constexpr char kOnlyLocalEngines[] =
     "only an engine on this machine can be used: write the absolute path of its socket, such as "
@@ -114,7 +113,7 @@ std::vector<std::string> ComposePlan::destinations() const {
   std::vector<std::string> out{text() + " runs on " + (socket ? *socket : kNotConfigured)};
   for (const std::string& file : files) {
     // Not decoded: approvals name the hash of the bytes that Compose reads.
-    const Result<Bytes> bytes = runtime::read_whole_file(file, kMostComposeFileBytes);
+    const Result<Bytes> bytes = runtime::read_whole_file(file, kMostModelBytes);
     out.push_back(file + (bytes ? " has SHA-256 " + short_digest({bytes->begin(), bytes->end()})
                                 : " is missing"));
   }

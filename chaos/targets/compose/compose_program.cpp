@@ -90,7 +90,15 @@ Result<json> ComposeProgram::model(const std::string& project,
                                    const std::vector<std::string>& files,
                                    const std::vector<std::string>& profiles) const {
   std::vector<std::string> arguments;
-  for (const std::string& file : files) arguments.push_back("--file=" + file);
+  for (const std::string& file : files) {
+    // An approval has the hash of no larger file.
+    std::error_code unreadable;  // Compose reports that
+    if (std::filesystem::file_size(file, unreadable) > kMostModelBytes && !unreadable)
+      return Error{ErrorKind::Usage, file + ": larger than " +
+                                         std::to_string(kMostModelBytes >> 20) +
+                                         " MiB; split it into several files"};
+    arguments.push_back("--file=" + file);
+  }
   for (const std::string& profile : profiles) arguments.push_back("--profile=" + profile);
   arguments.insert(arguments.end(), {"config", "--format", "json"});
   const runtime::Descriptor output(::memfd_create("compose-model", MFD_CLOEXEC));
