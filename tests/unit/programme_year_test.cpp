@@ -328,6 +328,30 @@ TEST_CASE("what people wrote stays text on the page") {
         std::string::npos);
 }
 
+TEST_CASE("the first screen of a programme says what became of its findings") {
+  Year year;
+  CHECK_THAT(programme_page(year.made()),
+             Catch::Contains("failed, with 1 recorded finding, which was retested and closed.") &&
+                 Catch::Contains("These tests call for no action. Read the limits below"));
+  Programme two = year.made();
+  two.findings.push_back(two.findings.front());
+  CHECK_THAT(programme_page(two), Catch::Contains("findings, which were retested and closed."));
+  two.findings.back().state = FindingState::Overdue;
+  CHECK_THAT(programme_page(two), Catch::Contains("of which 1 was retested and closed."));
+  year.replace("    retested_in: autumn.tar\n", "");
+  CHECK_THAT(programme_page(year.made()),
+             Catch::Contains("which is still open.") && !Catch::Contains("retested and closed"));
+}
+
+TEST_CASE("backticks in a programme's limits and concerns become code, which stays text") {
+  Programme made = Year().made();
+  made.limits.emplace_back("first\nadd `<img>`");
+  made.add(Gravity::Missing, "", "list `<script>`");
+  CHECK_THAT(programme_page(made), Catch::Contains("<li>first add <code>&lt;img&gt;</code></li>") &&
+                                       Catch::Contains("list <code>&lt;script&gt;</code></li>") &&
+                                       !Catch::Contains("`"));
+}
+
 TEST_CASE("a wrong programme.yaml is refused with its line and what to write") {
   refuse("recovery_objective_s: 10", "recovery_objective_s: soon", 9, "must be a number");
   refuse("recovery_objective_s: 10", "recovery_objectiv_s: 10", 9, "unknown key");

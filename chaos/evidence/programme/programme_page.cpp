@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "chaos/base/html/markup.h"
 #include "chaos/base/html/page.h"
 #include "chaos/base/text/xml_text.h"
 #include "chaos/evidence/programme/programme.h"
@@ -26,6 +27,12 @@ std::string breakable(const std::string& raw) {
     if (length > kLongestWord) return "<span class=\"long\">" + xml_text(raw) + "</span>";
   }
   return xml_text(raw);
+}
+
+// Sets `this` as code. What people wrote in programme.yaml may have several lines.
+std::string sentence_html(std::string raw) {
+  std::ranges::replace(raw, '\n', ' ');
+  return html::prose(raw);
 }
 
 std::string cell(const std::string& raw, bool bad = false) {
@@ -89,6 +96,18 @@ std::string strength_of(const Programme& programme) {
               : " This report has " + counted(programme.limits.size(), "limit") + ".");
 }
 
+// "2 recorded findings, of which 1 was retested and closed"
+std::string recorded_findings(const Programme& programme) {
+  const std::size_t all = programme.findings.size();
+  const auto closed = static_cast<std::size_t>(
+      std::ranges::count(programme.findings, FindingState::Retested, &FindingRow::state));
+  const std::string recorded = counted(all, "recorded finding");
+  if (all == 0) return recorded;
+  if (closed == 0) return recorded + (all == 1 ? ", which is" : ", which are") + " still open";
+  return recorded + (closed == all ? ", which" : ", of which " + std::to_string(closed)) +
+         (closed == 1 ? " was" : " were") + " retested and closed";
+}
+
 html::FirstScreen first_screen(const Programme& programme) {
   const auto failed = static_cast<std::size_t>(
       std::ranges::count(programme.tests, judge::VerdictKind::Fail, &TestRow::verdict));
@@ -96,11 +115,12 @@ html::FirstScreen first_screen(const Programme& programme) {
       .tone = html::Tone::Pass,
       .result = "no action",
       .happened = std::to_string(failed) + " of " + counted(programme.tests.size(), "test") +
-                  " failed, with " + counted(programme.findings.size(), "recorded finding") + ".",
+                  " failed, with " + recorded_findings(programme) + ".",
       .strength = strength_of(programme),
       .next = programme.limits.empty()
                   ? "Nothing: every service was tested in time and met its objective."
-                  : "Nothing in the bundles that were given, within the limits below."};
+                  : "These tests call for no action. Read the limits below: they say what this "
+                    "report could not check."};
   if (programme.concerns.empty()) return out;
   const bool acts = programme.count(Gravity::Finding) > 0;
   const Concern& first =
@@ -121,7 +141,9 @@ class Page {
     concerns();
     if (!p_.limits.empty()) {
       begin_section("Limits of this report", false);
-      body() += "<ul>" + items(p_.limits) + "</ul>\n";
+      body() += "<ul>";
+      for (const std::string& limit : p_.limits) body() += html::tag("li", sentence_html(limit));
+      body() += "</ul>\n";
     }
     begin_section("Timeline", false);
     body() += timeline_html(p_);
@@ -167,7 +189,7 @@ class Page {
       body() += "<li><strong>" +
                 std::string(concern.gravity == Gravity::Finding ? "Finding" : "Not shown") +
                 "</strong> " + (concern.service.empty() ? "" : xml_text(concern.service) + ": ") +
-                xml_text(concern.what) + "</li>\n";
+                sentence_html(concern.what) + "</li>\n";
     body() += "</ul>\n";
   }
 
