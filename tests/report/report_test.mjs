@@ -115,7 +115,8 @@ async function legends_stand_apart(page, size) {
       const {right} = figure.querySelector(".chart").getBoundingClientRect();
       const top = Math.min(...legend.map((box) => box.top));
       const bottom = Math.max(...legend.map((box) => box.bottom));
-      return {legend: legend.length, words: words.size,
+      const gap = figure.querySelector("figcaption").getBoundingClientRect().top - bottom;
+      return {gap, legend: legend.length, words: words.size,
               within: legend.every((box) => box.right <= right + 1),
               whole: bottom <= figure.querySelector(".chart").getBoundingClientRect().bottom + 1,
               covered: boxes.filter((box) => !legend.includes(box) && box.bottom > top + 1)
@@ -124,6 +125,8 @@ async function legends_stand_apart(page, size) {
     check(`${size.width} px: the legend of ${name} leaves the chart alone`,
           found.legend === found.words && found.within && found.whole && found.covered.length === 0,
           JSON.stringify(found));
+    check(`${size.width} px: the legend of ${name} is clear of the caption`, found.gap >= 8,
+          `${found.gap} px`);
     await figures.nth(i).screenshot({path: `${folder}/${name}-${size.width}.png`});
   }
 }
@@ -136,6 +139,13 @@ async function phone(browser) {
   await page.screenshot({path: `${folder}/phone.png`});
   await unfold(page);
   await legends_stand_apart(page, size);
+  if (await is_of_a_run(page)) {
+    const unbroken = (await page.locator(".verdict dd, .story td:nth-child(3)").evaluateAll(
+        (all) => all.flatMap((one) => [...one.childNodes])
+            .filter((node) => node.nodeName === "#text").map((node) => node.data)))
+        .filter((text) => /(\.[a-z][\w-]*){2}/.test(text));
+    check("on a phone: a point's name can break at its dots", unbroken.length === 0, `${unbroken}`);
+  }
   const wide = await page.evaluate(() => document.documentElement.scrollWidth);
   check("on a phone: the page is no wider than the screen", wide <= size.width, `${wide} px`);
   await page.setViewportSize({width: 844, height: 390});  // turned

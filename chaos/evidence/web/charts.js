@@ -29,7 +29,7 @@ const NARROW_PX = 600;  // a phone's
 
 // Names below a chart, and how much room they take there: as many rows as the chart is narrow. Where
 // the SVG is made nobody can measure text, so a letter counts as wide as it is in any usual font.
-const LETTER_PX = 7.2, LEGEND_ROW_PX = 14, SIGN_PX = 20;
+const LETTER_PX = 7.2, LEGEND_ROW_PX = 14, SIGN_PX = 20, CAPTION_GAP_PX = 8;
 function legendOf(series, width) {
   const gap = width < NARROW_PX ? 10 : 22;
   const names = [...new Set(series.map((one) => one.name).filter((name) => name !== undefined))];
@@ -42,8 +42,8 @@ function legendOf(series, width) {
     }
     used += (used > 0 ? gap : 0) + size;
   }
-  return {room: (rows - 1) * (LEGEND_ROW_PX + gap),
-          legend: {bottom: 0, itemGap: gap, itemWidth: 14, itemHeight: 9, data: names,
+  return {room: (rows - 1) * (LEGEND_ROW_PX + gap) + CAPTION_GAP_PX,
+          legend: {bottom: CAPTION_GAP_PX, itemGap: gap, itemWidth: 14, itemHeight: 9, data: names,
                    textStyle: {color: INK, fontSize: 12}}};
 }
 
@@ -215,6 +215,13 @@ const middleOf = (data, row) => row[0] * 1000 + rowSeconds(data) * 500;
 // By the time of the answer, so that an outage is a gap.
 const rates = (data) => data.latency.answered.map((row) => [middleOf(data, row), row[1] / rowSeconds(data)]);
 
+// A row is drawn at its middle, which may be after the end of the run.
+function rowAxis(data, index, more) {
+  const ends = [...data.latency.answered, ...data.latency.seconds]
+      .map((row) => (row[0] + rowSeconds(data)) * 1000);
+  return timeAxis(data, index, {max: Math.max(Math.ceil(data.duration_ms), ...ends), ...more});
+}
+
 // From each fault until it was over. One that lasted no time, such as a lost message, is a line.
 function faultBands(data) {
   const end = (fault) => fault.ready_ms ?? (fault.of_message ? fault.sent_ms : data.duration_ms);
@@ -226,10 +233,11 @@ function faultBands(data) {
 // Operations by the second, with the faults above them.
 function overview(data, size) {
   const struck = data.faults.filter((fault) => fault.fired && fault.sent_ms !== null);
+  const others = struck.some((fault) => fault.kills) ? "other faults" : "faults";
   const series = [
     {type: "bar", name: `${data.labels.operations} ${data.labels.done} per second`, itemStyle: {color: "#56b4e9"}, barMaxWidth: 40,
      data: rates(data), markArea: faultBands(data)},
-    ...[[true, "kills"], [false, "other faults"]].map(([kills, name]) => ({
+    ...[[true, "kills"], [false, others]].map(([kills, name]) => ({
       type: "scatter", name, yAxisIndex: 1, symbolSize: 10, itemStyle: {color: BAD}, z: 5,
       symbol: kills ? SIGNAL_SHAPES.SIGKILL : OTHER_SHAPE,
       data: struck.filter((fault) => fault.kills === kills)
@@ -251,7 +259,7 @@ function overview(data, size) {
             `${mark.data.text}<br>${mark.data.rec}`},
     grid: [{left: 44, right: 24, top: 32, bottom: 48 + room},
            {left: 44, right: 24, top: 4, height: 24}],
-    xAxis: [timeAxis(data, 0, {}), timeAxis(data, 1, {show: false})],
+    xAxis: [rowAxis(data, 0, {}), rowAxis(data, 1, {show: false})],
     yAxis: [{type: "value", minInterval: 1, axisLabel: {color: FAINT, hideOverlap: true},
              splitLine: {lineStyle: {color: GRID}}},
             {type: "value", gridIndex: 1, min: 0, max: 1, show: false}],
@@ -339,7 +347,7 @@ function pace(data, size) {
     tooltip: {trigger: "axis"},
     grid: [{left: 62, right: 28, top: 34, height: 182},
            {left: 62, right: 28, bottom: 62 + room, height: 68}],
-    xAxis: [timeAxis(data, 0, {axisLabel: {show: false}}), timeAxis(data, 1, {})],
+    xAxis: [rowAxis(data, 0, {axisLabel: {show: false}}), rowAxis(data, 1, {})],
     yAxis: [{type: "log", gridIndex: 0, name: "ms (log)", axisLabel: {color: FAINT},
              nameTextStyle: {color: INK}, splitLine: {lineStyle: {color: GRID}}},
             {type: "value", gridIndex: 1, axisLabel: {color: FAINT, hideOverlap: true},
@@ -411,7 +419,7 @@ function heat(data, size) {
   };
 }
 
-// `height` is of a chart whose legend has one row.
+// `height` is of a chart whose legend has one row, without the gap below it.
 const charts = {
   overview: {option: overview, height: () => 190},
   matrix: {option: heat, height: (data) => 76 + 16 * data.attached.matrix.rows.length},

@@ -74,12 +74,16 @@ function stayedAway(data) {
       .map((fault) => `${fault.victim} (${fault.signal}, recovery: ${fault.recover})`);
 }
 
+// A point's name, such as node.send.before, may be wider than a phone: a line may end at its dots.
+const breakable = (html) =>
+    html.replace(/(?:\.[a-z][\w-]*){2,}/gi, (name) => name.replaceAll(".", ".<wbr>"));
+
 // Escapes a text, sets `code` as code, and shortens hashes and addresses to a tooltip.
 function withCode(text) {
   const coded = (part) => part.startsWith("`") ? code(part.slice(1, -1)) :
       `<code title="${part}">${part.replace(/^(\w{12})\w+/, "$1…")}</code>`;
   return String(text ?? "").split(/(`[^`]+`|\bbcrt1[0-9a-z]{20,}|\b[0-9a-f]{32,}(?::\d+)?\b)/)
-      .map((part, i) => i % 2 === 0 ? escape(part) : coded(part)).join("");
+      .map((part, i) => i % 2 === 0 ? breakable(escape(part)) : coded(part)).join("");
 }
 
 // The timeline of each operation that went wrong. The first is unfolded, and its remedy is above.
@@ -119,8 +123,8 @@ function firstScreen(data, tools) {
       stories(data) +
       chart("overview", tools, `${capital(data.labels.operations)} in each second of the run, and ${
                 counted(data.faults.length, "fault")}; the fault log below lists each`,
-            `${capital(data.labels.operations)} by the second in which they were ${data.labels.done}. A shaded band ` +
-            "lasts from a fault until it was over.") +
+            `${capital(data.labels.operations)} of the load, by the second in which they were ${
+                data.labels.done}. A shaded band lasts from a fault until it was over.`) +
       condensed(data);
 }
 
