@@ -281,16 +281,20 @@ async function end(views) {
   }
   check("a viewer has the same first screen as an operator", told.size === 1, [...told].join("; "));
   const {page} = views[0];
+  const id = new URL(page.url()).hash.split("/").at(-1);
+  const began = readFileSync(join(runs, id, "events.ndjson"), "utf8").trim().split("\n")
+                    .map((line) => JSON.parse(line))
+                    .find(({event, name}) => event === "phase" && name === "undisturbed");
   // Back into the first loss, by the keyboard.
-  const lost = await page.evaluate(async () => {
-    const id = location.hash.split("/").at(-1);
+  const [lost, load_t_us] = await page.evaluate(async (id) => {
     let run = {};
     while (!run.read?.whole)  // the server may be reading its records anew
       run = await (await fetch(`/v1/runs/${id}`)).json();
     const [, , , from, to] =
         run.absences.find(([, name, how]) => name.startsWith("signer") && how === "away");
-    return Math.round((from + to) / 2 / run.now_ms * 1000);
-  });
+    return [Math.round((from + to) / 2 / run.now_ms * 1000), run.load_t_us];
+  }, id);
+  check("the page knows the microsecond at which the load began", load_t_us === began.t_us);
   await page.getByLabel("Moment shown").fill(`${lost}`);
   await page.locator("output.back").waitFor();
   await level(page, "go", ["bad"]);
@@ -344,6 +348,15 @@ async function exploration(views, link) {
     await first_screen(view, "a finished exploration", ".result.good");
     await look(view, "exploration", ".result", 1);
     await accessible(view, "an exploration");
+    const text = await view.page.locator("main").innerText();
+    check(`${view.size}: it says once what a cell is`,
+          text.match(/A cell is|cells, each one fault/g)?.length === 1, text);
+    await view.page.goto(`${link.origin}/#/runs`);
+    await view.page.getByRole("region", {name: "Explorations"}).waitFor();
+    const hidden = await view.page.locator(".scroll").evaluateAll(
+        (all) => all.map((one) => one.scrollWidth - one.clientWidth));
+    check(`${view.size}: neither list is cut off`, `${hidden}` === "0,0", `${hidden} px`);
+    await view.page.goto(`${link.origin}/#/exploration/exploration-pass`);
   }
   writeFileSync(file, JSON.stringify({...JSON.parse(readFileSync(file, "utf8")), ending: ""}));
   for (const view of views) {

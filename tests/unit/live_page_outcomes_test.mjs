@@ -5,9 +5,10 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
 
-import {unbroken} from "../../chaos/view/serve/web/chart.js";
+import {Drawing, unbroken} from "../../chaos/view/serve/web/chart.js";
 import {alignedPoints, differences} from "../../chaos/view/serve/web/compare.js";
-import {explorationOutcome, outcomeOf, resultOf, tally, whyOf} from
+import {stepTime} from "../../chaos/view/serve/web/moment.js";
+import {explorationOutcome, openingOf, outcomeOf, resultOf, tally, whyOf} from
     "../../chaos/view/serve/web/outcomes.js";
 
 const ended = (verdict, rest = {}) =>
@@ -144,4 +145,23 @@ test("an exploration shows a violation at once, and a pass only when it has ende
            ["finished", "pass", "pass"], ["finished", "inconclusive", "inconclusive"],
            ["unreadable", undefined, "no verdict"]])
     assert.equal(explorationOutcome({state, verdict}).word, word);
+});
+
+test("the page of an exploration opens with the same word as that of a run", () => {
+  const opening = (state, verdict) => openingOf(explorationOutcome({state, verdict}));
+  assert.deepEqual(
+      [opening("finished", "fail"), opening("finished", "pass"), opening("live", "pass")],
+      ["Failed", "Passed", "Running"]);
+});
+
+test("a step's time counts from the microsecond at which the load began, as in the report", () => {
+  const run = {begin_t_us: 1_000_000, load_t_us: 3_000_900, phases: [["undisturbed", 2000]]};
+  assert.deepEqual([stepTime(run, 7_444_349), stepTime(run, null)], ["4.443 s", ""]);
+});
+
+test("the chart of a run that has ended has its last bucket, however short", () => {
+  const series = {first: 0, width_ms: 1000, buckets: [[4], [3]]};
+  const rows = (state) => Drawing.prototype.rows.call(
+      {from: 0, to: 1255, run: {state, now_ms: 1255, recent: series, series}});
+  assert.deepEqual([rows("finished").length, rows("live").length], [2, 1]);
 });

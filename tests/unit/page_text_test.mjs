@@ -1,4 +1,4 @@
-// Direction overrides in a service's text, on the report and on the live page, without a browser.
+// The text and the charts of the report, and the text of the live page, without a browser.
 import assert from "node:assert/strict";
 import {readFileSync} from "node:fs";
 import {test} from "node:test";
@@ -7,9 +7,13 @@ import {element, firstScreen, say} from "../../chaos/view/serve/web/dom.js";
 
 const OVERRIDDEN = "a\u202eb\\\u2067", SHOWN = "a\\u202eb\\\\u2067";
 
-test("the report's data has each override as an escape, in keys too", async () => {
+function charts() {
   const source = readFileSync(new URL("../../chaos/evidence/web/charts.js", import.meta.url));
-  const {shownData} = await import(`data:text/javascript;base64,${source.toString("base64")}`);
+  return import(`data:text/javascript;base64,${source.toString("base64")}`);
+}
+
+test("the report's data has each override as an escape, in keys too", async () => {
+  const {shownData} = await charts();
   assert.deepEqual(shownData(JSON.stringify({[OVERRIDDEN]: [OVERRIDDEN]})), {[SHOWN]: [SHOWN]});
   assert.deepEqual(shownData('["\\u202e", "\u05e9"]'), ["\\u202e", "\u05e9"]);
 });
@@ -35,4 +39,22 @@ test("the sentences of a first screen stay text, and only backticks make an elem
   assert.deepEqual(
       list.children.filter(({tag}) => tag === "dd").map(flat),
       [["dd", "<img src=x>"], ["dd", SHOWN], ["dd", "Run ", ["code", "<b>"], "."]]);
+  const point = firstScreen({happened: "At node.send.before. 0.5 BTC", strength: "", next: ""});
+  assert.deepEqual(
+      flat(point.children[1]), ["dd", "At node.", ["wbr"], "send.", ["wbr"], "before. 0.5 BTC"]);
+});
+
+test("the report's time axes include the last bar, and only kills make other faults", async () => {
+  const {drawn} = await charts();
+  const pause = {fired: true, kills: false, sent_ms: 1100, ready_ms: 1600};
+  const data = (faults, row_s) => ({
+    duration_ms: 3255, labels: {}, stories: [], faults,
+    latency: {row_s, answered: [[0, 4], [3, 3]], seconds: [[0, 7, 1, 2, 2]]}
+  });
+  const ends = (name, row_s) => drawn(name, data([], row_s), 390).option.xAxis.map(({max}) => max);
+  for (const name of ["overview", "pace"])
+    assert.deepEqual([ends(name), ends(name, 3)], [[4000, 4000], [6000, 6000]]);
+  const legend = (faults) => drawn("overview", data(faults), 390).option.legend.data.slice(1);
+  assert.deepEqual(legend([pause]), ["faults"]);
+  assert.deepEqual(legend([pause, {...pause, kills: true}]), ["kills", "other faults"]);
 });

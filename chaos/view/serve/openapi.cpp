@@ -46,6 +46,7 @@ constexpr std::pair<const char*, const char*> kRunFields[] = {
     {"now_ms", "The run's clock"},
     {"heard_ms", "When the tool, the clients and the daemons last wrote"},
     {"begin_t_us", "`t_us` of the first record"},
+    {"load_t_us", "`t_us` at which the load began, or null before that"},
     {"processes", "The state of each process"},
     {"absences", "The newest 4096 outages, as `[id, name, standing, from, to, why]`"},
     {"planned_absences", "The ids of the planned outages"},

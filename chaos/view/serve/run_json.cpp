@@ -214,6 +214,7 @@ Json WatchedRun::facts_json(Instant now) const {
   const bool live = state_ == RunState::Live && p.begin_us() > 0;
   const std::int64_t now_us = live ? now.us - p.begin_us() : p.last_us();
   const bool sees_sent = std::count(outline_.steps.begin(), outline_.steps.end(), "sent") > 0;
+  const std::optional<std::int64_t> load_us = p.load_begin_us();
   const auto usual = p.usual_per_s(sees_sent ? PaymentStep::Sent : PaymentStep::Accepted);
   return {{"id", dir_.filename().string()},
           {"state", run_state_name(state_)},
@@ -221,6 +222,7 @@ Json WatchedRun::facts_json(Instant now) const {
           {"begin_unix_ms", ms_or_null(p.begin_wall_us())},
           {"now_ms", ms(now_us)},
           {"begin_t_us", p.begin_us()},
+          {"load_t_us", or_null(load_us.has_value(), p.begin_us() + load_us.value_or(0))},
           {"schedule", schedule_json(now_us)},
           {"last_ms", ms(p.last_us())},
           {"read", read_json()},

@@ -101,9 +101,14 @@ class Drawing extends Sheet {
         recent.buckets.length > 0 && recent.first * 1000 <= Math.max(0, this.from) + 1000 ? recent :
                                                                                             series;
     this.width_ms = width_ms;
+    // A bucket that is still filling waits until its middle, which a run may end before.
+    const end = Math.min(this.to, this.run.now_ms) + (this.run.state === "live" ? 0 : width_ms / 2);
     return buckets.map((bucket, i) => [(first + i + 0.5) * width_ms, bucket])
-        .filter(([ms]) => ms >= this.from - width_ms && ms <= Math.min(this.to, this.run.now_ms));
+        .filter(([ms]) => ms >= this.from - width_ms && ms <= end);
   }
+
+  // As x(), but a time outside the picture is at its edge.
+  within(ms) { return this.x(Math.min(Math.max(ms, this.from), this.to)); }
 
   // A title above its ground, and the two ends of the scale beside it.
   frame(top, height, title, most, words) {
@@ -130,12 +135,12 @@ function drawFlow(d, top, rows) {
   const base = top + HEIGHTS.flow;
   d.pen.fillStyle = d.colour.flow;
   for (const [ms, bucket] of rows) {
-    const x = d.x(ms - d.width_ms / 2), to = d.x(ms + d.width_ms / 2);
+    const x = d.x(ms - d.width_ms / 2), to = d.within(ms + d.width_ms / 2);
     const left = Math.max(x, d.room.left), height = base - y(a_second(bucket[moved]));
     d.pen.fillRect(left, base - height, Math.max(to - left - (to - x > 4 ? 1 : 0), 0.5), height);
   }
   d.stroke(
-      rows.map(([ms, bucket]) => [Math.max(d.x(ms), d.room.left), y(a_second(bucket[ASKED]))]),
+      rows.map(([ms, bucket]) => [d.within(ms), y(a_second(bucket[ASKED]))]),
       d.colour.ink, {dash: [4, 3], width: 1.2});
 }
 
@@ -149,7 +154,7 @@ function drawWaits(d, top, rows) {
   const y = d.frame(top, HEIGHTS.waits, "Latency (p99)", 1, scale);
   const at = (ms) => y(height(ms));
   const point = ([ms, bucket]) =>
-      [Math.max(d.x(ms), d.room.left), bucket[P99] === null ? null : at(bucket[P99])];
+      [d.within(ms), bucket[P99] === null ? null : at(bucket[P99])];
   d.stroke(rows.map(point), d.colour.ink);
   if (usual === null) return;
   d.stroke(
@@ -264,4 +269,4 @@ function drawRun(canvas, run, {from, to, cursor}) {
   };
 }
 
-export {Sheet, drawRun, niceStep, unbroken};
+export {Drawing, Sheet, drawRun, niceStep, unbroken};

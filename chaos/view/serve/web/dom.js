@@ -32,9 +32,13 @@ const failure = (words) => element("p", {class: "notice bad"}, words);
 const runAddress = (id) => `#/run/${encodeURIComponent(id)}`;
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
+// A point's name, such as node.send.before, may be wider than a phone: a line may end at its dots.
+const breakable = (text) => text.split(/(?<=\w\.)(?=[a-z])/i)
+                                .flatMap((part, i) => i === 0 ? [part] : [element("wbr"), part]);
+
 // Shortens hashes, and sets `this` as code.
-const prose = (text) => shortHashes(text).split(/`([^`]+)`/)
-                            .map((part, i) => i % 2 === 0 ? part : element("code", {}, part));
+const prose = (text) => shortHashes(text).split(/`([^`]+)`/).flatMap(
+    (part, i) => i % 2 === 0 ? breakable(part) : element("code", {}, breakable(part)));
 
 const FIRST_QUESTIONS = {
   happened: "What happened",
@@ -87,13 +91,15 @@ const post = (path, body = {}) => ask(path, {method: "POST", body: JSON.stringif
 const slowly = (request) => navigator.locks?.request("slow-request", request) ?? request();
 const pathOf = (...parts) => `/v1/${parts.map(encodeURIComponent).join("/")}`;
 
-function table(caption, heads, rows) {
+// `stacked`: on a phone each row is a block, in which every value follows its heading.
+function table(caption, heads, rows, {stacked = false} = {}) {
   const head = (words) => element("th", {scope: "col"}, words);
-  const cell = (one, i) => i === 0 ? element("th", {scope: "row"}, one) : element("td", {}, one);
+  const cell = (one, i) => i === 0 ? element("th", {scope: "row"}, one) :
+                                     element("td", {"data-head": stacked && heads[i]}, one);
   return element(
       "div", {class: "scroll", tabindex: "0", role: "region", "aria-label": caption},
       element(
-          "table", {}, element("caption", {}, caption),
+          "table", {class: stacked && "stacked"}, element("caption", {}, caption),
           element("thead", {}, element("tr", {}, heads.map(head))),
           element("tbody", {}, rows.map((row) => element("tr", {}, row.map(cell))))));
 }
@@ -128,5 +134,6 @@ function badge(run, outcome = outcomeOf) {
 const wallTime = (time) =>
     new Date(time).toLocaleString([], {dateStyle: "medium", timeStyle: "short"});
 
-export {ask, badge, button, confirmed, element, failure, firstScreen, list, notify, pathOf, post,
-        prose, quiet, runAddress, say, sleep, slowly, stopConfirmed, table, visible, wallTime};
+export {ask, badge, breakable, button, confirmed, element, failure, firstScreen, list, notify,
+        pathOf, post, prose, quiet, runAddress, say, sleep, slowly, stopConfirmed, table, visible,
+        wallTime};

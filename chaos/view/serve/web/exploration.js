@@ -2,11 +2,11 @@
 //
 // Invariant: the sentences and the grid are the server's, which the terminal and the report share.
 // The page follows explore.json, which changes after each run.
-import {ask, badge, button, element, firstScreen, list, pathOf, prose, quiet, runAddress, say,
-        table} from "./dom.js";
+import {ask, badge, breakable, button, element, firstScreen, list, pathOf, prose, quiet, runAddress,
+        say, table} from "./dom.js";
 import {Polled} from "./lists.js";
-import {capital, span} from "./moment.js";
-import {explorationOutcome} from "./outcomes.js";
+import {span} from "./moment.js";
+import {explorationOutcome, openingOf} from "./outcomes.js";
 import {maySee} from "./rules.js";
 
 const LOOKS = {
@@ -18,7 +18,10 @@ const LOOKS = {
   "violated": {level: "bad", sign: "✕"}
 };
 
-const TERMS = "A cell is one planned fault. It has held if the system survived it.";
+// A first screen with a verdict says itself what a cell is.
+const hasVerdict = ({state, verdict}) => state === "finished" || verdict === "fail";
+const CELL = "A cell is one fault at one point. ";
+const TERMS = "A cell has held if the system survived its fault.";
 const UNCHECKED = "This page shows the results that the exploration stored. To check them again, " +
     "run roulette bundle on its folder, and then roulette verify.";
 
@@ -32,10 +35,10 @@ function progressOf({state, cells = []}) {
 
 // One that cannot be read has no first screen. `latest` is the element for its latest fault.
 function resultTile(exploration, latest) {
-  const {level, word} = explorationOutcome(exploration);
+  const outcome = explorationOutcome(exploration);
   const {first_screen, summary, current_run} = exploration;
   return element(
-      "section", {class: `tile result ${level}`}, element("h2", {}, capital(word)),
+      "section", {class: `tile result ${outcome.level}`}, element("h2", {}, openingOf(outcome)),
       first_screen ? firstScreen(first_screen) : element("p", {}, element("strong", {}, summary)),
       progressOf(exploration),
       element("span", {class: "detail"}, latest, runLink(current_run, "Watch the current run")));
@@ -84,7 +87,7 @@ function gridTable(exploration) {
   if (rows.length === 0) return [];
   const heads = columns.map((column) => element("span", {}, column));
   const line = ({point, squares}) => [
-    point.split(/(?<=\.)/).flatMap((part) => [part, element("wbr")]),
+    breakable(point),
     ...columns.map(
         (column) => squareButton(exploration, point, squares.find((one) => one.column === column)))
   ];
@@ -104,7 +107,7 @@ function gridElements(exploration) {
       ]);
   return [
     element("h2", {}, "What was tried"),
-    quiet("A cell is one fault at one point. Select a square to see its cells and their runs."),
+    quiet(`${hasVerdict(exploration) ? "" : CELL}Select a square to see its cells and their runs.`),
     squares(legend), ...gridTable(exploration),
     ...exploration.without_point.flatMap((row) => [
       element("h3", {}, row.point),
@@ -118,9 +121,8 @@ function runsTable(exploration) {
     runLink(id, `Run ${i + 1}`) ?? `Run ${i + 1}`, badge({state, verdict}), purpose, String(cells),
     span(took_s * 1000), prose(summary)
   ]);
-  return rows.length === 0 ?
-      [] :
-      [table("Runs, in order", ["Run", "Result", "Purpose", "Cells", "Duration", "Summary"], rows)];
+  const heads = ["Run", "Result", "Purpose", "Cells", "Duration", "Summary"];
+  return rows.length === 0 ? [] : [table("Runs, in order", heads, rows, {stacked: true})];
 }
 
 function detailsOf(exploration) {
@@ -148,7 +150,7 @@ class ExplorationView extends Polled {
     say(this.heading, exploration.title || exploration.id);
     this.body.replaceChildren(
         resultTile(exploration, this.latest),
-        exploration.state === "finished" || exploration.verdict === "fail" ? quiet(TERMS) : "",
+        hasVerdict(exploration) ? quiet(TERMS) : "",
         ...(exploration.state === "unreadable" ? [] : detailsOf(exploration)));
   }
 }

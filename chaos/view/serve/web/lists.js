@@ -57,7 +57,7 @@ function explorationTable({explorations, left_out}) {
     badge(one, explorationOutcome), wallTime(one.changed_s * 1000), one.summary
   ]);
   return [
-    table("Explorations", ["Exploration", "Result", "Updated", "Summary"], rows),
+    table("Explorations", ["Exploration", "Result", "Updated", "Summary"], rows, {stacked: true}),
     left_out > 0 ? element("p", {}, `${left_out} older explorations are not shown.`) : ""
   ];
 }
@@ -85,7 +85,7 @@ class RunsView extends Polled {
         table(
             "Newest first",
             ["Run", "Result", "Started", "Completed", "Faults confirmed", "p99 with faults",
-             "Reason"], rows),
+             "Reason"], rows, {stacked: true}),
         left_out > 0 ? element("p", {}, `${left_out} older runs are not shown.`) : "",
         quiet(AS_STORED));
   }

@@ -31,6 +31,13 @@ const healthAt = (run, ms) => run.health.findLast((one) => one.since_ms <= ms) ?
 // Where the time axis has its 0, as in the report: at the start of the load.
 const loadStart = (run) => run.phases.find(([name]) => name === "undisturbed")?.[1] ?? 0;
 
+// A record's time since the load began. Divided in two steps as in the report, to round alike.
+function stepTime(run, t_us) {
+  if (t_us === null) return "";
+  const ms = (t_us - (run.load_t_us ?? run.begin_t_us)) / 1000;
+  return `${(ms / 1000).toFixed(3)} s`;
+}
+
 // Every period in which a process was not up. `planned`: a fault of the schedule caused it.
 function absencesOf(run) {
   const planned = new Set(run.planned_absences);
@@ -299,4 +306,4 @@ function progressAt(run, ms, live, silent_ms) {
 
 export {ASKED, P99, SENT, absencesOf, answersAt, capital, clock, healthAt, isMember, loadStart,
         momentAt, number, percent, plural, progressStep, quorumOf, role, scheduleSentence,
-        shortHashes, span};
+        shortHashes, span, stepTime};

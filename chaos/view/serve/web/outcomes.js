@@ -2,7 +2,7 @@
 //
 // Invariant: functions of what the server lists of a run, without DOM, clock or network. A run
 // whose verdict is missing or cannot be read is never shown as one that passed.
-import {number, plural, shortHashes} from "./moment.js";
+import {capital, number, plural, shortHashes} from "./moment.js";
 
 const OUTCOMES = {
   live: {level: "good", sign: "…", word: "running"},
@@ -80,6 +80,8 @@ function tally(runs) {
 }
 
 const OPENINGS = {pass: "Passed", fail: "Failed", inconclusive: "Inconclusive"};
+// The heading of an outcome's page, in the same word for a run and for an exploration.
+const openingOf = ({word}) => OPENINGS[word] ?? capital(word);
 const CHECKING = {
   level: "unknown",
   word: "Checking",
@@ -125,4 +127,4 @@ function resultOf(run, verdict, screen) {
   };
 }
 
-export {explorationOutcome, nameOf, outcomeOf, resultOf, tally, whyOf};
+export {explorationOutcome, nameOf, openingOf, outcomeOf, resultOf, tally, whyOf};

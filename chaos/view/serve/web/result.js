@@ -3,8 +3,8 @@
 //
 // Invariant: the result is never better than that of verdict.json. Hashes and addresses are
 // shortened; the report and the records have them in full.
-import {element, firstScreen, list, quiet, table} from "./dom.js";
-import {loadStart, plural, shortHashes, span} from "./moment.js";
+import {breakable, element, firstScreen, list, quiet, table} from "./dom.js";
+import {plural, shortHashes, span, stepTime} from "./moment.js";
 import {resultOf} from "./outcomes.js";
 import {TERMS} from "./terms.js";  // the report's file, which the server has built in
 
@@ -15,11 +15,9 @@ const section = (heading, lines) =>
 
 function timeline(run, steps) {
   if (steps.length === 0) return [];
-  const zero_us = run.begin_t_us + loadStart(run) * 1000;
-  const time = (t_us) => t_us === null ? "" : `${((t_us - zero_us) / 1e6).toFixed(3)} s`;
   const rows = steps.slice(0, STEPS_SHOWN).map(({t_us, process, text}) => element(
-      "li", {}, element("time", {}, time(t_us)),
-      element("span", {}, element("b", {}, process), ` ${shortHashes(text)}`)));
+      "li", {}, element("time", {}, stepTime(run, t_us)),
+      element("span", {}, element("b", {}, process), breakable(` ${shortHashes(text)}`))));
   const more = steps.length > STEPS_SHOWN ? `, first ${STEPS_SHOWN} of ${steps.length} steps` : "";
   return [
     element("h2", {}, `Timeline of the first failure${more}`),
