@@ -272,10 +272,12 @@ class Payout(unittest.TestCase):
         missing = self.tool("run", path, "--dry-run")
         self.assertEqual(missing.returncode, 2, missing.stdout)
         self.assertIn("part payout: ", missing.stderr)
+        self.assertNotIn("found no problem", missing.stderr)
         self.start_service("careful")
         before, blocks = self.service(), self.node.call("getblockcount")
         done = self.tool("run", path, "--dry-run")
         self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(done.stderr.splitlines()[-1], "the dry run found no problem")
         (pid,) = before
         self.assertIn(f"part payout: process {pid} of user {os.getuid()}, {PYTHON}\n", done.stdout)
         self.assertIn(f"regtest at http://127.0.0.1:{self.rpc_port}, block {blocks}", done.stdout)

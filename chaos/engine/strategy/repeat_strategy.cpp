@@ -337,6 +337,7 @@ Result<int> run_command(const RunOptions& options) {
       if (const Status found = dry_run(experiment, options); !found)
         code = gravest(code, report_error(found.error()));
     }
+    if (code == kExitPass) std::cerr << "the dry run found no problem\n";
     return code;
   }
   Repeat repeat(experiments, *baselines, options);

@@ -451,8 +451,10 @@ Result<int> explore_command(const ExploreOptions& options) {
   if (!explored->faults.empty())
     std::cerr << "note: the `faults` of the file are not used; `explore` plans its own\n";
   if (options.dry_run) {
-    const Status ready = explore_dry_run(*explored, *scope, options);
-    return ready ? Result<int>(kExitPass) : ready.error();
+    if (const Status ready = explore_dry_run(*explored, *scope, options); !ready)
+      return ready.error();
+    std::cerr << "the dry run found no problem\n";
+    return kExitPass;
   }
   Result<std::vector<fs::path>> written = std::vector<fs::path>();
   if (options.copies) written = prepare_copies(*explored, *scope, *options.copies);
