@@ -13,7 +13,8 @@ python=$folder/lib/roulette/python/bin/python3
 licences=$folder/share/doc/quorum-roulette/licences
 [ -z "$(command -v python3)" ]
 ls "$licences"/{libc6,unstable/bitcoin-knots,unstable/etcd-server} "$licences/../docs/README.md" \
-  "$folder"/share/roulette/{live-page/index.html,report/render.mjs}
+  "$licences/../docs/schemas/experiment.schema.json" \
+  "$folder"/share/roulette/{controls.json,live-page/index.html,report/render.mjs}
 
 # Neither the user's library path nor the archive's reaches the other side.
 LD_LIBRARY_PATH=$(echo /usr/lib/*-linux-gnu) roulette doctor --runs runs

@@ -25,7 +25,7 @@ endif()
 
 install(PROGRAMS tools/fetch-deps tools/deps_manifest.py tools/verify_bundle.py
   DESTINATION ${shipped})
-install(FILES tools/debian_suite.sh DESTINATION ${shipped})
+install(FILES tools/debian_suite.sh chaos/evidence/controls.json DESTINATION ${shipped})
 install(DIRECTORY chaos/experiments docs/schemas DESTINATION ${shipped}
   PATTERN __pycache__ EXCLUDE PATTERN node_modules EXCLUDE PATTERN runs EXCLUDE)
 install(FILES chaos/evidence/web/charts.js chaos/evidence/web/live.js
@@ -42,8 +42,8 @@ install(FILES ${echarts}/dist/package.json ${echarts}/dist/echarts.min.js
   DESTINATION ${shipped}/report/node_modules/echarts/dist)
 
 install(FILES tools/packaging/copyright README.md DESTINATION ${documents})
-install(DIRECTORY docs/ DESTINATION ${documents}/docs
-  PATTERN "*.service" EXCLUDE PATTERN schemas EXCLUDE)
+# With the schemas, which the manual and the file of `roulette init` name by their path in docs/.
+install(DIRECTORY docs/ DESTINATION ${documents}/docs PATTERN "*.service" EXCLUDE)
 # docs/cluster/protocol.md links to it for the fields of each message.
 install(FILES common/wire/roulette.proto DESTINATION ${documents}/common/wire)
 # docs/cluster/threshold-ecdsa.md links to these for the specification.
