@@ -425,6 +425,19 @@ TEST_CASE("a cell that is never reached, or makes its runs inconclusive, prevent
   CHECK(verdict_of(system.state) == VerdictKind::Inconclusive);
 }
 
+TEST_CASE("a run costs one attempt of a cell that both missed its point and left a doubt") {
+  MadeUpSystem system;
+  const Trial trial = system.search.next(60).value();
+  RunOutcome outcome = system.run(trial);
+  outcome.verdict = VerdictKind::Inconclusive;
+  outcome.cells.front().injection = InjectionStatus::NotReached;
+  outcome.suspects = {0};
+  system.search.record(trial, outcome);
+  const Cell& cell = system.state.cells.at(trial.cells.front());
+  CHECK(cell.attempts == 1);
+  CHECK(cell.result.status == CellStatus::Unreachable);
+}
+
 TEST_CASE("an exploration that cannot see the payment, its sender or a tap's traffic cannot pass") {
   MadeUpSystem system;
   Observation blind = one_payment();
