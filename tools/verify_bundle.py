@@ -2006,7 +2006,7 @@ def key_of_file(data: bytes, mode: int) -> bytes:
     if written.count("-----BEGIN") > 1 or written.count("-----END") > 1:
         raise ValueError("it holds more than one key; keep only the one that you mean")
     if "PRIVATE KEY-----" in written:
-        return public_key_of_private_file(data, mode)
+        return public_key_of_private_file(written.encode() if is_utf_16 else data, mode)
     found = re.search(PEM_START.strip() + "(.*)" + PEM_END.strip(), written, re.DOTALL)
     key = key_of_pem(PEM_START + re.sub(r"[ \t\r\n]", "", found[1]) + PEM_END) if found else None
     if key is None:

@@ -234,14 +234,16 @@ TEST_CASE("the stamp of a run changes with each record, and not with its work fo
   const fs::path file = run / GENERATE(as<std::string>{}, "history.ndjson", "state/blocks.ndjson");
   SECTION("longer") {
     append(file, "b\n");
+    CHECK(stamp_of_records(run) != before);
   }
   SECTION("removed") {
     fs::remove(file);
+    CHECK(stamp_of_records(run) != before);
   }
   SECTION("renamed") {
     fs::rename(file, run / "state" / "other.ndjson");
+    CHECK(stamp_of_records(run) != before);
   }
-  CHECK(stamp_of_records(run) != before);
 }
 
 TEST_CASE("a run that died before its first log line is not live for ever") {

@@ -76,7 +76,7 @@ TEST_CASE("a key of a series keeps its cosigners, its threshold and its form of 
     plan.real_messages = MessagePlan{true, "sha256", std::nullopt, std::move(cosigners)};
     return plan;
   };
-  SigningPlan plan = multisig(kSourcedKey, {kReplacedKey, third});
+  const SigningPlan plan = multisig(kSourcedKey, {kReplacedKey, third});
   CHECK(joins(multisig(kSourcedKey, {fourth, third}), false));  // a mistake, which signs nothing
   CHECK(joins(plan, true));
   CHECK(joins(multisig(kSourcedKey, {third, kReplacedKey}), true));
@@ -84,16 +84,13 @@ TEST_CASE("a key of a series keeps its cosigners, its threshold and its form of 
   CHECK_FALSE(joins(multisig(fourth, {kReplacedKey, third}), true));
   CHECK_FALSE(joins(multisig(third, {kReplacedKey, kSourcedKey}), true));
   CHECK(joins(multisig(fourth, {}), true));  // no earlier run had this key
-  SECTION("another threshold") {
-    plan.quorum.threshold = 3;
-  }
-  SECTION("another hash") {
-    plan.real_messages->hash = "sha256d";
-  }
-  SECTION("test digests") {
-    plan.real_messages.reset();
-  }
-  CHECK_FALSE(joins(plan, true));
+  SigningPlan other_threshold = plan, other_hash = plan, test_digests = plan;
+  other_threshold.quorum.threshold = 3;
+  other_hash.real_messages->hash = "sha256d";
+  test_digests.real_messages.reset();
+  CHECK_FALSE(joins(other_threshold, true));
+  CHECK_FALSE(joins(other_hash, true));
+  CHECK_FALSE(joins(test_digests, true));
 }
 
 TEST_CASE("the servers of the key and of redirects are among those that a run calls") {

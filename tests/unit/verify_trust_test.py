@@ -108,7 +108,7 @@ class KeyFiles(Bundles):
                 continue
             with self.subTest(name):
                 file = self.private_file(saved(self.private.read_text()))
-                if name in ("CR", "PowerShell", "UTF-16, big-endian", "indented in a mail", "DER"):
+                if name in ("CR", "indented in a mail", "DER"):
                     self.both(file, 64)
                 else:
                     self.both(file, 1, "the trusted key is " + self.stranger.split()[0])
