@@ -59,8 +59,8 @@ async function live(browser) {
       .map((link) => link.getAttribute("href").slice(1))
       .filter((id) => document.getElementById(id) === null));
   check("every link leads somewhere", dead.length === 0, dead.join(" "));
-  await page.addScriptTag({content: readFileSync(
-      createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8")});
+  await page.evaluate(readFileSync(  // the policy of some pages forbids a script tag
+      createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8"));
   const {violations} = await page.evaluate(() => window.axe.run());
   const grave = violations.filter((one) => ["serious", "critical"].includes(one.impact));
   check("axe finds nothing serious", grave.length === 0, grave.map((one) =>
