@@ -172,9 +172,12 @@ void Search::take_doubt(const Trial& trial, const RunOutcome& outcome) {
   if (outcome.has_lasting_doubt && trial.cells.size() > 1 && !outcome.suspects.empty())
     doubted_.insert(trial.cells[outcome.suspects.front()]);
   if (explained || outcome.suspects.empty()) return;
-  // A suspect whose later fault missed its point has lost this run's attempt already.
-  if (outcome.cells.at(outcome.suspects.front()).injection != InjectionStatus::NotReached)
-    set_aside(outcome.suspects.front(), CellStatus::Unproven, "");
+  // A suspect whose later fault missed has lost this run's attempt already. It still becomes
+  // unproven, because a mere miss can be excused.
+  const std::size_t suspect = outcome.suspects.front();
+  if (outcome.cells.at(suspect).injection == InjectionStatus::NotReached)
+    --exploration_.cells[trial.cells[suspect]].attempts;
+  set_aside(suspect, CellStatus::Unproven, "");
   if (trial.cells.size() > 1) most_cells_ = std::max<std::size_t>(2, trial.cells.size() / 2);
 }
 

@@ -435,7 +435,7 @@ TEST_CASE("a run costs one attempt of a cell that both missed its point and left
   system.search.record(trial, outcome);
   const Cell& cell = system.state.cells.at(trial.cells.front());
   CHECK(cell.attempts == 1);
-  CHECK(cell.result.status == CellStatus::Unreachable);
+  CHECK(cell.result.status == CellStatus::Unproven);
 }
 
 TEST_CASE("an exploration that cannot see the payment, its sender or a tap's traffic cannot pass") {
