@@ -35,7 +35,7 @@ class Taps(unittest.TestCase):
                                    stderr=said, preexec_fn=limit)
         self.addCleanup(tap.wait)
         self.addCleanup(tap.terminate)
-        wait_for(self.said, 20, "the tap starts")
+        wait_for(lambda: "\n" in self.said(), 20, "the tap starts")
         self.assertIn("leads to", self.said())
 
     def said(self):
