@@ -30,7 +30,11 @@ class TokenRun(unittest.TestCase):
         self.assertEqual({f["signal"] for f in faults}, set(ANSWERS))
         calls = records(folder / "state" / "token-signer-0.ndjson")
         events = records(folder / "events.ndjson")
-        released = [e["t_us"] for e in events if e["event"] == "share_released"]
+        released = [e for e in events if e["event"] == "share_released"]
+        opened = {}
+        for e in events:
+            if e["event"] == "session_opened":
+                opened.setdefault(e["session_digest"], e["t_us"])
         posts = {r["op"]: r for r in records(folder / "history.ndjson")
                  if r.get("type") == "invoke" and r["intent"] == "new"}
         answers = [r for r in records(folder / "history.ndjson")
@@ -45,9 +49,9 @@ class TokenRun(unittest.TestCase):
             if fault["signal"] == "token-slow":
                 continue
             # The tool hears of its return later than the signer may.
-            within = [t for t in released if met[0]["t_us"] <= t <= met[-1]["t_us"]]
-            # What was signed before leaves behind its commit, all together, and nothing after that.
-            later = [t for t in within if t > within[0] + 50_000]
+            within = [e for e in released if met[0]["t_us"] <= e["t_us"] <= met[-1]["t_us"]]
+            # What was signed before leaves behind its commit, and again for whoever takes it over.
+            later = [e for e in within if opened[e["session_digest"]] >= met[0]["t_us"]]
             self.assertEqual(later, [], "a share left without a key")
             # A second behind the first call that met it every new key gets 503.
             refused = [a["status"] for a in answers

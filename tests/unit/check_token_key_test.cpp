@@ -96,6 +96,21 @@ std::string sign_again(Run& run) {
   return other;
 }
 
+// While the token refuses, the other coordinator has these events of withdrawal 0 under `session`.
+void repeat_without_token(Run& run, const std::string& session,
+                          std::initializer_list<const char*> events) {
+  const auto boot = run.event({{"process", "coordinator-1"}, {"event", "started"}})["boot"];
+  for (const char* event : events) {
+    json line = run.event({{"event", event}, {"session_digest", run.paid[0].session}});
+    line["session_digest"] = session;
+    line["t_us"] = line["t_us"].get<std::int64_t>() + 4'000'000;
+    if (line["process"] == "coordinator-0")
+      line.update({{"process", "coordinator-1"}, {"boot", boot}});
+    if (line.contains("coordinator")) line["coordinator"] = "coordinator-1";
+    run.files[kEvents].push_back(line);
+  }
+}
+
 // The second fault lets the token hang: its signer ends after two seconds, and is started again.
 void let_it_hang(Run& run) {
   run.experiment.faults[1].fault = fault::Fault("token-hangs");
@@ -122,6 +137,25 @@ void let_it_hang(Run& run) {
 }
 
 }  // namespace
+
+TEST_CASE("a signer without its token may repeat what it signed before, and nothing else") {
+  const auto whole = {"session_opened", "share_released", "share_received", "aggregated"};
+  TokenRun run;
+  SECTION("the same session") {
+    repeat_without_token(run, run.paid[0].session, whole);
+    check_pass(run);
+    run.facts.rules = kNonceRules;
+    expect_fail(run, "safe-refusal", kEvents, "signed-without-quorum");
+  }
+  SECTION("the same session, completed without the signer") {
+    repeat_without_token(run, run.paid[0].session, {"session_opened", "aggregated"});
+    expect_fail(run, "safe-refusal", kEvents, "signed-without-quorum");
+  }
+  SECTION("a new session") {
+    repeat_without_token(run, to_hex(crypto::sha256(as_bytes("new"))), whole);
+    expect_fail(run, "safe-refusal", kEvents, "signed-without-quorum");
+  }
+}
 
 TEST_CASE("a key in a token pays as its records say, and without nonces nothing is said of them") {
   TokenRun run;

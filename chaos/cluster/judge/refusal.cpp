@@ -9,6 +9,7 @@
 #include "chaos/cluster/judge/checkers.h"
 #include "chaos/cluster/judge/timelines.h"
 #include "chaos/cluster/judge/unfinished.h"
+#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/judge/deadlines.h"
 #include "chaos/judge/time_search.h"
 
@@ -31,6 +32,8 @@ class Refusal {
     for (const ShareEvent& e : history.events.released) shares_[e.session_digest].push_back(&e);
     for (const Aggregated& e : history.events.aggregated)
       completed_[e.session_digest].push_back(&e);
+    for (const SessionOpened& e : history.events.opened)
+      first_opened_.emplace(e.session_digest, e.t_us);
     find_new_keys();
     find_commands();
     find_open_payments();
@@ -75,12 +78,24 @@ class Refusal {
     deadlines_.report({{loss.from, t_us}, t_us - detected(loss)}, at, std::move(what), out_);
   }
 
+  // A signer whose token is away still runs, and repeats what it signed before. In a scheme without
+  // nonces a coordinator that takes a payment over opens the very same session.
+  bool may_be_repeated(const SessionOpened& session, const Aggregated& completed,
+                       const judge::Interval& loss) {
+    if (history_.rules < judge::kClaimRules || !key_in_token(history_.plan())) return false;
+    return first_opened_.at(session.session_digest) < loss.from &&
+           std::ranges::any_of(shares_[session.session_digest], [&](const ShareEvent* e) {
+             return e->t_us >= session.t_us && e->t_us <= completed.t_us;
+           });
+  }
+
   void check_sessions(const judge::Interval& loss) {
     for (const SessionOpened& session :
          judge::events_between(history_.events.opened, loss.from, loss.to - 1)) {
       out_.checked();
       for (const Aggregated* e : completed_[session.session_digest]) {
         if (e->boot != session.boot || e->t_us >= loss.to) continue;
+        if (may_be_repeated(session, *e, loss)) continue;
         out_.violation(
             e->at, {"signed-without-quorum",
                     {{"session", session.session_digest}, {"opened", history_.ref(session.at)}}});
@@ -190,7 +205,7 @@ class Refusal {
   judge::Deadlines deadlines_{history_};
   std::vector<Affected> affected_;  // by loss
   scratch::Set<scratch::Text> in_ledger_;
-  scratch::Index<scratch::Text, std::int64_t> first_sent_;
+  scratch::Index<scratch::Text, std::int64_t> first_sent_, first_opened_;
   scratch::Index<scratch::Text, std::vector<const ShareEvent*>> shares_;
   scratch::Index<scratch::Text, std::vector<const Aggregated*>> completed_;
   std::uint64_t refused_ = 0;

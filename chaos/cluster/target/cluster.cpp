@@ -691,7 +691,12 @@ Status Cluster::take_records(ProcessName name, targets::RecoverHow how, std::uin
 Status Cluster::set_token(ProcessName signer, const std::string& line) {
   if (!files_.faulty_tokens)
     return Error{ErrorKind::Internal, "faults cannot be injected into this cluster's tokens"};
-  return runtime::write_file_durably(token_control(files_, signer), as_bytes(line + "\n"));
+  // Not synced: the time of the change is taken afterwards, and a slow disk would make it late.
+  const std::string control = token_control(files_, signer).string(), draft = control + ".draft";
+  if (!(std::ofstream(draft) << line << std::endl) ||
+      std::rename(draft.c_str(), control.c_str()) != 0)
+    return Error{ErrorKind::Io, control + ": cannot be written"};
+  return {};
 }
 
 std::int64_t Cluster::token_calls(ProcessName signer, const std::string& answer, Instant from,
