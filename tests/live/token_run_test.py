@@ -31,10 +31,7 @@ class TokenRun(unittest.TestCase):
         calls = records(folder / "state" / "token-signer-0.ndjson")
         events = records(folder / "events.ndjson")
         released = [e for e in events if e["event"] == "share_released"]
-        opened = {}
-        for e in events:
-            if e["event"] == "session_opened":
-                opened.setdefault(e["session_digest"], e["t_us"])
+        first = {e["session_digest"]: e for e in reversed(released)}
         posts = {r["op"]: r for r in records(folder / "history.ndjson")
                  if r.get("type") == "invoke" and r["intent"] == "new"}
         answers = [r for r in records(folder / "history.ndjson")
@@ -50,8 +47,11 @@ class TokenRun(unittest.TestCase):
                 continue
             # The tool hears of its return later than the signer may.
             within = [e for e in released if met[0]["t_us"] <= e["t_us"] <= met[-1]["t_us"]]
-            # What was signed before leaves behind its commit, and again for whoever takes it over.
-            later = [e for e in within if opened[e["session_digest"]] >= met[0]["t_us"]]
+            for e in within:  # whoever takes a payment over gets the same share again
+                self.assertEqual(e["shares"], first[e["session_digest"]]["shares"])
+            # What was signed before leaves behind its commit, all together, and nothing after that.
+            fresh = [e["t_us"] for e in within if e is first[e["session_digest"]]]
+            later = [t for t in fresh if t > fresh[0] + 50_000]
             self.assertEqual(later, [], "a share left without a key")
             # A second behind the first call that met it every new key gets 503.
             refused = [a["status"] for a in answers

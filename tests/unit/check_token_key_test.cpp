@@ -98,12 +98,14 @@ std::string sign_again(Run& run) {
 
 // While the token refuses, the other coordinator has these events of withdrawal 0 under `session`.
 void repeat_without_token(Run& run, const std::string& session,
-                          std::initializer_list<const char*> events) {
+                          std::initializer_list<const char*> events,
+                          const json& share = {{"retry", true}}) {
   const auto boot = run.event({{"process", "coordinator-1"}, {"event", "started"}})["boot"];
   for (const char* event : events) {
     json line = run.event({{"event", event}, {"session_digest", run.paid[0].session}});
     line["session_digest"] = session;
     line["t_us"] = line["t_us"].get<std::int64_t>() + 4'000'000;
+    if (line.contains("retry")) line.update(share);
     if (line["process"] == "coordinator-0")
       line.update({{"process", "coordinator-1"}, {"boot", boot}});
     if (line.contains("coordinator")) line["coordinator"] = "coordinator-1";
@@ -149,6 +151,13 @@ TEST_CASE("a signer without its token may repeat what it signed before, and noth
   }
   SECTION("the same session, completed without the signer") {
     repeat_without_token(run, run.paid[0].session, {"session_opened", "aggregated"});
+    expect_fail(run, "safe-refusal", kEvents, "signed-without-quorum");
+  }
+  SECTION("the same session, signed anew") {
+    const Bytes anew = signed_for(run, 0, "wallet", run.paid[0].prevouts[0].amount_sat, 1);
+    const json other = {{"retry", true}, {"shares", {compact_signature(to_hex(anew))}}};
+    repeat_without_token(run, run.paid[0].session, whole,
+                         GENERATE(false, true) ? other : json{{"retry", false}});
     expect_fail(run, "safe-refusal", kEvents, "signed-without-quorum");
   }
   SECTION("a new session") {

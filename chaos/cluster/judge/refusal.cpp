@@ -9,7 +9,6 @@
 #include "chaos/cluster/judge/checkers.h"
 #include "chaos/cluster/judge/timelines.h"
 #include "chaos/cluster/judge/unfinished.h"
-#include "chaos/cluster/plan/cluster_shape.h"
 #include "chaos/judge/deadlines.h"
 #include "chaos/judge/time_search.h"
 
@@ -82,11 +81,19 @@ class Refusal {
   // nonces a coordinator that takes a payment over opens the very same session.
   bool may_be_repeated(const SessionOpened& session, const Aggregated& completed,
                        const judge::Interval& loss) {
-    if (history_.rules < judge::kClaimRules || !key_in_token(history_.plan())) return false;
-    return first_opened_.at(session.session_digest) < loss.from &&
-           std::ranges::any_of(shares_[session.session_digest], [&](const ShareEvent* e) {
-             return e->t_us >= session.t_us && e->t_us <= completed.t_us;
-           });
+    const auto took_token = [&](const judge::FaultRecord& fault) {
+      return fault.token_back_us && fault.sent_us <= session.t_us &&
+             session.t_us <= *fault.token_back_us;
+    };
+    if (history_.rules < judge::kClaimRules ||
+        first_opened_.at(session.session_digest) >= loss.from ||
+        std::ranges::none_of(history_.faults, took_token))
+      return false;
+    const auto& shares = shares_[session.session_digest];
+    return std::ranges::any_of(shares, [&](const ShareEvent* e) {
+      return e != shares.front() && e->retry && e->t_us >= session.t_us &&
+             e->t_us <= completed.t_us && std::ranges::equal(e->shares, shares.front()->shares);
+    });
   }
 
   void check_sessions(const judge::Interval& loss) {
