@@ -11,6 +11,7 @@
 
 #include "chaos/base/http/filled_request.h"
 #include "chaos/base/process/program_answer.h"
+#include "chaos/base/text/quoted_output.h"
 #include "chaos/base/text/secret_text.h"
 #include "chaos/workload/client/response_error.h"
 #include "common/json/json.h"
@@ -31,7 +32,8 @@ Result<double> number_of(std::string_view text) {
   const char* end = text.data() + text.size();
   const auto read = std::from_chars(text.data(), end, value);
   if (read.ec != std::errc() || read.ptr != end || !std::isfinite(value))
-    return no_value("'" + quoted_line(std::string(text)) + "' is not a number");
+    return no_value("'" + quoted_line(quoted_output(std::string(text), 1, {})) +
+                    "' is not a number");
   return value;
 }
 

@@ -6,8 +6,7 @@
 #include <fstream>
 #include <span>
 
-#include <unistd.h>
-
+#include "chaos/base/text/environment_secrets.h"
 #include "chaos/base/text/secret_text.h"
 #include "chaos/base/text/terminal_text.h"
 #include "chaos/base/text/words.h"
@@ -20,27 +19,12 @@ constexpr std::size_t kMaxQuotedLine = 1024;
 constexpr std::size_t kMaxLogTail = 16 * 1024;
 constexpr std::size_t kQuotedLogLines = 5;
 constexpr std::size_t kShortestKey = 40;
-constexpr std::size_t kShortestSecret = 4;  // a shorter value would match ordinary words
 
-void add_secrets_of_variable(std::string_view text, std::vector<std::string>& out) {
-  const std::string_view name = text.substr(0, text.find('='));
-  if (name != text && name != "PWD" && name != "OLDPWD" && names_a_secret(name))
-    out.emplace_back(text.substr(name.size() + 1));
-  for (std::string& secret : named_secrets(text.substr(name.size())))
-    out.push_back(std::move(secret));
-}
-
-bool is_short_secret(const std::string& secret) {
-  return secret.size() < kShortestSecret;
-}
-
-// Values that the command or the environment gives under a secret's name.
+// Values that the command or an environment gives under a secret's name.
 std::vector<std::string> known_secrets(const std::vector<std::string>& command) {
   std::vector<std::string> out = named_secrets(joined(command, " ") + " ");
-  for (char** variable = environ; *variable != nullptr; ++variable)
-    add_secrets_of_variable(*variable, out);
-  std::erase_if(out, is_short_secret);
-  return out;
+  std::erase_if(out, [](const std::string& secret) { return secret.size() < kShortestSecret; });
+  return with_environment_secrets(std::move(out));
 }
 
 // Keys in hex, base58 or base64.
@@ -89,13 +73,6 @@ std::string quoted_output(const std::string& text, std::size_t lines,
   const std::vector<std::string> secrets = known_secrets(command);
   return joined(std::span(all).last(std::min(lines, all.size())), " | ",
                 [&](const std::string& line) { return masked(line, secrets); });
-}
-
-std::string without_secrets_of(const std::vector<std::string>& environment, std::string quoted) {
-  std::vector<std::string> secrets;
-  for (const std::string& variable : environment) add_secrets_of_variable(variable, secrets);
-  std::erase_if(secrets, is_short_secret);
-  return secrets.empty() ? quoted : without_secrets(std::move(quoted), std::move(secrets));
 }
 
 std::string quoted_log(const std::string& log, std::uintmax_t offset,

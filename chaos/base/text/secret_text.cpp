@@ -125,9 +125,9 @@ bool is_reference(std::string_view value) {
          std::ranges::any_of(kFileEndings, ends);
 }
 
-std::string with_hidden(std::string_view text, std::string_view secret) {
-  std::string out;
-  std::size_t done = 0;
+using HiddenRanges = std::vector<std::pair<std::size_t, std::size_t>>;  // begin, end
+
+void add_occurrences(std::string_view text, std::string_view secret, HiddenRanges& out) {
   for (std::size_t at = 0; (at = text.find(secret, at)) != kNowhere;) {
     const std::size_t end = at + secret.size();
     const bool inside_word = (at > 0 && is_alphanumeric(text[at - 1])) ||
@@ -136,10 +136,9 @@ std::string with_hidden(std::string_view text, std::string_view secret) {
       ++at;
       continue;
     }
-    out.append(text.substr(done, at - done)).append(kHidden);
-    at = done = end;
+    out.emplace_back(at, end);
+    at = end;
   }
-  return out.append(text.substr(done));
 }
 
 // Hides from `begin` to the end of the word, but for the punctuation of the sentence around it.
@@ -223,18 +222,23 @@ std::vector<std::string> named_secrets(std::string_view text) {
   return out;
 }
 
+// All are found before any is replaced: secrets can overlap, and a secret such as "password" can be
+// the name that marks another.
 std::string without_secrets(std::string text, std::vector<std::string> known) {
-  // The longest first: one secret can contain another.
-  std::ranges::sort(known, std::ranges::greater(), &std::string::size);
-  for (const std::string& secret : known) {
-    if (!secret.empty()) text = with_hidden(text, secret);
-  }
-  std::string out;
-  std::size_t done = 0;
+  std::erase(known, "");
+  HiddenRanges ranges;
+  for (const std::string& secret : known) add_occurrences(text, secret, ranges);
   for (const NamedValue& found : named_values(text)) {
     const auto at = static_cast<std::size_t>(found.value.data() - text.data());
-    out.append(text, done, at - done).append(kHidden);
-    done = at + found.value.size();
+    ranges.emplace_back(at, at + found.value.size());
+  }
+  if (ranges.empty()) return text;
+  std::ranges::sort(ranges);
+  std::string out;
+  std::size_t done = 0;
+  for (const auto& [begin, end] : ranges) {
+    if (begin >= done) out.append(text, done, begin - done).append(kHidden);
+    done = std::max(done, end);
   }
   return out.append(text, done);
 }

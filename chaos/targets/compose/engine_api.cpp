@@ -26,6 +26,11 @@ Error engine_refusal(const std::string& what, const runtime::HttpResponse& respo
               quoted_output(message.empty() ? response.body : message, 1, {})};
 }
 
+Result<ContainerFacts> take_inspected(const json& inspected) {
+  remember_container_secrets(inspected);
+  return read_container_facts(inspected);
+}
+
 }  // namespace
 
 // A container with a terminal sends no frames.
@@ -84,7 +89,7 @@ Result<EngineFacts> EngineApi::facts() const {
 
 Result<ContainerFacts> EngineApi::container(const std::string& id) const {
   const Result<json> inspected = ask("GET", "/containers/" + id + "/json");
-  return inspected ? read_container_facts(*inspected) : inspected.error();
+  return inspected ? take_inspected(*inspected) : inspected.error();
 }
 
 Result<std::string> EngineApi::image_id(const std::string& image) const {
@@ -105,7 +110,7 @@ Result<Containers> EngineApi::containers(const std::string& project) const {
     if (!response) return response.error();
     if (response->status == kHttpNotFound) continue;  // removed since
     if (response->status / 100 != 2) return engine_refusal("for a container", *response);
-    Result<ContainerFacts> read = read_container_facts(json::parse(response->body, nullptr, false));
+    Result<ContainerFacts> read = take_inspected(json::parse(response->body, nullptr, false));
     if (!read) return read.error();
     if (!read->is_one_off) out.push_back(std::move(read).value());
   }

@@ -12,6 +12,7 @@
 
 #include "chaos/base/http/curl_client.h"
 #include "chaos/base/process/proc_files.h"
+#include "chaos/base/text/environment_secrets.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/targets/system/process/restarter.h"
 #include "common/base/json_text.h"
@@ -111,6 +112,7 @@ class EngineContainer final : public Restarter {
   Result<Kept> look() override {
     const Result<json> inspected = ask();
     if (!inspected) return inspected.error();
+    remember_container_secrets(*inspected);
     Kept kept;
     kept.isolated = true;
     try {
@@ -211,6 +213,15 @@ std::string without_stream_frames(const std::string& body) {
     at = std::min(body.size(), at + kFrameHeaderBytes + size);
   }
   return out + body.substr(at);
+}
+
+void remember_container_secrets(const json& inspected) {
+  if (!inspected.contains("Config") || !inspected.at("Config").contains("Env")) return;
+  std::vector<std::string> environment;
+  for (const json& variable : inspected.at("Config").at("Env")) {
+    if (variable.is_string()) environment.push_back(variable.text());
+  }
+  remember_secrets_of(environment);
 }
 
 // DOCKER_HOST and CONTAINER_HOST hold URLs: unix:///run/podman/podman.sock.

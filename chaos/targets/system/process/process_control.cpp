@@ -14,6 +14,7 @@
 #include "chaos/base/process/command_check.h"
 #include "chaos/base/process/proc_files.h"
 #include "chaos/base/process/program_answer.h"
+#include "chaos/base/text/environment_secrets.h"
 #include "chaos/base/text/quoted_output.h"
 #include "chaos/targets/system/call_watch.h"
 #include "chaos/targets/system/left_parts.h"
@@ -24,6 +25,10 @@ namespace {
 
 // A `start` may report an error although the part is coming, as when it already runs.
 constexpr Duration kAfterFailedStart = seconds(3);
+
+void remember_secrets_of_process(pid_t pid) {
+  remember_secrets_of(proc_lines(proc_folder(pid) / "environ", '\0'));
+}
 
 }  // namespace
 
@@ -89,8 +94,6 @@ Result<HeldProcess> ProcessControl::hold_checked(const experiment::PartSignals& 
 // The name of the file is gone with the process. O_PATH does not open a pipe or a terminal.
 void ProcessControl::remember_log(const HeldProcess& root) {
   if (plan_.is_started_by_run()) return;
-  if (environment_.empty())
-    environment_ = proc_lines(proc_folder(root.facts().pid) / "environ", '\0');
   runtime::Descriptor file(
       ::open((proc_folder(root.facts().pid) / "fd/2").c_str(), O_PATH | O_CLOEXEC));
   struct stat facts {};
@@ -98,14 +101,9 @@ void ProcessControl::remember_log(const HeldProcess& root) {
     own_log_ = std::move(file);
 }
 
-std::string ProcessControl::without_own_secrets(std::string quoted) const {
-  return without_secrets_of(environment_, std::move(quoted));
-}
-
 std::string ProcessControl::log_end() {
   if (!own_log_) return "";
-  return without_own_secrets(
-      quoted_log("/proc/self/fd/" + std::to_string(own_log_.get()), 0, words_));
+  return quoted_log("/proc/self/fd/" + std::to_string(own_log_.get()), 0, words_);
 }
 
 // Of the first process only, so that nothing drifts from one restart to the next.
@@ -124,7 +122,9 @@ Status ProcessControl::remember_setting(const HeldProcess& root, bool may_end) {
 
 Status ProcessControl::check_signals() {
   const Result<HeldProcess> root = hold_checked(plan_.signals);
-  return root ? Status{} : root.error();
+  if (!root) return root.error();
+  remember_secrets_of_process(root->facts().pid);
+  return {};
 }
 
 // ---- signals ----
@@ -257,13 +257,16 @@ void ProcessControl::reap() {
 
 void ProcessControl::returned() {
   is_starting_ = false;
-  if (plan_.is_started_by_run()) return;
-  forget_part(plan_);
-  if (const Result<HeldProcess> root = hold()) remember_log(*root);
+  if (!plan_.is_started_by_run()) forget_part(plan_);
+  const Result<HeldProcess> root = hold();
+  if (!root) return;
+  remember_log(*root);
+  remember_secrets_of_process(root->facts().pid);
 }
 
 std::string ProcessControl::log_report() const {
-  const std::string said = without_own_secrets(quoted_log(log_, log_from_, words_));
+  if (latest_ >= 0 && !exited_) remember_secrets_of_process(latest_);
+  const std::string said = quoted_log(log_, log_from_, words_);
   return said.empty() ? "it wrote nothing" : "its log ends: " + said;
 }
 

@@ -5,6 +5,8 @@
 #include <future>
 #include <utility>
 
+#include "chaos/base/process/proc_files.h"
+#include "chaos/base/text/environment_secrets.h"
 #include "chaos/targets/system/part_software.h"
 #include "chaos/targets/system/process/process_control.h"
 
@@ -22,7 +24,7 @@ class RestartedControl final : public PausableProcessControl {
 
   std::string terms() const override { return kept_.terms; }
   std::string start_by_hand() const override { return restarter_->start_by_hand(); }
-  std::string log_end() override { return without_own_secrets(restarter_->log_end()); }
+  std::string log_end() override { return restarter_->log_end(); }
   std::string why_unknown() const override { return is_answered_ ? "" : why_missing_.message; }
   bool is_left_down() override { return is_answered_ && !kept_.coming && !kept_.why_down.empty(); }
   Duration find_interval() const override {
@@ -76,6 +78,8 @@ class RestartedControl final : public PausableProcessControl {
       return;
     }
     kept_ = std::move(now).value();
+    if (kept_.process)  // its log is also quoted if it never gets ready
+      remember_secrets_of(proc_lines(proc_folder(kept_.process->facts().pid) / "environ", '\0'));
     why_missing_ = {ErrorKind::Preflight,
                     kept_.coming ? kept_.terms + ": it has no process now" : kept_.why_down};
   }
