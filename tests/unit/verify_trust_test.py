@@ -115,7 +115,8 @@ class KeyFiles(Bundles):
 
     def test_a_private_key_is_refused_if_others_can_read_it_or_it_is_cut(self):
         text = self.private.read_text()
-        self.both(self.private_file(text.encode(), 0o640), 64, "chmod 600")
+        for content in (text.encode(), SAVED_AS["PowerShell"](text)):
+            self.both(self.private_file(content, 0o640), 64, "chmod 600")
         self.both(self.private_file((text[:60] + text[64:]).encode()), 64,
                   "not an Ed25519 private key")
 

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "chaos/base/attestation/operator_key.h"
+#include "chaos/base/attestation/wipe_on_exit.h"
 #include "common/base/saved_text.h"
 
 namespace roulette::chaos::inline base {
@@ -17,6 +18,7 @@ constexpr std::string_view kPemEnd = "-----END PUBLIC KEY-----";
 // RFC 8410, 4: the only SubjectPublicKeyInfo of an Ed25519 key.
 std::optional<PublicKey> key_in_der(ByteSpan content) {
   constexpr std::string_view kPrefix = "302a300506032b6570032100";
+  if (content.size() != kPrefix.size() / 2 + PublicKey().size()) return std::nullopt;
   const std::string hex = to_hex(content);
   return hex.starts_with(kPrefix) ? array_from_hex<32>(hex.substr(kPrefix.size())) : std::nullopt;
 }
@@ -62,7 +64,8 @@ bool has_other_fingerprint(std::string text, const PublicKey& key) {
 
 Result<std::optional<PublicKey>> public_key_of_file(ByteSpan content) {
   if (const std::optional<PublicKey> key = key_in_der(content)) return key;
-  const std::string text = text_of_file(content);
+  std::string text = text_of_file(content);
+  const WipeOnExit wipe(text.data(), text.size());
   if (text.find('\0') != std::string::npos)
     return Error{ErrorKind::Usage, "it has a NUL byte; if this is UTF-16, save the file as UTF-8"};
   if (occurs_twice(text, "-----BEGIN") || occurs_twice(text, "-----END"))

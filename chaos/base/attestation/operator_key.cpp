@@ -13,6 +13,7 @@
 
 #include "chaos/base/attestation/key_file.h"
 #include "chaos/base/attestation/memory_bio.h"
+#include "chaos/base/attestation/wipe_on_exit.h"
 #include "common/base/freed_by.h"
 #include "common/base/saved_text.h"
 #include "common/runtime/durable_file.h"
@@ -41,8 +42,9 @@ Result<std::string> key_file(const fs::path& path) {
   if ((facts.st_mode & 077U) != 0)
     return Error{ErrorKind::Usage,
                  path.string() + ": other users can read or write this key; run chmod 600 on it"};
-  const Result<Bytes> content = runtime::read_whole_file(path, kMaxKeyFile);
+  Result<Bytes> content = runtime::read_whole_file(path, kMaxKeyFile);
   if (!content) return content.error();
+  const WipeOnExit wipe(content->data(), content->size());
   return text_of_file(*content);
 }
 
@@ -71,8 +73,10 @@ Result<fs::path> default_key_path() {
   const auto config = runtime::environment_folder("XDG_CONFIG_HOME");
   const auto home = runtime::environment_folder("HOME");
   fs::path base;
-  if (config) base = *config;
-  else if (home) base = *home / ".config";
+  if (config)
+    base = *config;
+  else if (home)
+    base = *home / ".config";
   else
     return Error{ErrorKind::Preflight,
                  "neither HOME nor XDG_CONFIG_HOME is set: name the key's file with --key"};
@@ -86,8 +90,9 @@ Result<OperatorKey> make_operator_key(const fs::path& path, EntropySource& entro
   entropy.fill({seed.data(), seed.size()});
   Result<OperatorKey> key = OperatorKey::from_seed(std::move(seed));
   if (!key) return key;
-  const Result<std::string> pem = crypto::private_key_pem(*key);
+  Result<std::string> pem = crypto::private_key_pem(*key);
   if (!pem) return pem.error();
+  const WipeOnExit wipe(pem->data(), pem->size());
   if (const Status made = runtime::create_folder_durably(path.parent_path()); !made)
     return made.error();
   ByteArray<8> drawn{};
@@ -99,8 +104,9 @@ Result<OperatorKey> make_operator_key(const fs::path& path, EntropySource& entro
 }
 
 Result<OperatorKey> read_operator_key(const fs::path& path) {
-  const Result<std::string> pem = key_file(path);
+  Result<std::string> pem = key_file(path);
   if (!pem) return pem.error();
+  const WipeOnExit wipe(pem->data(), pem->size());
   Result<OperatorKey> key = crypto::private_key_from_pem(*pem);
   if (!key) return Error{ErrorKind::Usage, path.string() + ": " + key.error().message};
   return key;
@@ -133,15 +139,17 @@ Result<std::string> trusted_fingerprint(const std::string& trust) {
     return Error{ErrorKind::Usage,
                  "--trust " + trust + ": not a valid fingerprint (SHA256: and 64 hex digits)"};
   }
-  const Result<Bytes> content = runtime::read_whole_file(trust, kMaxKeyFile);
+  Result<Bytes> content = runtime::read_whole_file(trust, kMaxKeyFile);
   if (!content)
     return Error{ErrorKind::Usage, "--trust " + trust + ": neither a fingerprint nor a key file"};
+  const WipeOnExit wipe(content->data(), content->size());
   const auto key = public_key_of_file(*content);
   if (!key) return Error{ErrorKind::Usage, "--trust " + trust + ": " + key.error().message};
   if (key->has_value()) return fingerprint(**key);
   const Result<OperatorKey> own = read_operator_key(trust);
-  if (!own && std::string(content->begin(), content->end()).find("PRIVATE KEY-----") !=
-                  std::string::npos)
+  std::string text = text_of_file(*content);
+  const WipeOnExit wipe_text(text.data(), text.size());
+  if (!own && text.find("PRIVATE KEY-----") != std::string::npos)
     return Error{ErrorKind::Usage, "--trust " + own.error().message};
   if (!own)
     return Error{ErrorKind::Usage, "--trust " + trust + ": not an Ed25519 key in PEM format"};
