@@ -59,8 +59,9 @@ def check_strength(archive: Archive, report: Report, verdict: Verdict) -> None:
     for name, value in due.items():
         if stated[name] != value:
             report.find("verdict.json: its strength has other `%s` than the records" % name)
-    report.strength = "hit %d of %d parts, at %d points; " % (
-        len(due["parts_hit"]), len(involved), due["points_tested"]) + "; ".join(
+    report.strength = "hit %d of %d part%s, at %d point%s; " % (
+        len(due["parts_hit"]), len(involved), "" if len(involved) == 1 else "s",
+        due["points_tested"], "" if due["points_tested"] == 1 else "s") + "; ".join(
             "%s: %s" % (label, ", ".join(names)) for label, names in (
                 ("hit, but not shown to take part", due["other_parts_hit"]),
                 ("faults", ["%d %s" % (n, kind) for kind, n in sorted(due["faults"].items())] or
