@@ -8,7 +8,8 @@ namespace {
 
 const Registration kCompareCommand(Task::Run, "compare", [](Command& c) {
   c.summary = "Compare signing schemes, or your own systems, under the same load and faults";
-  c.example = "roulette compare chaos/experiments/compare-signer-kill.yaml --schemes frost,single";
+  c.details = "`roulette examples` creates the folder examples/.";
+  c.example = "roulette compare examples/compare-signer-kill.yaml --schemes frost,single";
   c.exit_codes = "1: a run failed.";
   c.reads_planted_bug = true;
   auto& o = c.runs(engine::compare_command);

@@ -7,7 +7,8 @@ namespace {
 
 const Registration kEscalateCommand(Task::Run, "escalate", [](Command& c) {
   c.summary = "Find the most severe faults under which a service meets its objectives";
-  c.example = "roulette escalate chaos/experiments/compare-signer-kill.yaml --p99-ms 500";
+  c.details = "`roulette examples` creates the folder examples/.";
+  c.example = "roulette escalate examples/compare-signer-kill.yaml --p99-ms 500";
   c.exit_codes = "1: an invariant was violated, or no step met the objectives.";
   c.reads_planted_bug = true;
   auto& o = c.runs(engine::escalate_command);

@@ -10,8 +10,9 @@ const Registration kExploreCommand(Task::Run, "explore", [](Command& c) {
   c.summary = "Try faults at every point of your own service or signer, until one does harm";
   c.details =
       "The file needs no `faults`. A later call continues where this one stopped. "
-      "docs/guides/exploring.md describes the plan and the result.";
-  c.example = "roulette explore chaos/experiments/payout/explore.yaml --minutes 5";
+      "docs/guides/exploring.md describes the plan and the result. "
+      "`roulette examples` creates the folder examples/.";
+  c.example = "roulette explore examples/payout/explore.yaml --minutes 5";
   c.exit_codes =
       "0: every planned cell held. 1: there is a finding. 2: some cells were not tried, not "
       "reached or not proven.";

@@ -8,8 +8,10 @@ namespace {
 
 const Registration kRunCommand(Task::Run, "run", [](Command& c) {
   c.summary = "Run experiments: apply load, inject faults and print a verdict";
-  c.details = "docs/reference/fault-kinds.md describes each fault.";
-  c.example = "roulette run chaos/experiments/mid-round-kills.yaml --seed 7";
+  c.details =
+      "docs/reference/fault-kinds.md describes each fault. "
+      "`roulette examples` creates the folder examples/.";
+  c.example = "roulette run examples/mid-round-kills.yaml --seed 7";
   c.exit_codes = "1: the verdict is `fail`, or the run is worse than its --baseline.";
   c.reads_planted_bug = true;
   c.list_title = "Faults that an experiment can inject";

@@ -98,19 +98,19 @@ class Manual(unittest.TestCase):
                 self.assertLessEqual(set(FLAG.findall(example)), commands[inner])
                 self.assertEqual(run_tool.roulette(*typed, "--help").returncode, 0)
                 for word in typed:
-                    if word.startswith("chaos/"):
-                        self.assertTrue((run_tool.ROOT / word).exists(), word)
+                    self.assertNotRegex(word, "^(chaos|docs|tests|tools)/", "needs a checkout")
                 for page in re.findall(r"docs/[\w/-]+\.md", text):
                     self.assertTrue((run_tool.ROOT / page).exists(), page)
 
     def test_examples_pass_their_own_dry_run(self):
-        tried = set()
+        tried, folder = set(), run_tool.fresh_runs("example-files")
+        self.assertEqual(run_tool.roulette("examples", folder / "examples").returncode, 0)
         for words, flags in all_commands().items():
             text = run_tool.roulette(*words, "--help").stdout
             typed = shlex.split(re.search(r"\nExample:\n.*?roulette ([^|)\n]*)", text)[1])
-            if "--dry-run" not in flags or not any(word.startswith("chaos/") for word in typed):
+            if "--dry-run" not in flags or not any(one.startswith("examples/") for one in typed):
                 continue
-            typed = [run_tool.ROOT / word if word.startswith("chaos/") else word for word in typed]
+            typed = [folder / word if word.startswith("examples/") else word for word in typed]
             done = run_tool.roulette(*typed, "--dry-run", "--runs", run_tool.fresh_runs("example"))
             # Another test may have an example's port. Any other refusal is a mistake in it.
             is_busy = done.returncode == 2 and re.search("already (in use|listens)", done.stderr)

@@ -4,6 +4,7 @@ Invariant: every signer is started by the run, on a free port of loopback.
 """
 import json
 import os
+import shutil
 import sys
 import unittest
 
@@ -24,7 +25,7 @@ PREFIXED = {"form": {"low_s": True, "recovery_id": 27},
 TRANSACTIONS = {"form": {"low_s": True, "recovery_id": 0}, "conflicting_slots": True,
                 "real_messages": {"worthless": True, "hash": "keccak256",
                                   "slot": {"after_hex": "827a69", "encoding": "rlp"}}}
-MULTISIG = "chaos/experiments/signing/multisig/explore.yaml"
+MULTISIG = ROOT / "chaos/experiments/signing/multisig"
 
 
 class Checkout(Copy):
@@ -140,18 +141,19 @@ class Multisig(unittest.TestCase):
     def setUp(self):
         os.environ["PATH"] = f"{ROOT / '.deps/bin'}:{os.environ['PATH']}"
         self.copy = Checkout(self, self.id())
+        shutil.copytree(MULTISIG, self.copy.folder, dirs_exist_ok=True,
+                        ignore=shutil.ignore_patterns("runs"))
         self.ports = dict(zip(("port_1", "port_2", "port_3"), free_ports(3)))
 
     def test_explored(self):
-        self.assertEqual(self.copy.explore(MULTISIG, **self.ports)["verdict"], "pass",
+        self.assertEqual(self.copy.explore("explore.yaml", **self.ports)["verdict"], "pass",
                          self.copy.output)
 
     def test_wallets_with_every_key(self):
-        script = MULTISIG.replace("explore.yaml", "wallet.sh")
-        (self.copy.folder / "wallet.sh").write_text((ROOT / script).read_text().replace(
+        (self.copy.folder / "wallet.sh").write_text((MULTISIG / "wallet.sh").read_text().replace(
             "keys[index]=${private[index]}", 'keys=("${private[@]}")'))
         (self.copy.folder / "e.yaml").write_text(
-            (ROOT / MULTISIG).read_text().replace(script, "wallet.sh") +
+            (MULTISIG / "explore.yaml").read_text() +
             "    faults: [{probe: threshold-enforced, trigger: {at_ms: 3000}}]\n")
         self.copy.run("e.yaml", *(f"--var={name}={port}" for name, port in self.ports.items()))
         self.copy.expect("threshold-enforced")

@@ -1,5 +1,5 @@
-# Run `roulette explore chaos/experiments/signing/multisig/explore.yaml` in the root of the checkout,
-# with `bitcoind` and `bitcoin-cli` on the PATH.
+# Run `roulette explore explore.yaml` in a copy of this folder, with `bitcoind` and `bitcoin-cli` on
+# the PATH.
 title: Three wallets of bitcoind sign PSBTs as a 2-of-3 multisig
 description: Each node's wallet has one key. The driver asks all of them, and needs two signatures.
 tags: [signing, bitcoind]
@@ -16,27 +16,21 @@ extensions:
     system:
       parts:
         wallet-1:
-          command: [bash, chaos/experiments/signing/multisig/wallet.sh,
-                    run, "1", '${port_1}', runs/multisig/1]
+          command: [bash, wallet.sh, run, "1", '${port_1}', runs/multisig/1]
           after_start:
-            - command: [bash, chaos/experiments/signing/multisig/wallet.sh,
-                        create, "1", '${port_1}', runs/multisig/1]
+            - command: [bash, wallet.sh, create, "1", '${port_1}', runs/multisig/1]
               creates: runs/multisig/1/created
           ready: {http: "http://127.0.0.1:${port_1}/rest/chaininfo.json"}
         wallet-2:
-          command: [bash, chaos/experiments/signing/multisig/wallet.sh,
-                    run, "2", '${port_2}', runs/multisig/2]
+          command: [bash, wallet.sh, run, "2", '${port_2}', runs/multisig/2]
           after_start:
-            - command: [bash, chaos/experiments/signing/multisig/wallet.sh,
-                        create, "2", '${port_2}', runs/multisig/2]
+            - command: [bash, wallet.sh, create, "2", '${port_2}', runs/multisig/2]
               creates: runs/multisig/2/created
           ready: {http: "http://127.0.0.1:${port_2}/rest/chaininfo.json"}
         wallet-3:
-          command: [bash, chaos/experiments/signing/multisig/wallet.sh,
-                    run, "3", '${port_3}', runs/multisig/3]
+          command: [bash, wallet.sh, run, "3", '${port_3}', runs/multisig/3]
           after_start:
-            - command: [bash, chaos/experiments/signing/multisig/wallet.sh,
-                        create, "3", '${port_3}', runs/multisig/3]
+            - command: [bash, wallet.sh, create, "3", '${port_3}', runs/multisig/3]
               creates: runs/multisig/3/created
           ready: {http: "http://127.0.0.1:${port_3}/rest/chaininfo.json"}
       signing:
@@ -48,7 +42,7 @@ extensions:
         quorum: {parts: [wallet-1, wallet-2, wallet-3], threshold: 2}
         member_error: only partly signed
         driver:
-          command: [python3, docs/examples/drivers/psbt_driver.py, --threshold, "2",
+          command: [python3, psbt_driver.py, --threshold, "2",
                     --key, "${key_1}", --key, "${key_2}", --key, "${key_3}",
                     --wallet, "http://127.0.0.1:${port_1}/", runs/multisig/1/regtest/.cookie,
                     --wallet, "http://127.0.0.1:${port_2}/", runs/multisig/2/regtest/.cookie,
