@@ -210,7 +210,7 @@ class Rules(Verifiers):
             self.both(forger.remade(), 1)
 
     def test_a_doctored_strength_is_not_authentic(self):
-        self.both(self.made("system.tar"), 0, "strength: hit 1 of 1 part,")
+        self.both(self.made("system.tar"), 0, "strength: hit 1 of 1 part")
         for members in ({"not_tried": []}, {"points_tested": 2}, {"faults": {"power-loss": 1}},
                         {"parts_hit": ["db", "payout"]}, {"build": "0" * 64}):
             forger = edit_verdict(self.made("system.tar"),

@@ -73,10 +73,8 @@ Result<fs::path> default_key_path() {
   const auto config = runtime::environment_folder("XDG_CONFIG_HOME");
   const auto home = runtime::environment_folder("HOME");
   fs::path base;
-  if (config)
-    base = *config;
-  else if (home)
-    base = *home / ".config";
+  if (config) base = *config;
+  else if (home) base = *home / ".config";
   else
     return Error{ErrorKind::Preflight,
                  "neither HOME nor XDG_CONFIG_HOME is set: name the key's file with --key"};
