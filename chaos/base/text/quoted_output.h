@@ -19,8 +19,5 @@ namespace roulette::chaos::inline base {
 // The same of the file `log` from byte `offset` on; empty where it has nothing there.
 [[nodiscard]] std::string quoted_log(const std::string& log, std::uintmax_t offset,
                                      const std::vector<std::string>& command);
-// For the output of a program that has another environment than ours.
-[[nodiscard]] std::string without_secrets_of(const std::vector<std::string>& environment,
-                                             std::string quoted);
 
 }  // namespace roulette::chaos::inline base

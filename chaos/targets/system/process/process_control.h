@@ -48,8 +48,6 @@ class ProcessControl : public PartControl,
  protected:
   using Processes = std::vector<HeldProcess>;
 
-  // Hides the secrets of the environment that the part was found with.
-  [[nodiscard]] std::string without_own_secrets(std::string quoted) const;
   // The root of the part's process tree.
   [[nodiscard]] virtual Result<HeldProcess> hold() = 0;
   // Roots of further trees that belong to the part.
@@ -92,10 +90,9 @@ class ProcessControl : public PartControl,
   std::optional<ProcessSetting> found_as_;  // only if it has a `start`
   StartSetting start_setting_;
   runtime::Descriptor own_log_;
-  std::vector<std::string> environment_;  // as it was found
-  std::int64_t exited_us_ = 0;            // when `exited_` was seen
-  bool is_starting_ = false;              // from launch() until returned()
-  bool may_execute_ = false;              // its `start`, with that setting
+  std::int64_t exited_us_ = 0;  // when `exited_` was seen
+  bool is_starting_ = false;    // from launch() until returned()
+  bool may_execute_ = false;    // its `start`, with that setting
   Processes dying_;
   Incarnation signalled_;
 };
