@@ -124,12 +124,12 @@ Status settle_file(const std::filesystem::path& path) {
 Result<Bytes> read_whole_file(const std::filesystem::path& path, std::size_t max_bytes) {
   const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.get() < 0) return system_error(path, "cannot open");
-  constexpr std::size_t kReadBytes = 64 * 1024;
+  constexpr std::size_t kBytesPerRead = 64 * 1024;
   Bytes content;
-  content.reserve(2 * kReadBytes);  // growing for the second read would leave a copy of a key
+  content.reserve(2 * kBytesPerRead);  // growing for the second read would leave a copy of a key
   for (;;) {
     const std::size_t had = content.size();
-    content.resize(had + kReadBytes);
+    content.resize(had + kBytesPerRead);
     const ssize_t n = ::read(file.get(), content.data() + had, content.size() - had);
     if (n < 0 && errno != EINTR) return system_error(path, "cannot read");
     content.resize(had + static_cast<std::size_t>(n > 0 ? n : 0));

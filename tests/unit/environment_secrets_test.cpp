@@ -82,6 +82,15 @@ TEST_CASE("environment secrets: hiding one secret does not uncover another") {
   CHECK(quote_of("odd_passwd=Hunter22 left-both-right") == "***=*** ***");
 }
 
+TEST_CASE("environment secrets: a text that the judge looks for stays readable") {
+  remember_secrets_of({"AUTH_MODE=cosigner", "DB_PASSWORD=Other-4711"});
+  const runtime::HttpResponse refusal{.status = 503, .body = "no cosigner for Other-4711"};
+  CHECK(workload::error_text(refusal, {}) == "no *** for ***");
+  keep_readable("no cosigner");
+  CHECK(workload::error_text(refusal, {}) == "no cosigner for ***");
+  CHECK(quote_of("no cosigner, password=cosigner") == "no cosigner, password=***");
+}
+
 TEST_CASE("environment secrets: those of a local part are hidden in other output and responses") {
   runtime::test::TemporaryFolder folder;
   runtime::EventLoop loop;

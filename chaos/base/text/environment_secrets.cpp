@@ -2,6 +2,7 @@
 #include "chaos/base/text/environment_secrets.h"
 
 #include <algorithm>
+#include <iterator>
 #include <mutex>
 #include <set>
 #include <string_view>
@@ -19,6 +20,7 @@ using SecretLines = std::set<std::string>;
 struct RememberedSecrets {
   std::mutex mutex;
   SecretLines lines;
+  std::set<std::string> readable;
 };
 
 RememberedSecrets& remembered_secrets() {
@@ -64,14 +66,25 @@ void remember_secrets_of(const std::vector<std::string>& environment) {
   for (const std::string& variable : environment) add_secrets_of_variable(variable, all.lines);
 }
 
+void keep_readable(const std::string& text) {
+  RememberedSecrets& all = remembered_secrets();
+  const std::scoped_lock lock(all.mutex);
+  all.readable.insert(text);
+}
+
 std::vector<std::string> with_environment_secrets(std::vector<std::string> known) {
   SecretLines own;
   for (char** variable = environ; *variable != nullptr; ++variable)
     add_secrets_of_variable(*variable, own);
-  known.insert(known.end(), own.begin(), own.end());
   RememberedSecrets& all = remembered_secrets();
   const std::scoped_lock lock(all.mutex);
-  known.insert(known.end(), all.lines.begin(), all.lines.end());
+  const auto is_hidden = [&all](const std::string& line) {
+    return std::ranges::none_of(all.readable, [&line](const std::string& text) {
+      return text.find(line) != std::string::npos;
+    });
+  };
+  std::ranges::copy_if(own, std::back_inserter(known), is_hidden);
+  std::ranges::copy_if(all.lines, std::back_inserter(known), is_hidden);
   return known;
 }
 

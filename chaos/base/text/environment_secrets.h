@@ -15,6 +15,9 @@ inline constexpr std::size_t kShortestSecret = 4;  // a shorter value would matc
 
 // `environment`: "NAME=VALUE" for each variable.
 void remember_secrets_of(const std::vector<std::string>& environment);
+// A text that the judge looks for in errors. The records state it, so a value that occurs in it is
+// no secret.
+void keep_readable(const std::string& text);
 // `known` and all those secrets, for without_secrets() or quoted_line().
 [[nodiscard]] std::vector<std::string> with_environment_secrets(std::vector<std::string> known);
 

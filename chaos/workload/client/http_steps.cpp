@@ -10,7 +10,6 @@
 
 #include "chaos/base/http/filled_request.h"
 #include "chaos/base/http/redirects.h"
-#include "chaos/base/text/environment_secrets.h"
 #include "chaos/base/text/secret_text.h"
 #include "chaos/workload/client/limits.h"
 #include "chaos/workload/client/response_error.h"
@@ -103,9 +102,7 @@ class HttpSteps final : public ServiceClient {
     return found == progress_.end() || why_not_again(found->second).empty();
   }
   void ask_status(std::size_t endpoint, const ServiceCall& call, Replied done) override;
-  std::string quote(const std::string& text) override {
-    return quoted_line(text, with_environment_secrets(secrets({}, {})));
-  }
+  std::string quote(const std::string& text) override { return quoted_line(text, secrets({}, {})); }
 
  private:
   using Secrets = std::vector<std::string>;

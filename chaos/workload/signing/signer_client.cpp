@@ -9,6 +9,8 @@
 #include "chaos/base/signature/read_signature.h"
 #include "chaos/base/signature/signature_json.h"
 #include "chaos/base/signature/test_digest.h"
+#include "chaos/base/text/environment_secrets.h"
+#include "chaos/base/text/secret_text.h"
 #include "chaos/workload/signing/digests.h"
 #include "chaos/workload/signing/messages/driver_message.h"
 #include "common/base/base64.h"
@@ -93,6 +95,7 @@ SignerClient::SignerClient(std::unique_ptr<ServiceClient> service, const Signing
       key_(std::move(key)),
       check_(key_, plan),
       has_driver_(plan.client.driver.has_value()) {
+  keep_readable(plan.member_error);
   for (const std::string& pointer : plan.signature_at) pointers_.emplace_back(pointer);
   if (plan.form && !plan.form->recovery_id_at.empty())
     recovery_id_at_.emplace(plan.form->recovery_id_at);
@@ -154,8 +157,9 @@ SigningResult SignerClient::result_of(const Reply& reply, const Hash32& digest) 
     if (has_driver_) result.commitments = commitments_in(reply.result);
   } else if (succeeded) {
     const json& value = *values.front();
-    const std::string shown = value.is_string() ? service_->quote(value.get<std::string>())
-                                                : std::string("a JSON ") + value.type_name();
+    std::string shown = std::string("a JSON ") + value.type_name();
+    if (value.is_string())  // it may be an error text
+      shown = service_->quote(without_secrets(value.text(), with_environment_secrets({})));
     result.undecodable = shown.substr(0, kMostQuoted);
   }
   return result;
