@@ -198,6 +198,12 @@ struct FaultEngine::State {
     schedule_waiting();
   }
 
+  void make_due(Instance& instance) {
+    if (instance.due) return;
+    instance.due = loop.now();
+    due(instance);
+  }
+
   void due(Instance& instance) {
     if (ended || instance.phase != Phase::Waiting) return;
     if (instance.timed() && !victims.admits_faults()) return postpone(instance);
@@ -424,11 +430,10 @@ struct FaultEngine::State {
 
   // A fault during recovery may hit a victim that runs again and is not ready yet.
   [[nodiscard]] bool is_starting(const Instance& instance, const targets::Victim& victim) const {
-    const experiment::FaultRule* rule = rule_of(instance);
     const auto still_down = [](const fault::Fault&, const TrackedInjection& one) {
       return !one.facts.reaped_us || !one.facts.restarted_us;
     };
-    return rule != nullptr && rule->during_recovery && !any_open(victim, still_down) &&
+    return is_second_fault(instance) && !any_open(victim, still_down) &&
            victims.pid(victim).has_value();
   }
 
@@ -507,7 +512,7 @@ struct FaultEngine::State {
   // point.
   bool misses_activity(Instance& instance) const {
     std::size_t i = instance.position;
-    while (i > 0 && rule_of(instances[i]) != nullptr && rule_of(instances[i])->during_recovery) --i;
+    while (is_second_fault(instances[i])) --i;
     const Instance& first = instances[i];
     if (i == instance.position || !first.plan.fault->is_activity) return false;
     if (!first.injections.empty() && first.injections.front()->has_begun && !first.is_over())
@@ -516,8 +521,14 @@ struct FaultEngine::State {
     return true;
   }
 
+  // It was armed early, and the fault before it then failed. The sequence is about to give it up.
+  [[nodiscard]] bool lacks_first_fault(const Instance& instance) const {
+    return is_second_fault(instance) && instances[instance.position - 1].fired() == 0;
+  }
+
   // If not, `why_not` has the reason, and the fault waits for the next pass.
   bool takes_hit(Instance& instance, const targets::Victim& by, const targets::Hit& hit) {
+    if (lacks_first_fault(instance)) return false;
     if (misses_activity(instance) || !aim(instance, by) || !is_in_time(instance, hit)) return false;
     if (senders == nullptr) return true;
     const std::string& victim = instance.plan.victims.front().name;
@@ -538,11 +549,21 @@ struct FaultEngine::State {
     return true;
   }
 
+  // A client reacts to a fault of a tap at once, for example with a rollback. The sequence would
+  // arm that point only in the loop's next turn, and its tap would often hear of it too late.
+  void arm_second_fault(const Instance& first) {
+    if (first.position + 1 == instances.size()) return;
+    Instance& second = instances[first.position + 1];
+    if (is_second_fault(second) && !second.timed()) make_due(second);
+  }
+
   void inject_at(Instance& instance, const targets::Victim& by, const targets::Hit& hit) {
     instance.hit = hit;
     note(instance, by, "hit");
     const fault::FaultEffect effect = instance.plan.fault->effect;
     if (effect == fault::FaultEffect::Message) points.take(by, hit);
+    if (experiment::parse_tap_point(hit.point) && has_victim(instance.plan, by))
+      arm_second_fault(instance);
     inject_all(instance);
     if (effect == fault::FaultEffect::Message) return;  // the fault decides what becomes of it
     if (const TrackedInjection& first = *instance.injections.front(); came_late(instance, first))
@@ -633,6 +654,11 @@ struct FaultEngine::State {
     return rule < experiment.faults.size() ? &experiment.faults[rule] : nullptr;
   }
 
+  [[nodiscard]] bool is_second_fault(const Instance& instance) const {
+    const experiment::FaultRule* rule = rule_of(instance);
+    return instance.position > 0 && rule != nullptr && rule->during_recovery;
+  }
+
   [[nodiscard]] const char* trigger_kind(const Instance& instance) const {
     if (rule_of(instance) == nullptr) return instance.timed() ? "at_ms" : "point";
     const experiment::Trigger& trigger = rule_of(instance)->trigger;
@@ -689,9 +715,7 @@ const std::vector<targets::Victim>& FaultEngine::victims(std::size_t index) cons
 }
 
 void FaultEngine::make_due(std::size_t index) {
-  Instance& instance = state_->instances.at(index);
-  instance.due = state_->loop.now();
-  state_->due(instance);
+  state_->make_due(state_->instances.at(index));
 }
 
 void FaultEngine::give_up(std::size_t index, const std::string& why) {

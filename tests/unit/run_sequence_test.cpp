@@ -81,6 +81,10 @@ struct SequenceScene final : Victims, Points, chaos::workload::Workload {
   void arm(const Victim& /*by*/, const Arm& point) override { armed = point; }
   void disarm(const Victim& /*by*/, std::uint32_t /*arm_id*/) override { armed.reset(); }
   void release(const Victim& /*by*/, const Hit& /*hit*/) override {}
+  Status lose(const Victim& by, const Hit& hit) override {
+    armed_at_loss = armed;
+    return can_lose ? Status{} : Points::lose(by, hit);
+  }
 
   Status start(const Say& /*say*/) override { return {}; }
   chaos::workload::Generator& generator() override {
@@ -133,11 +137,11 @@ struct SequenceScene final : Victims, Points, chaos::workload::Workload {
   std::set<std::string> down;
   std::vector<std::string> killed;
   int starts = 0;
-  std::optional<Arm> armed;
+  std::optional<Arm> armed, armed_at_loss;
   chaos::workload::Outcomes seen;
   std::vector<Instant> sent;
   std::uint64_t open = 0;
-  bool held = false, watches = false;
+  bool held = false, watches = false, can_lose = true;
 
   runtime::EventLoop loop;
   Instant now = loop.now() + seconds(86'400);  // real time never catches up
@@ -348,6 +352,22 @@ TEST_CASE("sequence: a second kill hits a part that has restarted and is not rea
   run.succeed();
   CHECK(run.sequence.finished());
   CHECK((run.engine.proven(1) && run.engine.proven(2)));
+}
+
+TEST_CASE("sequence: a second fault is armed before a tap drops the message of the first") {
+  const std::string reaction = "node.abort.request.before";
+  SequenceScene run(
+      {"{target: {tap: node}, trigger: {point: " + std::string(kSend) + "}, do: lose-answer}",
+       kill_at(reaction, ", during_recovery: true")});
+  run.can_lose = GENERATE(true, false);
+  run.succeed();
+  const Arm first = std::exchange(run.armed, std::nullopt).value();
+  run.engine.hit({"node", "node"}, {first.id, first.point, first.passes, 1, run.now});
+  REQUIRE(run.armed_at_loss.has_value());
+  CHECK(run.armed_at_loss->point == reaction);
+  run.pass_point();  // before the sequence has seen the first fault
+  CHECK(run.killed == (run.can_lose ? Names{"payout"} : Names{}));
+  CHECK_FALSE(run.armed.has_value());
 }
 
 TEST_CASE("sequence: its faults are described by their turn") {
