@@ -3,6 +3,7 @@
 Invariant: all traffic stays inside the namespaces of ssh_hosts.
 """
 import json
+import unittest
 
 from cluster import ON_ALL_ADDRESSES  # makes the others importable
 import hidden_bugs_test
@@ -16,9 +17,6 @@ KILL_SENDER = {"target": "sender", "trigger": ANSWER, "signal": "SIGKILL"}
 
 class OnHost(hidden_bugs_test.Service):
     node_flags = ["-rpcbind=0.0.0.0", "-rpcallowip=10.77.0.0/24"]
-    # Only the fixture is inherited.
-    test_careful = test_careless = test_careless_lost_answer = test_lost_messages = None
-    test_paused = test_killed_tool = test_dry_run = None
 
     def setUp(self):
         self.hosts = self.enterContext(ssh_hosts.Hosts(["a"]))
@@ -96,6 +94,11 @@ except ConnectionError: exit(7)"""])
         done, verdict = self.run_with(idle, {}, [KILL_SENDER | {"target": {"part": "payout"}}])
         self.assertEqual((verdict["verdict"], verdict["faults"]["proven"]), ("inconclusive", 0))
         self.assertIn("could not be traced to a part", done.stderr)
+
+
+def load_tests(*_):
+    """Only the fixture is inherited. The base class's tests are in the suite."""
+    return unittest.TestSuite(OnHost(name) for name in vars(OnHost) if name.startswith("test_"))
 
 
 if __name__ == "__main__":
