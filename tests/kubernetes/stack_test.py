@@ -150,7 +150,7 @@ class Stack(cluster.ClusterTest):
 
     def explore(self, minutes, **more):
         done = self.roulette("explore", self.file(**more), "--out", "out", "--minutes", minutes,
-                             seconds=300)
+                             seconds=30 * minutes)
         self.assertTrue((self.folder / "out/explore.json").exists(), done.stderr)
         self.assert_agents_vanish()
         return done, json.loads((self.folder / "out/explore.json").read_text())
@@ -184,7 +184,7 @@ class Stack(cluster.ClusterTest):
 
     def test_the_careful_workers_pass_every_kill_despite_the_usual_back_off(self):
         self.start_stack("careful", cluster.DISPOSABLE_NODE)
-        done, explored = self.explore(15, explore={"parts": ["worker"], "skip": OTHER_KINDS})
+        done, explored = self.explore(40, explore={"parts": ["worker"], "skip": OTHER_KINDS})
         self.assertEqual((done.returncode, explored["verdict"]), (0, "pass"), done.stderr)
         self.assertEqual(self.kills_at_broadcast(explored), {"held"})
         self.assertEqual(self.paid_twice(), [])

@@ -12,7 +12,7 @@ import sys
 from .layout import ROOT, Missing
 
 TESTS = ROOT / "tests/kubernetes"
-FILE_LIMIT_S = 3600
+FILE_LIMIT_S = 5400  # some files have a whole exploration
 FILE_SKIPPED = 77
 SUMMARY = re.compile(r"^Ran (\d+) tests? in .*\n\n(OK|FAILED)(.*)$", re.MULTILINE)
 
@@ -42,11 +42,11 @@ def count(status: int, report: str) -> tuple[int, int, int]:
     return max(int(ran) - failed - skipped, 0), failed, skipped
 
 
-def run_file(command: list[str], limit_s: int) -> tuple[int, int, int]:
+def run_file(command: list[str]) -> tuple[int, int, int]:
     print("==", os.path.relpath(command[0], ROOT), *command[1:], flush=True)
     report = ""
     with subprocess.Popen(
-            ["timeout", "--foreground", str(limit_s), sys.executable, *command], cwd=ROOT,
+            ["timeout", "--foreground", str(FILE_LIMIT_S), sys.executable, *command], cwd=ROOT,
             stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, errors="replace") as test:
         for line in test.stderr or ():
             print(line, end="", flush=True)
@@ -59,12 +59,12 @@ def run(context: str, chosen: list[list[str]]) -> int:
     return run_all(chosen)
 
 
-def run_all(chosen: list[list[str]], limit_s: int = FILE_LIMIT_S) -> int:
+def run_all(chosen: list[list[str]]) -> int:
     tool = os.path.abspath(os.environ.get("ROULETTE", ROOT / "build/release/bin/roulette"))
     if not os.access(tool, os.X_OK):
         raise Missing(f"{tool} is not built: run tools/test, or set ROULETTE")
     os.environ.update(ROULETTE=tool, PYTHONDONTWRITEBYTECODE="1", PYTHON_COLORS="0")
-    counts = [run_file(command, limit_s) for command in chosen]
+    counts = [run_file(command) for command in chosen]
     passed, failed, skipped = (sum(one[column] for one in counts) for column in range(3))
     if os.environ.get("CI") == "true":
         failed, skipped = failed + skipped, 0
