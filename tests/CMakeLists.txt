@@ -13,6 +13,9 @@ target_compile_options(roulette_test_main PRIVATE $<$<CONFIG:Release>:-Og>)  # b
 # Time limits end what hangs; they say nothing about speed. Each test names what it needs on an idle
 # machine.
 set(ROULETTE_TEST_PATIENCE 5)
+if(ROULETTE_SANITIZE)
+  set(ROULETTE_TEST_PATIENCE 15)
+endif()
 
 # Python's unittest and `node --test` exit with 0 after a skip, and unittest also without tests.
 set(ROULETTE_SCRIPT_SKIPPED "OK [(]skipped=[0-9]+|# skipped [1-9]")

@@ -9,6 +9,7 @@ target_link_libraries(small_bundle PRIVATE roulette_test_runs)
 set_target_properties(small_bundle PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 function(python_test name)
   launched_test(NAME ${name} TIMEOUT 60 COMMAND ${ROULETTE_PYTHON} ${ARGN})
+  set_property(TEST ${name} APPEND PROPERTY LABELS verifiers)  # a part of tools/check
 endfunction()
 python_test("unit: Python alone verifies a bundle and finds every forgery"
   ${CMAKE_CURRENT_SOURCE_DIR}/verify_bundle_test.py $<TARGET_FILE:small_bundle>)

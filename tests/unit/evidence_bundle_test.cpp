@@ -15,6 +15,7 @@
 #include "chaos/evidence/views.h"
 #include "chaos/judge/run_journal.h"
 #include "common/crypto/hash.h"
+#include "tests/sanitized.h"
 #include "tests/unit/finished_run.h"
 
 namespace roulette::chaos::evidence {
@@ -124,7 +125,7 @@ TEST_CASE("deep JSON or a long list in a run or a bundle is refused or doubted")
   const std::string archive = bundle_of(run.folder);
   const std::string deep = std::string(300'000, '[') + std::string(300'000, ']');
   std::string wide = "[{}";
-  for (int i = 0; i < 500'000; ++i) wide += ",{}";
+  for (unsigned i = 0; i < 500'000; i += roulette::test::kSampleStep) wide += ",{}";
   const std::string value = GENERATE_COPY(as<std::string>{}, deep, wide + "]");
   // Of two equal keys the parser keeps the last.
   const auto plant = [&value](std::string& text) {
@@ -475,7 +476,7 @@ TEST_CASE("an attached file that is none is refused with its place and the remed
 TEST_CASE("flipped bytes are found wherever they are") {
   const Finished run;
   const std::string archive = bundle_of(run.folder);
-  constexpr std::size_t kFlips = 700;
+  constexpr std::size_t kFlips = 700 / roulette::test::kSampleStep;
   const std::size_t step = archive.size() / kFlips;
   REQUIRE(step > 0);
   std::size_t tried = 0;

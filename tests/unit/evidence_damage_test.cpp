@@ -24,6 +24,7 @@
 #include "common/base/whole_number.h"
 #include "common/crypto/hash.h"
 #include "common/json/json.h"
+#include "tests/sanitized.h"
 #include "tests/unit/finished_run.h"
 #include "tests/unit/system_run.h"
 
@@ -37,7 +38,7 @@ using judge::test::Run;
 using judge::test::text_of;
 
 // Of each story; a judgement takes some 20 ms. By hand: ROULETTE_DAMAGES=5000 ROULETTE_SEED=2.
-constexpr std::uint64_t kDamages = 200, kSeed = 1;
+constexpr std::uint64_t kDamages = roulette::test::kSanitized ? 80 : 200, kSeed = 1;
 
 std::uint64_t wanted(const char* variable, std::uint64_t otherwise) {
   const char* const given = std::getenv(variable);

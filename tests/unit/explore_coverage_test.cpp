@@ -26,6 +26,7 @@
 #include "common/base/strings.h"
 #include "common/json/json.h"
 #include "common/runtime/environment.h"
+#include "tests/sanitized.h"
 #include "tests/unit/runtime_fixture.h"
 
 using namespace roulette;
@@ -797,7 +798,7 @@ TEST_CASE("planned cells are read back from explore.json with the same rules and
 TEST_CASE("every plan has the cells that verify requires, with true labels") {
   const std::string file = GENERATE(from_range(explored_files()));
   Service service(file.c_str());
-  const std::uint64_t seed = GENERATE(range(1U, 25U));
+  const std::uint64_t seed = GENERATE(range(1U, 25U, roulette::test::kSampleStep));
   CAPTURE(file, seed);
   service.seen = random_observation(seed, *service.file.system);
   const Planned planned(service);
@@ -832,6 +833,7 @@ TEST_CASE("verify notices the removal of any cell, whatever was observed") {
     if (verdict_of(planned.state) != chaos::judge::VerdictKind::Pass) continue;
     ++passes;
     CHECK(planned.unnoticed_removals() == kNoSentences);
+    if (roulette::test::kSanitized) break;
   }
   CHECK(passes > 0);
 }

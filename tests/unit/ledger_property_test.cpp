@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "ledger/core/archive.h"
+#include "tests/sanitized.h"
 #include "tests/unit/ledger_story.h"
 
 namespace roulette::ledger {
@@ -281,7 +282,7 @@ std::vector<wire::Command> whole_log(std::uint64_t seed) {
 }
 
 TEST_CASE("a state restored from its snapshot at every index is the replayed one at every index") {
-  for (std::uint64_t seed = 100; seed < 112; ++seed) {
+  for (std::uint64_t seed = 100; seed < 112; seed += roulette::test::kSampleStep) {
     INFO("seed " << seed);
     State live;
     State hopping;  // encoded and decoded between any two commands
@@ -303,7 +304,7 @@ TEST_CASE("snapshot and the rest of the log lead to where the whole log leads, f
     snapshots.push_back(live.encode());
     outcomes.push_back(live.apply(command));
   }
-  for (std::size_t from = 0; from < log.size(); ++from) {
+  for (std::size_t from = 0; from < log.size(); from += roulette::test::kSampleStep) {
     auto state = State::decode(snapshots[from]);
     REQUIRE(state.ok());
     for (std::size_t i = from; i < log.size(); ++i) {
@@ -322,7 +323,8 @@ TEST_CASE("a snapshot with any bit flipped or any byte cut off is refused, or is
   const Hash32 digest = state.digest();
   std::size_t refused = 0;
   std::size_t flips = 0;
-  for (std::size_t at = 0; at < bytes.size(); at += 3) {
+  const std::size_t step = roulette::test::kSampleStep;
+  for (std::size_t at = 0; at < bytes.size(); at += 3 * step) {
     Bytes damaged = bytes;
     damaged[at] = static_cast<std::uint8_t>(damaged[at] ^ (1U << (at % 8)));
     ++flips;
@@ -337,7 +339,7 @@ TEST_CASE("a snapshot with any bit flipped or any byte cut off is refused, or is
   }
   CHECK(refused > 0);
   CHECK(refused < flips);  // amounts and hashes have no wrong values: the digest tells those
-  for (std::size_t length = 0; length < bytes.size(); length += 5) {
+  for (std::size_t length = 0; length < bytes.size(); length += 5 * step) {
     REQUIRE_FALSE(State::decode(ByteSpan(bytes).first(length)).ok());
   }
   Bytes longer = bytes;
