@@ -246,7 +246,8 @@ TEST_CASE("a new release of the tool is not a fix, but a new configuration of th
   year.autumn.tested = year.spring.tested;
   year.autumn.tested.front().value = "2";
   expect(year, Gravity::Finding, "repeated until it passed");
-  year.autumn.setup = "--careful";
+  year.spring.setup = R"({"parts": {"payout": {"command": ["payout"]}}})";
+  year.autumn.setup = R"({"parts": {"payout": {"command": ["payout", "--careful"]}}})";
   CHECK(year.made().concerns.empty());
 }
 
@@ -440,6 +441,70 @@ TEST_CASE("a retest closes a finding only if it is as hard as the run that faile
   }
 }
 
+TEST_CASE("an edit of the parts closes a finding only if it changes how one of them runs") {
+  Year year;
+  year.spring.tested = year.autumn.tested;
+  year.spring.setup = R"({"parts": {"payout": {"command": ["payout"]}}})";
+  for (const std::string edit :
+       {R"("version": "2")", R"("start_within_s": 90)", R"("ready": {"tcp": "127.0.0.1:1"})",
+        R"("data": {"dir": "d"})", R"("after": []}, "idle": {"command": ["sleep"])"}) {
+    INFO(edit);
+    year.autumn.setup = R"({"parts": {"payout": {"command": ["payout"], )" + edit + "}}}";
+    REQUIRE(json::accept(year.autumn.setup));
+    expect(year, Gravity::Finding, "shows no change");
+  }
+  year.spring.setup = R"({"cluster": {"signers": 3}})";
+  year.autumn.setup = R"({"cluster": {"signers": 5}})";
+  CHECK(year.made().concerns.empty());
+}
+
+TEST_CASE("a new build closes no finding if the retest drops some of the system that failed") {
+  Year year;
+  year.spring.plan.subject = R"({"threshold": 2, "parts": ["payout", "cache"], "taps": ["db"]})";
+  year.spring.verdict.strength.parts = {"payout"};
+  const auto state_fix = [&year] { year.file += "    fix: retired it\n"; };
+  SECTION("it has more") {
+    year.autumn.plan.subject =
+        R"({"threshold": 3, "parts": ["lock", "cache", "payout"], "taps": ["db"]})";
+    CHECK(year.made().concerns.empty());
+  }
+  SECTION("a part that takes part has another name") {
+    year.autumn.plan.subject = R"({"threshold": 2, "parts": ["pay", "cache"], "taps": ["db"]})";
+    state_fix();
+    expect(year, Gravity::Finding, "autumn.tar lacks the part payout");
+  }
+  SECTION("another part and a tap are gone, and the threshold is lower") {
+    year.autumn.plan.subject = R"({"threshold": 1, "parts": ["payout"]})";
+    expect(year, Gravity::Finding, "autumn.tar did not keep cache, db, threshold");
+    state_fix();
+    CHECK(year.made().concerns.empty());
+    const std::string limit = "the retest of F-1 did not keep cache, db, threshold";
+    CHECK_THAT(year.made().limits, Catch::VectorContains(limit));
+  }
+  SECTION("a part has fewer replicas") {
+    year.autumn.plan = year.spring.plan;
+    year.spring.setup = R"({"parts": {"payout": {"service": {"name": "a", "replicas": 2}}}})";
+    year.autumn.setup = R"({"parts": {"payout": {"service": "a"}}})";
+    expect(year, Gravity::Finding, "did not keep parts.payout.service.replicas");
+  }
+}
+
+TEST_CASE("a retest with a lighter load or fewer victims leaves its finding open") {
+  Year year;
+  year.spring.plan.workload = R"({"clients": 8, "think_ms": 50})";
+  year.autumn.plan.workload = R"({"clients": 9, "think_ms": 40})";
+  CHECK(year.made().concerns.empty());
+  year.spring.setup = R"({"parts": {"payout": {"pods": {"victims": 2}}}})";
+  year.autumn.setup = R"({"parts": {"payout": {"pods": {}}}})";
+  expect(year, Gravity::Finding, "set parts.payout.pods.victims as in spring.tar");
+  year.autumn.plan.workload = R"({"clients": 8, "think_ms": 51})";
+  expect(year, Gravity::Finding, "set workload.think_ms as in spring.tar");
+  for (const char* load : {R"({"clients": 7, "think_ms": 50})", R"({"think_ms": 50})"}) {
+    year.autumn.plan.workload = load;
+    expect(year, Gravity::Finding, "set workload.clients as in spring.tar");
+  }
+}
+
 TEST_CASE("only a failed run of older rules is excused for not identifying its software") {
   Year year;
   year.spring.tested.clear();
@@ -465,14 +530,16 @@ TEST_CASE("a run without a proven fault meets no test interval, but can be a ret
 TEST_CASE(
     "a year discloses a retest with another load or the same build, and tests of another system") {
   Year year;
-  year.autumn.plan = {"the demo", "one client", "one kill"};
+  year.autumn.plan = {"the demo", "other amounts", "one kill"};
   year.spring.tested = {{"payout", "version", "the experiment file", "1"}};
   year.autumn.tested = {{"payout", "version", "the experiment file", "2"}};
-  year.autumn.setup = "version: 2";
+  year.spring.setup = R"({"parts": {"payout": {"command": ["/v1/payout"]}}})";
+  year.autumn.setup = R"({"parts": {"payout": {"command": ["/v2/payout"]}}})";
   const std::vector<std::string> limits = year.made().limits;
   for (const std::string limit :
        {"the retest of F-1 differs in what is under test and its workload",
-        "the retest of F-1 shows no new build, only an edited experiment file",
+        "the retest of F-1 shows no new build, only an edited experiment file: "
+        "parts.payout.command",
         "the tests of payouts differ in what is under test: spring.tar, autumn.tar"})
     CHECK_THAT(limits, Catch::VectorContains(limit));
 }

@@ -53,15 +53,9 @@ json stated(const std::string& experiment, const char* pointer) {
   return json::array();
 }
 
-// A part's objective, probe and safeguard change how it is judged, and nothing of the part itself.
 std::string setup_of(const std::string& experiment) {
-  const json stated_parts = stated(experiment, "/system/parts");
-  json parts = json::object();
-  for (const auto& [name, part] : stated_parts.items()) {
-    parts[name] = part;
-    for (const char* key : {"returns_within_ms", "ready", "disposable"}) parts[name].erase(key);
-  }
-  return json_line(stated(experiment, "/cluster")) + json_line(parts);
+  return json_line(json{{"cluster", stated(experiment, "/cluster")},
+                        {"parts", stated(experiment, "/system/parts")}});
 }
 
 // They include what each response means, and what the system may do.

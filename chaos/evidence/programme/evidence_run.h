@@ -64,7 +64,7 @@ struct EvidenceRun {
   std::map<std::string, judge::Recoveries> outages;  // as judge::Details has them
   std::vector<RunMark> marks;                        // one, or one for each run of an exploration
   std::optional<std::int64_t> stamped_s;             // the bundle's own time stamp
-  std::string setup;  // the file's `cluster` or `system.parts` as JSON, without what only judges it
+  std::string setup;  // the file's `cluster` and `system.parts` as JSON, under "cluster", "parts"
   std::map<std::string, std::string> settings;  // the rest of `system` as JSON, by "SECTION.KEY"
   Tested tested;
   std::vector<ControlStatement> controls;

@@ -9,6 +9,7 @@
 
 #include "chaos/evidence/control_claims.h"
 #include "chaos/evidence/programme/audit_logs.h"
+#include "chaos/evidence/programme/plan_edits.h"
 #include "chaos/evidence/programme/reconciliation.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
@@ -69,6 +70,21 @@ std::string strength_not_retested(const judge::Strength& found, const judge::Str
   return "";
 }
 
+// What the retest has dropped of the system that failed; empty if it may close the finding. A fix
+// can retire a part, but no record tells that from leaving the part out of the test.
+std::string system_not_retested(const EvidenceRun& found, const EvidenceRun& retest,
+                                bool has_stated_fix) {
+  const judge::Strength& strength = found.verdict.strength;
+  const std::vector<std::string> dropped = not_kept(found, retest);
+  for (const std::string& name : dropped) {
+    if (strength.parts.contains(name) || strength.other_parts_hit.contains(name))
+      return "lacks the part " + name + ": test it again under that name";
+  }
+  if (dropped.empty() || has_stated_fix) return "";
+  return "did not keep " + joined(dropped, ", ") +
+         " as in the run that failed. If that change is the fix, state it in `fix`";
+}
+
 bool hit_only_bystanders(const judge::Strength& strength) {
   return strength.faults.empty() && !strength.other_parts_hit.empty();
 }
@@ -83,8 +99,8 @@ std::string changed_settings(const EvidenceRun& found, const EvidenceRun& retest
 
 std::vector<std::string> retest_changes(const EvidenceRun& found, const EvidenceRun& retest) {
   std::vector<std::string> out = compare_tested(found.tested, retest.tested).lines();
-  if (found.setup != retest.setup)
-    out.emplace_back("the experiment file configures the system differently");
+  if (const std::string keys = joined(reconfigured_keys(found, retest), ", "); !keys.empty())
+    out.push_back("the experiment file configures the system differently: " + keys);
   if (const std::string other = difference(found.plan, retest.plan); !other.empty())
     out.push_back("the retest differs in " + other);
   return out;
@@ -353,6 +369,10 @@ class Maker {
     const std::string easier =
         strength_not_retested(found.verdict.strength, retest.verdict.strength);
     if (!easier.empty()) return name + " " + easier;
+    if (const std::string key = lightened_key(found, retest); !key.empty())
+      return name + " may be a lighter test: set " + key + " as in " + entry.found_in;
+    const std::string other = system_not_retested(found, retest, !entry.fix.empty());
+    if (!other.empty()) return name + " " + other;
     const auto counts = [&](const TestRow& one) { return one.entry.bundle == name && one.counts; };
     return std::ranges::any_of(out_.tests, counts) ? "" : name + " does not count as a test";
   }
@@ -366,6 +386,8 @@ class Maker {
       out_.limits.push_back("the retest of " + entry.id + " differs in " + other);
     if (const std::string keys = changed_settings(found, retest); !keys.empty())
       out_.limits.push_back("the retest of " + entry.id + " has other settings: " + keys);
+    if (const std::string dropped = joined(not_kept(found, retest), ", "); !dropped.empty())
+      out_.limits.push_back("the retest of " + entry.id + " did not keep " + dropped);
     const auto software = compare_tested(system_software(found), system_software(retest));
     if (found.verdict.verdict != judge::VerdictKind::Fail || software.new_build) return;
     if (!entry.fix.empty())
@@ -375,9 +397,9 @@ class Maker {
                             " does not identify its software, so no record shows "
                             "a fix of " +
                             entry.id);
-    else if (found.setup != retest.setup)
+    else if (const std::string keys = joined(reconfigured_keys(found, retest), ", "); !keys.empty())
       out_.limits.push_back("the retest of " + entry.id +
-                            " shows no new build, only an edited experiment file");
+                            " shows no new build, only an edited experiment file: " + keys);
     else
       row.why_open =
           "the test was repeated until it passed: " + entry.retested_in +

@@ -1,0 +1,24 @@
+// How the experiment file of a retest differs from that of the run that failed.
+//
+// Invariant: only a key that says how a part runs is a change of the system. Any other key, also a
+// plug-in's, is not. The software itself is compared in tested.h.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "chaos/evidence/programme/evidence_run.h"
+
+namespace roulette::chaos::evidence::programme {
+
+// The first key with which the retest may be a lighter test: "workload.clients". Else empty.
+[[nodiscard]] std::string lightened_key(const EvidenceRun& found, const EvidenceRun& retest);
+// The names of the parts and taps that the retest lacks. Then the keys of what is under test that
+// it has lowered or replaced, such as "threshold" or "scheme".
+[[nodiscard]] std::vector<std::string> not_kept(const EvidenceRun& found,
+                                                const EvidenceRun& retest);
+// The keys that make the cluster, or a part of both runs, run differently: "parts.api.command".
+[[nodiscard]] std::vector<std::string> reconfigured_keys(const EvidenceRun& found,
+                                                         const EvidenceRun& retest);
+
+}  // namespace roulette::chaos::evidence::programme
