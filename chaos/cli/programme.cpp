@@ -86,6 +86,16 @@ Status write(const fs::path& folder, const evidence::programme::Programme& made)
   return runtime::write_file_durably(folder / kReport, as_bytes(std::string_view(report)), 0644);
 }
 
+// It avoids the word "finding", which programme.yaml also uses for what has been closed.
+std::string concern_counts(const evidence::programme::Programme& made) {
+  const std::size_t acts = made.count(Gravity::Finding), missing = made.count(Gravity::Missing);
+  if (acts == 0 && missing == 0) return "nothing needs action";
+  const std::string action = counted(acts, "item") + (acts == 1 ? " needs" : " need") + " action";
+  const std::string evidence = "evidence is missing for " + counted(missing, "item");
+  if (missing == 0) return action;
+  return acts == 0 ? evidence : action + ", and " + evidence;
+}
+
 void print_concerns(const evidence::programme::Programme& made) {
   for (const evidence::programme::Concern& concern : made.concerns)
     std::cerr << (concern.gravity == Gravity::Finding ? "finding    " : "not shown  ")
@@ -95,9 +105,8 @@ void print_concerns(const evidence::programme::Programme& made) {
   for (const std::string& limit : made.limits)
     std::cerr << "limit      " << visible_line(limit) << "\n";
   std::cerr << counted(made.tests.size(), "verified test") << " of "
-            << counted(made.services.size(), "service") << ", "
-            << counted(made.count(Gravity::Finding), "finding") << ", "
-            << made.count(Gravity::Missing) << " not shown" << std::endl;
+            << counted(made.services.size(), "service") << ": " << concern_counts(made)
+            << std::endl;
 }
 
 Result<int> programme_command(const ProgrammeOptions& options) {

@@ -61,6 +61,17 @@ class Completeness(Scripted):
         self.assertNotIn("bad.tar", control["evidence"])
         self.assertIn("bad.tar [retested]", control["against"][0])
 
+    def test_the_last_line_counts_what_needs_action_or_evidence(self):
+        test = self.year.run("good")
+        self.expect(0, "1 verified test of 1 service: nothing needs action\n")
+        self.assertIn("with no recorded finding.", (self.here / "programme.html").read_text())
+        self.year.file["tests"].append({**test, "bundle": "absent.tar"})
+        self.expect(2, "service: evidence is missing for 1 item\n")
+        self.year.file["services"]["payouts"]["recovery_objective_s"] = 0.001
+        self.expect(1, "service: 1 item needs action, and evidence is missing for 1 item\n")
+        self.year.file["tests"].pop()
+        self.expect(1, "service: 1 item needs action\n")
+
     def test_a_failed_run_is_left_out(self):
         self.year.end(self.year.begin(), "fail")
         self.year.run("good")

@@ -102,7 +102,7 @@ std::string recorded_findings(const Programme& programme) {
   const auto closed = static_cast<std::size_t>(
       std::ranges::count(programme.findings, FindingState::Retested, &FindingRow::state));
   const std::string recorded = counted(all, "recorded finding");
-  if (all == 0) return recorded;
+  if (all == 0) return "no recorded finding";
   if (closed == 0) return recorded + (all == 1 ? ", which is" : ", which are") + " still open";
   return recorded + (closed == all ? ", which" : ", of which " + std::to_string(closed)) +
          (closed == 1 ? " was" : " were") + " retested and closed";
