@@ -21,10 +21,12 @@ const Json& catalogue() {
 
 Control control_of(const Json& entry) {
   const Json& claims = entry.at("evidence");
-  return {entry.at("framework"),      entry.at("reference"),
-          entry.at("subject"),        entry.at("source"),
-          entry.at("source_version"), entry.at("certainty"),
-          entry.at("limits"),         std::count(claims.begin(), claims.end(), "recovery") > 0};
+  const auto needs = [&claims](const char* id) {
+    return std::count(claims.begin(), claims.end(), id) > 0;
+  };
+  return {entry.at("framework"), entry.at("reference"),      entry.at("subject"),
+          entry.at("source"),    entry.at("source_version"), entry.at("certainty"),
+          entry.at("limits"),    needs("recovery"),          needs("test")};
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ struct Control {
   std::string framework, reference, subject;  // "CCSS", "1.05", "Key Material Usage"
   std::string source, source_version, certainty;
   std::string limits;  // that apply to every run
-  bool about_recovery = false;
+  bool about_recovery = false, about_testing = false;
 };
 [[nodiscard]] std::vector<Control> all_controls();
 

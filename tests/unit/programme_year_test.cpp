@@ -309,6 +309,30 @@ TEST_CASE("requirements name no service that no run speaks for, and CCSS by its 
   CHECK(ccss >= 4);
 }
 
+TEST_CASE(
+    "a service is evidence of testing only if all its parts were hit, and failures retested") {
+  Year year;
+  const std::vector<Control> controls = all_controls();
+  REQUIRE(controls.front().about_testing);
+  REQUIRE_FALSE(controls.at(2).about_testing);
+  year.spring.controls = year.autumn.controls = {{controls.front(), {"It was tested"}},
+                                                 {controls.at(2), {"It recovered"}}};
+  judge::Strength &spring = year.spring.verdict.strength, &autumn = year.autumn.verdict.strength;
+  spring.parts = autumn.parts = spring.parts_hit = autumn.parts_hit = {"node", "payout"};
+  const auto testing = [&year] { return year.made().controls.front(); };
+  CHECK(testing().services == std::vector<std::string>{"payouts"});
+  year.file.resize(year.file.find("findings:"));
+  CHECK(testing().services.empty());
+  CHECK(testing().not_shown.at(0) == "A failure has not been retested (spring.tar)");
+  year.spring.verdict.verdict = judge::VerdictKind::Pass;
+  autumn.parts_hit = {"payout"};
+  CHECK(testing().services.size() == 1);
+  spring.parts_hit = {"payout"};
+  CHECK(testing().services.empty());
+  CHECK(testing().not_shown.at(0) == "No test of the period hit node (autumn.tar)");
+  CHECK(year.made().controls.at(2).services.size() == 1);
+}
+
 TEST_CASE("the timeline places each test on its day") {
   const std::string timeline = timeline_html(Year().made());
   CHECK_THAT(timeline, Catch::Contains(R"(<svg x="21.51%" y="32"><path class="fail")"));

@@ -54,6 +54,16 @@ bool missed_objective(const Programme& programme, const TestRow& test) {
                                 service_entry_of(programme, test).recovery_objective_s * 1000;
 }
 
+// Those that take part in this test, and that no test of its service has hit in the period.
+std::set<std::string> parts_never_hit(const Programme& programme, const TestRow& test) {
+  std::set<std::string> out = test.parts;
+  for (const TestRow& other : programme.tests) {
+    if (other.entry.service != test.entry.service || !other.is_conclusive()) continue;
+    for (const std::string& part : other.parts_hit) out.erase(part);
+  }
+  return out;
+}
+
 ControlRow control_row(const Programme& programme, const Control& control) {
   Sources shown, against, not_shown;
   std::set<std::string> supported, contradicted = programme.doubted;
@@ -65,7 +75,10 @@ ControlRow control_row(const Programme& programme, const Control& control) {
     const ControlStatement one = statement_about(control, test);
     for (const std::string& sentence : one.against)
       against[sentence].insert(bundle + (retested ? " [retested]" : ""));
-    if (!one.against.empty() && !retested) contradicted.insert(test.entry.service);
+    const bool failed = test.verdict == judge::VerdictKind::Fail;
+    if ((failed || !one.against.empty()) && !retested) contradicted.insert(test.entry.service);
+    if (failed && !retested && one.against.empty())
+      not_shown["A failure has not been retested"].insert(bundle);
     if (control.about_recovery && missed_objective(programme, test)) {
       against["The recovery objective was missed"].insert(bundle);
       contradicted.insert(test.entry.service);
@@ -81,6 +94,11 @@ ControlRow control_row(const Programme& programme, const Control& control) {
     if (!test.is_conclusive() || one.status() != ControlStatus::Supported) continue;
     for (const std::string& sentence : one.evidence) shown[sentence].insert(bundle);
     supported.insert(test.entry.service);
+    if (!control.about_testing) continue;
+    if (const std::set<std::string> spared = parts_never_hit(programme, test); !spared.empty()) {
+      not_shown["No test of the period hit " + joined(spared, ", ")].insert(bundle);
+      contradicted.insert(test.entry.service);
+    }
   }
   ControlRow row{control, with_sources(shown), with_sources(against), with_sources(not_shown)};
   std::ranges::set_difference(supported, contradicted, std::back_inserter(row.services));

@@ -133,6 +133,8 @@ TestRow test_row(const TestEntry& entry, const EvidenceRun& run) {
   row.verdict = run.verdict.verdict;
   row.views_checked = run.views_checked;
   row.controls = run.controls;
+  row.parts = run.verdict.strength.parts;
+  row.parts_hit = run.verdict.strength.parts_hit;
   std::ranges::transform(run.tested, std::back_inserter(row.tested), tested_line);
   row.counts = !run.expects_duplicate;
   row.without_faults =
