@@ -114,6 +114,17 @@ TEST_CASE("an address that a pod calls is named by its Service") {
   CHECK(space.full_address("btc.other:80").empty());
 }
 
+TEST_CASE("no Service that leads to an ignored workload gets a tap") {
+  NamespaceContents space = shop_namespace();
+  const json pods = json::parse(R"([{"metadata": {"labels": {"app": "shop-signer"}},
+    "status": {"podIPs": [{"ip": "10.1.0.4"}]}}])");
+  REQUIRE(space.narrow({"deployment/shop-node"}).ok());
+  CHECK_FALSE(space.server_at("10.96.0.7:80", pods));
+  CHECK(space.server_at("10.1.0.4:7", pods).value().to == "signers.pay.svc:7");
+  REQUIRE(space.narrow({"statefulset/shop-signer"}).ok());
+  CHECK_FALSE(space.server_at("10.1.0.4:7", pods));
+}
+
 TEST_CASE("only a probe that the container itself serves proves a pod's return") {
   const auto probe = [](const char* container) {
     return serving_probe(json::parse(container), false);

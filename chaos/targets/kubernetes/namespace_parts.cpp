@@ -169,9 +169,11 @@ std::string NamespaceContents::short_name(const std::string& object) const {
 
 Status NamespaceContents::narrow(const std::vector<std::string>& ignored) {
   for (const std::string& one : ignored) {
-    if (std::erase_if(workloads,
-                      [&](const ClusterWorkload& known) { return known.text() == one; }) == 0)
+    const auto found = std::ranges::find(workloads, one, &ClusterWorkload::text);
+    if (found == workloads.end())
       return Error{ErrorKind::Usage, "`kubernetes.ignore`: it has no " + one + " with pods"};
+    spared.push_back(std::move(*found));
+    workloads.erase(found);
   }
   std::erase_if(workloads, [this](const ClusterWorkload& one) {
     return !release.empty() && one.release != release;
@@ -233,8 +235,12 @@ std::optional<experiment::StackServer> NamespaceContents::server_at(const std::s
   const std::optional<experiment::HostPort> called = experiment::split_address(address);
   if (!called) return std::nullopt;
   const std::string port = ":" + std::to_string(called->port);
+  const auto is_spared = [this](const ClusterService& service) {
+    return std::ranges::any_of(
+        spared, [&](const ClusterWorkload& one) { return service.selects(one.labels); });
+  };
   for (const ClusterService& service : services) {
-    if (std::ranges::count(service.addresses, called->host) > 0)
+    if (std::ranges::count(service.addresses, called->host) > 0 && !is_spared(service))
       return experiment::StackServer{short_name(service.name), service.host() + port};
   }
   const json* pod = pod_with_address(pods, called->host);
@@ -243,7 +249,8 @@ std::optional<experiment::StackServer> NamespaceContents::server_at(const std::s
   const std::string own_service = string_member(api_field(*pod, "/spec"), "subdomain");
   std::optional<experiment::StackServer> out;
   for (const ClusterService& service : services) {
-    if (!service.addresses.empty() || !service.selects(api_field(*pod, "/metadata/labels")))
+    if (!service.addresses.empty() || is_spared(service) ||
+        !service.selects(api_field(*pod, "/metadata/labels")))
       continue;
     const auto has_siblings = [&](const ClusterWorkload& one) {
       return one.replicas > 1 && service.selects(one.labels);

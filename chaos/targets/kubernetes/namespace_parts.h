@@ -17,6 +17,7 @@ struct NamespaceContents {
   std::string name, release;  // the latter may be empty
   std::vector<ClusterWorkload> workloads;
   std::vector<ClusterService> services;
+  std::vector<ClusterWorkload> spared = {};  // those that narrow() was told to ignore
 
   // Leaves only the workloads of the release that are not `ignored`. An error if there is none.
   [[nodiscard]] Status narrow(const std::vector<std::string>& ignored);
@@ -31,7 +32,8 @@ struct NamespaceContents {
   // "db.pay.svc:5432", at which clients reach this port of its pods. Empty if no Service leads
   // there.
   [[nodiscard]] std::string address_of(const ClusterWorkload& workload, std::uint64_t port) const;
-  // `pods`: those of the namespace, for the addresses that headless Services give out.
+  // `pods`: those of the namespace, for the addresses that headless Services give out. Nothing for
+  // a Service that leads to a spared workload, even if it also leads to others.
   [[nodiscard]] std::optional<experiment::StackServer> server_at(const std::string& address,
                                                                  const json& pods) const;
 };
