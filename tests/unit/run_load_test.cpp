@@ -27,6 +27,7 @@ class Service final : public Client, public Workload {
   struct Asked {
     std::size_t endpoint;
     PayerOrder order;
+    Instant at;
   };
   std::vector<std::optional<Answer>> answers;
   std::vector<Asked> asked;
@@ -34,7 +35,7 @@ class Service final : public Client, public Workload {
 
   const std::vector<std::string>& endpoints() const override { return endpoints_; }
   void submit(std::size_t endpoint, const Operation& operation, Answered done) override {
-    asked.push_back({endpoint, order_of(operation)});
+    asked.push_back({endpoint, order_of(operation), loop_.now()});
     answer(std::move(done));
   }
   bool may_retry(const std::string&) const override { return is_repeatable; }
@@ -135,6 +136,17 @@ TEST_CASE("many who wait for an answer ask again more and more rarely") {
   clients.service.answers = {Answer{ReplyOutcome::Accepted, 202, "p-1", "queued", "", {}}};
   clients.finish();
   CHECK(clients.load->counts().acknowledged == kWaiting);
+}
+
+TEST_CASE("a client that has waited long does not retry in step with a fault in every second") {
+  constexpr std::size_t kFirstAfterLongestPause = 8;  // the pauses before it double from 10 ms
+  Clients clients({std::nullopt});
+  const auto& asked = clients.service.asked;
+  const auto last_pause = [&] { return asked.back().at - asked.at(asked.size() - 2).at; };
+  REQUIRE(clients.loop.run_until(
+      [&] { return asked.size() > kFirstAfterLongestPause && last_pause() < milliseconds(900); },
+      kLoadTimeout));
+  CHECK(last_pause() >= milliseconds(500));
 }
 
 TEST_CASE("the load does not wait for a payment that may not be asked for again") {

@@ -73,6 +73,7 @@ struct Load::State {
   const std::size_t endpoints = service.endpoints().size();
   const bool immediate = workload.lifetime() == workload::Lifetime::Immediate;
   experiment::Prng prng{workload.seed() ^ 0x6c6f6164ULL};
+  experiment::Prng retry_prng{workload.seed() ^ 0x7265747279ULL};  // so that retries change no key
   HistoryWriter history;
   std::map<std::size_t, Tracked> operations;  // by number; only the open and the kept
   std::size_t next_number = 0;
@@ -274,9 +275,18 @@ struct Load::State {
 
   // ---- retries ----
 
-  Duration pause_before_retry(const Tracked& w) const {
+  // The most that is taken off the longest pause. A client that retries exactly once a second can
+  // meet a periodic fault every time. No pause gets longer, because the judge's deadlines allow for
+  // kLongestRetry. Shorter pauses are the resolution of a measured outage, so they stay exact.
+  Duration retry_jitter() const {
+    const Duration longest = workload.longest_retry();
+    return immediate || longest < workload::kLongestRetry ? Duration{} : Duration{longest.us / 2};
+  }
+
+  Duration pause_before_retry(const Tracked& w) {
     const Duration share = kRetryShare * static_cast<std::int64_t>(counts.open);
-    const Duration longest = std::max(workload.longest_retry(), share);
+    const Duration early{retry_prng.between(0, retry_jitter().us)};
+    const Duration longest = std::max(workload.longest_retry() - early, share);
     Duration delay = kFirstRetry;
     for (std::uint32_t i = 1; i < w.attempts && delay < longest; ++i)
       delay = delay * 2;
@@ -293,7 +303,8 @@ struct Load::State {
 
   void retry_later(Tracked& w) {
     if (w.in_flight > 0 || closed) return;   // its duplicate may still be answered
-    const Duration retried = workload.longest_retry() * w.attempts;
+    const Duration mean_pause = workload.longest_retry() - Duration{retry_jitter().us / 2};
+    const Duration retried = mean_pause * w.attempts;
     if (!immediate &&
         retried >= workload::kLongestRetry * kMaxAttempts + workload.suspended_since(w.intended))
       return;  // stays open, so it stays indeterminate
