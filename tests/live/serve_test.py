@@ -17,7 +17,7 @@ import run_tool
 from run_tool import EXPERIMENT, Tool, fresh_runs, records, roulette, wait_for, wait_gone
 
 PAGES = ["/", "/page.js", "/run.js", "/page.css", "/api.html", "/openapi.json", "/enter",
-         "/terms.js"]
+         "/evidence/web/terms.js"]
 
 
 class Server(Tool):

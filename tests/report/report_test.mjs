@@ -131,6 +131,20 @@ async function legends_stand_apart(page, size) {
   }
 }
 
+// Not every run names a point outside code, which breaks anywhere.
+async function names_can_break(page) {
+  const what = "on a phone: a point's name can break at its dots", BREAK = "\u200b";
+  const texts = await page.locator(".verdict dd, .story td:nth-child(3)").evaluateAll(
+      (all, mark) => all.map((one) => [...one.childNodes].map(
+          (node) => ({"#text": node.data, WBR: mark})[node.nodeName] ?? " ").join("")), BREAK);
+  check("on a phone: there are sentences to look for names in", texts.length > 0);
+  const names = texts.join(" ").split(/\s/)
+      .filter((word) => /[\w)]\.[a-z]/i.test(word.replaceAll(BREAK, "")));
+  if (names.length === 0) return console.log(`skip ${what}: this run's sentences have none`);
+  const unbroken = names.filter((name) => /[\w)]\.[a-z]/i.test(name));
+  check(`${what} (${names.length} found)`, unbroken.length === 0, `${unbroken}`);
+}
+
 async function phone(browser) {
   const size = {width: 390, height: 844};
   const {page, problems} = await open(browser, {viewport: size, isMobile: true, hasTouch: true});
@@ -139,13 +153,7 @@ async function phone(browser) {
   await page.screenshot({path: `${folder}/phone.png`});
   await unfold(page);
   await legends_stand_apart(page, size);
-  if (await is_of_a_run(page)) {
-    const unbroken = (await page.locator(".verdict dd, .story td:nth-child(3)").evaluateAll(
-        (all) => all.flatMap((one) => [...one.childNodes])
-            .filter((node) => node.nodeName === "#text").map((node) => node.data)))
-        .filter((text) => /(\.[a-z][\w-]*){2}/.test(text));
-    check("on a phone: a point's name can break at its dots", unbroken.length === 0, `${unbroken}`);
-  }
+  if (await is_of_a_run(page)) await names_can_break(page);
   const wide = await page.evaluate(() => document.documentElement.scrollWidth);
   check("on a phone: the page is no wider than the screen", wide <= size.width, `${wide} px`);
   await page.setViewportSize({width: 844, height: 390});  // turned

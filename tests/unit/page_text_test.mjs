@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import {readFileSync} from "node:fs";
 import {test} from "node:test";
 
-import {element, firstScreen, say} from "../../chaos/view/serve/web/dom.js";
+import {withCode} from "../../chaos/evidence/web/page.js";
+import {element, firstScreen, prose, say} from "../../chaos/view/serve/web/dom.js";
 
 const OVERRIDDEN = "a\u202eb\\\u2067", SHOWN = "a\\u202eb\\\\u2067";
 
@@ -42,6 +43,15 @@ test("the sentences of a first screen stay text, and only backticks make an elem
   const point = firstScreen({happened: "At node.send.before. 0.5 BTC", strength: "", next: ""});
   assert.deepEqual(
       flat(point.children[1]), ["dd", "At node.", ["wbr"], "send.", ["wbr"], "before. 0.5 BTC"]);
+});
+
+test("the report and the live page can break a point's name at each of its dots", () => {
+  globalThis.document = {createElement: (tag) => ({append() {}, toString: () => `<${tag}>`})};
+  for (const broken of ["At node.<wbr>send.<wbr>before. 0.5 BTC", "a.<wbr>send(32).<wbr>after"]) {
+    const text = broken.replaceAll("<wbr>", "");
+    assert.deepEqual([withCode(text), prose(text).join("")], [broken, broken]);
+  }
+  assert.equal(withCode("<b>.a.<i>a.b"), "&lt;b&gt;.a.&lt;i&gt;a.<wbr>b");
 });
 
 test("the report's time axes include the last bar, and only kills make other faults", async () => {

@@ -3,7 +3,7 @@
 // Invariant: every text that comes from the run is escaped; a section without facts says so and
 // names the command that makes them. Nothing is rounded into looking better than it is. All that is
 // particular to the system under test comes from `data.labels`.
-import {TERMS} from "./terms.js";
+import {splitAtDots, TERMS} from "./terms.js";
 
 const STATUS_SIGNS = {"pass": "✔", "fail": "✖", "inconclusive": "?", "not-exercised": "–"};
 
@@ -74,16 +74,13 @@ function stayedAway(data) {
       .map((fault) => `${fault.victim} (${fault.signal}, recovery: ${fault.recover})`);
 }
 
-// A point's name, such as node.send.before, may be wider than a phone: a line may end at its dots.
-const breakable = (html) =>
-    html.replace(/(?:\.[a-z][\w-]*){2,}/gi, (name) => name.replaceAll(".", ".<wbr>"));
-
 // Escapes a text, sets `code` as code, and shortens hashes and addresses to a tooltip.
-function withCode(text) {
+export function withCode(text) {
   const coded = (part) => part.startsWith("`") ? code(part.slice(1, -1)) :
       `<code title="${part}">${part.replace(/^(\w{12})\w+/, "$1…")}</code>`;
   return String(text ?? "").split(/(`[^`]+`|\bbcrt1[0-9a-z]{20,}|\b[0-9a-f]{32,}(?::\d+)?\b)/)
-      .map((part, i) => i % 2 === 0 ? breakable(escape(part)) : coded(part)).join("");
+      .map((part, i) => i % 2 === 0 ? splitAtDots(part).map(escape).join("<wbr>") : coded(part))
+      .join("");
 }
 
 // The timeline of each operation that went wrong. The first is unfolded, and its remedy is above.

@@ -78,7 +78,8 @@ Status Console::read_page() {
     page_[name == "index.html" ? "/" : "/" + name] = {type, {content->begin(), content->end()}};
   }
   page_["/openapi.json"] = {"application/json", openapi_document()};
-  page_["/terms.js"] = {type_of("terms.js"), embedded::kTermsScript};
+  // The page imports it by its relative path in the source tree, which a browser resolves to this.
+  page_["/evidence/web/terms.js"] = {type_of("terms.js"), embedded::kTermsScript};
   if (page_.contains("/")) return {};
   return Error{
       ErrorKind::Preflight,

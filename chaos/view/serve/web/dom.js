@@ -1,6 +1,8 @@
 // Making elements and asking the server.
 //
 // Invariant: every text becomes a text node, whoever wrote it; nothing here takes HTML.
+import {splitAtDots} from "../../../evidence/web/terms.js";
+
 import {shortHashes} from "./moment.js";
 import {outcomeOf} from "./outcomes.js";
 
@@ -32,9 +34,8 @@ const failure = (words) => element("p", {class: "notice bad"}, words);
 const runAddress = (id) => `#/run/${encodeURIComponent(id)}`;
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
-// A point's name, such as node.send.before, may be wider than a phone: a line may end at its dots.
-const breakable = (text) => text.split(/(?<=\w\.)(?=[a-z])/i)
-                                .flatMap((part, i) => i === 0 ? [part] : [element("wbr"), part]);
+const breakable = (text) =>
+    splitAtDots(text).flatMap((part, i) => i === 0 ? [part] : [element("wbr"), part]);
 
 // Shortens hashes, and sets `this` as code.
 const prose = (text) => shortHashes(text).split(/`([^`]+)`/).flatMap(

@@ -3,10 +3,11 @@
 //
 // Invariant: the result is never better than that of verdict.json. Hashes and addresses are
 // shortened; the report and the records have them in full.
+import {TERMS} from "../../../evidence/web/terms.js";
+
 import {breakable, element, firstScreen, list, quiet, table} from "./dom.js";
 import {plural, shortHashes, span, stepTime} from "./moment.js";
 import {resultOf} from "./outcomes.js";
-import {TERMS} from "./terms.js";  // the report's file, which the server has built in
 
 const STEPS_SHOWN = 40;
 
