@@ -21,7 +21,8 @@ Labels own_system_labels(const experiment::SystemPlan& plan, Json identity) {
   out.record_folders = "state/";
   for (const experiment::PartPlan& part : plan.parts) {
     out.components.push_back({part.name, part.target.restart_command,
-                              part.ready.empty() ? "" : part.ready + " accepts connections"});
+                              part.ready.empty() ? "" : part.ready + " accepts connections",
+                              plan.workload->is_witness(part)});
     identity["parts"].push_back(part.name);
     if (part.returns_within_ms)
       out.bounds.push_back(

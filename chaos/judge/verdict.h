@@ -81,6 +81,7 @@ struct OtherResult {
 struct Component {
   std::string name;
   std::string restart, ready;  // how to start it again, and how to see that it serves; may be empty
+  bool is_witness = false;     // the node, from which the run reads what was paid
 };
 
 // What is under test, and the words for it. Displays read these and never ask which kind of system

@@ -331,6 +331,10 @@ TEST_CASE(
   CHECK(testing().services.empty());
   CHECK(testing().not_shown.at(0) == "No test of the period hit node (autumn.tar)");
   CHECK(year.made().controls.at(2).services.size() == 1);
+  year.autumn.verdict.labels.components = {{"node", "", "", true}, {"payout", "", ""}};
+  CHECK(testing().services.size() == 1);
+  spring.parts_hit = autumn.parts_hit = {"node"};
+  CHECK(testing().not_shown.at(0) == "No test of the period hit payout (autumn.tar)");
 }
 
 TEST_CASE("the timeline places each test on its day") {

@@ -301,7 +301,7 @@ judge::Labels cluster_labels(const ClusterPlan& plan) {
   out.signature_optional = key_in_token(plan);
   for (const std::string role : {"signer", "coordinator", "ledger", "etcd", "bitcoind"}) {
     out.components.push_back({role, "systemctl restart 'roulette-" + role + "@*' on its host",
-                              "/readyz returns 200, or its own probe passes"});
+                              "/readyz returns 200, or its own probe passes", role == "bitcoind"});
   }
   out.process_suffix = "-N";
   Json shape{{"scheme", plan.scheme},

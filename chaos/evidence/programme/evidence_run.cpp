@@ -205,6 +205,7 @@ void add_explored_run(const EvidenceRun& run, EvidenceRun& all) {
     all.setup = run.setup;
     all.settings = run.settings;
     all.tested = run.tested;
+    all.verdict.labels.components = run.verdict.labels.components;
   }
   all.marks.push_back(run.marks.front());
   for (const auto& [part, outages] : run.outages) {

@@ -134,6 +134,9 @@ TestRow test_row(const TestEntry& entry, const EvidenceRun& run) {
   row.views_checked = run.views_checked;
   row.controls = run.controls;
   row.parts = run.verdict.strength.parts;
+  for (const judge::Component& part : run.verdict.labels.components) {
+    if (part.is_witness) row.parts.erase(part.name);
+  }
   row.parts_hit = run.verdict.strength.parts_hit;
   std::ranges::transform(run.tested, std::back_inserter(row.tested), tested_line);
   row.counts = !run.expects_duplicate;

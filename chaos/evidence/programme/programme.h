@@ -51,7 +51,7 @@ struct TestRow {
   std::vector<std::string> earlier_attempts;  // that did not pass, since the test last passed
   std::vector<std::string> tested;            // its software, as lines
   std::vector<ControlStatement> controls;
-  std::set<std::string> parts, parts_hit;                  // as judge::Strength has them
+  std::set<std::string> parts, parts_hit;                  // `parts` is without the node
   [[nodiscard]] std::vector<std::string> testers() const;  // from signatures, if there are any
   // The objective is met only if a hold of blocks caused a wait.
   [[nodiscard]] bool recovery_in_doubt(const ServiceEntry& service) const {
