@@ -481,6 +481,10 @@ TEST_CASE("an edit of the parts closes a finding only if it changes how one of t
     REQUIRE(json::accept(year.autumn.setup));
     expect(year, Gravity::Finding, "shows no change");
   }
+  year.autumn.setup = R"({"parts": {"payout": {"command": ["payout"], "upgrade": {}}}})";
+  expect(year, Gravity::Finding, "shows no change");
+  year.spring.verdict.strength.faults["upgrade"] = 1;
+  CHECK(year.made().concerns.empty());
   year.spring.setup = R"({"cluster": {"signers": 3}})";
   year.autumn.setup = R"({"cluster": {"signers": 5}})";
   CHECK(year.made().concerns.empty());
@@ -509,6 +513,12 @@ TEST_CASE("a new build closes no finding if the retest drops some of the system 
     const std::string limit = "the retest of F-1 did not keep cache, db, threshold";
     CHECK_THAT(year.made().limits, Catch::VectorContains(limit));
   }
+  SECTION("a role of the cluster has fewer members") {
+    year.spring.plan.subject = R"({"etcd": 5})";
+    year.autumn.plan.subject = R"({"etcd": 3})";
+    year.spring.verdict.strength.parts = year.autumn.verdict.strength.parts = {"etcd"};
+    expect(year, Gravity::Finding, "did not keep etcd");
+  }
   SECTION("a part has fewer replicas") {
     year.autumn.plan = year.spring.plan;
     year.spring.setup = R"({"parts": {"payout": {"service": {"name": "a", "replicas": 2}}}})";
@@ -519,6 +529,9 @@ TEST_CASE("a new build closes no finding if the retest drops some of the system 
 
 TEST_CASE("a retest with a lighter load or fewer victims leaves its finding open") {
   Year year;
+  year.spring.plan.workload = R"({"clients": 0, "think_ms": 50})";
+  year.autumn.plan.workload = R"({"clients": 0, "think_ms": 99})";
+  CHECK(year.made().concerns.empty());
   year.spring.plan.workload = R"({"clients": 8, "think_ms": 50})";
   year.autumn.plan.workload = R"({"clients": 9, "think_ms": 40})";
   CHECK(year.made().concerns.empty());

@@ -257,7 +257,11 @@ Result<EvidenceRun> read_explored(const BundleFile& file, const OnAuditLog& on_l
     return Error{ErrorKind::Corrupt, path + ": none of its runs has a verdict"};
   const std::string explored(file.unpacked->files().text(kExploredFile));
   out.plan.faults = json_line(json{{"explore", stated(explored, "/explore")}});
-  out.plan.workload = json_line(stated(explored, "/workload"));
+  const auto parsed = experiment::parse_experiment(explored, kExploredFile);
+  if (!parsed) return parsed.error().with_context(path);
+  experiment::WorkloadPlan load = parsed->workload;
+  load.duration_s = load.undisturbed_s = 0;  // each run has its own
+  out.plan.workload = workload_json(load).dump();
   return out;
 }
 

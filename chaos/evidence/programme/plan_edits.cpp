@@ -20,7 +20,7 @@ json plan_value(const json& tree, const std::string& pointer) {
   return tree.contains(at) ? tree.at(at) : json();
 }
 
-// A value that only one file states cannot be compared, so it is not.
+// Only a number can be more.
 bool is_same_or_more(const json& value, const json& least) {
   return value == least ||
          (value.is_number() && least.is_number() && value.get<double>() > least.get<double>());
@@ -59,7 +59,8 @@ std::string lightened_key(const EvidenceRun& found, const EvidenceRun& retest) {
     if (!is_same_or_more(plan_value(now, "/" + key), plan_value(was, "/" + key)))
       return "workload." + key;
   }
-  if (!is_same_or_more(plan_value(was, "/think_ms"), plan_value(now, "/think_ms")))
+  const bool had_clients = plan_value(was, "/clients") != json(0);
+  if (had_clients && !is_same_or_more(plan_value(was, "/think_ms"), plan_value(now, "/think_ms")))
     return "workload.think_ms";
   for (const PartInBoth& part : parts_in_both(found, retest)) {
     if (part.has_fewer("/pods/victims")) return "parts." + part.name + ".pods.victims";
@@ -93,9 +94,11 @@ std::vector<std::string> reconfigured_keys(const EvidenceRun& found, const Evide
   if (plan_value(plan_object(found.setup), "/cluster") !=
       plan_value(plan_object(retest.setup), "/cluster"))
     out.emplace_back("cluster");
+  const bool has_upgraded = found.verdict.strength.faults.contains("upgrade");
   for (const PartInBoth& part : parts_in_both(found, retest)) {
     for (const std::string key :
          {"command", "executable", "start", "before_start", "after_start", "upgrade"}) {
+      if (key == "upgrade" && !has_upgraded) continue;  // that build had no share in the failure
       if (plan_value(part.found, "/" + key) != plan_value(part.retest, "/" + key))
         out.push_back("parts." + part.name + "." + key);
     }

@@ -77,6 +77,7 @@ std::string system_not_retested(const EvidenceRun& found, const EvidenceRun& ret
   const judge::Strength& strength = found.verdict.strength;
   const std::vector<std::string> dropped = not_kept(found, retest);
   for (const std::string& name : dropped) {
+    if (retest.verdict.strength.parts.contains(name)) continue;  // a key of that name, as `etcd`
     if (strength.parts.contains(name) || strength.other_parts_hit.contains(name))
       return "lacks the part " + name + ": test it again under that name";
   }
