@@ -114,15 +114,22 @@ TEST_CASE("an address that a pod calls is named by its Service") {
   CHECK(space.full_address("btc.other:80").empty());
 }
 
-TEST_CASE("no Service that leads to an ignored workload gets a tap") {
+TEST_CASE("no Service that leads to an ignored workload gets a tap, unless that is the node") {
   NamespaceContents space = shop_namespace();
   const json pods = json::parse(R"([{"metadata": {"labels": {"app": "shop-signer"}},
     "status": {"podIPs": [{"ip": "10.1.0.4"}]}}])");
-  REQUIRE(space.narrow({"deployment/shop-node"}).ok());
-  CHECK_FALSE(space.server_at("10.96.0.7:80", pods));
-  CHECK(space.server_at("10.1.0.4:7", pods).value().to == "signers.pay.svc:7");
-  REQUIRE(space.narrow({"statefulset/shop-signer"}).ok());
-  CHECK_FALSE(space.server_at("10.1.0.4:7", pods));
+  const std::vector<std::string> ignored{"deployment/shop-node", "statefulset/shop-signer"};
+  SECTION("the file names the node's Service, a forwarded port, or nothing") {
+    const std::string node = GENERATE(as<std::string>{}, "btc:80", "127.0.0.1:18443", "");
+    REQUIRE(space.narrow(ignored, node).ok());
+    CHECK(space.server_at("10.96.0.7:80", pods).value().to == "btc.pay.svc:80");
+    CHECK_FALSE(space.server_at("10.1.0.4:7", pods));
+  }
+  SECTION("the file names another workload as the node") {
+    REQUIRE(space.narrow(ignored, "signers:7").ok());
+    CHECK_FALSE(space.server_at("10.96.0.7:80", pods));
+    CHECK(space.server_at("10.1.0.4:7", pods).value().to == "signers.pay.svc:7");
+  }
 }
 
 TEST_CASE("only a probe that the container itself serves proves a pod's return") {

@@ -167,12 +167,17 @@ std::string NamespaceContents::short_name(const std::string& object) const {
   return cli::part_name(has_prefix ? object.substr(release.size() + 1) : object);
 }
 
-Status NamespaceContents::narrow(const std::vector<std::string>& ignored) {
+// The node keeps its taps, because most double payments need a fault at a broadcast.
+Status NamespaceContents::narrow(const std::vector<std::string>& ignored, const std::string& node) {
+  std::vector<std::string> nodes;
+  // `chain.rpc` may reach the node by another way than a Service, such as a forwarded port.
+  for (const auto& one : nodes_of_namespace(*this, full_address(node)))
+    nodes.push_back(one.first->text());
   for (const std::string& one : ignored) {
     const auto found = std::ranges::find(workloads, one, &ClusterWorkload::text);
     if (found == workloads.end())
       return Error{ErrorKind::Usage, "`kubernetes.ignore`: it has no " + one + " with pods"};
-    spared.push_back(std::move(*found));
+    if (std::ranges::count(nodes, one) == 0) spared.push_back(std::move(*found));
     workloads.erase(found);
   }
   std::erase_if(workloads, [this](const ClusterWorkload& one) {

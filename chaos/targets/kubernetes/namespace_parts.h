@@ -17,10 +17,12 @@ struct NamespaceContents {
   std::string name, release;  // the latter may be empty
   std::vector<ClusterWorkload> workloads;
   std::vector<ClusterService> services;
-  std::vector<ClusterWorkload> spared = {};  // those that narrow() was told to ignore
+  std::vector<ClusterWorkload> spared = {};  // the ignored ones, except the node
 
   // Leaves only the workloads of the release that are not `ignored`. An error if there is none.
-  [[nodiscard]] Status narrow(const std::vector<std::string>& ignored);
+  // `node`: the address in the file's `chain.rpc`, or empty.
+  [[nodiscard]] Status narrow(const std::vector<std::string>& ignored,
+                              const std::string& node = "");
   [[nodiscard]] Status declare_replaceable(const std::vector<std::string>& named);
   // See Stack::describe(). There is a part for each workload, or for each pod of a StatefulSet if
   // `written` names one of them, and none for a workload that `written` has a part for.

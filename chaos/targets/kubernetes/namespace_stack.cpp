@@ -24,9 +24,9 @@ class NamespaceStack final : public experiment::Stack {
           ErrorKind::Usage,
           "a namespace describes itself only with agents on its nodes: add `agent: "
           "{image: IMAGE, namespace: NAME}` under `kubernetes` (docs/guides/kubernetes.md)"};
+    chain_url_ = string_member(api_field(written, "/chain"), "rpc");
     if (const Status read = read_namespace(); !read)
       return read.error().with_context("namespace " + plan_.name_space);
-    chain_url_ = string_member(api_field(written, "/chain"), "rpc");
     return contents_.system_keys(written, wants_chain);
   }
 
@@ -63,7 +63,8 @@ class NamespaceStack final : public experiment::Stack {
     for (const json& service : api_field(*services, "/items"))
       contents_.services.push_back(read_cluster_service(service));
     if (Status known = contents_.declare_replaceable(plan_.replaceable); !known) return known;
-    if (Status chosen = contents_.narrow(plan_.ignored); !chosen) return chosen;
+    const std::string node = experiment::address_of_url(chain_url_);
+    if (Status chosen = contents_.narrow(plan_.ignored, node); !chosen) return chosen;
     for (const ClusterWorkload& one : contents_.workloads) {
       if (one.is_replaceable()) continue;
       warnings.push_back("the pods of " + one.text() + " are never evicted or deleted, because " +
