@@ -53,15 +53,9 @@ json stated(const std::string& experiment, const char* pointer) {
   return json::array();
 }
 
-// A part's objective, probe and safeguard change how it is judged, and nothing of the part itself.
 std::string setup_of(const std::string& experiment) {
-  const json stated_parts = stated(experiment, "/system/parts");
-  json parts = json::object();
-  for (const auto& [name, part] : stated_parts.items()) {
-    parts[name] = part;
-    for (const char* key : {"returns_within_ms", "ready", "disposable"}) parts[name].erase(key);
-  }
-  return json_line(stated(experiment, "/cluster")) + json_line(parts);
+  return json_line(json{{"cluster", stated(experiment, "/cluster")},
+                        {"parts", stated(experiment, "/system/parts")}});
 }
 
 // They include what each response means, and what the system may do.
@@ -211,6 +205,7 @@ void add_explored_run(const EvidenceRun& run, EvidenceRun& all) {
     all.setup = run.setup;
     all.settings = run.settings;
     all.tested = run.tested;
+    all.verdict.labels.components = run.verdict.labels.components;
   }
   all.marks.push_back(run.marks.front());
   for (const auto& [part, outages] : run.outages) {
@@ -262,7 +257,11 @@ Result<EvidenceRun> read_explored(const BundleFile& file, const OnAuditLog& on_l
     return Error{ErrorKind::Corrupt, path + ": none of its runs has a verdict"};
   const std::string explored(file.unpacked->files().text(kExploredFile));
   out.plan.faults = json_line(json{{"explore", stated(explored, "/explore")}});
-  out.plan.workload = json_line(stated(explored, "/workload"));
+  const auto parsed = experiment::parse_experiment(explored, kExploredFile);
+  if (!parsed) return parsed.error().with_context(path);
+  experiment::WorkloadPlan load = parsed->workload;
+  load.duration_s = load.undisturbed_s = 0;  // each run has its own
+  out.plan.workload = workload_json(load).dump();
   return out;
 }
 

@@ -17,9 +17,12 @@ struct NamespaceContents {
   std::string name, release;  // the latter may be empty
   std::vector<ClusterWorkload> workloads;
   std::vector<ClusterService> services;
+  std::vector<ClusterWorkload> spared = {};  // the ignored ones, except the node
 
   // Leaves only the workloads of the release that are not `ignored`. An error if there is none.
-  [[nodiscard]] Status narrow(const std::vector<std::string>& ignored);
+  // `node`: the address in the file's `chain.rpc`, or empty.
+  [[nodiscard]] Status narrow(const std::vector<std::string>& ignored,
+                              const std::string& node = "");
   [[nodiscard]] Status declare_replaceable(const std::vector<std::string>& named);
   // See Stack::describe(). There is a part for each workload, or for each pod of a StatefulSet if
   // `written` names one of them, and none for a workload that `written` has a part for.
@@ -31,7 +34,8 @@ struct NamespaceContents {
   // "db.pay.svc:5432", at which clients reach this port of its pods. Empty if no Service leads
   // there.
   [[nodiscard]] std::string address_of(const ClusterWorkload& workload, std::uint64_t port) const;
-  // `pods`: those of the namespace, for the addresses that headless Services give out.
+  // `pods`: those of the namespace, for the addresses that headless Services give out. Nothing for
+  // a Service that leads to a spared workload, even if it also leads to others.
   [[nodiscard]] std::optional<experiment::StackServer> server_at(const std::string& address,
                                                                  const json& pods) const;
 };
