@@ -90,10 +90,15 @@ class Refusal {
         std::ranges::none_of(history_.faults, took_token))
       return false;
     const auto& shares = shares_[session.session_digest];
-    return std::ranges::any_of(shares, [&](const ShareEvent* e) {
-      return e != shares.front() && e->retry && e->t_us >= session.t_us &&
-             e->t_us <= completed.t_us && std::ranges::equal(e->shares, shares.front()->shares);
-    });
+    for (auto e = shares.begin(); e != shares.end(); ++e) {
+      if (!(*e)->retry || (*e)->t_us < session.t_us || (*e)->t_us > completed.t_us) continue;
+      const auto same = [&](const ShareEvent* earlier) {
+        return std::ranges::equal(earlier->shares, (*e)->shares);
+      };
+      // The first answer never leaves if its coordinator has gone.
+      if (e == shares.begin() || std::any_of(shares.begin(), e, same)) return true;
+    }
+    return false;
   }
 
   void check_sessions(const judge::Interval& loss) {
