@@ -25,7 +25,7 @@ const cli::Registration kMatrixCommand(cli::Task::Test, "matrix", [](cli::Comman
   c.text("--points GLOB", o.selection.points, "Test only the kill points that match");
   c.text("--fault NAME", o.selection.blow,
          "Inject only SIGTERM, SIGKILL, pause, kill-without-restart or power-loss")
-      .by_default("all");
+      .by_default("all but power-loss");
   c.toggle("--full", o.selection.full,
            "Test all middle and last occurrences of a point, not a random tenth");
   c.toggle("--slice", o.selection.slice,

@@ -1,7 +1,7 @@
 // Frames and protobuf of the signer protocol: bytes to checked messages, and back.
 //
-// Invariant: what `decode` returns is well-formed as docs/cluster/protocol.md has it ("What is a
-// violation"), and everything else throws a Violation, after which the connection has to end.
+// Invariant: what `decode` returns is well-formed as docs/cluster/protocol.md has it ("Protocol
+// violations"), and everything else throws a Violation, after which the connection has to end.
 // Byte fields are Buffers, 64-bit numbers decimal texts, enums numbers.
 import { readFileSync } from 'node:fs';
 import protobuf from 'protobufjs';
