@@ -62,7 +62,8 @@ function(sanitize_targets_below folder)
   endforeach()
 endfunction()
 
-set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${here}/left_out.cmake)
+set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES
+  ${CMAKE_CURRENT_SOURCE_DIR}/left_out.cmake)
 
 add_executable(planted-errors planted_errors.cpp)
 target_link_libraries(planted-errors PRIVATE roulette_chaos)
