@@ -50,7 +50,7 @@ class TokenRun(unittest.TestCase):
             for e in within:  # whoever takes a payment over gets the same share again
                 self.assertEqual(e["shares"], first[e["session_digest"]]["shares"])
             # What was signed before leaves behind its commit, all together, and nothing after that.
-            fresh = [e["t_us"] for e in within if e is first[e["session_digest"]]]
+            fresh = [e["t_us"] for e in within if not e["retry"]]
             later = [t for t in fresh if t > fresh[0] + 50_000]
             self.assertEqual(later, [], "a share left without a key")
             # A second behind the first call that met it every new key gets 503.

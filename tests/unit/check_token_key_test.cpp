@@ -149,6 +149,11 @@ TEST_CASE("a signer without its token may repeat what it signed before, and noth
     run.facts.rules = kNonceRules;
     expect_fail(run, "safe-refusal", kEvents, "signed-without-quorum");
   }
+  SECTION("the same session, whose first answer never left") {
+    repeat_without_token(run, run.paid[0].session, whole);
+    run.erase(kEvents, {{"session_digest", run.paid[0].session}, {"retry", false}});
+    CHECK(status_of(run.judged(), "safe-refusal") == InvariantStatus::Pass);
+  }
   SECTION("the same session, completed without the signer") {
     repeat_without_token(run, run.paid[0].session, {"session_opened", "aggregated"});
     expect_fail(run, "safe-refusal", kEvents, "signed-without-quorum");
