@@ -16,6 +16,9 @@ USED = re.compile(r"^used: ([\d.]+) s of CPU in ([\d.]+) s$", re.MULTILINE)
 ONE_CORE = 10
 LEAST_WEIGHT = 2  # a test that mostly waits is still busy while it starts its processes
 LEAST_LISTED_S = 2  # a shorter test counts as one core, like every test without a row
+# These restore keys and restart several signers within a deadline. Their mean hides that burst.
+WHOLE_CORE = ("live: a signer that lost everything signs again in a drill",
+              "live: every share is lost at once and comes back from backups")
 
 
 def read_table():
@@ -32,6 +35,8 @@ def measured(result):
         if used := USED.findall(case.findtext("system-out") or ""):
             cpu_s, wall_s = map(float, used[-1])
             weight = max(LEAST_WEIGHT, round(ONE_CORE * cpu_s / max(wall_s, 0.1)))
+        if case.get("name").startswith(WHOLE_CORE):
+            weight = max(weight, ONE_CORE)
         yield case.get("name"), weight, seconds
 
 
