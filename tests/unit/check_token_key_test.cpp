@@ -113,6 +113,13 @@ void repeat_without_token(Run& run, const std::string& session,
   }
 }
 
+bool is_unproven_repeat(Run& run) {
+  const Verdict verdict = run.judged();
+  const InvariantResult& result = invariant(verdict, "safe-refusal");
+  return verdict.verdict != VerdictKind::Pass && result.status == InvariantStatus::Inconclusive &&
+         has_note(result, "repeated-share-unproven");
+}
+
 // The second fault lets the token hang: its signer ends after two seconds, and is started again.
 void let_it_hang(Run& run) {
   run.experiment.faults[1].fault = fault::Fault("token-hangs");
@@ -152,7 +159,30 @@ TEST_CASE("a signer without its token may repeat what it signed before, and noth
   SECTION("the same session, whose first answer never left") {
     repeat_without_token(run, run.paid[0].session, whole);
     run.erase(kEvents, {{"session_digest", run.paid[0].session}, {"retry", false}});
-    CHECK(status_of(run.judged(), "safe-refusal") == InvariantStatus::Pass);
+    json& repeated = run.event({{"event", "share_released"}, {"retry", true}});
+    json& next = run.event({{"event", "share_released"}, {"session_digest", run.paid[1].session}});
+    SECTION("a later share shows that its record is older") {
+      CHECK(status_of(run.judged(), "safe-refusal") == InvariantStatus::Pass);
+    }
+    SECTION("no share left between the two requests") {
+      next["t_us"] = repeated["t_us"].get<std::int64_t>() + 3'000'000;
+      CHECK(is_unproven_repeat(run));
+    }
+    SECTION("the later share is of another start of the signer") {
+      const json again = {{"process", "signer-0"}, {"event", "started"}, {"pid", 101}};
+      repeated["boot"] = run.event(again)["boot"];
+      CHECK(is_unproven_repeat(run));
+    }
+    SECTION("its record is newer than every share that left") {
+      std::swap(run.line(kSigner, {{"txid", run.paid[0].txid}})["session_digest"],
+                run.line(kSigner, {{"txid", run.paid[1].txid}})["session_digest"]);
+      std::swap(repeated["journal_length"], next["journal_length"]);
+      CHECK(is_unproven_repeat(run));
+    }
+    SECTION("it names an older record, which is not of its session") {
+      repeated["journal_length"] = 1;
+      CHECK(is_unproven_repeat(run));
+    }
   }
   SECTION("the same session, completed without the signer") {
     repeat_without_token(run, run.paid[0].session, {"session_opened", "aggregated"});

@@ -77,6 +77,26 @@ class Refusal {
     deadlines_.report({{loss.from, t_us}, t_us - detected(loss)}, at, std::move(what), out_);
   }
 
+  // A journal has no times, but each share states its length. So a share that left before the
+  // session was opened again can show that the record of `repeated` is older than that request.
+  bool was_journalled_before(const ShareEvent& repeated, const SessionOpened& session) const {
+    const auto is_its_record = [&](const SigningRecord& record) {
+      return record.sequence == repeated.journal_length &&
+             record.session_digest == repeated.session_digest;
+    };
+    const auto has_its_record = [&](const Journal& journal) {
+      return journal.signer == repeated.signer.str() &&
+             std::ranges::any_of(journal.records, is_its_record);
+    };
+    const auto has_later_record = [&](const ShareEvent& other) {
+      return other.boot == repeated.boot && other.journal_length > repeated.journal_length;
+    };
+    const auto since_first = judge::events_between(
+        history_.events.released, first_opened_.at(session.session_digest), session.t_us - 1);
+    return std::ranges::any_of(since_first, has_later_record) &&
+           std::ranges::any_of(history_.journals, has_its_record);
+  }
+
   // A signer whose token is away still runs, and repeats what it signed before. In a scheme without
   // nonces a coordinator that takes a payment over opens the very same session.
   bool may_be_repeated(const SessionOpened& session, const Aggregated& completed,
@@ -95,8 +115,15 @@ class Refusal {
       const auto same = [&](const ShareEvent* earlier) {
         return std::ranges::equal(earlier->shares, (*e)->shares);
       };
+      if (std::any_of(shares.begin(), e, same)) return true;
+      if (e != shares.begin()) continue;
       // The first answer never leaves if its coordinator has gone.
-      if (e == shares.begin() || std::any_of(shares.begin(), e, same)) return true;
+      if (!was_journalled_before(**e, session))
+        out_.inconclusive({"repeated-share-unproven",
+                           {{"signer", (*e)->signer},
+                            {"session", session.session_digest},
+                            {"share", history_.ref((*e)->at)}}});
+      return true;
     }
     return false;
   }

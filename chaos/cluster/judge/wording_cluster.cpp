@@ -183,6 +183,11 @@ std::span<const judge::Wording> cluster_wording() {
       {"signed-without-quorum",
        "session {session} was opened ({opened}) and completed while fewer than t signers were "
        "alive"},
+      {"repeated-share-unproven",
+       "{signer} released a share for session {session} without its token ({share}), and no record "
+       "confirms that it had signed that share earlier",
+       "Run the experiment again. If this recurs, check whether the signer can sign without its "
+       "token."},
       {"share-without-quorum",
        "{process} released a share for session {session}, opened {after_ms} ms after the quorum "
        "was lost ({opened})"},
