@@ -19,10 +19,12 @@ enum Step : std::uint8_t { Message, Success, Held };
 Labels own_system_labels(const experiment::SystemPlan& plan, Json identity) {
   Labels out;
   out.record_folders = "state/";
+  const std::string url = plan.workload->witness_url();
+  const experiment::PartPlan* witness = url.empty() ? nullptr : experiment::part_at(plan, url);
   for (const experiment::PartPlan& part : plan.parts) {
     out.components.push_back({part.name, part.target.restart_command,
                               part.ready.empty() ? "" : part.ready + " accepts connections",
-                              plan.workload->is_witness(part)});
+                              &part == witness});
     identity["parts"].push_back(part.name);
     if (part.returns_within_ms)
       out.bounds.push_back(

@@ -332,9 +332,35 @@ TEST_CASE(
   CHECK(testing().not_shown.at(0) == "No test of the period hit node (autumn.tar)");
   CHECK(year.made().controls.at(2).services.size() == 1);
   year.autumn.verdict.labels.components = {{"node", "", "", true}, {"payout", "", ""}};
+  year.autumn.tested.push_back({"node", "executable", "/usr/bin/bitcoind", "sha256:1"});
   CHECK(testing().services.size() == 1);
   spring.parts_hit = autumn.parts_hit = {"node"};
   CHECK(testing().not_shown.at(0) == "No test of the period hit payout (autumn.tar)");
+}
+
+TEST_CASE("a part at the node's address need not be hit only if it ran a node and nothing else") {
+  const auto is_exempt = [](const Tested& software, bool is_at_address = true) {
+    Year year;
+    year.autumn.verdict.strength.parts = {"node"};
+    year.autumn.verdict.labels.components = {{"node", "", "", is_at_address}};
+    year.autumn.tested = software;
+    return year.made().tests.back().parts.empty();
+  };
+  const auto file = [](const char* path) {
+    return TestedItem{"node", "executable", path, "sha256:1"};
+  };
+  const TestedItem bitcoind = file("/usr/bin/bitcoind");
+  CHECK(is_exempt({bitcoind}));
+  CHECK(is_exempt({file("/bin/dash"), file("/opt/anvil")}));
+  CHECK(is_exempt({file("/lib/ld-linux.so.2"), bitcoind}));
+  CHECK(is_exempt({{"node", "image", "example.org:5000/bitcoin:27@sha256:ab", "sha256:ab"}}));
+  CHECK_FALSE(is_exempt({bitcoind}, false));
+  CHECK_FALSE(is_exempt({}));
+  CHECK_FALSE(is_exempt({file("/srv/payout")}));
+  CHECK_FALSE(is_exempt({file("/bin/dash"), {"node", "script", "/srv/bitcoind", "sha256:1"}}));
+  CHECK_FALSE(is_exempt({bitcoind, file("/usr/bin/python3")}));
+  CHECK_FALSE(is_exempt({{"node", "image", "bitcoin/bitcoin-payouts:1", "sha256:ab"}}));
+  CHECK_FALSE(is_exempt({{"other", "executable", "/usr/bin/bitcoind", "sha256:1"}}));
 }
 
 TEST_CASE("the timeline places each test on its day") {

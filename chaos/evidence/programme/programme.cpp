@@ -121,6 +121,31 @@ bool measures_service(const EvidenceRun& run) {
   });
 }
 
+// "bitcoind" of "/usr/bin/bitcoind", and of the image "example.org/bitcoind:27@sha256:ab".
+std::string program_of(const TestedItem& item) {
+  const std::string path = item.name.substr(0, item.name.find("@sha256:"));
+  const std::string file = path.substr(path.rfind('/') + 1);
+  return file.substr(0, file.find(':'));
+}
+
+// Any part can name the node's address as its `ready`. So it must have run a node and nothing else,
+// apart from what starts one: a shell, or the dynamic loader.
+bool ran_only_node(const Tested& tested, const std::string& part) {
+  static const std::set<std::string> kNodes{"anvil", "bitcoin", "bitcoin-core", "bitcoin-node",
+                                            "bitcoind"};
+  static const std::set<std::string> kShells{"bash", "dash", "sh"};
+  bool has_node = false;
+  for (const TestedItem& item : tested) {
+    if (item.part != part || (item.kind != "executable" && item.kind != "image")) continue;
+    const std::string program = program_of(item);
+    if (kNodes.contains(program))
+      has_node = true;
+    else if (!kShells.contains(program) && !program.starts_with("ld-"))
+      return false;
+  }
+  return has_node;
+}
+
 TestRow test_row(const TestEntry& entry, const EvidenceRun& run) {
   TestRow row;
   row.entry = entry;
@@ -136,7 +161,7 @@ TestRow test_row(const TestEntry& entry, const EvidenceRun& run) {
   row.controls = run.controls;
   row.parts = run.verdict.strength.parts;
   for (const judge::Component& part : run.verdict.labels.components) {
-    if (part.is_witness) row.parts.erase(part.name);
+    if (part.is_witness && ran_only_node(run.tested, part.name)) row.parts.erase(part.name);
   }
   row.parts_hit = run.verdict.strength.parts_hit;
   std::ranges::transform(run.tested, std::back_inserter(row.tested), tested_line);
