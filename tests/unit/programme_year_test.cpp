@@ -516,6 +516,31 @@ TEST_CASE("an edit of the parts closes a finding only if it changes how one of t
   CHECK(year.made().concerns.empty());
 }
 
+TEST_CASE("a finding that was retested without a new build is not shown as plainly closed") {
+  Year year;
+  CHECK(year.made().findings.front().state_text() == "retested");
+  year.spring.tested = year.autumn.tested;
+  CHECK(year.made().findings.front().state_text() == "overdue");
+  SECTION("a command was edited") {
+    year.spring.setup = R"({"parts": {"payout": {"command": ["payout"]}}})";
+    year.autumn.setup = R"({"parts": {"payout": {"command": ["./payout"]}}})";
+  }
+  SECTION("a fix is stated") {
+    year.file += "    fix: a unique index\n";
+  }
+  SECTION("the failed run did not identify its software") {
+    year.spring.tested.clear();
+    year.spring.verdict.rules = judge::kNonceRules;
+  }
+  const Programme made = year.made();
+  CHECK(made.concerns.empty());
+  CHECK_THAT(programme_page(made),
+             Catch::Contains("which was retested, but no record shows the fix of 1 finding.") &&
+                 Catch::Contains("<td>retested, fix not shown</td>") &&
+                 Catch::Contains("F-1: retested, fix not shown") &&
+                 !Catch::Contains("retested and closed"));
+}
+
 TEST_CASE("a new build closes no finding if the retest drops some of the system that failed") {
   Year year;
   year.spring.plan.subject = R"({"threshold": 2, "parts": ["payout", "cache"], "taps": ["db"]})";

@@ -435,6 +435,7 @@ class Maker {
       row.why_open =
           "the test was repeated until it passed: " + entry.retested_in +
           " shows no change of the system. If a change is not recorded, state it in `fix`";
+    row.fix_not_shown = row.why_open.empty();
   }
 
   void add_finding(const FindingEntry& entry) {
@@ -483,6 +484,10 @@ class Maker {
 const char* state_name(FindingState state) {
   constexpr std::array kNames{"retested", "open", "overdue"};
   return kNames.at(static_cast<std::size_t>(state));
+}
+
+std::string FindingRow::state_text() const {
+  return std::string(state_name(state)) + (fix_not_shown ? ", fix not shown" : "");
 }
 
 const char* approval_name(Approval approval) {

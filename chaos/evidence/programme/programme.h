@@ -100,7 +100,9 @@ struct FindingRow {
   FindingEntry entry;
   FindingState state = FindingState::Open;
   std::string why_open;  // why the run that is named does not retest it; else empty
-  std::vector<std::string> changes = {};  // between the two runs
+  std::vector<std::string> changes = {};         // between the two runs
+  bool fix_not_shown = false;                    // it was retested, but no record shows a new build
+  [[nodiscard]] std::string state_text() const;  // for people: "retested, fix not shown"
 };
 struct ControlRow {
   Control control;

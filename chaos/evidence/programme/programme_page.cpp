@@ -104,8 +104,12 @@ std::string recorded_findings(const Programme& programme) {
   const std::string recorded = counted(all, "recorded finding");
   if (all == 0) return "no recorded finding";
   if (closed == 0) return recorded + (all == 1 ? ", which is" : ", which are") + " still open";
+  const auto not_shown = static_cast<std::size_t>(
+      std::ranges::count(programme.findings, true, &FindingRow::fix_not_shown));
   return recorded + (closed == all ? ", which" : ", of which " + std::to_string(closed)) +
-         (closed == 1 ? " was" : " were") + " retested and closed";
+         (closed == 1 ? " was" : " were") + " retested" +
+         (not_shown == 0 ? " and closed"
+                         : ", but no record shows the fix of " + counted(not_shown, "finding"));
 }
 
 html::FirstScreen first_screen(const Programme& programme) {
@@ -281,11 +285,11 @@ class Page {
           {"Finding", "Service", "What", "Owner", "Deadline", "Found in", "Retested in",
            "What changed", "State"});
     for (const FindingRow& finding : p_.findings)
-      row(finding.entry.id,
-          cell(finding.entry.service) + cell(finding.entry.what) + cell(finding.entry.owner) +
-              day_cell(finding.entry.deadline) + cell(finding.entry.found_in) +
-              cell(finding.entry.retested_in) + changes_cell(finding) +
-              cell(state_name(finding.state), finding.state == FindingState::Overdue));
+      row(finding.entry.id, cell(finding.entry.service) + cell(finding.entry.what) +
+                                cell(finding.entry.owner) + day_cell(finding.entry.deadline) +
+                                cell(finding.entry.found_in) + cell(finding.entry.retested_in) +
+                                changes_cell(finding) +
+                                cell(finding.state_text(), finding.state == FindingState::Overdue));
     end_table();
   }
 

@@ -123,7 +123,7 @@ class YearChart {
       if (closed && test.entry.bundle == finding.entry.retested_in) to = test.day;
     }
     const Day due = finding.entry.deadline;
-    lane(finding.entry.id + ": " + state_name(finding.state), 22,
+    lane(finding.entry.id + ": " + finding.state_text(), 22,
          formatted(R"(<rect class="%s" x="%s" y="8" width="%.2f%%" height="6"/>)",
                    closed ? "closed" : "fail", x(from).c_str(),
                    percent(std::max(from, to) + 1) - percent(from)) +
