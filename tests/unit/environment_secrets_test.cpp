@@ -91,6 +91,26 @@ TEST_CASE("environment secrets: a text that the judge looks for stays readable")
   CHECK(quote_of("no cosigner, password=cosigner") == "no cosigner, password=***");
 }
 
+TEST_CASE("environment secrets: a text that the judge looks for is not taken for a named secret") {
+  const auto error_of = [](const std::string& body, const std::vector<std::string>& known = {}) {
+    return workload::error_text({.status = 503, .body = body}, known);
+  };
+  CHECK(error_of("token: no peers") == "token: *** peers");
+  const std::string long_name = "TooFewMembersAreReachableToReachTheThreshold";
+  const std::vector<std::string> texts{"token: no peers", "key=unshared", long_name};
+  for (const std::string& text : texts) {
+    CHECK(quote_of(text) != text);
+    keep_readable(text);
+    CHECK(error_of(R"({"error": "failed: )" + text + R"("})") == "failed: " + text);
+    CHECK(quote_of(text + " password=Hunter22") == text + " password=***");
+  }
+  CHECK(error_of("token: no peers token: no") == "token: no peers token: ***");
+  CHECK(error_of("token: no peers", {"peers"}) == "token: *** ***");
+  CHECK(quote_of("key=unshared4711 " + long_name + "4711") == "key=*** ***");
+  keep_readable("stale token:");
+  CHECK(error_of("stale token: Hunter22") == "stale token: ***");
+}
+
 TEST_CASE("environment secrets: those of a local part are hidden in other output and responses") {
   runtime::test::TemporaryFolder folder;
   runtime::EventLoop loop;

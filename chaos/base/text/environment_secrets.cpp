@@ -72,6 +72,15 @@ void keep_readable(const std::string& text) {
   all.readable.insert(text);
 }
 
+bool is_kept_readable(std::string_view text, std::size_t begin, std::size_t end) {
+  RememberedSecrets& all = remembered_secrets();
+  const std::scoped_lock lock(all.mutex);
+  return std::ranges::any_of(all.readable, [&](const std::string& readable) {
+    const std::size_t earliest = end - std::min(end, readable.size());
+    return text.substr(0, begin + readable.size()).find(readable, earliest) != std::string::npos;
+  });
+}
+
 std::vector<std::string> with_environment_secrets(std::vector<std::string> known) {
   SecretLines own;
   for (char** variable = environ; *variable != nullptr; ++variable)

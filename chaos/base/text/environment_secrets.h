@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace roulette::chaos::inline base {
@@ -18,6 +19,8 @@ void remember_secrets_of(const std::vector<std::string>& environment);
 // A text that the judge looks for in errors. The records state it, so a value that occurs in it is
 // no secret.
 void keep_readable(const std::string& text);
+// Whether the bytes of `text` from `begin` up to `end` all lie in one occurrence of such a text.
+[[nodiscard]] bool is_kept_readable(std::string_view text, std::size_t begin, std::size_t end);
 // `known` and all those secrets, for without_secrets() or quoted_line().
 [[nodiscard]] std::vector<std::string> with_environment_secrets(std::vector<std::string> known);
 

@@ -32,7 +32,7 @@ std::string without_long_words(std::string line) {
   for (std::size_t at = 0; at < line.size();) {
     std::size_t end = at;
     while (end < line.size() && is_word_of(line.substr(end, 1), "+")) ++end;
-    if (end - at >= kShortestKey) {
+    if (end - at >= kShortestKey && !is_kept_readable(line, at, end)) {
       line.replace(at, end - at, kHidden);
       end = at;
     }

@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "chaos/base/text/environment_secrets.h"
 #include "chaos/base/text/terminal_text.h"
 #include "chaos/base/text/words.h"
 #include "common/base/strings.h"
@@ -178,13 +179,13 @@ void hide_in_word(std::string& word) {
 
 std::string word_by_word(std::string_view text, void (*hide)(std::string&)) {
   std::string out;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find_first_of(" \t\n"), text.size());
-    std::string word(text.substr(0, end));
-    hide(word);
+  for (std::size_t at = 0; at < text.size();) {
+    const std::size_t end = first_of(text, " \t\n", at);
+    std::string word(text.substr(at, end - at));
+    if (!is_kept_readable(text, at, end)) hide(word);
     out += word;
     out += text.substr(end, 1);
-    text.remove_prefix(std::min(end + 1, text.size()));
+    at = end + 1;
   }
   return out;
 }
@@ -230,7 +231,8 @@ std::string without_secrets(std::string text, std::vector<std::string> known) {
   for (const std::string& secret : known) add_occurrences(text, secret, ranges);
   for (const NamedValue& found : named_values(text)) {
     const auto at = static_cast<std::size_t>(found.value.data() - text.data());
-    ranges.emplace_back(at, at + found.value.size());
+    const std::size_t end = at + found.value.size();
+    if (!is_kept_readable(text, at, end)) ranges.emplace_back(at, end);
   }
   if (ranges.empty()) return text;
   std::ranges::sort(ranges);
