@@ -53,10 +53,11 @@ class TokenRun(unittest.TestCase):
             fresh = [e["t_us"] for e in within if not e["retry"]]
             later = [t for t in fresh if t > fresh[0] + 50_000]
             self.assertEqual(later, [], "a share left without a key")
-            for e in within:  # where the first answer never left, a later record must date it
-                if e["retry"] and e is first[e["session_digest"]]:
-                    lengths = [o["journal_length"] for o in released if o["t_us"] < e["t_us"]]
-                    self.assertLess(e["journal_length"], max(lengths), "only its word for a retry")
+            # The token made every share before it failed, also one whose first answer never left.
+            signed = {r for c in calls if c["t_us"] <= met[0]["t_us"]
+                      for r in c.get("signed", "").split()}
+            left = {s[:64] for e in released if e["t_us"] <= met[-1]["t_us"] for s in e["shares"]}
+            self.assertEqual(left - signed, set(), "a share that the token did not make")
             # A second behind the first call that met it every new key gets 503.
             refused = [a["status"] for a in answers
                        if posts[a["op"]]["t_us"] > met[0]["t_us"] + 1_000_000

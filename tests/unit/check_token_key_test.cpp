@@ -159,28 +159,26 @@ TEST_CASE("a signer without its token may repeat what it signed before, and noth
   SECTION("the same session, whose first answer never left") {
     repeat_without_token(run, run.paid[0].session, whole);
     run.erase(kEvents, {{"session_digest", run.paid[0].session}, {"retry", false}});
-    json& repeated = run.event({{"event", "share_released"}, {"retry", true}});
-    json& next = run.event({{"event", "share_released"}, {"session_digest", run.paid[1].session}});
-    SECTION("a later share shows that its record is older") {
+    const auto r_of = [&](const std::string& der) { return compact_signature(der).substr(0, 64); };
+    const std::string others = r_of(run.paid[1].signatures[0]);
+    std::string own;
+    for (const std::string& der : run.paid[0].signatures) own += " " + r_of(der);
+    auto& calls = run.files[kToken];
+    SECTION("the token made that signature before it failed") {
+      calls[0]["signed"] = others + own;
       CHECK(status_of(run.judged(), "safe-refusal") == InvariantStatus::Pass);
     }
-    SECTION("no share left between the two requests") {
-      next["t_us"] = repeated["t_us"].get<std::int64_t>() + 3'000'000;
+    SECTION("the token lists no signature") {
       CHECK(is_unproven_repeat(run));
     }
-    SECTION("the later share is of another start of the signer") {
-      const json again = {{"process", "signer-0"}, {"event", "started"}, {"pid", 101}};
-      repeated["boot"] = run.event(again)["boot"];
+    SECTION("the token made only other signatures") {
+      calls[0]["signed"] = others;
       CHECK(is_unproven_repeat(run));
     }
-    SECTION("its record is newer than every share that left") {
-      std::swap(run.line(kSigner, {{"txid", run.paid[0].txid}})["session_digest"],
-                run.line(kSigner, {{"txid", run.paid[1].txid}})["session_digest"]);
-      std::swap(repeated["journal_length"], next["journal_length"]);
-      CHECK(is_unproven_repeat(run));
-    }
-    SECTION("it names an older record, which is not of its session") {
-      repeated["journal_length"] = 1;
+    SECTION("the token lists it only after the share left") {
+      const json repeated = run.event({{"event", "share_released"}, {"retry", true}});
+      calls.back()["t_us"] = repeated["t_us"].get<std::int64_t>() + 1;
+      calls.back()["signed"] = others + own;
       CHECK(is_unproven_repeat(run));
     }
   }

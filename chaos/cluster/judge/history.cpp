@@ -20,6 +20,7 @@ void read_tokens(const std::string& run_dir, History& history) {
                  [&](judge::Fields& fields) {
                    TokenAnswer answer{fields.at(), fields.integer("t_us"), fields.text("answer")};
                    (void)fields.text("call");
+                   if (fields.has("signed")) answer.signed_before = fields.text("signed");
                    if (fields.good()) answers.push_back(std::move(answer));
                  });
   }

@@ -23,6 +23,7 @@ struct TokenAnswer {
   judge::At at;
   std::int64_t t_us = 0;
   std::string answer;
+  std::string signed_before = {};  // each signature's r since the line before, in hex
 };
 
 // ---- events.ndjson ----

@@ -17,6 +17,7 @@ namespace {
 
 constexpr std::int64_t kDetectionUs = 1'000'000;
 constexpr std::int64_t kLeastExercisedUs = 500'000;  // of refusing, after detection
+constexpr std::size_t kScalarDigits = 64;
 
 class Refusal {
  public:
@@ -77,24 +78,17 @@ class Refusal {
     deadlines_.report({{loss.from, t_us}, t_us - detected(loss)}, at, std::move(what), out_);
   }
 
-  // A journal has no times, but each share states its length. So a share that left before the
-  // session was opened again can show that the record of `repeated` is older than that request.
-  bool was_journalled_before(const ShareEvent& repeated, const SessionOpened& session) const {
-    const auto is_its_record = [&](const SigningRecord& record) {
-      return record.sequence == repeated.journal_length &&
-             record.session_digest == repeated.session_digest;
-    };
-    const auto has_its_record = [&](const Journal& journal) {
-      return journal.signer == repeated.signer.str() &&
-             std::ranges::any_of(journal.records, is_its_record);
-    };
-    const auto has_later_record = [&](const ShareEvent& other) {
-      return other.boot == repeated.boot && other.journal_length > repeated.journal_length;
-    };
-    const auto since_first = judge::events_between(
-        history_.events.released, first_opened_.at(session.session_digest), session.t_us - 1);
-    return std::ranges::any_of(since_first, has_later_record) &&
-           std::ranges::any_of(history_.journals, has_its_record);
+  // The token's module lists what the token signed before a call met a fault. It lists only r,
+  // because the signer may negate s.
+  bool was_signed_by_token(const ShareEvent& repeated) const {
+    const auto record = history_.tokens.find(repeated.signer.str());
+    if (record == history_.tokens.end() || repeated.shares.empty()) return false;
+    return std::ranges::all_of(repeated.shares, [&](const scratch::Text& share) {
+      const std::string r = share.str().substr(0, kScalarDigits);
+      return std::ranges::any_of(record->second, [&](const TokenAnswer& call) {
+        return call.t_us <= repeated.t_us && call.signed_before.find(r) != std::string::npos;
+      });
+    });
   }
 
   // A signer whose token is away still runs, and repeats what it signed before. In a scheme without
@@ -118,7 +112,7 @@ class Refusal {
       if (std::any_of(shares.begin(), e, same)) return true;
       if (e != shares.begin()) continue;
       // The first answer never leaves if its coordinator has gone.
-      if (!was_journalled_before(**e, session))
+      if (!was_signed_by_token(**e))
         out_.inconclusive({"repeated-share-unproven",
                            {{"signer", (*e)->signer},
                             {"session", session.session_digest},

@@ -11,7 +11,8 @@
 //                         where CALL is sign, crypt, find, session, login, destroy or all
 //   FAULTY_TOKEN_CONTROL.log     what happened, one word a line
 //   FAULTY_TOKEN_CONTROL.faults  each call that met a fault, {"t_us","call","answer"} a line, by
-//                                the clock that the tool's records have
+//                                the clock that the tool's records have; "signed" has the r of each
+//                                ECDSA signature that the token made since the line before
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <time.h>
@@ -19,6 +20,7 @@
 
 #include <cstdlib>
 #include <fstream>
+#include <mutex>
 #include <sstream>
 #include <string>
 
@@ -27,9 +29,32 @@
 namespace {
 
 constexpr useconds_t kLookAgainUs = 10'000;
+constexpr std::size_t kScalarBytes = 32;
+constexpr std::size_t kMostSignedBytes = 4096 * (2 * kScalarBytes + 1);  // the newest stay
 
 CK_FUNCTION_LIST* real = nullptr;
 CK_FUNCTION_LIST faulty;
+
+std::mutex signed_mutex;
+std::string signed_since_fault;  // each r in hex, behind a space
+
+void remember_signature(const unsigned char* signature) {
+  constexpr char kDigits[] = "0123456789abcdef";
+  const std::scoped_lock lock(signed_mutex);
+  signed_since_fault += ' ';
+  for (std::size_t i = 0; i < kScalarBytes; ++i)
+    signed_since_fault += {kDigits[signature[i] / 16], kDigits[signature[i] % 16]};
+  if (signed_since_fault.size() > kMostSignedBytes)
+    signed_since_fault.erase(0, signed_since_fault.size() - kMostSignedBytes);
+}
+
+std::string take_signed_field() {
+  const std::scoped_lock lock(signed_mutex);
+  if (signed_since_fault.empty()) return "";
+  std::string field = ",\"signed\":\"" + signed_since_fault.substr(1) + "\"";
+  signed_since_fault.clear();
+  return field;
+}
 
 std::string control_file() {
   if (const char* file = std::getenv("FAULTY_TOKEN_CONTROL")) return file;
@@ -49,7 +74,8 @@ void note_fault(const std::string& call, const std::string& answer) {
   (void)::clock_gettime(CLOCK_MONOTONIC, &now);
   const std::string line = "{\"t_us\":" + std::to_string(now.tv_sec * 1'000'000 +
                                                          now.tv_nsec / 1'000) +
-                           ",\"call\":\"" + call + "\",\"answer\":\"" + answer + "\"}\n";
+                           ",\"call\":\"" + call + "\",\"answer\":\"" + answer + "\"" +
+                           take_signed_field() + "}\n";
   const int fd = ::open((control_file() + ".faults").c_str(),
                         O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   if (fd < 0) return;  // then nothing proves the fault
@@ -101,6 +127,13 @@ CK_RV guarded(const char* kind, Arguments... arguments) {
 CK_RV sign_init(CK_SESSION_HANDLE s, CK_MECHANISM* m, CK_OBJECT_HANDLE key) {
   return guarded<&CK_FUNCTION_LIST::C_SignInit>("sign", s, m, key);
 }
+CK_RV sign(CK_SESSION_HANDLE s, unsigned char* data, CK_ULONG length, unsigned char* signature,
+           CK_ULONG* size) {
+  const CK_RV code = real->C_Sign(s, data, length, signature, size);
+  if (code == CKR_OK && signature != nullptr && *size == 2 * kScalarBytes)
+    remember_signature(signature);
+  return code;
+}
 CK_RV encrypt_init(CK_SESSION_HANDLE s, CK_MECHANISM* m, CK_OBJECT_HANDLE key) {
   return guarded<&CK_FUNCTION_LIST::C_EncryptInit>("crypt", s, m, key);
 }
@@ -135,6 +168,7 @@ extern "C" __attribute__((visibility("default"))) CK_RV C_GetFunctionList(
   if (get == nullptr || get(&real) != CKR_OK) return CKR_GENERAL_ERROR;
   faulty = *real;
   faulty.C_SignInit = sign_init;
+  faulty.C_Sign = sign;
   faulty.C_EncryptInit = encrypt_init;
   faulty.C_DecryptInit = decrypt_init;
   faulty.C_FindObjectsInit = find_init;
