@@ -113,6 +113,13 @@ void repeat_without_token(Run& run, const std::string& session,
   }
 }
 
+bool is_unproven_repeat(Run& run) {
+  const Verdict verdict = run.judged();
+  const InvariantResult& result = invariant(verdict, "safe-refusal");
+  return verdict.verdict != VerdictKind::Pass && result.status == InvariantStatus::Inconclusive &&
+         has_note(result, "repeated-share-unproven");
+}
+
 // The second fault lets the token hang: its signer ends after two seconds, and is started again.
 void let_it_hang(Run& run) {
   run.experiment.faults[1].fault = fault::Fault("token-hangs");
@@ -152,7 +159,28 @@ TEST_CASE("a signer without its token may repeat what it signed before, and noth
   SECTION("the same session, whose first answer never left") {
     repeat_without_token(run, run.paid[0].session, whole);
     run.erase(kEvents, {{"session_digest", run.paid[0].session}, {"retry", false}});
-    CHECK(status_of(run.judged(), "safe-refusal") == InvariantStatus::Pass);
+    const auto r_of = [&](const std::string& der) { return compact_signature(der).substr(0, 64); };
+    const std::string others = r_of(run.paid[1].signatures[0]);
+    std::string own;
+    for (const std::string& der : run.paid[0].signatures) own += " " + r_of(der);
+    auto& calls = run.files[kToken];
+    SECTION("the token made that signature before it failed") {
+      calls[0]["signed"] = others + own;
+      CHECK(status_of(run.judged(), "safe-refusal") == InvariantStatus::Pass);
+    }
+    SECTION("the token lists no signature") {
+      CHECK(is_unproven_repeat(run));
+    }
+    SECTION("the token made only other signatures") {
+      calls[0]["signed"] = others;
+      CHECK(is_unproven_repeat(run));
+    }
+    SECTION("the token lists it only after the share left") {
+      const json repeated = run.event({{"event", "share_released"}, {"retry", true}});
+      calls.back()["t_us"] = repeated["t_us"].get<std::int64_t>() + 1;
+      calls.back()["signed"] = others + own;
+      CHECK(is_unproven_repeat(run));
+    }
   }
   SECTION("the same session, completed without the signer") {
     repeat_without_token(run, run.paid[0].session, {"session_opened", "aggregated"});

@@ -332,9 +332,35 @@ TEST_CASE(
   CHECK(testing().not_shown.at(0) == "No test of the period hit node (autumn.tar)");
   CHECK(year.made().controls.at(2).services.size() == 1);
   year.autumn.verdict.labels.components = {{"node", "", "", true}, {"payout", "", ""}};
+  year.autumn.tested.push_back({"node", "executable", "/usr/bin/bitcoind", "sha256:1"});
   CHECK(testing().services.size() == 1);
   spring.parts_hit = autumn.parts_hit = {"node"};
   CHECK(testing().not_shown.at(0) == "No test of the period hit payout (autumn.tar)");
+}
+
+TEST_CASE("a part at the node's address need not be hit only if it ran a node and nothing else") {
+  const auto is_exempt = [](const Tested& software, bool is_at_address = true) {
+    Year year;
+    year.autumn.verdict.strength.parts = {"node"};
+    year.autumn.verdict.labels.components = {{"node", "", "", is_at_address}};
+    year.autumn.tested = software;
+    return year.made().tests.back().parts.empty();
+  };
+  const auto file = [](const char* path) {
+    return TestedItem{"node", "executable", path, "sha256:1"};
+  };
+  const TestedItem bitcoind = file("/usr/bin/bitcoind");
+  CHECK(is_exempt({bitcoind}));
+  CHECK(is_exempt({file("/bin/dash"), file("/opt/anvil")}));
+  CHECK(is_exempt({file("/lib/ld-linux.so.2"), bitcoind}));
+  CHECK(is_exempt({{"node", "image", "example.org:5000/bitcoin:27@sha256:ab", "sha256:ab"}}));
+  CHECK_FALSE(is_exempt({bitcoind}, false));
+  CHECK_FALSE(is_exempt({}));
+  CHECK_FALSE(is_exempt({file("/srv/payout")}));
+  CHECK_FALSE(is_exempt({file("/bin/dash"), {"node", "script", "/srv/bitcoind", "sha256:1"}}));
+  CHECK_FALSE(is_exempt({bitcoind, file("/usr/bin/python3")}));
+  CHECK_FALSE(is_exempt({{"node", "image", "bitcoin/bitcoin-payouts:1", "sha256:ab"}}));
+  CHECK_FALSE(is_exempt({{"other", "executable", "/usr/bin/bitcoind", "sha256:1"}}));
 }
 
 TEST_CASE("the timeline places each test on its day") {
@@ -488,6 +514,31 @@ TEST_CASE("an edit of the parts closes a finding only if it changes how one of t
   year.spring.setup = R"({"cluster": {"signers": 3}})";
   year.autumn.setup = R"({"cluster": {"signers": 5}})";
   CHECK(year.made().concerns.empty());
+}
+
+TEST_CASE("a finding that was retested without a new build is not shown as plainly closed") {
+  Year year;
+  CHECK(year.made().findings.front().state_text() == "retested");
+  year.spring.tested = year.autumn.tested;
+  CHECK(year.made().findings.front().state_text() == "overdue");
+  SECTION("a command was edited") {
+    year.spring.setup = R"({"parts": {"payout": {"command": ["payout"]}}})";
+    year.autumn.setup = R"({"parts": {"payout": {"command": ["./payout"]}}})";
+  }
+  SECTION("a fix is stated") {
+    year.file += "    fix: a unique index\n";
+  }
+  SECTION("the failed run did not identify its software") {
+    year.spring.tested.clear();
+    year.spring.verdict.rules = judge::kNonceRules;
+  }
+  const Programme made = year.made();
+  CHECK(made.concerns.empty());
+  CHECK_THAT(programme_page(made),
+             Catch::Contains("which was retested, but no record shows the fix of 1 finding.") &&
+                 Catch::Contains("<td>retested, fix not shown</td>") &&
+                 Catch::Contains("F-1: retested, fix not shown") &&
+                 !Catch::Contains("retested and closed"));
 }
 
 TEST_CASE("a new build closes no finding if the retest drops some of the system that failed") {

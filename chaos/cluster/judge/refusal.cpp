@@ -17,6 +17,7 @@ namespace {
 
 constexpr std::int64_t kDetectionUs = 1'000'000;
 constexpr std::int64_t kLeastExercisedUs = 500'000;  // of refusing, after detection
+constexpr std::size_t kScalarDigits = 64;
 
 class Refusal {
  public:
@@ -77,6 +78,19 @@ class Refusal {
     deadlines_.report({{loss.from, t_us}, t_us - detected(loss)}, at, std::move(what), out_);
   }
 
+  // The token's module lists what the token signed before a call met a fault. It lists only r,
+  // because the signer may negate s.
+  bool was_signed_by_token(const ShareEvent& repeated) const {
+    const auto record = history_.tokens.find(repeated.signer.str());
+    if (record == history_.tokens.end() || repeated.shares.empty()) return false;
+    return std::ranges::all_of(repeated.shares, [&](const scratch::Text& share) {
+      const std::string r = share.str().substr(0, kScalarDigits);
+      return std::ranges::any_of(record->second, [&](const TokenAnswer& call) {
+        return call.t_us <= repeated.t_us && call.signed_before.find(r) != std::string::npos;
+      });
+    });
+  }
+
   // A signer whose token is away still runs, and repeats what it signed before. In a scheme without
   // nonces a coordinator that takes a payment over opens the very same session.
   bool may_be_repeated(const SessionOpened& session, const Aggregated& completed,
@@ -95,8 +109,15 @@ class Refusal {
       const auto same = [&](const ShareEvent* earlier) {
         return std::ranges::equal(earlier->shares, (*e)->shares);
       };
+      if (std::any_of(shares.begin(), e, same)) return true;
+      if (e != shares.begin()) continue;
       // The first answer never leaves if its coordinator has gone.
-      if (e == shares.begin() || std::any_of(shares.begin(), e, same)) return true;
+      if (!was_signed_by_token(**e))
+        out_.inconclusive({"repeated-share-unproven",
+                           {{"signer", (*e)->signer},
+                            {"session", session.session_digest},
+                            {"share", history_.ref((*e)->at)}}});
+      return true;
     }
     return false;
   }
