@@ -104,6 +104,8 @@ class Deploy(unittest.TestCase):
             self.assertEqual(done.returncode, 64, done.stderr)
             self.assertIn(words, done.stderr)
             self.assertFalse(out.exists())
+        self.assertIn("one of frost, frost-tr, musig2, single, dkls",
+                      " ".join(roulette("deploy", "--help").stdout.split()))
         out.mkdir()
         done = roulette("deploy", out, "--hosts", hosts)
         self.assertEqual(done.returncode, 64)

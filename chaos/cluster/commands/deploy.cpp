@@ -13,6 +13,7 @@
 #include "chaos/cluster/provision/kubernetes_deployment.h"
 #include "chaos/evidence/govern/acts.h"
 #include "chaos/evidence/govern/governed.h"
+#include "common/crypto/schemes.h"
 #include "common/etcd/version.h"
 #include "common/runtime/process.h"
 #include "common/runtime/round_trip.h"
@@ -172,6 +173,14 @@ int deploy_command(const DeployOptions& options) {
       });
 }
 
+std::string deployable_schemes() {
+  std::string out;
+  for (const crypto::SchemeKind& kind : crypto::all_schemes()) {
+    if (!kind.in_token) out += (out.empty() ? "" : ", ") + std::string(kind.facts().name);
+  }
+  return out;
+}
+
 const cli::Registration kDeployCommand(cli::Task::Operate, "deploy", [](cli::Command& c) {
   c.summary = "Write the configuration and keys of a cluster on several machines or Kubernetes";
   c.details = "It starts nothing. See docs/cluster/deploying.md.";
@@ -183,6 +192,8 @@ const cli::Registration kDeployCommand(cli::Task::Operate, "deploy", [](cli::Com
   c.text("OUT", o.out, "Folder to create").required();
   c.text("--hosts ADDRESS", o.hosts, "Spread the cluster over these IPv4 hosts").comma_separated();
   add_cluster_shape(c, o.plan, o.signers, o.threshold);
+  std::ranges::find(c.flags, "--scheme", &cli::Flag::name)->help =
+      "Sign with one of " + deployable_schemes();
   c.number("--passphrase-fd FD", o.passphrase_fd,
            "Read the shares' passphrases from this file descriptor: one line, or one per signer")
       .needs("--hosts");
