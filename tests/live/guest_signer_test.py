@@ -82,6 +82,16 @@ class GuestSigner(unittest.TestCase):
 
     def test_killed_behind_a_share(self):
         self.assertEqual(self.killed_behind_a_share("honest", {}), (0, "pass", []))
+        runs = fresh_runs("guest-journal")
+        text = (HERE / "run_guest_killed.yaml").read_text()
+        for how in ("wiped", "rolled-back"):
+            for target, code in [("index: [2]", 64), ("index: [1]", 0), ("value: 1", 0)]:
+                file = runs / "journal.yaml"
+                file.write_text(text.replace("how: restart", f"how: {how}")
+                                .replace("index: [2]", target))
+                done = roulette("run", file, "--dry-run", "--signer", command(PEERS))
+                self.assertEqual((done.returncode, f"{GUEST} cannot recover as" in done.stderr),
+                                 (code, code == 64), done.stderr)
 
     # A liar may cost a quorum its time as well.
     def assertFails(self, broken, name, changes):

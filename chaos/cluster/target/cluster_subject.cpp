@@ -7,8 +7,10 @@
 
 #include "chaos/base/attestation/run_identity.h"
 #include "chaos/cluster/plan/cluster_shape.h"
+#include "chaos/cluster/target/guest_signer.h"
 #include "chaos/cluster/target/relay.h"
 #include "chaos/cluster/target/run_identity.h"
+#include "chaos/experiment/schedule.h"
 #include "common/crypto/hash.h"
 
 namespace roulette::chaos::cluster {
@@ -35,6 +37,32 @@ Status check_relayed(const experiment::Experiment& experiment) {
                            : "`recover: {how: renewed}`: use a separate experiment")};
 }
 
+// A victim that is drawn is not refused: with another seed, the same file can pass.
+Status check_guest_keeps_journal(const experiment::Experiment& experiment,
+                                 const Binaries& binaries) {
+  if (binaries.guest_signer.empty()) return {};
+  const ClusterPlan& plan = cluster_plan(experiment);
+  const experiment::Schedule schedule = experiment::draw_schedule(experiment);
+  for (const experiment::FaultInstance& fault : schedule.instances) {
+    const targets::RecoverHow how = fault.recover.how;
+    if (how != targets::RecoverHow::Wiped && how != targets::RecoverHow::RolledBack) continue;
+    const experiment::Target& target = experiment.faults.at(fault.rule).target;
+    const bool is_named = !target.index.empty() || !target.processes.empty();
+    const bool hits_all = fault.victims.size() == plan.signers &&
+                          target.mode != experiment::TargetMode::RandomMaxPercent;
+    if (!is_named && !hits_all) continue;
+    for (const targets::Victim& victim : fault.victims) {
+      if (!is_guest(binaries, plan, process_of(victim))) continue;
+      return Error{ErrorKind::Usage,
+                   experiment.path + ": " + victim.name + " cannot recover as `" +
+                       targets::recover_name(how) +
+                       "` together with --signer, because the tool does not know where an "
+                       "external signer's journal is: name other signers with `target.index`"};
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Binaries> ClusterSubject::preflight(const experiment::Experiment& experiment,
@@ -47,6 +75,7 @@ Result<Binaries> ClusterSubject::preflight(const experiment::Experiment& experim
                  experiment.path +
                      ": a signer cannot recover as `renewed` together with --signer, because an "
                      "external signer cannot renew its share"};
+  if (const Status kept = check_guest_keeps_journal(experiment, *found); !kept) return kept.error();
   if (const Status token = can_run(cluster_plan(experiment), *found); !token) return token.error();
   if (cluster_plan(experiment).lose_power.empty()) return found;
   if (const Status kernel = Supervisor::check_power_loss(); !kernel) return kernel.error();
