@@ -190,7 +190,7 @@ std::optional<PlanDefect> defect_of(const SystemPlan& plan) {
   if (Found defect = start_defect(plan.parts)) return defect;
   for (const TapPlan& tap : plan.taps) {
     if (!names.insert(tap.name).second)
-      return PlanDefect{"/taps/" + tap.name, "a part has this name, too"};
+      return PlanDefect{"/taps/" + tap.name, "a part has this name, too: rename the tap"};
     if (Found defect = tap_defect(tap)) return defect;
     if (Found defect = tap_place_defect(tap, plan.parts)) return defect;
     const auto takes_same = [&tap](const TapPlan& other) {

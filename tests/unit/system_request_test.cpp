@@ -126,7 +126,7 @@ TEST_CASE("a system that cannot work as it is written is refused with what to wr
           f["parts"]["payout"].erase("executable");
         }).starts_with("/parts/payout: a pid_file needs the executable"));
   CHECK(defect([](json& f) { f["taps"]["payout"] = f["taps"]["node-rpc"]; }) ==
-        "/taps/payout: a part has this name, too");
+        "/taps/payout: a part has this name, too: rename the tap");
   CHECK(defect([](json& f) {
           f["taps"]["node-rpc"]["to"] = "127.0.0.1:18500";
         }).starts_with("/taps/node-rpc: it would talk to itself"));
