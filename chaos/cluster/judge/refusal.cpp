@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::int64_t kDetectionUs = 1'000'000;
 constexpr std::int64_t kLeastExercisedUs = 500'000;  // of refusing, after detection
-constexpr std::size_t kScalarDigits = 64;
+constexpr std::size_t kDigitsOfR = 64;
 
 class Refusal {
  public:
@@ -84,7 +84,7 @@ class Refusal {
     const auto record = history_.tokens.find(repeated.signer.str());
     if (record == history_.tokens.end() || repeated.shares.empty()) return false;
     return std::ranges::all_of(repeated.shares, [&](const scratch::Text& share) {
-      const std::string r = share.str().substr(0, kScalarDigits);
+      const std::string r = share.str().substr(0, kDigitsOfR);
       return std::ranges::any_of(record->second, [&](const TokenAnswer& call) {
         return call.t_us <= repeated.t_us && call.signed_before.find(r) != std::string::npos;
       });
