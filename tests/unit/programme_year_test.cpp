@@ -524,13 +524,16 @@ TEST_CASE("a finding that was retested without a new build is not shown as plain
   SECTION("a command was edited") {
     year.spring.setup = R"({"parts": {"payout": {"command": ["payout"]}}})";
     year.autumn.setup = R"({"parts": {"payout": {"command": ["./payout"]}}})";
+    CHECK(year.made().findings.front().fix_not_shown);
   }
   SECTION("a fix is stated") {
     year.file += "    fix: a unique index\n";
+    CHECK(year.made().findings.front().fix_not_shown);
   }
   SECTION("the failed run did not identify its software") {
     year.spring.tested.clear();
     year.spring.verdict.rules = judge::kNonceRules;
+    CHECK(year.made().findings.front().fix_not_shown);
   }
   const Programme made = year.made();
   CHECK(made.concerns.empty());
