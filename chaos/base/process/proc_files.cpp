@@ -7,12 +7,14 @@
 #include <fstream>
 #include <sstream>
 #include <string_view>
+#include <utility>
 
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "chaos/base/process/socket_diag.h"
 #include "common/base/whole_number.h"
 #include "common/runtime/descriptor.h"
 
@@ -136,6 +138,11 @@ TcpEnd tcp_end(int family, const void* address, std::uint16_t port) {
 }
 
 std::vector<TcpSocket> tcp_sockets(const fs::path& folder) {
+  // A tap holds a message meanwhile, and the files also list every connection of the last minute.
+  if (const std::string network = proc_link(folder / "net/../ns/net");
+      !network.empty() && network == proc_link("/proc/thread-self/ns/net")) {
+    if (auto diagnosed = diagnose_tcp_sockets()) return std::move(*diagnosed);
+  }
   std::vector<TcpSocket> out;
   for (const char* table : {"net/tcp", "net/tcp6"}) {
     for (const std::string& line : proc_lines(folder / table)) {
