@@ -7,10 +7,13 @@
 #include <filesystem>
 #include <fstream>
 #include <future>
+#include <optional>
 #include <sstream>
 #include <thread>
 
+#include <sched.h>
 #include <spawn.h>
+#include <sys/mount.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -166,6 +169,33 @@ TEST_CASE("a node is known by its address in any spelling, and by its program be
   ::waitpid(process.pid, nullptr, 0);
 }
 
+namespace {
+
+// Asked by a child whose /proc shows these flags for the process. Nothing: it cannot have one.
+std::optional<bool> is_called_the_kernels(pid_t pid, unsigned flags) {
+  const std::string folder = "/proc/" + std::to_string(pid);
+  const std::string uid_map = "0 " + std::to_string(::getuid()) + " 1";
+  const std::string gid_map = "0 " + std::to_string(::getgid()) + " 1";
+  const pid_t child = ::fork();
+  if (child == 0) {
+    if (::unshare(CLONE_NEWUSER | CLONE_NEWNS) != 0) ::_exit(2);
+    std::ofstream("/proc/self/setgroups") << "deny";
+    std::ofstream("/proc/self/uid_map") << uid_map;
+    std::ofstream("/proc/self/gid_map") << gid_map;
+    if (::mount("none", folder.c_str(), "tmpfs", 0, nullptr) != 0) ::_exit(2);
+    std::ofstream(folder + "/stat")
+        << pid << " (sleep) S 2 0 0 0 -1 " << flags << " 0 0 0 0 0 0 0 0 20 0 1 0 7 0 0\n";
+    const auto held = chaos::HeldProcess::hold(pid);
+    ::_exit(!held.ok() && held.error().message.ends_with("is the kernel's") ? 1 : 0);
+  }
+  int status = 0;
+  REQUIRE(::waitpid(child, &status, 0) == child);
+  REQUIRE(WIFEXITED(status));
+  return WEXITSTATUS(status) == 2 ? std::nullopt : std::optional(WEXITSTATUS(status) == 1);
+}
+
+}  // namespace
+
 TEST_CASE("threads of the kernel are never held") {
   // proc(5): field 9 of stat are its flags, and 0x00200000 is PF_KTHREAD.
   std::size_t seen = 0;
@@ -184,7 +214,19 @@ TEST_CASE("threads of the kernel are never held") {
     if (held.error().kind == ErrorKind::Refused) ++seen;
     if (seen == 3) break;
   }
-  if (seen == 0) WARN("skipped: no kernel thread can be seen here");
+  if (seen > 0) return;
+  // A pid namespace shows none, so a process that the test started stands in for one.
+  const pid_t pid = sleeper();
+  const auto with_flag = is_called_the_kernels(pid, 0x00200040);
+  const auto without = is_called_the_kernels(pid, 0x00000040);
+  ::kill(pid, SIGKILL);
+  ::waitpid(pid, nullptr, 0);
+  if (!with_flag) {
+    WARN("skipped: no kernel thread can be seen here, and no user namespace can be made");
+    return;
+  }
+  CHECK(with_flag == true);
+  CHECK(without == false);
 }
 
 TEST_CASE("what a run that was killed left is told with what to do, until it is mended") {
