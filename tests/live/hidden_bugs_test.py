@@ -8,6 +8,7 @@ import re
 import shutil
 import subprocess
 import sys
+import threading
 
 import system_test
 from ports import free_ports
@@ -146,14 +147,18 @@ class Unconfirmed(Service):
     def test_other_miner(self):
         self.split_coin(50)
         path = self.prepare("plain", [SHORT_HOLD])
-        miner = subprocess.Popen(
-            [sys.executable, "-c", "import pathlib, sys, time; from run_tool import NodeRpc\n"
-             "node = NodeRpc(sys.argv[1], pathlib.Path(sys.argv[2]))\n"
-             "for _ in range(600): node.call('generatetoaddress', 1, sys.argv[3]); time.sleep(1)",
-             f"http://127.0.0.1:{self.rpc_port}", self.folder / "node/regtest/.cookie", NOBODY],
-            cwd=HERE)
-        self.addCleanup(miner.wait)
-        self.addCleanup(miner.kill)
+        first, over = self.service(), threading.Event()
+
+        def mine():
+            """Not before the kill: a fault is not spent on a payment that is in a block."""
+            while not over.wait(0.5):
+                if self.service() != first:
+                    self.node.call("generatetoaddress", 1, NOBODY)
+
+        miner = threading.Thread(target=mine)
+        miner.start()
+        self.addCleanup(miner.join)
+        self.addCleanup(over.set)
         self.is_inconclusive(path, "mined-during-hold")
 
 
