@@ -30,10 +30,17 @@ ProcessSockets::ProcessSockets(const std::vector<pid_t>& others, std::function<v
   for (const pid_t pid : members) {
     if (!networks.insert(proc_link(proc_folder(pid) / "ns/net")).second) continue;
     for (int i = 0; i < kTableReadings; ++i) {
-      for (const TcpSocket& one : tcp_sockets(proc_folder(pid)))
-        sockets_[one.inode] = {networks.size() - 1, one.local.text(), one.remote.text(), one.state};
+      for (const TcpSocket& one : tcp_sockets(proc_folder(pid))) {
+        // A namespace is read again for a process whose link to it this user may not read.
+        Socket& known = sockets_.try_emplace(one.inode, Socket{networks.size() - 1}).first->second;
+        known = {known.network, one.local.text(), one.remote.text(), one.state};
+      }
       meanwhile_();
     }
+  }
+  for (const auto& [inode, socket] : sockets_) {
+    by_ends_.emplace(std::pair(socket.local, socket.remote), inode);
+    if (socket.state == TCP_LISTEN) listened_.emplace(socket.network, port_of(socket.local));
   }
   for (const pid_t pid : proc_pids()) parents_[pid] = proc_stat(pid).value_or(ProcStat{}).parent;
   // Newest first: a forking server hands a connection to its child.
@@ -71,18 +78,18 @@ const std::set<std::uint64_t>& ProcessSockets::sockets_of(pid_t pid) {
 }
 
 pid_t ProcessSockets::owner_of(std::uint64_t inode) {
-  for (const pid_t pid : search_order_) {
-    if (sockets_of(pid).contains(inode)) return pid;
+  while (!owners_.contains(inode) && searched_ < search_order_.size()) {
+    const pid_t pid = search_order_[searched_++];
+    for (const std::uint64_t open : sockets_of(pid)) owners_.try_emplace(open, pid);
   }
-  return 0;
+  const auto found = owners_.find(inode);
+  return found == owners_.end() ? 0 : found->second;
 }
 
 std::optional<std::uint64_t> ProcessSockets::other_end(const Socket& socket) const {
   const bool loopback = socket.remote.starts_with("127.") || socket.remote.starts_with("[::1]");
-  for (const auto& [inode, other] : sockets_) {
-    if (other.local == socket.remote && other.remote == socket.local &&
-        (!loopback || other.network == socket.network))
-      return inode;
+  for (auto [at, end] = by_ends_.equal_range({socket.remote, socket.local}); at != end; ++at) {
+    if (!loopback || sockets_.at(at->second).network == socket.network) return at->second;
   }
   return std::nullopt;
 }
@@ -105,16 +112,12 @@ pid_t ProcessSockets::listener(const std::string& address) {
 }
 
 std::set<pid_t> ProcessSockets::peers_of(pid_t pid, bool accepted) {
-  std::set<std::pair<std::size_t, std::string>> ports;  // that somebody listens on
-  for (const auto& [inode, socket] : sockets_) {
-    if (socket.state == TCP_LISTEN) ports.emplace(socket.network, port_of(socket.local));
-  }
   std::set<pid_t> peers;
   for (const std::uint64_t inode : sockets_of(pid)) {
     const auto found = sockets_.find(inode);
     if (found == sockets_.end() || found->second.state == TCP_LISTEN) continue;
     const Socket& socket = found->second;
-    if (ports.contains({socket.network, port_of(socket.local)}) != accepted) continue;
+    if (listened_.contains({socket.network, port_of(socket.local)}) != accepted) continue;
     if (const auto other = other_end(socket))
       peers.insert(owner_of(*other));
     else if (socket.state == TCP_ESTABLISHED)

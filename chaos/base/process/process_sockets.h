@@ -1,4 +1,4 @@
-// The processes of this machine and the TCP connections between them, read from /proc.
+// The processes of this machine and the TCP connections between them.
 //
 // Invariant: it only reads. The sockets of a process that this user may not inspect have no owner
 // here. Everything is read once, when it is first needed, so an object is for one moment.
@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <sys/types.h>
@@ -41,7 +42,7 @@ class ProcessSockets {
  private:
   struct Socket {
     std::size_t network = 0;  // which namespace; 0: ours
-    std::string local, remote;
+    std::string local = {}, remote = {};
     unsigned state = 0;
   };
   const std::set<std::uint64_t>& sockets_of(pid_t pid);
@@ -52,8 +53,12 @@ class ProcessSockets {
   std::function<void()> meanwhile_;
   std::map<pid_t, pid_t> parents_;
   std::vector<pid_t> search_order_;
-  std::map<std::uint64_t, Socket> sockets_;  // by inode
+  std::map<std::uint64_t, Socket> sockets_;                                    // by inode
+  std::multimap<std::pair<std::string, std::string>, std::uint64_t> by_ends_;  // local, remote
+  std::set<std::pair<std::size_t, std::string>> listened_;                     // network, port
   std::map<pid_t, std::set<std::uint64_t>> open_;
+  std::map<std::uint64_t, pid_t> owners_;  // among the first `searched_` of search_order_
+  std::size_t searched_ = 0;
 };
 
 }  // namespace roulette::chaos::inline base
