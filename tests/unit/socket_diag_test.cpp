@@ -2,11 +2,13 @@
 #include "chaos/base/process/socket_diag.h"
 
 #include <filesystem>
+#include <fstream>
 #include <map>
 #include <set>
 #include <string>
 #include <vector>
 
+#include <linux/netlink.h>
 #include <sys/socket.h>
 
 #include <catch2/catch.hpp>
@@ -82,7 +84,7 @@ TEST_CASE("sock_diag lists the sockets that the files of /proc list") {
   const bool has_six =
       ::bind(six.get(), reinterpret_cast<const sockaddr*>(&place), sizeof place) == 0 &&
       ::listen(six.get(), 1) == 0;
-  if (!roulette::chaos::diagnose_tcp_sockets()) {
+  if (!Descriptor(::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG))) {
     WARN("skipped: no sock_diag in this kernel");
     return;
   }
@@ -98,4 +100,18 @@ TEST_CASE("sock_diag lists the sockets that the files of /proc list") {
       roulette::chaos::inode_of_connection(client, address_of(sockets.listener)).value_or(0);
   REQUIRE(listed.contains(inode));
   CHECK(listed.at(inode).starts_with("127.0.0.1:" + std::to_string(ntohs(client.sin_port)) + " "));
+}
+
+TEST_CASE("the sockets of another network namespace come from its own files") {
+  const roulette::runtime::test::TemporaryFolder folder;
+  const std::filesystem::path root = folder.path();
+  std::filesystem::create_directory(root / "net");
+  std::filesystem::create_directory(root / "ns");
+  std::filesystem::create_symlink("net:[1]", root / "ns/net");
+  std::ofstream(root / "net/tcp")
+      << "0: 00000000:1F90 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 77\n";
+  const std::vector<TcpSocket> sockets = roulette::chaos::tcp_sockets(root);
+  REQUIRE(sockets.size() == 1);
+  CHECK(sockets.front().inode == 77);
+  CHECK(sockets.front().local.text() == "0.0.0.0:8080");
 }

@@ -179,12 +179,15 @@ std::optional<bool> is_called_the_kernels(pid_t pid, unsigned flags) {
   const pid_t child = ::fork();
   if (child == 0) {
     if (::unshare(CLONE_NEWUSER | CLONE_NEWNS) != 0) ::_exit(2);
-    std::ofstream("/proc/self/setgroups") << "deny";
-    std::ofstream("/proc/self/uid_map") << uid_map;
-    std::ofstream("/proc/self/gid_map") << gid_map;
+    const auto write = [](const std::string& file, const std::string& text) {
+      if (!(std::ofstream(file) << text << std::flush)) ::_exit(2);
+    };
+    write("/proc/self/setgroups", "deny");
+    write("/proc/self/uid_map", uid_map);
+    write("/proc/self/gid_map", gid_map);
     if (::mount("none", folder.c_str(), "tmpfs", 0, nullptr) != 0) ::_exit(2);
-    std::ofstream(folder + "/stat")
-        << pid << " (sleep) S 2 0 0 0 -1 " << flags << " 0 0 0 0 0 0 0 0 20 0 1 0 7 0 0\n";
+    write(folder + "/stat", std::to_string(pid) + " (sleep) S 2 0 0 0 -1 " + std::to_string(flags) +
+                                " 0 0 0 0 0 0 0 0 20 0 1 0 7 0 0\n");
     const auto held = chaos::HeldProcess::hold(pid);
     ::_exit(!held.ok() && held.error().message.ends_with("is the kernel's") ? 1 : 0);
   }

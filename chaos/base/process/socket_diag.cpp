@@ -73,10 +73,9 @@ std::optional<std::vector<TcpSocket>> diagnose_tcp_sockets() {
   std::vector<TcpSocket> out;
   const auto add = [&out](const inet_diag_msg& one) {
     if (one.idiag_inode == 0) return;
-    out.push_back({one.idiag_inode,
-                   tcp_end(one.idiag_family, one.id.idiag_src, ntohs(one.id.idiag_sport)),
-                   tcp_end(one.idiag_family, one.id.idiag_dst, ntohs(one.id.idiag_dport)),
-                   one.idiag_state});
+    out.push_back(
+        {one.idiag_inode, tcp_end(one.idiag_family, one.id.idiag_src, ntohs(one.id.idiag_sport)),
+         tcp_end(one.idiag_family, one.id.idiag_dst, ntohs(one.id.idiag_dport)), one.idiag_state});
   };
   for (const int family : {AF_INET, AF_INET6}) {
     inet_diag_req_v2 question{};
