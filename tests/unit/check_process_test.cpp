@@ -355,6 +355,26 @@ TEST_CASE("a token that hangs excuses the end of its own signer, by patience and
   CHECK_FALSE(cluster::ended_by_token(unmet, exited_at(13'000)));
 }
 
+TEST_CASE("a token may have hung until its return was logged, but is away only until its stamp") {
+  cluster::History history = hung_token(12'000);
+  CHECK_FALSE(cluster::ended_by_token(history, exited_at(13'000)));
+  FaultMoment& logged = history.events.moments.emplace_back();
+  logged.name = "signer-0";
+  logged.moment = "token_back";
+  logged.t_us = 14'000'000;
+  CHECK(cluster::ended_by_token(history, exited_at(13'000)));
+  CHECK_FALSE(cluster::ended_by_token(history, exited_at(12'700)));
+  CHECK_FALSE(cluster::ended_by_token(history, exited_at(15'100)));
+  const auto lost = cluster::Timelines(history).quorum_lost(history.plan(), {0, 60'000'000});
+  REQUIRE(lost.size() == 1);
+  CHECK(lost.front().to == 11'750'000);
+  logged.fault_id = 7;
+  CHECK_FALSE(cluster::ended_by_token(history, exited_at(13'000)));
+  logged.fault_id = 0;
+  history.rules = kNonceRules;
+  CHECK_FALSE(cluster::ended_by_token(history, exited_at(13'000)));
+}
+
 TEST_CASE("a signer that a hung token ended is gone until it is started again") {
   cluster::History history = hung_token(16'000);
   const auto lost = [&] {

@@ -379,6 +379,10 @@ TEST_CASE("a token's fault is proven by its module's record alone") {
   json& back = proof(later)["token_back_us"];
   back = back.get<std::int64_t>() + 300'000;
   expect(later, "token-return-not-logged");
+  TokenRun held_up;  // the tool, while it restored the token
+  json& stamp = proof(held_up)["token_back_us"];
+  stamp = stamp.get<std::int64_t>() - 300'000;
+  expect(held_up, "token-return-not-logged");
   TokenRun never;
   proof(never)["token_back_us"] = nullptr;
   expect(never, "token-not-returned");

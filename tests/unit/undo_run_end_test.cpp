@@ -2,11 +2,13 @@
 // passing, and a fault that is still in effect is undone before the system is finished.
 #include <catch2/catch.hpp>
 
+#include <chrono>
 #include <csignal>
 #include <fstream>
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "chaos/cluster/plan/cluster_plan.h"
@@ -47,6 +49,7 @@ struct Scene {
   Scenario scenario;
   Steps steps = {};
   bool load_was_cut_short = false;
+  Instant token_restored = {};
   Status step(const std::string& name) {
     if (steps.empty() || steps.back() != name) {
       steps.push_back(name);
@@ -134,7 +137,11 @@ class ModelSubject final : public Subject, Victims, Points, chaos::fault::Networ
                            Instant /*from*/, Instant /*to*/) const override {
     return 1;
   }
-  Status restore_token(const Victim& /*victim*/) override { return scene_.step("restore token"); }
+  Status restore_token(const Victim& /*victim*/) override {
+    scene_.token_restored = loop_.now();
+    std::this_thread::sleep_for(std::chrono::milliseconds(2));  // a signer could sign meanwhile
+    return scene_.step("restore token");
+  }
   Status bring_back(const Victim& /*victim*/) override { return scene_.step("restart"); }
 
   void arm(const Victim& /*by*/, const Arm& /*arm*/) override {}
@@ -168,6 +175,7 @@ class EndedRun final : RunScript, RunWatcher {
     const Result<RunEnd> ended = Run(experiment, settings, *this).execute();
     steps = scene_.steps;
     load_was_cut_short = scene_.load_was_cut_short;
+    token_restored = scene_.token_restored;
     has_verdict = ended.ok();
     if (!ended) return;
     for (const chaos::judge::Finding& found : ended->verdict.findings.inconclusive) {
@@ -176,10 +184,14 @@ class EndedRun final : RunScript, RunWatcher {
       interrupted = interrupted || found.code == "interrupted";
     }
     std::ifstream faults(ended->run_dir + "/faults.ndjson");
-    for (std::string line; std::getline(faults, line);)
-      proven = json::parse(line).value("proven", false);
+    for (std::string line; std::getline(faults, line);) {
+      fault_line = json::parse(line);
+      proven = fault_line.value("proven", false);
+    }
   }
   Steps steps;
+  json fault_line;
+  Instant token_restored = {};
   std::vector<std::string> problems, excused;
   bool has_verdict = false, interrupted = false, proven = false, load_was_cut_short = false;
 
@@ -221,6 +233,15 @@ class EndedRun final : RunScript, RunWatcher {
 };
 
 }  // namespace
+
+TEST_CASE("a token is not recorded as away after it was restored") {
+  const EndedRun run({.fault = "token-hangs",
+                      .recover_after_ms = kOutlastsTheRunMs,
+                      .interrupted_in_drain = true});
+  REQUIRE(run.has_verdict);
+  CHECK(run.fault_line.at("proof").at("token_back_us").get<std::int64_t>() <=
+        run.token_restored.us);
+}
 
 TEST_CASE("a run undoes its fault, waits for its operations and then exports its records") {
   const bool pauses = GENERATE(true, false);

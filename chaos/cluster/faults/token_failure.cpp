@@ -51,7 +51,8 @@ class TokenFailure final : public fault::FaultKind {
   // By contract (docs/cluster/configuration.md), a signer exits so when its module exceeds
   // `token_patience_ms`.
   [[nodiscard]] bool explains(const Injection& run, const targets::End& end) const override {
-    return failure_.times_out && end.code == exit_code(ErrorKind::Preflight) && calls_met(run) > 0;
+    return failure_.times_out && end.code == exit_code(ErrorKind::Preflight) &&
+           calls_met(run, run.now()) > 0;
   }
 
   bool ended(Injection& run, const targets::End& end) const override {
@@ -79,17 +80,19 @@ class TokenFailure final : public fault::FaultKind {
   }
 
  private:
-  [[nodiscard]] std::int64_t calls_met(const Injection& run) const {
-    const Instant until{run.facts.token_back_us.value_or(run.now().us)};
+  [[nodiscard]] std::int64_t calls_met(const Injection& run, Instant until) const {
     return run.victims.token_calls(run.victim, failure_.answer, {run.facts.sent_us}, until);
   }
 
+  // The token returns between `token_back_us` and the event `token_back`, however long the tool is
+  // held up here. The judge takes the fault as unproven if the two are far apart.
   void heal(Injection& run) const {
+    const Instant still_away = run.now();
+    run.facts.token_back_us = still_away.us;
     run.report("token_return_failed", run.victims.restore_token(run.victim));
-    run.facts.token_back_us = run.now().us;
-    run.facts.token_calls = calls_met(run);
-    if (run.facts.token_calls == 0) run.doubt("no call of the token met the fault");
     run.log("token_back");
+    run.facts.token_calls = calls_met(run, still_away);
+    if (run.facts.token_calls == 0) run.doubt("no call of the token met the fault");
     if (run.facts.reaped_us) return run.restart();
     if (run.victims.serving(run.victim)) serves(run);  // else it has yet to notice
   }

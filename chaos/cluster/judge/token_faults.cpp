@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "chaos/judge/time_search.h"
 #include "common/base/result.h"
 
 namespace roulette::chaos::cluster {
@@ -19,6 +20,19 @@ std::int64_t patience_us(const History& history) {
 bool hangs(const judge::FaultRecord& fault) {
   const TokenFault* kind = token_fault(fault.signal);
   return kind != nullptr && kind->times_out;
+}
+
+// The fault, as long as it can have lasted: the tool restores the token after `token_back_us`, and
+// then logs `token_back`.
+judge::FaultRecord until_logged_return(const History& history, judge::FaultRecord fault) {
+  if (history.rules < judge::kClaimRules) return fault;
+  const auto later =
+      judge::events_between(history.events.moments, *fault.token_back_us, judge::kForever);
+  const auto logged = std::ranges::find_if(later, [&](const judge::FaultMoment& e) {
+    return e.fault_id == fault.fault_id && e.name == fault.victim && e.moment == "token_back";
+  });
+  if (logged != later.end()) fault.token_back_us = logged->t_us;
+  return fault;
 }
 
 }  // namespace
@@ -38,18 +52,16 @@ std::vector<const TokenAnswer*> calls_met(const History& history, const judge::F
 
 bool ended_by_token(const History& history, const judge::Exited& exited) {
   if (exited.code != exit_code(ErrorKind::Preflight) || exited.signal != 0) return false;
-  return std::any_of(history.faults.begin(), history.faults.end(),
-                     [&](const judge::FaultRecord& fault) {
-                       if (!hangs(fault) || fault.victim != exited.name || !fault.token_back_us ||
-                           exited.t_us > *fault.token_back_us + kSlackUs)
-                         return false;
-                       const auto calls = calls_met(history, fault);
-                       return std::any_of(calls.begin(), calls.end(), [&](const TokenAnswer* call) {
-                         const std::int64_t least =
-                             call->t_us + std::max<std::int64_t>(0, patience_us(history) - kLeadUs);
-                         return exited.t_us >= least && *fault.token_back_us >= least;
-                       });
-                     });
+  return std::ranges::any_of(history.faults, [&](const judge::FaultRecord& recorded) {
+    if (!hangs(recorded) || recorded.victim != exited.name || !recorded.token_back_us) return false;
+    const judge::FaultRecord fault = until_logged_return(history, recorded);
+    if (exited.t_us > *fault.token_back_us + kSlackUs) return false;
+    return std::ranges::any_of(calls_met(history, fault), [&](const TokenAnswer* call) {
+      const std::int64_t least =
+          call->t_us + std::max<std::int64_t>(0, patience_us(history) - kLeadUs);
+      return exited.t_us >= least && *fault.token_back_us >= least;
+    });
+  });
 }
 
 bool outlived_its_token(const History& history, const judge::FaultRecord& fault) {

@@ -691,8 +691,15 @@ Status Cluster::take_records(ProcessName name, targets::RecoverHow how, std::uin
 Status Cluster::set_token(ProcessName signer, const std::string& line) {
   if (!files_.faulty_tokens)
     return Error{ErrorKind::Internal, "faults cannot be injected into this cluster's tokens"};
-  // Not synced: the time of the change is taken afterwards, and a slow disk would make it late.
+  // The change is timed, so it must not wait for a slow disk. It is not synced, and a fault ends by
+  // removing the file, because a rename over an existing file can start a flush.
   const std::string control = token_control(files_, signer).string(), draft = control + ".draft";
+  if (line.empty()) {
+    std::error_code error;
+    std::filesystem::remove(control, error);
+    if (error) return Error{ErrorKind::Io, control + ": cannot be removed: " + error.message()};
+    return {};
+  }
   if (!(std::ofstream(draft) << line << std::endl) ||
       std::rename(draft.c_str(), control.c_str()) != 0)
     return Error{ErrorKind::Io, control + ": cannot be written"};
