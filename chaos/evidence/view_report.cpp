@@ -80,10 +80,9 @@ RunSpan span_of(const judge::Events& events) {
   RunSpan span;
   for (const judge::Phase& phase : events.phases) {
     if (phase.name == "undisturbed") span.begin = phase.t_us;
-    if (phase.name == "export") span.end = phase.t_us;
   }
   if (span.begin == 0 && !events.phases.empty()) span.begin = events.phases.front().t_us;
-  if (span.end <= span.begin && !events.phases.empty()) span.end = events.phases.back().t_us;
+  if (!events.phases.empty()) span.end = events.phases.back().t_us;
   return span;
 }
 

@@ -59,6 +59,20 @@ TEST_CASE("event chains depend neither on the pieces nor on the JSON parser") {
     CHECK_FALSE(chain_events(text + line + "\n").ok());
 }
 
+TEST_CASE("a report lasts from the start of the load to the last phase") {
+  const judge::test::Finished run;
+  const judge::JudgedRun judged = judge::judge_folder_records(run.folder).value();
+  const auto& phases = judged.records->log().phases;
+  const auto load = std::ranges::find_if(
+      phases, [](const judge::Phase& phase) { return phase.name == "undisturbed"; });
+  REQUIRE(load != phases.end());
+  const judge::Details details = judged.details();
+  const Facts facts{"run", *judged.records, judged.verdict, details, "{}", "{}"};
+  const auto report = json::parse(report_json(facts, files::producer_of("header\n"), {}).value());
+  CHECK(report.at("duration_ms").get<double>() ==
+        Approx(static_cast<double>(phases.back().t_us - load->t_us) / 1000));
+}
+
 TEST_CASE("the report of a long run keeps the worst moments, and other views keep every fault") {
   const judge::test::Finished run;
   const judge::JudgedRun judged = judge::judge_folder_records(run.folder).value();

@@ -220,8 +220,7 @@ void RunPicture::change(const std::string& name, ProcessStatus status, const std
 }
 
 void RunPicture::leave(const std::string& name, const std::string& why, std::int64_t at) {
-  const bool over =
-      !phases_.empty() && (phases_.back().name == "settle" || phases_.back().name == "export");
+  const bool over = !phases_.empty() && phases_.back().name == "settle";
   change(name, over ? ProcessStatus::Ended : ProcessStatus::Away, why, at);
 }
 
