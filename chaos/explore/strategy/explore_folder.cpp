@@ -5,6 +5,7 @@
 #include <fstream>
 #include <iostream>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -75,21 +76,38 @@ std::string why_other_stack(const fs::path& folder, const std::string& identity)
   return recorded == identity ? "" : "its stack was removed, or is not the same any more";
 }
 
-// Folder names begin with the time.
-std::optional<fs::path> newest_of(const Exploration& wanted, const std::string& runs_dir) {
+struct EarlierExplorations {
+  std::optional<fs::path> same;        // the newest of the same file and seed
+  std::optional<fs::path> unfinished;  // without that: one of another file or seed
+  std::string difference;              // of `unfinished`
+};
+
+// Folder names begin with the time. Of the unfinished ones, the newest with the same title is
+// preferred, because an edited file usually keeps its title.
+EarlierExplorations earlier_explorations(const Exploration& wanted, const ExploreOptions& options) {
   std::vector<fs::path> folders;
   std::error_code error;
-  for (fs::directory_iterator i(runs_dir, error), end; !error && i != end; i.increment(error)) {
+  for (fs::directory_iterator i(options.runs_dir, error), end; !error && i != end;
+       i.increment(error)) {
     if (i->path().filename().string().find("-explore-") != std::string::npos)
       folders.push_back(i->path());
   }
   std::ranges::sort(folders, std::ranges::greater{});
+  EarlierExplorations out;
+  std::set<std::pair<std::string, std::uint64_t>> seen;  // only the newest of each is continued
+  bool has_same_title = false;
   for (const fs::path& folder : folders) {
     const Result<Exploration> old = read_exploration(folder);
-    if (old && old->experiment_sha256 == wanted.experiment_sha256 && old->seed == wanted.seed)
-      return fs::absolute(folder, error);
+    if (!old || !seen.emplace(old->experiment_sha256, old->seed).second) continue;
+    if (old->experiment_sha256 == wanted.experiment_sha256 && old->seed == wanted.seed)
+      return {fs::absolute(folder, error), std::nullopt, ""};
+    const bool is_closer = !out.unfinished || (!has_same_title && old->title == wanted.title);
+    if (!is_closer || !can_be_continued(*old, options)) continue;
+    has_same_title = old->title == wanted.title;
+    out.unfinished = fs::absolute(folder, error);
+    out.difference = why_not_continued(*old, wanted, options);
   }
-  return std::nullopt;
+  return out;
 }
 
 Result<ExploreFolder> create(const experiment::Experiment& explored, Exploration exploration,
@@ -110,6 +128,11 @@ Result<ExploreFolder> create(const experiment::Experiment& explored, Exploration
       !kept)
     return Error{ErrorKind::Preflight, kept.error().message};
   return ExploreFolder{*path, std::move(lock).value(), std::move(exploration)};
+}
+
+Result<ExploreFolder> announced_as_new(Result<ExploreFolder> created, const std::string& refusal) {
+  if (created) std::cerr << "started a new exploration; " << refusal << "\n";
+  return created;
 }
 
 }  // namespace
@@ -159,8 +182,14 @@ Result<ExploreFolder> open_explore_folder(const experiment::Experiment& explored
   std::error_code error;
   if (is_named && (!fs::exists(options.out_dir, error) || fs::is_empty(options.out_dir, error)))
     return create(explored, std::move(wanted), options);
+  const EarlierExplorations earlier =
+      is_named ? EarlierExplorations{} : earlier_explorations(wanted, options);
+  if (earlier.unfinished)
+    return announced_as_new(create(explored, std::move(wanted), options),
+                            "the unfinished exploration in " + earlier.unfinished->string() +
+                                " is not continued: " + earlier.difference);
   const std::optional<fs::path> path =
-      is_named ? fs::absolute(options.out_dir, error) : newest_of(wanted, options.runs_dir);
+      is_named ? fs::absolute(options.out_dir, error) : earlier.same;
   if (!path) return create(explored, std::move(wanted), options);
   if (!is_exploration(*path))
     return Error{ErrorKind::Usage, "--out: " + path->string() +
@@ -181,8 +210,7 @@ Result<ExploreFolder> open_explore_folder(const experiment::Experiment& explored
   }
   const std::string refusal = "the exploration in " + path->string() + " is not continued: " + why;
   if (is_named) return Error{ErrorKind::Usage, "--out: " + refusal + ". Name a new folder"};
-  std::cerr << refusal << "\n";
-  return create(explored, std::move(wanted), options);
+  return announced_as_new(create(explored, std::move(wanted), options), refusal);
 }
 
 }  // namespace roulette::chaos::explore
