@@ -518,9 +518,14 @@ TEST_CASE("an edit of the parts closes a finding only if it changes how one of t
 
 TEST_CASE("a finding that was retested without a new build is not shown as plainly closed") {
   Year year;
+  const auto in_json = [&year] {
+    return json::parse(programme_json(year.made())).at("findings").at(0);
+  };
   CHECK(year.made().findings.front().state_text() == "retested");
+  CHECK(in_json().at("fix_not_shown") == false);
   year.spring.tested = year.autumn.tested;
   CHECK(year.made().findings.front().state_text() == "overdue");
+  CHECK(in_json().at("fix_not_shown") == false);
   SECTION("a command was edited") {
     year.spring.setup = R"({"parts": {"payout": {"command": ["payout"]}}})";
     year.autumn.setup = R"({"parts": {"payout": {"command": ["./payout"]}}})";
@@ -535,6 +540,8 @@ TEST_CASE("a finding that was retested without a new build is not shown as plain
     year.spring.verdict.rules = judge::kNonceRules;
     CHECK(year.made().findings.front().fix_not_shown);
   }
+  CHECK(in_json().at("state") == "retested");
+  CHECK(in_json().at("fix_not_shown") == true);
   const Programme made = year.made();
   CHECK(made.concerns.empty());
   CHECK_THAT(programme_page(made),

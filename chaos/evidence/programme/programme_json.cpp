@@ -115,7 +115,8 @@ std::string programme_json(const Programme& p) {
                         {"fix", f.entry.fix},
                         {"changes", f.changes},
                         {"state", state_name(f.state)},
-                        {"why_open", f.why_open}});
+                        {"why_open", f.why_open},
+                        {"fix_not_shown", f.fix_not_shown}});
   const Json out = {{"format", "roulette-programme-report"},
                     {"version", 1},
                     {"title", p.title},
