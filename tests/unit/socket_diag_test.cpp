@@ -65,7 +65,7 @@ std::map<std::uint64_t, std::string> sockets_of_this_process(const Read& read) {
 // A folder with the files alone belongs to no network namespace.
 std::vector<TcpSocket> sockets_in_files() {
   const roulette::runtime::test::TemporaryFolder folder;
-  const std::filesystem::path root = folder.path();
+  const std::filesystem::path& root = folder.path();
   std::filesystem::create_directory(root / "net");
   for (const char* table : {"net/tcp", "net/tcp6"})
     std::filesystem::create_symlink(std::filesystem::path("/proc/self") / table, root / table);
@@ -104,7 +104,7 @@ TEST_CASE("sock_diag lists the sockets that the files of /proc list") {
 
 TEST_CASE("the sockets of another network namespace come from its own files") {
   const roulette::runtime::test::TemporaryFolder folder;
-  const std::filesystem::path root = folder.path();
+  const std::filesystem::path& root = folder.path();
   std::filesystem::create_directory(root / "net");
   std::filesystem::create_directory(root / "ns");
   std::filesystem::create_symlink("net:[1]", root / "ns/net");
