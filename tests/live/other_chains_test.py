@@ -80,6 +80,8 @@ class Case(unittest.TestCase):
     def start(self, code, flaw, faults, *flags):
         self.file["configuration"]["flaw"] = flaw
         self.experiment["faults"] = faults
+        if "sequence" in self.experiment:  # it ends with its last fault, however slow the machine
+            self.experiment["workload"]["duration_s"] = 100
         (self.folder / "e.yaml").write_text(json.dumps(self.file, indent=1))
         self.count += 1
         return self.call(code, TOOL, "run", "e.yaml", f"--runs=run-{self.count}", *flags)
