@@ -204,15 +204,15 @@ class Runs(Case):
 class Lies(Case):
     """The service pays an order twice, and the driver would rather not say so."""
 
-    def lie(self, name):
+    def lie(self, name, **limits):
         self.system["chain"]["driver"] = {
             "command": [sys.executable, "-B", "tests/live/lying_chain_driver.py", name],
-            "timeout_ms": 2000}
+            **limits}
         verdict = self.judged(2, "new-nonce-after-lost-answer", [LOST_ANSWER])
         return [one["code"] for one in reasons_of(verdict)], " ".join(verdict["reasons"])
 
     def test_hangs(self):
-        self.assertIn("did not answer `block`", self.lie("hangs")[1])
+        self.assertIn("did not answer `block`", self.lie("hangs", timeout_ms=2000)[1])
 
     def test_skips_block(self):
         self.assertIn("is not the tip or the parent of the next one", self.lie("skips-block")[1])
