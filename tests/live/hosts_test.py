@@ -186,7 +186,7 @@ class Crashes(Signers):
         self.start_hosts(["a", "b"])
         system = self.signer_group("aab")
         paused = self.start_by_pid_file(system["parts"]["signer-1"])
-        faults = [fault("signer-1", "SIGSTOP", 1500, how="continue", after_ms=3000)]
+        faults = [fault("signer-1", "SIGSTOP", 1500, how="continue", after_ms=60000)]
         load = {"rate_per_s": 3, "duration_s": 3000, "undisturbed_s": 1}  # the run stops at once
         with self.start_run(self.experiment(system=system, workload=load, faults=faults)) as tool:
             wait_for(lambda: tool.ended() or state_of(paused()) == "T", "the pause")
