@@ -28,7 +28,7 @@ class Targets(unittest.TestCase):
         return [sys.executable, "-B", str(SHIPPED / "toy_signer.py"), "--member", name[-1],
                 "--scheme", "ed25519", "--ports", *self.ports.values()]
 
-    def write(self, parts, ports, duration_s, faults, **system):
+    def write(self, parts, ports, duration_s, faults, rate_per_s=10, **system):
         for name, part in parts.items():
             part["ready"] = {"http": f"http://127.0.0.1:{self.ports[name]}/health"}
         signing = {"scheme": "ed25519", "test_key": KEY, "protocol": "single",
@@ -39,7 +39,8 @@ class Targets(unittest.TestCase):
             "title": "Targets", "description": "A correct signer.", "extensions": [{
                 "name": "quorum-roulette", "version": 1, "seed": 1, "faults": faults,
                 "system": {"parts": parts, "signing": signing, **system},
-                "workload": {"rate_per_s": 10, "duration_s": duration_s, "undisturbed_s": 1}}]},
+                "workload": {"rate_per_s": rate_per_s, "duration_s": duration_s,
+                             "undisturbed_s": 1}}]},
             indent=1))
 
     def faults(self):
@@ -86,7 +87,8 @@ class Targets(unittest.TestCase):
         members = [self.start(name) for name in MEMBERS]
         self.write({name: {"pid_file": name + ".pid", "executable": sys.executable}
                     for name in MEMBERS}, self.ports.values(), 9,
-                   [{"probe": "threshold-enforced", "trigger": {"at_ms": 1500}, "hold_ms": 7000}])
+                   [{"probe": "threshold-enforced", "trigger": {"at_ms": 1500}, "hold_ms": 7000}],
+                   rate_per_s=4)  # the members must work off the hold's backlog within `outage_ms`
         for name in MEMBERS:  # these are still listening after the run
             del self.copy.ports["2810" + name[-1]]
         self.copy.run("targets.yaml").expect()
