@@ -20,6 +20,11 @@ def verdict_of(run):
     return json.loads((run / "verdict.json").read_text())
 
 
+def is_stopped(pid):
+    threads = map(run_tool.stat_of, os.listdir(f"/proc/{pid}/task"))
+    return all(stat and stat[1] == "T" for stat in threads)
+
+
 class Honesty(unittest.TestCase):
     def test_silent_kill_and_floor(self):
         runs = fresh_runs("silent-kill")
@@ -63,7 +68,7 @@ class Honesty(unittest.TestCase):
             self.assertIn(pid, children_of(tool.pid))
             # The line is gone again before the export. The log must not grow meanwhile.
             os.kill(pid, signal.SIGSTOP)
-            time.sleep(0.2)
+            run_tool.wait_for(lambda: is_stopped(pid), 10, "signer-1 is stopped")
             with open(run / "work/signer-1/events.ndjson", "a") as log:
                 length = log.tell()
                 print('{"event":"diverged","index":1}', file=log, flush=True)
