@@ -122,7 +122,7 @@ class Signer(unittest.TestCase):
                 "quorum": {"parts": list(parts), "threshold": 2},
                 "request": {"urls": [f"http://127.0.0.1:{port}/sign" for port in ports],
                             "body": {"digest": "{digest_hex}"}}},
-            "workload": {"rate_per_s": 10, "duration_s": 4, "undisturbed_s": 1},
+            "workload": {"rate_per_s": 10, "duration_s": 6, "undisturbed_s": 1},
             "faults": [{"target": "sender", "signal": "SIGKILL",
                         "trigger": {"point": point.replace("PORT", ports[1])}}]}, indent=1))
         copy.run("short.yaml").expect()
