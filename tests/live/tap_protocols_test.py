@@ -54,6 +54,12 @@ class Protocols(unittest.TestCase):
         if os.geteuid() == 0:  # PostgreSQL refuses to run as root
             shutil.chown(data, "nobody")
             owner.update(user="nobody", group="nogroup", extra_groups=[])
+            # That user cannot enter a private checkout, such as one in /root.
+            copy = self.enterContext(kept_folder())
+            shutil.copytree(programs.parent, copy, symlinks=True, dirs_exist_ok=True,
+                            ignore=shutil.ignore_patterns("bitcode", "doc", "locale", "man"))
+            subprocess.run(["chown", "-R", "nobody", copy], check=True)
+            programs = pathlib.Path(copy) / "bin"
         self.succeeds(programs / "initdb", "-D", data, "-A", "trust", "-U", "test", "--no-sync",
                       "--locale=C", **owner)
         self.start("postgres.log", programs / "postgres", "-D", data, "-k", "", "-h", "127.0.0.1",
