@@ -3,6 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include <algorithm>
+#include <functional>
 
 #include "chaos/cluster/judge/timelines.h"
 #include "chaos/cluster/judge/token_faults.h"
@@ -252,14 +253,74 @@ TEST_CASE("a new key accepted without a quorum is unsafe") {
               {"accepted-without-quorum", {{"key", "key-3"}, {"status", 202}}});
 }
 
-TEST_CASE("a new key proposed without a quorum is unsafe though its client saw no answer") {
-  Run run;
+void propose_without_quorum(Run& run) {
   run.each_ledger([&](const std::string& file) {
     json& withdraw = run.entry_command(file, {{"command", "withdraw"}, {"key", "key-3"}});
     withdraw["requested_at_us"] =
         withdraw["requested_at_us"].get<std::int64_t>() - 1'800'000;  // 15.6 s
   });
+}
+
+TEST_CASE("a new key proposed without a quorum is unsafe though its client saw no answer") {
+  Run run;
+  propose_without_quorum(run);
   expect_fail(run, "safe-refusal", kLedger, {"proposed-without-quorum", {{"key", "key-3"}}});
+}
+
+// How far the wall clock is ahead at a time of the monotonic clock, both in microseconds.
+using ClockError = std::function<std::int64_t(std::int64_t)>;
+
+ClockError clock_step(std::int64_t at_ms, std::int64_t by_ms) {
+  return [=](std::int64_t t_us) -> std::int64_t { return t_us < run_us(at_ms) ? 0 : by_ms * 1000; };
+}
+
+void change_wall_clock(Run& run, const ClockError& ahead_us) {
+  run.tell_answers();
+  const json first = run.event({{"event", "phase"}, {"name", "setup"}});
+  const std::int64_t offset_us = first.at("wall_us").get<std::int64_t>() - run_us(0);
+  const auto change = [&](json& stamp) {
+    const auto wall_us = stamp.get<std::int64_t>();
+    stamp = wall_us + ahead_us(wall_us - offset_us);
+  };
+  for (json& event : run.files[kEvents]) change(event.at("wall_us"));
+  run.each_ledger([&](const std::string& file) {
+    for (json& line : run.files[file]) {
+      if (!line.contains("commands")) continue;
+      for (json& command : line.at("commands")) {
+        if (command.contains("requested_at_us")) change(command.at("requested_at_us"));
+      }
+    }
+  });
+}
+
+// The quorum is lost from 14 s to 17 s. Key 3 is refused at 15.5 s, and proposed at 17.4 s.
+TEST_CASE("a proposal that a step of the wall clock leaves undated is a doubt") {
+  Run run;
+  change_wall_clock(run, clock_step(17'000, -1'800));
+  expect_open(run, "safe-refusal", "proposal-undated");
+  run.facts.rules = kNonceRules;
+  CHECK(status_of(run.judged(), "safe-refusal") == InvariantStatus::Fail);
+}
+
+TEST_CASE("a wall clock that steps at another time, drifts or is read late changes no result") {
+  const ClockError drift = [](std::int64_t t_us) -> std::int64_t {
+    return (t_us - run_us(0)) / 2'000;
+  };
+  const ClockError read_late = [](std::int64_t t_us) -> std::int64_t {
+    return t_us == run_us(15'502) - 500 ? 1'800'000 : 0;  // when key 3 first arrives
+  };
+  const std::vector<ClockError> errors{clock_step(11'500, -1'800), clock_step(11'500, 3'000),
+                                       clock_step(22'000, -1'800), drift, read_late};
+  for (std::size_t i = 0; i < errors.size(); ++i) {
+    CAPTURE(i);
+    Run correct;
+    change_wall_clock(correct, errors[i]);
+    CHECK(correct.judged().verdict == VerdictKind::Pass);
+    Run unsafe;
+    propose_without_quorum(unsafe);
+    change_wall_clock(unsafe, errors[i]);
+    expect_fail(unsafe, "safe-refusal", kLedger, {"proposed-without-quorum", {{"key", "key-3"}}});
+  }
 }
 
 TEST_CASE("a run that never lost its quorum does not exercise refusal") {

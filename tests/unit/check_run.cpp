@@ -1061,6 +1061,7 @@ void Run::tell_answers() {
     add_event(0, asked.at(op), "request_received",
               {{"request", request}, {"kind", "create"}, {"key", keys.at(op)}});
     events.back()["t_us"] = t_us - 500;
+    events.back()["wall_us"] = t_us - 500 + kWallOffsetUs;
     add_event(0, asked.at(op), "answered", told);
     events.back()["t_us"] = t_us - 500;
   }

@@ -5,6 +5,7 @@
 // that a signal on its way is nobody's fault; detection may take kDetectionUs (400 ms of silence, a
 // ping, a busy machine), not more.
 #include <algorithm>
+#include <cstdlib>
 
 #include "chaos/cluster/judge/checkers.h"
 #include "chaos/cluster/judge/timelines.h"
@@ -18,6 +19,76 @@ namespace {
 constexpr std::int64_t kDetectionUs = 1'000'000;
 constexpr std::int64_t kLeastExercisedUs = 500'000;  // of refusing, after detection
 constexpr std::size_t kDigitsOfR = 64;
+constexpr std::int64_t kClockToleranceUs = 5'000;
+constexpr std::size_t kMaxClockSettings = 4096;  // with more, no stamp is dated
+
+// Dates a stamp in Unix time on CLOCK_MONOTONIC. Every event reads both clocks, and a coordinator
+// writes one right after it has stamped a request.
+class WallClock {
+ public:
+  struct Dates {
+    std::int64_t earliest_us = 0, latest_us = 0;
+  };
+
+  explicit WallClock(const History& history) {
+    const std::vector<judge::Phase>& phases = history.events.phases;
+    auto phase = phases.begin();
+    if (history.rules < judge::kClaimRules) {
+      for (; phase != phases.end() && settings_.empty(); ++phase) read(*phase);
+      return;
+    }
+    for (const RequestReceived& request : history.events.requests) {
+      for (; phase != phases.end() && phase->t_us <= request.t_us; ++phase) read(*phase);
+      read(request);
+    }
+    for (; phase != phases.end(); ++phase) read(*phase);
+  }
+
+  [[nodiscard]] bool was_read() const { return !settings_.empty(); }
+
+  // A clock that was set back shows some times twice. A stamp that fits no setting has any date.
+  [[nodiscard]] Dates dates_of(std::int64_t wall_us) const {
+    constexpr Dates kAny{0, judge::kForever};
+    if (settings_.size() > kMaxClockSettings) return kAny;
+    Dates out{judge::kForever, INT64_MIN};
+    for (std::size_t i = 0; i < settings_.size(); ++i) {
+      const std::int64_t t_us = wall_us - settings_[i].offset_us;
+      if (i > 0 && t_us + kClockToleranceUs < settings_[i - 1].last_us) continue;
+      if (i + 1 < settings_.size() && t_us - kClockToleranceUs > settings_[i + 1].first_us)
+        continue;
+      out = {std::min(out.earliest_us, t_us), std::max(out.latest_us, t_us)};
+    }
+    return out.earliest_us <= out.latest_us ? out : kAny;
+  }
+
+ private:
+  // Readings in a row that agree on Unix time less CLOCK_MONOTONIC.
+  struct Setting {
+    std::int64_t offset_us = 0, first_us = 0, last_us = 0;
+    [[nodiscard]] bool agrees_with(std::int64_t other_us) const {
+      return std::abs(offset_us - other_us) <= kClockToleranceUs;
+    }
+  };
+
+  // A process that is preempted between its two readings finds the wall clock ahead, once.
+  [[nodiscard]] bool last_was_preempted(std::int64_t next_offset_us) const {
+    if (settings_.size() < 2) return false;
+    const Setting& last = settings_.back();
+    return last.first_us == last.last_us && last.offset_us > next_offset_us &&
+           settings_[settings_.size() - 2].agrees_with(next_offset_us);
+  }
+
+  void read(const judge::EventHead& event) {
+    if (event.wall_us == 0) return;
+    const std::int64_t offset_us = event.wall_us - event.t_us;
+    if (last_was_preempted(offset_us)) settings_.pop_back();
+    if (settings_.empty() || !settings_.back().agrees_with(offset_us))
+      settings_.push_back({offset_us, event.t_us, event.t_us});
+    settings_.back().last_us = event.t_us;
+  }
+
+  std::vector<Setting> settings_;
+};
 
 class Refusal {
  public:
@@ -55,7 +126,7 @@ class Refusal {
   struct Proposal {
     judge::At at;
     scratch::Text key;
-    std::int64_t t_us = 0;
+    std::int64_t t_us = 0, latest_us = 0;  // they differ if the wall clock was set
   };
   struct Affected {
     std::vector<const judge::RecordedOperation*> new_keys, open;
@@ -176,6 +247,10 @@ class Refusal {
   // Refused before anything is proposed: no Withdraw was stamped meanwhile.
   void check_commands(const judge::Interval& loss, const Affected& records) {
     for (const Proposal& one : records.proposals) {
+      if (one.latest_us >= loss.to) {
+        out_.inconclusive({"proposal-undated"});
+        continue;
+      }
       noticed_late(loss, one.t_us, one.at,
                    {"proposed-without-quorum",
                     {{"key", one.key}, {"after_ms", (one.t_us - loss.from) / 1000}}});
@@ -184,26 +259,19 @@ class Refusal {
 
   void find_commands() {
     const Replica* replica = history_.reference();
-    const auto offset = wall_offset();
-    if (!offset) return;
+    const WallClock wall_clock(history_);
+    if (!wall_clock.was_read()) return;
     for (const LedgerEntry& entry : replica->entries) {
       for (const LedgerCommand& c : entry.commands) {
         if (c.command != "withdraw" || c.outcome != "applied" || c.requested_at_us == 0) continue;
-        const std::int64_t at = c.requested_at_us - *offset;
         const auto sent = first_sent_.find(c.key);
         if (sent == first_sent_.end()) continue;
+        const WallClock::Dates dates = wall_clock.dates_of(c.requested_at_us);
+        const std::int64_t at = std::clamp(sent->second, dates.earliest_us, dates.latest_us);
         for (Affected& one : affected(std::min(sent->second, at) - kDetectionUs, at))
-          one.proposals.push_back({entry.at, c.key, at});
+          one.proposals.push_back({entry.at, c.key, at, dates.latest_us});
       }
     }
-  }
-
-  // Unix time less CLOCK_MONOTONIC, as the tool saw it.
-  std::optional<std::int64_t> wall_offset() const {
-    for (const judge::Phase& phase : history_.events.phases) {
-      if (phase.wall_us != 0) return phase.wall_us - phase.t_us;
-    }
-    return std::nullopt;
   }
 
   void find_open_payments() {

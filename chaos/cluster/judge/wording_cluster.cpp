@@ -196,6 +196,10 @@ std::span<const judge::Wording> cluster_wording() {
       {"refused-with-other-status",
        "the new key {key} was answered {status} while the quorum was lost, not 503"},
       {"proposed-without-quorum", "key {key} was proposed {after_ms} ms after the quorum was lost"},
+      {"proposal-undated",
+       "the wall clock was set during the run, so it is unknown whether a new key was proposed "
+       "while the quorum was lost",
+       "Run the experiment again, and do not set the machine's clock meanwhile."},
       {"not-resumed", "key {key} was accepted, but was never signed after the quorum recovered"},
       {"quorum-never-lost",
        "the quorum was never lost for {least_ms} ms while clients sent requests"},
