@@ -2,8 +2,10 @@
 
 Invariant: in a git tree of its own, with parts that are shell commands.
 """
+import dataclasses
 import os
 import pathlib
+import runpy
 import shutil
 import subprocess
 import sys
@@ -109,6 +111,23 @@ class Check(unittest.TestCase):
         (self.tree / "build/tsan/sanitizer-reports").mkdir()  # an older report is no proof
         self.assertEqual(self.check(("a", "true", REPORT, "tsan")), (1, ["failed"]))
         self.assertIn("data-race", self.said)
+
+    def test_every_shipped_experiment_must_run_and_pass(self):
+        parts = runpy.run_path(str(ROOT / "tools/check"))["all_parts"](1)
+        part, = (dataclasses.astuple(one) for one in parts if one.name == "experiments")
+        files = ["chaos/experiments/compare-two.yaml", "chaos/experiments/one.yaml"]
+        (self.tree / "chaos/experiments").mkdir(parents=True)
+        for file in files:
+            (self.tree / file).touch()
+        for dry_run, run, expected in ((2, 0, (2, ["not run"])), (0, 2, (1, ["failed"])),
+                                       (0, 1, (1, ["failed"])), (0, 0, (0, ["passed"]))):
+            (self.tree / "tools/run").write_text(
+                f'#!/bin/sh\ncase "$*" in *--dry-run*) exit {dry_run};; esac\n'
+                f'echo "$@" > build/ran; exit {run}\n')
+            (self.tree / "tools/run").chmod(0o755)
+            self.assertEqual(self.check(part), expected)
+        self.assertEqual(self.ran(), [*files, "--runs", "build/check/experiments"])
+        self.assertIn("all 2 passed", self.said)
 
     def test_wrong_arguments(self):
         for words in (["asan-units"], ["--fuzz-seconds", "0"], ["--other"]):
