@@ -240,6 +240,16 @@ class Rules(unittest.TestCase):
         self.assertEqual({pair.disguise for pair in self.pairs.values()},
                          {one.name for one in disguises.DISGUISES})
 
+    def test_every_known_bug_is_hunted_and_a_slow_one_only_in_its_own_disguises(self):
+        for path in flaws.DESIGNS.glob("*/bugs.json"):
+            listed = json.loads(path.read_text())
+            for bug in listed["bugs"]:
+                for disguise in ("none", *listed.get("disguises", [])):
+                    self.assertIn(f"{path.parent.name}/{bug['flaw']}+{disguise}", list(self.pairs))
+        flawed, twin = pairs.selected(self.couples, ["gateway"], 1)
+        self.assertEqual(twin.name, "gateway/none-at-queued-before-stored+none")
+        self.assertIn("tests/known_bugs/postgres/database.sh", flawed.flaw.sources)
+
     def test_a_busy_machine_gets_one_pair(self):
         ticks = [(0, 0), (10, 100), (10, 100), (20, 200), (20, 200), (110, 300), (110, 300)]
         with mock.patch.object(capacity.Capacity, "ticks", side_effect=ticks), \

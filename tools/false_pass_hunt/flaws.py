@@ -1,10 +1,11 @@
 """The broken systems of the hunt, each with the fault that shows it. A flaw is one entry.
 
-Every entry of a bugs.json in tests/known_bugs is one, with its `self_check`, unless that file has
-`"hunt": false`. The others are in ACCOUNTS and SIGNERS. damage.py says what a subject must log.
+Every entry of a bugs.json in tests/known_bugs is one, with its `self_check`. The others are in
+ACCOUNTS and SIGNERS. damage.py says what a subject must log.
 """
 import json
 import pathlib
+import re
 import string
 import subprocess
 import sys
@@ -45,19 +46,23 @@ def design_setup(file: Json, listed: Json, flaw: str, fault: Json) -> Setup:
                  anvil_state=listed.get("anvil_state", ""), replicable=listed.get("replicable", ""))
 
 
+def design_sources(name: str, file: Json) -> list[str]:
+    """Also the programs of other designs that its parts run."""
+    borrowed = re.findall(rf"tests/known_bugs/(?!{name}/)\w+/[\w.]+", json.dumps(file))
+    return [SHARED_BY_DESIGNS, f"tests/known_bugs/{name}/*", *borrowed]
+
+
 def known_bugs() -> Iterator[Flaw]:
     folders = sorted(path.parent for path in DESIGNS.glob("*/bugs.json"))
     for folder, file in zip(folders, read_yaml([one / "experiment.yaml" for one in folders])):
         listed = json.loads((folder / "bugs.json").read_text(encoding="utf-8"))
-        if not listed.get("hunt", True):
-            continue
         for bug in listed["bugs"]:
             yield Flaw(folder.name, bug["flaw"],
                        design_setup(file, listed, bug["flaw"], bug["self_check"]),
                        design_setup(file, listed, NONE,
                                     bug.get("twin_self_check", bug["self_check"])),
-                       [SHARED_BY_DESIGNS, f"tests/known_bugs/{folder.name}/*"],
-                       listed.get("needs", []), bug["invariants"])
+                       design_sources(folder.name, file), listed.get("needs", []),
+                       bug["invariants"], listed.get("disguises", []))
 
 
 # ---- tests/live/accounts_service.py ----

@@ -48,6 +48,11 @@ class Flaw:
     sources: Sequence[str]  # patterns of the subject's files
     needs: Sequence[str] = ()  # programs, and paths in the checkout
     invariants: Sequence[str] = ()  # those that its damage to orders breaks
+    disguises: Sequence[str] = ()  # the names of the only ones that it takes; empty is all
+
+    def takes(self, disguise: "Disguise") -> bool:
+        listed = not self.disguises or disguise.name in self.disguises
+        return listed and disguise.fits(self.flawed)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -99,7 +104,7 @@ def product(flaws: list[Flaw], disguises: list[Disguise], seed: int) -> Iterator
     """Each flawed pair and its twin. Flaws with the same fault get the same twin."""
     twins: dict[str, Pair] = {}
     for flaw in flaws:
-        for disguise in (one for one in disguises if one.fits(flaw.flawed)):
+        for disguise in filter(flaw.takes, disguises):
             twin = disguised(flaw, disguise, seed, True)
             yield disguised(flaw, disguise, seed, False), twins.setdefault(twin.trial.text(), twin)
 
