@@ -333,8 +333,8 @@ class Cli(unittest.TestCase):
         self.assertEqual(done.returncode, 64, done.stderr)
         told = [line for line in done.stderr.splitlines() if "built" in line or "error" in line]
         self.assertEqual(len(told), 2, done.stderr)
-        self.assertEqual(told[0],
-                         "built roulette roulette-signer roulette-coordinator roulette-ledger")
+        self.assertEqual(told[0], "built roulette roulette-signer roulette-coordinator "
+                                  "roulette-ledger faulty_token")
         self.assertIn("mid-round-kills.yaml", told[1])
 
     def test_programs_from_elsewhere(self):
