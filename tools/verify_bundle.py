@@ -7616,8 +7616,8 @@ class Signer(OwnSystem):
             outcome.doubts.append("a standby signed before it had refused the last slot")
 
     def has_unchecked_takeover(self) -> bool:
-        """A standby is a URL that answered between two faults, and signed nothing. The only URL
-        may lead to one after each fault of a member."""
+        """A standby is a URL that answered between two faults, and signed nothing. The only URL,
+        a gateway's, and that of a member which forwards may lead to one after each fault."""
         urls = {one.coordinator for one in self.requests}
         victims = Sorted(((one["proof"]["sent_us"], self.part_of(one)) for one in self.part_faults()
                           if self.part_of(one) in self.members), first_of)
@@ -7635,25 +7635,30 @@ class Signer(OwnSystem):
                     last_slot = one.slot if last_slot is None else max(last_slot, one.slot)
             if last_slot is None:
                 continue
-            if len(urls) == 1:
-                down = {part for _, part in
-                        victims[victims.count_below(start):victims.count_below(end)]}
-                if 0 < len(down) < len(self.members) and \
-                        self.refuses_first(min(urls), start, end, last_slot) is False:
+            down = {part for _, part in
+                    victims[victims.count_below(start):victims.count_below(end)]}
+            standbys = asked - signing
+            for name in urls if 0 < len(down) < len(self.members) else ():
+                own = self.endpoint_members.get(name) if len(urls) > 1 else None
+                forwards = own is None or name not in standbys and down.isdisjoint(own)
+                if forwards and self.refuses_first(name, start, end, last_slot, True) is False:
                     return True
-                continue
-            for name in asked - signing:
-                refused = self.refuses_first(name, start, end, last_slot)
+            for name in standbys if len(urls) > 1 else ():
+                refused = self.refuses_first(name, start, end, last_slot, False)
                 if refused is not None:
                     has_refused[name] = refused or has_refused.get(name, False)
         return not all(has_refused.values())
 
-    def refuses_first(self, endpoint: str, start: float, end: float, slot: int) -> Optional[bool]:
+    def refuses_first(self, endpoint: str, start: float, end: float, slot: int,
+                      shares_member: bool) -> Optional[bool]:
         """None if it signs nothing. A standby may refuse everything, so a refusal of a new slot
-        cancels the earlier ones."""
+        cancels the earlier ones, unless it shares a member with a URL that has got that far."""
         refused: float = FOREVER
+        used = slot
         for one in self.sent_in(start, end):
             if one.coordinator != endpoint:
+                if shares_member and one.valid and one.slot is not None:
+                    used = max(used, one.slot)
                 continue
             if one.valid:
                 return refused <= one.invoked
@@ -7661,7 +7666,7 @@ class Signer(OwnSystem):
                 continue
             if one.is_conflict and one.slot >= slot:
                 refused = min(refused, one.ended)
-            elif not one.is_conflict and one.slot > slot:
+            elif not one.is_conflict and one.slot > used:
                 refused = FOREVER
         return None
 

@@ -156,7 +156,7 @@ class SigningRun:
         if "sequence" in self.keys:
             terms["sequence"] = {"optional": False, "during_recovery": []}
         known = {self.endpoint(index): [self.members[port - FIRST_PORT]]
-                 for index, port in enumerate(self.ports) if port != PROXY_PORT}
+                 for index, port in enumerate(self.ports) if port < PROXY_PORT}
         terms.update({"endpoint_members": known} if known else {})
         return {"format": "roulette-environment", "version": 1, "terms": terms,
                 "taps": {"link": {"listen": "127.0.0.1:7200"}},

@@ -57,6 +57,7 @@ class Signer final : public ServiceClient {
   std::set<std::size_t> standbys;  // endpoints that take no request
   std::int64_t waking_slot = 0;    // the first endpoint returns with this request, and holds it
   int errors = 0;                  // so many of the next requests fail
+  int new_slots_not_taken = 0;
 
   void submit(std::size_t endpoint, const ServiceCall& call, Replied done) override {
     const std::function<void()> respond = [this, call, done] { done(reply_to(call)); };
@@ -65,6 +66,9 @@ class Signer final : public ServiceClient {
                        standbys.erase(endpoint) > 0;
     if (state == State::Holding || wakes) return held.push_back(respond);
     if (state == State::Up && !standbys.contains(endpoint)) return loop_.post(respond);
+    if (call.values.contains("slot") &&
+        std::get<std::int64_t>(call.values.at("slot")) > highest_slot)
+      ++new_slots_not_taken;
     loop_.post([done] { done(not_sent_error("connection refused")); });
   }
   void ask_status(std::size_t /*endpoint*/, const ServiceCall& /*call*/,
@@ -146,6 +150,7 @@ class SigningRun final : public signing::SigningWorkload {
   std::unique_ptr<Load> load;
   std::uint32_t threshold = 2;
   std::uint32_t survivors = 0;  // of three members, in State::Down
+  std::string url_of_victim;    // an endpoint's name
 
   // Empty if it succeeds.
   std::string first_error() {
@@ -212,6 +217,7 @@ class SigningRun final : public signing::SigningWorkload {
   chaos::targets::QuorumStatus quorum() const override {
     return {"signers", service->state == Signer::State::Down ? survivors : 3U, 3, threshold};
   }
+  bool is_member_down(const std::string& name) const override { return name == url_of_victim; }
 
   runtime::EventLoop& loop_;
   runtime::test::TemporaryFolder folder_;
@@ -571,8 +577,9 @@ TEST_CASE("the hold of a standby is bounded, and recorded as far as it may have 
     hold.note_fresh(at(1500), at(1510), signs ? ReplyOutcome::Accepted : ReplyOutcome::Refused,
                     log);
     CHECK(hold.holds(at(1510)) == !signs);
+    CHECK(hold.has_signed() == signs);
     hold.note_fault(at(5000), seconds(1));
-    CHECK(hold.holds(at(5000)) == !signs);
+    CHECK(hold.holds(at(5000)));
   }
   SECTION("it does not answer") {
     CHECK_FALSE(hold.holds(at(2000)));
@@ -600,6 +607,7 @@ TEST_CASE("a leader that returns without the newer slots signs one twice, even i
   run.until([&] { return !run.history("answer", {{"told", "refused"}}).empty(); });
   run.until_more_signed(4);
   run.fault(Signer::State::Up);
+  run.url_of_victim = "service-1";
   run.service->standbys = {0};
   run.until_more_signed(6);
   run.service->standbys = {0, 1};
@@ -637,7 +645,8 @@ TEST_CASE("the hold of an endpoint that returns is bounded, and recorded if it c
   CHECK(hold.keeps_back(at(1500)) == !refuses);
 }
 
-TEST_CASE("the only URL is held while a conflict takes unusually long, and that is recorded") {
+TEST_CASE(
+    "a URL that forwards is held while a conflict takes unusually long, and that is recorded") {
   const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
   chaos::record::OwnDelayLog log;
   signing::SlowConflictHold hold;
@@ -713,11 +722,35 @@ TEST_CASE("a member that takes the lead long after a fault, without the slots, s
   CHECK(run.service->signed_slots[last].size() == (forgets ? 2 : 1));
 }
 
-TEST_CASE("behind one URL, a slow standby gets the conflict first although no request failed") {
+TEST_CASE("a URL that used to sign is held until it answers, unless its own member is down") {
+  const bool is_down = GENERATE(false, true);
+  runtime::EventLoop loop;
+  SigningRun run(loop, {.rate_per_s = 200,
+                        .slots = true,
+                        .conflicting_slots = true,
+                        .urls = 2,
+                        .outage_ms = 60'000});
+  run.threshold = 1;
+  run.begin_load();
+  run.until_more_signed(40);
+  run.fault(Signer::State::Up);
+  run.service->standbys = {1};
+  if (is_down) run.url_of_victim = "service-2";
+  run.recovered();
+  run.until_more_signed(40);
+  if (is_down) run.until([&] { return run.service->new_slots_not_taken > 0; });
+  run.load->close();
+  CHECK((run.service->new_slots_not_taken > 0) == is_down);
+}
+
+TEST_CASE("behind gateways, a slow standby gets the conflict first although no request failed") {
   const bool forgets = GENERATE(false, true);
   runtime::EventLoop loop;
-  SigningRun run(
-      loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true, .outage_ms = 60'000});
+  SigningRun run(loop, {.rate_per_s = 200,
+                        .slots = true,
+                        .conflicting_slots = true,
+                        .urls = GENERATE(1U, 2U),
+                        .outage_ms = 60'000});
   run.threshold = 1;
   run.begin_load();
   if (GENERATE(false, true))

@@ -230,6 +230,24 @@ class SlotControls(Accounts):
         ahead["end"] = 7900
         self.is_open(run, "standby-did-not-refuse")
 
+    def test_each_url_that_may_forward_must_refuse_the_last_slot_after_a_fault(self):
+        """First m2 forwards to m1 until that is killed. Then both URLs are gateways."""
+        for port, forwarding in ((FIRST_PORT, [1]), (PROXY_PORT, [0, 1])):
+            run = killed(members=2, threshold=1, conflicting_slots=True)
+            for slot, request in enumerate(run.requests, 1):
+                request["key"] = {"slot": slot}
+            spread(run).ports = [port, port + 1]
+            last = {"result": "refused", "key": {"slot": 8, "purpose": "conflict"}}
+            later = run.ask(5000, **last)
+            for endpoint in forwarding:
+                self.is_open(run, "standby-did-not-refuse")
+                run.ask(3010, digest=later["digest"], endpoint=endpoint, **last)
+            self.passes(run, "one-signature-per-slot")
+        run.ask(3400, digest=9, result="refused")  # the other gateway has got slot 10 signed
+        self.passes(run, "one-signature-per-slot")
+        run.ask(3450, result="refused", key={"slot": 100, "purpose": "heartbeat"})
+        self.is_open(run, "standby-did-not-refuse")
+
     def test_each_restart_needs_its_own_refusal(self):
         run, _ = restarted_signer()
         run.faults.append(fault("m1", 7000))
@@ -340,6 +358,19 @@ class Recovery(Accounts):
             retry(run, request, "not-sent")
         self.is_open(run, "fewer-signatures-after-recovery")
         run.holds = [("requests", one["at"], one["end"]) for one in kept]
+        self.passes(run)
+
+    def test_a_hold_excuses_only_the_url_that_works_on_a_conflict(self):
+        run = spread(killed())
+        kept = [one for one in run.between(7000, 9500) if one["endpoint"] == 0]
+        for request in kept:
+            retry(run, request, "not-sent")
+        run.holds = [("requests", one["at"], one["end"]) for one in kept]
+        conflicts = [run.ask(one["at"] - 10, end=one["end"], result="refused", endpoint=1,
+                             key={"slot": 1, "purpose": "conflict"}) for one in kept]
+        self.is_open(run, "fewer-signatures-after-recovery")
+        for conflict in conflicts:
+            conflict["endpoint"] = 0
         self.passes(run)
 
     def test_the_objective_holds_in_a_run_without_faults(self):

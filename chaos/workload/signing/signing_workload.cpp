@@ -187,10 +187,15 @@ bool SigningWorkload::needs_more_load() {
 
 // ---- faults and outages ----
 
+bool SigningWorkload::members_sign_alone() const {
+  const targets::QuorumStatus members = quorum();
+  return members.needed == 1 && members.all > 1;
+}
+
 void SigningWorkload::note_fault() {
   if (series_) series_->note_fault();
   if (conflicts_) conflicts_->note_fault();
-  if (conflicts_ && quorum().needed == 1 && quorum().all > 1)
+  if (conflicts_ && members_sign_alone())
     conflicts_->hold_standbys(milliseconds(setup_.plan.objectives.outage_ms));
   note_change();
 }
@@ -233,6 +238,11 @@ std::vector<record::OwnDelay> SigningWorkload::take_holds() {
 
 void SigningWorkload::tick() {
   weigh_new_kill();
+  if (conflicts_ && members_sign_alone()) {
+    for (std::size_t i = 0; i < endpoints().size(); ++i) {
+      if (is_member_down(endpoints()[i])) conflicts_->note_member_down(i);
+    }
+  }
   if (const std::uint64_t fresh = digests_.fresh_count() - digests_seen_; fresh > 0)
     pace_.note_requests(fresh, loop_.now() - kTick);
   digests_seen_ = digests_.fresh_count();

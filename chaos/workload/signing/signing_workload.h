@@ -73,6 +73,8 @@ class SigningWorkload : public Workload, private Client {
   // A part is down, or a fault holds a message.
   [[nodiscard]] virtual bool is_disturbed() const = 0;
   [[nodiscard]] virtual targets::QuorumStatus quorum() const = 0;
+  // The endpoint of this name is a member's own URL, and that member is down.
+  [[nodiscard]] virtual bool is_member_down(const std::string& endpoint) const = 0;
   // Before every fault.
   void note_fault();
   // A fault has been injected, or is over.
@@ -94,6 +96,7 @@ class SigningWorkload : public Workload, private Client {
   void note_signature(Instant sent);
   void verify(const SigningRequest& request, const Answer& answer);
   void weigh_new_kill();
+  [[nodiscard]] bool members_sign_alone() const;
   void tick();
   [[nodiscard]] bool needs_heartbeat() const;
   [[nodiscard]] bool is_complete(Instant ending_since) const;

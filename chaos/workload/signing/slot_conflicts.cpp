@@ -68,9 +68,9 @@ void SlotConflicts::skip_gateway_turn() {
 
 bool SlotConflicts::is_due_ahead(const Endpoint& endpoint) const {
   if (endpoint.asking == 0) return may_change_lead_ || endpoint.suspect_since;
-  // Behind the only endpoint, a conflict may wait at a silent member while another could answer.
+  // Behind one endpoint, a conflict may wait at a silent member while another could answer.
   const Instant now = loop_.now();
-  return endpoints_.size() == 1 && (endpoint.standby.holds(now) || endpoint.slow.holds(now)) &&
+  return (endpoint.standby.holds(now) || endpoint.slow.holds(now)) &&
          now >= endpoint.asked + kHeartbeat && endpoint.asking < kMostAheadInFlight;
 }
 
@@ -148,7 +148,10 @@ void SlotConflicts::note_resumed(bool all_parts_up) {
   }
   if (all_parts_up) {
     before_faults_.clear();
-    for (Endpoint& endpoint : endpoints_) endpoint.standby.end();
+    // One gateway may find the leader later than another.
+    for (Endpoint& endpoint : endpoints_) {
+      if (!endpoint.may_forward) endpoint.standby.end();
+    }
   }
   send_queued();
 }
@@ -182,14 +185,23 @@ void SlotConflicts::stop_withholding() {
 
 void SlotConflicts::hold_standbys(Duration limit) {
   may_change_lead_ = true;
-  if (endpoints_.size() == 1) {
-    endpoints_[0].standby.expect_takeover(loop_.now(), limit);
-    return endpoints_[0].slow.enable(limit, Duration{kLongestHold.us / 2});
+  const Instant now = loop_.now();
+  for (Endpoint& one : endpoints_) {
+    // A fault with several victims, or at a message, comes here more than once.
+    one.may_forward = endpoints_.size() == 1 || one.standby.has_signed() ||
+                      (one.may_forward && one.standby.holds(now));
+    one.standby.note_fault(now, limit);
+    if (one.may_forward) one.slow.enable(limit, Duration{kLongestHold.us / 2});
+    if (endpoints_.size() > 1) one.returning.enable(limit);
   }
-  for (Endpoint& endpoint : endpoints_) {
-    endpoint.standby.note_fault(loop_.now(), limit);
-    endpoint.returning.enable(limit);
-  }
+}
+
+// Its hold would be recorded as the cause of an outage that only another endpoint can end.
+void SlotConflicts::note_member_down(std::size_t endpoint) {
+  if (endpoints_.size() == 1) return;
+  Endpoint& one = endpoints_[endpoint];
+  if (std::exchange(one.may_forward, false)) one.standby.end();
+  one.slow.end();
 }
 
 bool SlotConflicts::keeps_from_standby(std::size_t endpoint) {

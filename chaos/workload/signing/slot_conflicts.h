@@ -56,6 +56,8 @@ class SlotConflicts {
   // Before a fault: see standby_hold.h. A signature does not show who leads, so from now on every
   // endpoint is treated as one that may have restarted.
   void hold_standbys(Duration limit);
+  // Again and again, while a fault keeps the member down whose own URL this is.
+  void note_member_down(std::size_t endpoint);
   // Whether a fresh request for this endpoint is not to be sent now.
   [[nodiscard]] bool keeps_from_standby(std::size_t endpoint);
 
@@ -71,6 +73,7 @@ class SlotConflicts {
     std::size_t asking = 0;                // conflicts that were sent ahead, and are in flight
     Instant asked{};                       // when the last of them was sent
     bool owes_answer = false;              // while it is withholding
+    bool may_forward = false;              // it signed before the last fault, or is the only one
     StandbyHold standby;
     ReturnHold returning;
     SlowConflictHold slow;

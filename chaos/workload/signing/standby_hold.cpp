@@ -9,14 +9,9 @@
 namespace roulette::chaos::workload::signing {
 
 void StandbyHold::note_fault(Instant now, Duration limit) {
-  const bool is_standby = !std::exchange(has_signed_, false);
-  since_ = is_standby ? std::optional(now) : std::nullopt;
-  until_ = is_standby ? now + limit : Instant{};
-}
-
-void StandbyHold::expect_takeover(Instant now, Duration limit) {
   has_signed_ = false;
-  note_fault(now, limit);
+  since_ = now;
+  until_ = now + limit;
 }
 
 void StandbyHold::note_conflict(Instant sent, Instant now, ReplyOutcome outcome,

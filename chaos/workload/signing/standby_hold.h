@@ -13,13 +13,13 @@
 
 namespace roulette::chaos::workload::signing {
 
-// Of one endpoint. It is taken for a standby if it has signed nothing since the fault before.
+// Of one endpoint, which may be a standby's or lead to one.
 class StandbyHold {
  public:
   void note_fault(Instant now, Duration limit);
-  // For the only endpoint, which leads to the standby too.
-  void expect_takeover(Instant now, Duration limit);
-  // Every part is up and the signer signs, so no takeover is due.
+  // Since the last fault.
+  [[nodiscard]] bool has_signed() const { return has_signed_; }
+  // No takeover is due there any more.
   void end() { until_ = {}; }
   [[nodiscard]] bool holds(Instant now) const { return since_ && now < until_; }
 
@@ -50,13 +50,15 @@ class ReturnHold {
   Instant until_{};
 };
 
-// Of the only endpoint, behind which the lead may change at any time. A member that has just taken
+// Of an endpoint behind which the lead may change at any time. A member that has just taken
 // over may be slow once, so a fresh request must not pass a conflict that takes unusually long.
 class SlowConflictHold {
  public:
   // A conflict that ends within `prompt` shows that the next one need not take longer.
   void enable(Duration limit, Duration prompt);
   void note_sent(Instant now);
+  // The conflict that is awaited is slow because of a fault.
+  void end() { until_ = {}; }
   [[nodiscard]] bool holds(Instant now) const { return now < until_; }
   // For a fresh request.
   [[nodiscard]] bool keeps_back(Instant now);

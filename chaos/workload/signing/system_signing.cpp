@@ -1,12 +1,16 @@
 // See system_signing.h.
 #include "chaos/workload/signing/system_signing.h"
 
+#include <algorithm>
 #include <chrono>
 #include <future>
+#include <map>
 #include <memory>
 #include <optional>
 #include <random>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "chaos/record/record_writer.h"
 #include "chaos/targets/system/leader.h"
@@ -15,6 +19,7 @@
 #include "chaos/workload/signing/signer_client.h"
 #include "chaos/workload/signing/signing_watch.h"
 #include "chaos/workload/signing/signing_workload.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
@@ -54,6 +59,8 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
     return {};
   }
   void begin() override {
+    const auto terms = json::parse(experiment::terms_json(system_.plan()));
+    endpoint_members_ = terms.value("endpoint_members", endpoint_members_);
     SigningWorkload::begin();
     system_.allow_faults();
   }
@@ -94,12 +101,20 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
   workload::Client& signer() const override { return *signer_; }
   bool is_disturbed() const override { return system_.is_disturbed(); }
   targets::QuorumStatus quorum() const override { return system_.quorum_status(); }
+  bool is_member_down(const std::string& endpoint) const override {
+    const auto own = endpoint_members_.find(endpoint);
+    return own != endpoint_members_.end() &&
+           std::ranges::any_of(own->second, [this](const std::string& member) {
+             return !system_.victims().serving(targets::victim_named(member));
+           });
+  }
 
   runtime::EventLoop& loop_;
   targets::SystemSubject& system_;
   record::RecordWriter taps_;
   std::unique_ptr<SignerClient> signer_;
   std::string series_folder_;
+  std::map<std::string, std::vector<std::string>> endpoint_members_;  // as the judge has them
   bool exported_ = false;
 };
 

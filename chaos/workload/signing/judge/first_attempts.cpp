@@ -64,11 +64,22 @@ bool FirstAttempts::is_overtaken(const SignRequest& request) const {
   return (digest.refused || digest.replaced) && higher_slot_sent_us(request) <= request.answered_us;
 }
 
-// A hold does not name its URL, so with several it could hide one that refuses connections.
+// A hold does not name its URL, so with several it could hide one that refuses connections. The URL
+// that is held is working on a conflict.
 bool FirstAttempts::was_kept_back(const SignRequest& request) const {
   constexpr std::int64_t kMarginUs = 1000;  // such a request takes no time
-  return request.not_sent && history_.has_one_endpoint() &&
-         delays_.held_us(kHeldRequests, {request.invoked_us, request.answered_us + kMarginUs}) > 0;
+  if (!request.not_sent ||
+      delays_.held_us(kHeldRequests, {request.invoked_us, request.answered_us + kMarginUs}) == 0)
+    return false;
+  if (history_.has_one_endpoint()) return true;
+  const auto is_awaited = [&](const SignRequest& other) {
+    return other.coordinator == request.coordinator && !other.not_sent &&
+           other.answered_us >= request.invoked_us &&
+           history_.digests[other.digest].purpose == "conflict";
+  };
+  const auto earlier =
+      history_.sent_in({request.invoked_us - history_.outage_limit_us(), request.invoked_us + 1});
+  return std::any_of(earlier.rbegin(), earlier.rend(), is_awaited);
 }
 
 bool FirstAttempts::counts_for_rate(const SignRequest& request, std::int64_t until_us) const {

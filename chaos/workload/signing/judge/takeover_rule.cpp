@@ -22,25 +22,33 @@ std::set<std::string> standbys_in(const SigningHistory& history, const judge::In
 }
 
 // Whether the URL refused that slot or a later one before it signed in this time; nothing if it did
-// not sign. A standby may refuse everything, so a refusal of a new slot cancels the earlier ones.
+// not sign. A standby may refuse everything, so a refusal of a new slot cancels the earlier ones,
+// unless the URL `shares_member` with another that has got that far.
 std::optional<bool> refuses_first(const SigningHistory& history, const std::string& endpoint,
-                                  const judge::Interval& time, std::int64_t last_slot) {
-  std::int64_t refused_us = judge::kForever;
+                                  const judge::Interval& time, std::int64_t last_slot,
+                                  bool shares_member) {
+  std::int64_t refused_us = judge::kForever, used_slot = last_slot;
   for (const SignRequest& request : history.sent_in(time)) {
-    if (request.coordinator.str() != endpoint) continue;
-    if (request.valid) return refused_us <= request.invoked_us;
     const Digest& digest = history.digests[request.digest];
+    if (request.coordinator.str() != endpoint) {
+      if (shares_member && request.valid)
+        used_slot = std::max(used_slot, digest.slot.value_or(used_slot));
+      continue;
+    }
+    if (request.valid) return refused_us <= request.invoked_us;
     if (request.outcome != "refused") continue;
     if (digest.purpose == "conflict" && digest.slot >= last_slot)
       refused_us = std::min(refused_us, request.answered_us);
-    else if (digest.purpose != "conflict" && digest.slot > last_slot)
+    else if (digest.purpose != "conflict" && digest.slot > used_slot)
       refused_us = judge::kForever;
   }
   return std::nullopt;
 }
 
-// Whether the faults that began in this time took some members down, and left another to take over.
-bool leaves_successor(const SigningHistory& history, const judge::Interval& time) {
+// The URLs that sign, and that may lead to another member after the faults that began in this time.
+// A member may forward requests to the leader, so its own URL is among them, unless it was hit.
+std::vector<std::string> forwarding_urls(const SigningHistory& history, const judge::Interval& time,
+                                         const std::set<std::string>& standbys) {
   const QuorumPlan& quorum = history.plan().quorum;
   std::set<std::string> down;
   for (const judge::FaultRecord& fault : history.faults) {
@@ -48,16 +56,28 @@ bool leaves_successor(const SigningHistory& history, const judge::Interval& time
         is_member(quorum, history.part_of(fault.victim)))
       down.insert(history.part_of(fault.victim));
   }
-  return !down.empty() && down.size() < quorum.parts.size();
+  if (down.empty() || down.size() == quorum.parts.size()) return {};
+  const auto is_down = [&down](const std::string& member) { return down.contains(member); };
+  std::vector<std::string> out;
+  for (const auto& [endpoint, times_us] : history.signed_us) {
+    const auto own = history.endpoint_members.find(endpoint);
+    if (history.has_one_endpoint() || own == history.endpoint_members.end() ||
+        (!standbys.contains(endpoint) && std::ranges::none_of(own->second, is_down)))
+      out.push_back(endpoint);
+  }
+  return out;
 }
 
 }  // namespace
 
 // With a threshold of 1, no other member refuses for a standby that has not learnt the slots. One
-// refusal for each URL is enough, because it may take over after the run has stopped waiting. The
-// only URL may lead to another standby each time, so it needs one after each fault of a member.
+// refusal at its own URL is enough, because it may take over after the run has stopped waiting. A
+// URL that forwards may lead to another standby each time, so it needs one after each fault.
 void check_takeovers(const SigningHistory& history, judge::Findings& findings) {
   if (history.plan().quorum.threshold > 1 || history.plan().quorum.parts.size() == 1) return;
+  const auto doubt = [&findings](const std::string& name) {
+    findings.inconclusive({"standby-did-not-refuse", {{"endpoint", name}}});
+  };
   const std::vector<judge::Interval> faults = fault_times(history);
   std::optional<std::int64_t> last_slot;
   std::map<std::string, bool> has_refused;  // by URL that took over
@@ -70,21 +90,19 @@ void check_takeovers(const SigningHistory& history, judge::Findings& findings) {
         last_slot = std::max(last_slot, history.digests[request.digest].slot);
     }
     if (!last_slot) continue;
-    if (history.has_one_endpoint()) {
-      const std::string endpoint = history.requests[0].coordinator.str();
-      if (leaves_successor(history, after) &&
-          !refuses_first(history, endpoint, after, *last_slot).value_or(true))
-        has_refused[endpoint] = false;
-      continue;
+    const std::set<std::string> standbys = standbys_in(history, before);
+    for (const std::string& endpoint : forwarding_urls(history, after, standbys)) {
+      if (!refuses_first(history, endpoint, after, *last_slot, true).value_or(true))
+        return doubt(endpoint);
     }
-    for (const std::string& endpoint : standbys_in(history, before)) {
-      if (const std::optional<bool> refused = refuses_first(history, endpoint, after, *last_slot))
+    if (history.has_one_endpoint()) continue;
+    for (const std::string& endpoint : standbys) {
+      if (const auto refused = refuses_first(history, endpoint, after, *last_slot, false))
         has_refused[endpoint] = has_refused[endpoint] || *refused;
     }
   }
   for (const auto& [endpoint, refused] : has_refused) {
-    if (!refused)
-      return findings.inconclusive({"standby-did-not-refuse", {{"endpoint", endpoint}}});
+    if (!refused) return doubt(endpoint);
   }
 }
 
