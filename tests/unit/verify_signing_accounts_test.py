@@ -334,6 +334,27 @@ class Recovery(Accounts):
         run.stalls = [("cpu", 5000, 11000)]
         self.is_open(run, "success-unclear")
 
+    def test_only_a_miss_beyond_chance_violates_the_objective(self):
+        """25 first attempts count."""
+        run = killed(success_percent=95)
+        failing = run.between(5000)[::4]
+        retry(run, failing[0], "error")
+        self.passes(run)
+        retry(run, failing[1], "error")
+        self.is_open(run, "success-unclear")
+        for request in failing[2:5]:
+            retry(run, request, "error")
+        self.fails(run, "success-missed", "endpoint-outcomes")
+
+    def test_a_few_attempts_do_not_show_the_objective(self):
+        for recover, missed in (("restart", "success-unclear"),
+                                ("none", "success-missed-after-loss")):
+            self.passes(SigningRun([fault("m1", 8000, recover=recover)], success_percent=99))
+            run = SigningRun([fault("m1", 9000, recover=recover)], success_percent=99)
+            self.is_open(run, "success-unmeasured")
+            retry(run, run.between(10_700)[0], "error")
+            self.is_open(run, missed)
+
     def test_the_retries_of_one_digest_may_take_all_the_failures(self):
         run = killed()
         stuck = run.between(3000, 3400)[0]

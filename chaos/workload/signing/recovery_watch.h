@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <optional>
 
 #include "common/base/time.h"
@@ -15,7 +16,9 @@ namespace roulette::chaos::workload::signing {
 
 class RecoveryWatch {
  public:
-  explicit RecoveryWatch(Duration outage_limit) : outage_limit_(outage_limit) {}
+  // `needs_sample`: the judge wants a least number of requests in that half.
+  explicit RecoveryWatch(Duration outage_limit, bool needs_sample = false)
+      : outage_limit_(outage_limit), needs_sample_(needs_sample) {}
 
   // A fault has been injected, or is over.
   void note_change(Instant now);
@@ -23,11 +26,15 @@ class RecoveryWatch {
   [[nodiscard]] bool needs_requests(Instant now) const;
 
  private:
+  [[nodiscard]] bool lacks_sample(Duration watched) const;
+
   Duration outage_limit_;
+  bool needs_sample_;
   Instant changed_{};
   // Of the requests that were sent since then and have ended:
   std::uint64_t ended_ = 0, ended_after_limit_ = 0;
   std::optional<Duration> last_failure_;  // when it was sent
+  std::deque<Duration> latest_;           // when the last few were sent
 };
 
 }  // namespace roulette::chaos::workload::signing

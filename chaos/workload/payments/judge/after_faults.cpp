@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "chaos/judge/success_rate.h"
 #include "chaos/workload/payments/judge/payment_clock.h"
 
 namespace roulette::chaos::workload::payments {
@@ -21,7 +22,6 @@ constexpr char kSuccessClaim[] = "orders-succeed";
 // After a recovery, a service may refuse until it pays its first new order, but no longer than
 // this.
 constexpr std::int64_t kMostGraceUs = 5'000'000;
-constexpr std::int64_t kFewestOrders = 5;    // that say something of a share
 constexpr std::int64_t kFewestRequests = 3;  // that say something of an endpoint
 
 struct OrderTally {
@@ -134,14 +134,6 @@ bool is_shortfall(const OrderTally& before, const OrderTally& after) {
              real(27 * before.orders * after.orders) * real(unpaid * (orders - unpaid));
 }
 
-// A service that just meets its objective misses it in every second sample. This is the one-sided
-// z-test of a proportion at 5%, less half an order for continuity.
-bool is_below_beyond_chance(const OrderTally& tally, std::int64_t percent) {
-  const auto excess = static_cast<double>(100 * tally.unpaid - (100 - percent) * tally.orders - 50);
-  return excess > 0 &&
-         excess * excess * 10 > static_cast<double>(27 * tally.orders * percent * (100 - percent));
-}
-
 // Of the orders since `from_us`, which are below the objective.
 Claim missed_objective(const Payments& payments, std::uint32_t percent, const OrderTally& tally,
                        std::int64_t from_us, bool is_decisive) {
@@ -150,14 +142,14 @@ Claim missed_objective(const Payments& payments, std::uint32_t percent, const Or
   const Interval time{from_us, payments.end_us};
   if (payments.deadlines.is_in_doubt({time, time.to - time.from}))
     return Claim::open(kSuccessClaim, judge::missed_while_stalled(missed));
-  return is_decisive && is_below_beyond_chance(tally, percent)
+  return is_decisive && judge::is_below_beyond_chance(tally.orders, tally.unpaid, percent)
              ? Claim::violated(kSuccessClaim, missed)
              : Claim::open(kSuccessClaim, missed);
 }
 
 Claim success_since_fault(const Payments& payments, const Terms& terms, const OrderGroups& groups) {
   // A sequence of faults is one long hold, which must not excuse every order.
-  const bool is_calm = groups.calm.orders >= kFewestOrders;
+  const bool is_calm = groups.calm.orders >= judge::kLeastSample;
   const OrderTally& after = is_calm ? groups.calm : groups.with_held;
   const auto percent = terms.success_percent;
   if (after.orders == 0) {
@@ -189,7 +181,7 @@ Claim success_claim(const Payments& payments, const Terms& terms, const Judgemen
   Claim out = success_since_fault(payments, terms, groups);
   const auto percent = terms.success_percent;
   if (!percent || out.state() == judge::ClaimState::Violated ||
-      groups.whole_run.orders < kFewestOrders || !groups.whole_run.is_below(*percent))
+      groups.whole_run.orders < judge::kLeastSample || !groups.whole_run.is_below(*percent))
     return out;
   return missed_objective(payments, *percent, groups.whole_run, groups.warm_us, true);
 }

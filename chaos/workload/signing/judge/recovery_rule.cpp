@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "chaos/judge/own_system.h"
+#include "chaos/judge/success_rate.h"
 #include "chaos/workload/signing/judge/first_attempts.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
 
@@ -31,6 +32,15 @@ struct Attempts {
   }
   [[nodiscard]] bool reaches(std::uint64_t percent) const {
     return (all - failed) * 100 >= all * percent;
+  }
+  [[nodiscard]] bool misses_beyond_chance(std::uint64_t percent) const {
+    return judge::is_below_beyond_chance(static_cast<std::int64_t>(all),
+                                         static_cast<std::int64_t>(failed),
+                                         static_cast<std::int64_t>(percent));
+  }
+  // Too few to show an objective, and nothing in them speaks against it.
+  [[nodiscard]] bool is_silent_on(std::uint64_t percent) const {
+    return std::cmp_less(all, judge::kLeastSample) && reaches(percent);
   }
 };
 
@@ -192,7 +202,8 @@ class RecoveryCheck {
           reached_signer(judged_, request, history_.end_us))
         left.add(!request.valid);
     }
-    if (left.all == 0) return doubt_recovery(judged_, judge::Finding("success-unmeasured"));
+    if (left.is_silent_on(*percent))
+      return doubt_recovery(judged_, judge::Finding("success-unmeasured"));
     if (left.reaches(*percent)) return judged_.out.state(judge::Claim::shown(kRecoveryClaim, 1));
     doubt_recovery(judged_, {"success-missed-after-loss",
                              {{"failed", left.failed}, {"of", left.all}, {"percent", *percent}}});
@@ -210,9 +221,10 @@ class RecoveryCheck {
 
   void compare_with_objective(std::uint64_t percent, bool had_fault) {
     judge::Verdict& verdict = judged_.out.verdict;
-    if (promised_.all == 0) return doubt_recovery(judged_, judge::Finding("success-unmeasured"));
     const bool is_missed = !settled_.reaches(percent) && !never_worked(history_);
     const Attempts& counted = is_missed ? settled_ : promised_;
+    if (counted.is_silent_on(percent))
+      return doubt_recovery(judged_, judge::Finding("success-unmeasured"));
     verdict.objectives.push_back(
         {std::string("first attempts that were signed") + (had_fault ? " after a recovery" : ""),
          "at least " + std::to_string(percent) + " %",
@@ -222,7 +234,7 @@ class RecoveryCheck {
     judge::Finding missed(had_fault ? "success-missed" : "success-missed-without-fault",
                           {{"failed", counted.failed}, {"of", counted.all}, {"percent", percent}});
     if (had_fault) missed = with_outcomes(std::move(missed));
-    if (!is_missed)
+    if (!is_missed || !counted.misses_beyond_chance(percent))
       return doubt_recovery(judged_, judge::Finding("success-unclear").because(missed));
     judged_.out.state(judge::Claim::violated(kRecoveryClaim, missed));
     if (verdict.harm.empty())

@@ -195,10 +195,11 @@ std::span<const judge::Wording> signing_wording() {
        "Read the signer's log from its restart on. If so many errors are acceptable, say so with "
        "`objectives.success_percent`."},
       {"success-unclear",
-       "the objective `success_percent` was missed within `outage_ms` after a start or a recovery, "
-       "while the machine stalled, or at a URL that never signed and may be a standby: {causes}"},
+       "the objective `success_percent` was missed by so little that it may be chance, within "
+       "`outage_ms` after a start or a recovery, while the machine stalled, or at a URL that never "
+       "signed and may be a standby: {causes}"},
       {"success-unmeasured",
-       "no request outside faults can be compared with the objective `success_percent`",
+       "too few requests outside faults can be compared with the objective `success_percent`",
        "Let the load last for longer than `outage_ms` after its start or a recovery."},
       {"threshold-endpoint-unknown",
        "no request below the threshold is known to have reached a running member, so a gateway or "
