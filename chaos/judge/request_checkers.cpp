@@ -4,12 +4,16 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "chaos/judge/client_proof.h"
+#include "chaos/judge/fault_proof.h"
 #include "chaos/judge/involved_parts.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/judge/record_reader.h"
+#include "chaos/judge/success_rate.h"
+#include "chaos/judge/time_search.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::judge {
@@ -64,6 +68,7 @@ struct KeyedOperation {
   const RecordedRequest* first = nullptr;
   const RecordedRequest* success = nullptr;  // the one that was accepted first
   bool refused = false;
+  bool at_first_attempt = false;  // the first request succeeded, or a copy that was sent with it
 };
 using KeyedOperations = std::vector<KeyedOperation>;
 
@@ -75,6 +80,7 @@ KeyedOperations keyed_operations(const RequestRecords& records) {
     if (is_new) out.push_back({&request});
     KeyedOperation& one = out[place->second];
     one.refused = one.refused || request.outcome == "refused";
+    if (request.accepted() && request.intent != "retry") one.at_first_attempt = true;
     if (request.accepted() &&
         (one.success == nullptr || request.answered_us < one.success->answered_us))
       one.success = &request;
@@ -126,13 +132,46 @@ void require_success_after_faults(const RequestRecords& records, const FirstSucc
   }
 }
 
+// Sorted. If a part stays down, there is no further recovery.
+std::vector<Interval> times_after_recovery(const RequestRecords& records) {
+  std::vector<Interval> faults, out;
+  for (const FaultRecord& fault : records.faults) {
+    if (!fault.fired) continue;
+    const std::int64_t unready_us =
+        takes_nothing_down(fault) ? fault.reaped_us.value_or(fault.sent_us) : kForever;
+    faults.push_back({fault.sent_us, std::max(fault.sent_us, fault.ready_us.value_or(unready_us))});
+  }
+  std::ranges::sort(faults, {}, &Interval::from);
+  std::int64_t over_us = 0;
+  for (std::size_t i = 0; i < faults.size(); ++i) {
+    over_us = std::max(over_us, faults[i].to);
+    if (over_us == kForever) break;
+    if (i + 1 == faults.size()) {
+      // A run that ends soon must have overcome its errors by the middle of what it watched.
+      const std::int64_t end_us = watched_until_us(records);
+      const std::int64_t left_us = phases_of(records.events).drain.value_or(end_us) - over_us;
+      out.push_back({over_us + std::clamp<std::int64_t>(left_us / 2, 0, kRecoveryGraceUs), end_us});
+    } else if (faults[i + 1].from - over_us > kRecoveryGraceUs) {
+      out.push_back({over_us + kRecoveryGraceUs, faults[i + 1].from});
+    }
+  }
+  return out;
+}
+
+// Not if the next fault met it, or a stop closed it, while it was young.
+bool had_time_until(const RequestRecords& records, const RecordedRequest& request,
+                    std::int64_t until_us) {
+  return (request.answered_us < until_us && (request.answered || !records.interrupted)) ||
+         until_us - request.invoked_us > kRecoveryGraceUs;
+}
+
 // ---- figures ----
 
 // An operation that was refused has no latency. One without a result counts until the end.
 std::vector<Wait> load_waits(const RequestRecords& records, const KeyedOperations& operations) {
   const std::int64_t end_us = watched_until_us(records);
   std::vector<Wait> out;
-  for (const auto& [first, success, refused] : operations) {
+  for (const auto& [first, success, refused, at_first_attempt] : operations) {
     if (!first->of_load) continue;
     if (success != nullptr)
       out.push_back({first->intended_us, success->answered_us, false});
@@ -149,7 +188,7 @@ bool is_prompt_success(const Wait& wait) {
 void measure_load(const RequestRecords& records, const KeyedOperations& operations,
                   Assessment& out) {
   Verdict& verdict = out.verdict;
-  for (const auto& [first, success, refused] : operations) {
+  for (const auto& [first, success, refused, at_first_attempt] : operations) {
     if (!first->of_load) continue;
     ++verdict.load_requested;
     if (success != nullptr)
@@ -192,6 +231,7 @@ void check_request_run(const RequestRecords& records, const RequestRules& rules,
   check_parts_return(records, first_success, out);
   doubt_untested_faults(records, first_success, out);
   require_success_after_faults(records, first_success, out);
+  if (const std::optional<Claim> claim = recovery_claim(records)) out.state(*claim);
   measure_load(records, operations, out);
   note_outages(records, out.verdict);
   out.verdict.coverage.points_observed = observed_points(records);
@@ -272,6 +312,38 @@ Claim load_claim(const RequestRecords& records) {
   };
   (std::ranges::all_of(records.skipped, is_explained) ? out.notes : out.doubts).push_back(skipped);
   return out;
+}
+
+std::optional<Claim> recovery_claim(const RequestRecords& records) {
+  constexpr char kId[] = "service-recovers";
+  const std::vector<Interval> times = times_after_recovery(records);
+  if (times.empty()) return std::nullopt;
+  std::int64_t fault_us = kForever;
+  for (const FaultRecord& fault : records.faults) {
+    if (fault.fired) fault_us = std::min(fault_us, fault.sent_us);
+  }
+  Attempts before, after;
+  for (const KeyedOperation& one : keyed_operations(records)) {
+    const RecordedRequest& first = *one.first;
+    if (!first.of_load) continue;
+    // Until its first success, the service may have been starting.
+    if (first.answered_us < fault_us && (before.all > 0 || one.at_first_attempt))
+      before.add(!one.at_first_attempt);
+    const std::span<const Interval> later = ending_from(times, first.invoked_us);
+    if (!later.empty() && later.front().from <= first.invoked_us &&
+        had_time_until(records, first, later.front().to))
+      after.add(!one.at_first_attempt);
+  }
+  const bool is_sample = std::cmp_greater_equal(after.all, kLeastSample);
+  if (is_sample ? falls_short(before, after) : after.failed > 0) {
+    return Claim::open(kId,
+                       Finding("fewer-successes-after-recovery", {{"failed", after.failed},
+                                                                  {"of", after.all},
+                                                                  {"failed_before", before.failed},
+                                                                  {"of_before", before.all}}));
+  }
+  if (is_sample) return Claim::shown(kId, after.all);
+  return Claim::waived(kId, "workload.duration_s", Finding("few-requests-after-recovery"));
 }
 
 CheckerList request_checkers(const experiment::Experiment& experiment, const RequestRules& rules) {

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -52,6 +53,10 @@ struct RequestRules {
 
 // Of a run that has skipped turns. Only an outage explains that the system did not keep up.
 [[nodiscard]] Claim load_claim(const RequestRecords& records);
+
+// Whether the load succeeds at its first attempt as often after a recovery as before the first
+// fault. Nothing for a run without a recovery.
+[[nodiscard]] std::optional<Claim> recovery_claim(const RequestRecords& records);
 
 [[nodiscard]] CheckerList request_checkers(const experiment::Experiment& experiment,
                                            const RequestRules& rules);

@@ -11,6 +11,13 @@ std::span<const Wording> own_system_wording() {
       {"answers-of-driver", "the driver answered {count#time}[: \"{error}\"]"},
       {"floor-completed", "floor: {count#completed operation}, at least {wanted} required",
        "Use a longer load (`duration_s`, --duration) or a higher `rate_per_s`."},
+      {"fewer-successes-after-recovery",
+       "after a recovery, {failed} of {of#first attempt} failed; before the first fault, "
+       "{failed_before} of {of_before}",
+       "Read the service's log from its restart on."},
+      {"few-requests-after-recovery",
+       "too few requests followed a recovery to show that they succeed as often as before",
+       "Use a longer load (`duration_s`, --duration) or a higher `rate_per_s`."},
 
       // ---- faults
       {"point-never-occurred", "{point} never occurred[; these points did: {observed}]",

@@ -105,7 +105,8 @@ class Store(StoreCase):
     def test_read_only(self):
         _, verdict = self.run_store(2, "--var", "bug=read-only")
         self.assertEqual([one["status"] for one in verdict["invariants"]], ["pass", "pass"])
-        self.assertEqual([one["code"] for one in reasons_of(verdict)], ["cell-not-separated"])
+        self.assertEqual([one["code"] for one in reasons_of(verdict)],
+                         ["cell-not-separated", "fewer-successes-after-recovery"])
 
     def test_explore(self):
         out = self.folder / "explored"

@@ -5,8 +5,8 @@
 #include <map>
 #include <vector>
 
+#include "chaos/workload/client/recovery_watch.h"
 #include "chaos/workload/signing/endpoint_rounds.h"
-#include "chaos/workload/signing/recovery_watch.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "chaos/judge/success_rate.h"
 #include "chaos/targets/system/system_subject.h"
 #include "chaos/workload/client/service_client.h"
 
@@ -28,7 +29,8 @@ RequestWorkload::RequestWorkload(const WorkloadContext& context)
       run_dir_(context.run_dir),
       seed_(context.experiment.seed ^ std::hash<std::string>()(run_dir_)),
       endpoints_(experiment::endpoint_names(system_.plan().workload->client_plan())),
-      taps_created_(taps_.create(run_dir_, record::kTapsRecord)) {
+      taps_created_(taps_.create(run_dir_, record::kTapsRecord)),
+      recovery_(microseconds(judge::kRecoveryGraceUs), /*needs_sample=*/true) {
   system_.observe(*this);
 }
 
@@ -70,6 +72,10 @@ std::optional<std::string> RequestWorkload::hopeless(bool /*rejecting*/) {
   return service_->broken() ? std::optional(service_->problem()) : std::nullopt;
 }
 
+bool RequestWorkload::needs_more_load() {
+  return recovery_.needs_requests(loop_.now());
+}
+
 WorkloadLabels RequestWorkload::labels() const {
   return {"waiting for the workload's checks", "the workload's checks did not finish in time",
           "too few members remain; waiting for the last responses", "accepted"};
@@ -102,7 +108,9 @@ void RequestWorkload::send_extra(const char* purpose, RecordFields payload, Answ
 
 void RequestWorkload::submit(std::size_t endpoint, const Operation& operation, Answered done) {
   if (system_.plan().sequence) first_sent_.emplace(operation.key, loop_.now());
-  const auto take = [this, operation, done = std::move(done)](const Result<Reply>& reply) {
+  const auto take = [this, operation, sent = loop_.now(),
+                     done = std::move(done)](const Result<Reply>& reply) {
+    recovery_.note_ended(sent, reply.ok() && reply->outcome == ReplyOutcome::Accepted);
     if (!reply) return done(reply.error());
     Answer answer{reply->outcome, reply->status, reply->handle, "", reply->problem, {}};
     if (reply->outcome != ReplyOutcome::Accepted) return done(answer);
@@ -122,6 +130,10 @@ RecordFields RequestWorkload::conflicting(const RecordFields& /*payload*/) {
 void RequestWorkload::query(std::size_t /*endpoint*/, const std::string& /*key*/,
                             const std::string& /*id*/, Answered /*done*/) {
   assertion_failed("the load does not query Immediate operations", __FILE__, __LINE__);
+}
+
+void RequestWorkload::recovered() {
+  recovery_.note_change(loop_.now());
 }
 
 void RequestWorkload::record(const record::TapMessage& message) {

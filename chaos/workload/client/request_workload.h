@@ -15,6 +15,7 @@
 
 #include "chaos/record/record_writer.h"
 #include "chaos/targets/system/fault_observer.h"
+#include "chaos/workload/client/recovery_watch.h"
 #include "chaos/workload/workload.h"
 
 namespace roulette::chaos::workload {
@@ -41,6 +42,7 @@ class RequestWorkload : public Workload,
   std::uint64_t seed() const override { return seed_; }
   std::optional<std::string> hopeless(bool rejecting) override;
   Outcomes outcomes() override { return outcomes_; }
+  bool needs_more_load() override;
   WorkloadLabels labels() const override;
   void ask_complete(std::function<void(Result<bool>)> done) override;
   Status export_records(const targets::Say& say) override;
@@ -71,6 +73,7 @@ class RequestWorkload : public Workload,
              Answered done) override;
 
   std::string why_no_faults() const override { return "the service accepted no operation"; }
+  void recovered() override;
   void record(const record::TapMessage& message) override;
 
   void send_extra(const char* purpose, RecordFields payload, Answered done);
@@ -87,6 +90,7 @@ class RequestWorkload : public Workload,
   std::size_t extras_sent_ = 0;
   std::map<std::string, Instant> first_sent_;  // by key; only in a sequence
   Outcomes outcomes_;
+  RecoveryWatch recovery_;
   bool exported_ = false;
 };
 

@@ -15,11 +15,11 @@
 #include <string>
 #include <vector>
 
+#include "chaos/workload/client/recovery_watch.h"
 #include "chaos/workload/signing/answer_check.h"
 #include "chaos/workload/signing/digests.h"
 #include "chaos/workload/signing/endpoint_rounds.h"
 #include "chaos/workload/signing/heartbeat_pace.h"
-#include "chaos/workload/signing/recovery_watch.h"
 #include "chaos/workload/signing/series_memory.h"
 #include "chaos/workload/signing/signing_plan.h"
 #include "chaos/workload/signing/slot_conflicts.h"

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "chaos/judge/own_system.h"
+#include "chaos/judge/success_rate.h"
 #include "chaos/workload/signing/judge/first_attempts.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
 
@@ -91,7 +92,7 @@ class EndpointCheck {
   }
 
   [[nodiscard]] bool lasted(const Requests& failed) const {
-    return failed.size() >= kLeastShortfall &&
+    return failed.size() >= judge::kLeastShortfall &&
            failed.back()->invoked_us - failed.front()->invoked_us > limit_us_;
   }
 

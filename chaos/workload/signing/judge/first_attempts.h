@@ -15,7 +15,6 @@
 namespace roulette::chaos::workload::signing {
 
 inline constexpr char kRecoveryClaim[] = "service-recovers";
-inline constexpr std::uint64_t kLeastShortfall = 3;  // fewer failures are no rate
 
 // From the end of some faults until the next one, or the end of the run.
 struct QuietTime {

@@ -1,6 +1,5 @@
 // Whether the signer signs as large a share of its requests as it should: see signing_rules.h.
 #include <algorithm>
-#include <cmath>
 #include <map>
 #include <optional>
 #include <set>
@@ -16,44 +15,12 @@
 namespace roulette::chaos::workload::signing {
 namespace {
 
-constexpr double kToleratedShare = 0.01, kStandardErrors = 3;
+using judge::Attempts;
+using judge::falls_short;
+
 // Requests that are sent so close together arrive in any order. Others seldom do.
 constexpr std::int64_t kSentTogetherUs = 50'000;
 constexpr double kToleratedOvertaken = 0.2;
-
-struct Attempts {
-  std::uint64_t all = 0, failed = 0;
-  void add(bool has_failed) {
-    ++all;
-    failed += has_failed ? 1 : 0;
-  }
-  [[nodiscard]] Attempts with(const Attempts& more) const {
-    return {all + more.all, failed + more.failed};
-  }
-  [[nodiscard]] bool reaches(std::uint64_t percent) const {
-    return (all - failed) * 100 >= all * percent;
-  }
-  [[nodiscard]] bool misses_beyond_chance(std::uint64_t percent) const {
-    return judge::is_below_beyond_chance(static_cast<std::int64_t>(all),
-                                         static_cast<std::int64_t>(failed),
-                                         static_cast<std::int64_t>(percent));
-  }
-  // Too few to show an objective, and nothing in them speaks against it.
-  [[nodiscard]] bool is_silent_on(std::uint64_t percent) const {
-    return std::cmp_less(all, judge::kLeastSample) && reaches(percent);
-  }
-};
-
-// Two proportions, with the variance that the earlier one gives.
-bool falls_short(const Attempts& before, const Attempts& after,
-                 double tolerated = kToleratedShare) {
-  const auto earlier = static_cast<double>(std::max<std::uint64_t>(1, before.all));
-  const auto later = static_cast<double>(after.all);
-  const double share = static_cast<double>(before.failed) / earlier;
-  const double error = std::sqrt(later * share * (1 - share) * (1 + later / earlier));
-  return after.failed >= kLeastShortfall &&
-         static_cast<double>(after.failed) > later * (share + tolerated) + kStandardErrors * error;
-}
 
 class RecoveryCheck {
  public:
@@ -112,7 +79,7 @@ class RecoveryCheck {
     const auto percent = history_.plan().objectives.success_percent;
     const Attempts before = before_.with(retries_before_), after = promised_.with(retries_);
     const bool is_said = percent ? !promised_.reaches(*percent) : falls_short(before_, watched_);
-    if (is_said || retries_.failed < kLeastShortfall || !falls_short(before, after) ||
+    if (is_said || retries_.failed < judge::kLeastShortfall || !falls_short(before, after) ||
         (percent && after.reaches(*percent)))
       return;
     doubt_recovery(judged_, {"retries-fail-after-recovery",

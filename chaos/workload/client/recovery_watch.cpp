@@ -1,10 +1,10 @@
 // See recovery_watch.h.
-#include "chaos/workload/signing/recovery_watch.h"
+#include "chaos/workload/client/recovery_watch.h"
 
 #include <algorithm>
 #include <cstddef>
 
-namespace roulette::chaos::workload::signing {
+namespace roulette::chaos::workload {
 namespace {
 
 constexpr std::uint64_t kRequestsForRate = 16;
@@ -18,14 +18,14 @@ void RecoveryWatch::note_change(Instant now) {
   changed_ = now;
 }
 
-void RecoveryWatch::note_ended(Instant sent, bool is_signed) {
+void RecoveryWatch::note_ended(Instant sent, bool succeeded) {
   if (sent < changed_) return;
   const Duration after = sent - changed_;
   ++ended_;
   latest_.push_back(after);
   if (latest_.size() > kRequestsInLaterHalf) latest_.pop_front();
   if (after > outage_limit_) ++ended_after_limit_;
-  if (!is_signed) last_failure_ = std::max(last_failure_.value_or(after), after);
+  if (!succeeded) last_failure_ = std::max(last_failure_.value_or(after), after);
 }
 
 // The retries of the outage may all come at its beginning.
@@ -44,4 +44,4 @@ bool RecoveryWatch::needs_requests(Instant now) const {
   return watched < outage_limit_ * 2 || ended_after_limit_ < 2 * kRequestsForRate;
 }
 
-}  // namespace roulette::chaos::workload::signing
+}  // namespace roulette::chaos::workload

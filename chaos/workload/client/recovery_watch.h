@@ -1,9 +1,9 @@
 // For how long the load goes on after the last fault of a sequence.
 //
-// The faults of a sequence follow each other within `outage_ms`, in which a signer may fail. So
+// The faults of a sequence follow each other within `outage_limit`, in which a system may fail. So
 // only this time shows one that goes on failing a part of its requests. Invariant: it ends early
-// only if the time that the judge then counts, the later half, has no failure
-// (judge/recovery_rule.cpp). Has no clock: the caller passes the time.
+// only if the time that the judge then counts for `service-recovers`, the later half, has no
+// failure. Has no clock: the caller passes the time.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 #include "common/base/time.h"
 
-namespace roulette::chaos::workload::signing {
+namespace roulette::chaos::workload {
 
 class RecoveryWatch {
  public:
@@ -22,7 +22,7 @@ class RecoveryWatch {
 
   // A fault has been injected, or is over.
   void note_change(Instant now);
-  void note_ended(Instant sent, bool is_signed);
+  void note_ended(Instant sent, bool succeeded);
   [[nodiscard]] bool needs_requests(Instant now) const;
 
  private:
@@ -37,4 +37,4 @@ class RecoveryWatch {
   std::deque<Duration> latest_;           // when the last few were sent
 };
 
-}  // namespace roulette::chaos::workload::signing
+}  // namespace roulette::chaos::workload
