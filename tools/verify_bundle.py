@@ -7848,6 +7848,9 @@ def check_signer(archive: Archive, report: Report, verdict: Verdict) -> None:
     violations = signer.violations()
     if report.rules >= CLAIM_RULES:
         report.unchecked.append("whether each URL signs as often after a recovery as before")
+        if signer.threshold > 1:
+            report.unchecked.append("threshold-of-every-member: which members were asked below the "
+                                    "threshold, with dead and with silent peers")
         if EARLIER_RECORD in archive.files:
             report.unchecked.append("its nonces and slots against earlier runs that were not "
                                     "verified with it")

@@ -136,6 +136,12 @@ class Threshold(Accounts):
             self.assertCountEqual([code for code in self.limits if code.startswith("threshold-")],
                                   [untested, "threshold-watched"])
 
+    def test_the_python_verifier_says_that_it_has_not_checked_every_member(self):
+        for run, is_listed in ((each_member(), True), (failover(), False)):
+            self.passes(run)
+            self.assertEqual("threshold-of-every-member" in " ".join(self.report.unchecked),
+                             is_listed)
+
     def test_only_the_last_member_signs_alone(self):
         run = each_member()
         next(one for one in run.between(7700, 9000) if one["endpoint"] == 2)["result"] = "signed"
