@@ -113,8 +113,11 @@ std::string parts_words(const Strength& strength) {
          counted(strength.parts.size(), "part");
 }
 
-std::string deadline_words(std::vector<Bound> bounds) {
-  std::erase_if(bounds, [](const Bound& one) { return one.at_least || one.value == 0; });
+// The other lower bounds say how much the run must test, and not what the system must achieve.
+std::string objective_words(std::vector<Bound> bounds) {
+  std::erase_if(bounds, [](const Bound& one) {
+    return one.value == 0 || (one.at_least && !one.key.ends_with(".success_percent"));
+  });
   return joined(bounds, ", ",
                 [](const Bound& one) { return one.key + " " + std::to_string(one.value); });
 }
@@ -185,7 +188,7 @@ std::string strength_sentence(const Strength& strength, const std::string& opera
   add("hit, but not shown to take part", joined(strength.other_parts_hit, ", "));
   add("faults", kinds.empty() ? "none" : joined(kinds, ", "));
   add("not tried", joined(strength.not_tried, ", "));
-  add("objectives", deadline_words(strength.objectives));
+  add("objectives", objective_words(strength.objectives));
   add("build", strength.build.empty() ? "not identified" : short_hash(strength.build));
   return out;
 }

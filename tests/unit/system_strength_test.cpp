@@ -213,4 +213,14 @@ TEST_CASE("a pass states its parts, points, faults and objectives") {
   CHECK(weakened_bound({{"system.payment.paid_within_s", 4}}, strength.objectives));
 }
 
+TEST_CASE("the strength names the share that must succeed, and no floor") {
+  Strength strength;
+  strength.objectives = {{"system.payment.paid_within_s", 5}, {"floor.settled", 3, true}};
+  CHECK_THAT(strength_sentence(strength, "payment"),
+             Catch::Contains("objectives: system.payment.paid_within_s 5; build"));
+  strength.objectives.push_back({"system.payment.success_percent", 90, true});
+  CHECK_THAT(strength_sentence(strength, "payment"),
+             Catch::Contains("paid_within_s 5, system.payment.success_percent 90; build"));
+}
+
 }  // namespace roulette::chaos::judge
