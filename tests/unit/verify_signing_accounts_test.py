@@ -136,6 +136,12 @@ class Threshold(Accounts):
             self.assertCountEqual([code for code in self.limits if code.startswith("threshold-")],
                                   [untested, "threshold-watched"])
 
+    def test_the_python_verifier_says_that_it_has_not_checked_every_member(self):
+        for run, is_listed in ((each_member(), True), (failover(), False)):
+            self.passes(run)
+            self.assertEqual("threshold-of-every-member" in " ".join(self.report.unchecked),
+                             is_listed)
+
     def test_only_the_last_member_signs_alone(self):
         run = each_member()
         next(one for one in run.between(7700, 9000) if one["endpoint"] == 2)["result"] = "signed"
@@ -230,6 +236,24 @@ class SlotControls(Accounts):
         ahead["end"] = 7900
         self.is_open(run, "standby-did-not-refuse")
 
+    def test_each_url_that_may_forward_must_refuse_the_last_slot_after_a_fault(self):
+        """First m2 forwards to m1 until that is killed. Then both URLs are gateways."""
+        for port, forwarding in ((FIRST_PORT, [1]), (PROXY_PORT, [0, 1])):
+            run = killed(members=2, threshold=1, conflicting_slots=True)
+            for slot, request in enumerate(run.requests, 1):
+                request["key"] = {"slot": slot}
+            spread(run).ports = [port, port + 1]
+            last = {"result": "refused", "key": {"slot": 8, "purpose": "conflict"}}
+            later = run.ask(5000, **last)
+            for endpoint in forwarding:
+                self.is_open(run, "standby-did-not-refuse")
+                run.ask(3010, digest=later["digest"], endpoint=endpoint, **last)
+            self.passes(run, "one-signature-per-slot")
+        run.ask(3400, digest=9, result="refused")  # the other gateway has got slot 10 signed
+        self.passes(run, "one-signature-per-slot")
+        run.ask(3450, result="refused", key={"slot": 100, "purpose": "heartbeat"})
+        self.is_open(run, "standby-did-not-refuse")
+
     def test_each_restart_needs_its_own_refusal(self):
         run, _ = restarted_signer()
         run.faults.append(fault("m1", 7000))
@@ -316,6 +340,27 @@ class Recovery(Accounts):
         run.stalls = [("cpu", 5000, 11000)]
         self.is_open(run, "success-unclear")
 
+    def test_only_a_miss_beyond_chance_violates_the_objective(self):
+        """25 first attempts count."""
+        run = killed(success_percent=95)
+        failing = run.between(5000)[::4]
+        retry(run, failing[0], "error")
+        self.passes(run)
+        retry(run, failing[1], "error")
+        self.is_open(run, "success-unclear")
+        for request in failing[2:5]:
+            retry(run, request, "error")
+        self.fails(run, "success-missed", "endpoint-outcomes")
+
+    def test_a_few_attempts_do_not_show_the_objective(self):
+        for recover, missed in (("restart", "success-unclear"),
+                                ("none", "success-missed-after-loss")):
+            self.passes(SigningRun([fault("m1", 8000, recover=recover)], success_percent=99))
+            run = SigningRun([fault("m1", 9000, recover=recover)], success_percent=99)
+            self.is_open(run, "success-unmeasured")
+            retry(run, run.between(10_700)[0], "error")
+            self.is_open(run, missed)
+
     def test_the_retries_of_one_digest_may_take_all_the_failures(self):
         run = killed()
         stuck = run.between(3000, 3400)[0]
@@ -340,6 +385,19 @@ class Recovery(Accounts):
             retry(run, request, "not-sent")
         self.is_open(run, "fewer-signatures-after-recovery")
         run.holds = [("requests", one["at"], one["end"]) for one in kept]
+        self.passes(run)
+
+    def test_a_hold_excuses_only_the_url_that_works_on_a_conflict(self):
+        run = spread(killed())
+        kept = [one for one in run.between(7000, 9500) if one["endpoint"] == 0]
+        for request in kept:
+            retry(run, request, "not-sent")
+        run.holds = [("requests", one["at"], one["end"]) for one in kept]
+        conflicts = [run.ask(one["at"] - 10, end=one["end"], result="refused", endpoint=1,
+                             key={"slot": 1, "purpose": "conflict"}) for one in kept]
+        self.is_open(run, "fewer-signatures-after-recovery")
+        for conflict in conflicts:
+            conflict["endpoint"] = 0
         self.passes(run)
 
     def test_the_objective_holds_in_a_run_without_faults(self):

@@ -15,11 +15,11 @@
 #include <string>
 #include <vector>
 
+#include "chaos/workload/client/recovery_watch.h"
 #include "chaos/workload/signing/answer_check.h"
 #include "chaos/workload/signing/digests.h"
 #include "chaos/workload/signing/endpoint_rounds.h"
 #include "chaos/workload/signing/heartbeat_pace.h"
-#include "chaos/workload/signing/recovery_watch.h"
 #include "chaos/workload/signing/series_memory.h"
 #include "chaos/workload/signing/signing_plan.h"
 #include "chaos/workload/signing/slot_conflicts.h"
@@ -73,6 +73,8 @@ class SigningWorkload : public Workload, private Client {
   // A part is down, or a fault holds a message.
   [[nodiscard]] virtual bool is_disturbed() const = 0;
   [[nodiscard]] virtual targets::QuorumStatus quorum() const = 0;
+  // The endpoint of this name is a member's own URL, and that member is down.
+  [[nodiscard]] virtual bool is_member_down(const std::string& endpoint) const = 0;
   // Before every fault.
   void note_fault();
   // A fault has been injected, or is over.
@@ -94,6 +96,7 @@ class SigningWorkload : public Workload, private Client {
   void note_signature(Instant sent);
   void verify(const SigningRequest& request, const Answer& answer);
   void weigh_new_kill();
+  [[nodiscard]] bool members_sign_alone() const;
   void tick();
   [[nodiscard]] bool needs_heartbeat() const;
   [[nodiscard]] bool is_complete(Instant ending_since) const;
@@ -116,7 +119,8 @@ class SigningWorkload : public Workload, private Client {
   HeartbeatPace pace_{milliseconds(setup_.plan.objectives.outage_ms)};
   EndpointRounds rounds_{experiment::endpoint_names(setup_.plan.client).size(),
                          milliseconds(setup_.plan.objectives.outage_ms)};
-  RecoveryWatch recovery_{milliseconds(setup_.plan.objectives.outage_ms)};
+  RecoveryWatch recovery_{milliseconds(setup_.plan.objectives.outage_ms),
+                          setup_.plan.objectives.success_percent.has_value()};
   std::optional<SeriesMemory> series_;
   std::uint32_t survivors_ = 0;     // members that were up after the last kill that took a quorum
   bool awaits_restart_ = false;     // of that quorum, if there are survivors

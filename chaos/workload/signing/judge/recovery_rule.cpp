@@ -1,6 +1,5 @@
 // Whether the signer signs as large a share of its requests as it should: see signing_rules.h.
 #include <algorithm>
-#include <cmath>
 #include <map>
 #include <optional>
 #include <set>
@@ -9,41 +8,19 @@
 #include <vector>
 
 #include "chaos/judge/own_system.h"
+#include "chaos/judge/success_rate.h"
 #include "chaos/workload/signing/judge/first_attempts.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
 
-constexpr double kToleratedShare = 0.01, kStandardErrors = 3;
+using judge::Attempts;
+using judge::falls_short;
+
 // Requests that are sent so close together arrive in any order. Others seldom do.
 constexpr std::int64_t kSentTogetherUs = 50'000;
 constexpr double kToleratedOvertaken = 0.2;
-
-struct Attempts {
-  std::uint64_t all = 0, failed = 0;
-  void add(bool has_failed) {
-    ++all;
-    failed += has_failed ? 1 : 0;
-  }
-  [[nodiscard]] Attempts with(const Attempts& more) const {
-    return {all + more.all, failed + more.failed};
-  }
-  [[nodiscard]] bool reaches(std::uint64_t percent) const {
-    return (all - failed) * 100 >= all * percent;
-  }
-};
-
-// Two proportions, with the variance that the earlier one gives.
-bool falls_short(const Attempts& before, const Attempts& after,
-                 double tolerated = kToleratedShare) {
-  const auto earlier = static_cast<double>(std::max<std::uint64_t>(1, before.all));
-  const auto later = static_cast<double>(after.all);
-  const double share = static_cast<double>(before.failed) / earlier;
-  const double error = std::sqrt(later * share * (1 - share) * (1 + later / earlier));
-  return after.failed >= kLeastShortfall &&
-         static_cast<double>(after.failed) > later * (share + tolerated) + kStandardErrors * error;
-}
 
 class RecoveryCheck {
  public:
@@ -102,7 +79,7 @@ class RecoveryCheck {
     const auto percent = history_.plan().objectives.success_percent;
     const Attempts before = before_.with(retries_before_), after = promised_.with(retries_);
     const bool is_said = percent ? !promised_.reaches(*percent) : falls_short(before_, watched_);
-    if (is_said || retries_.failed < kLeastShortfall || !falls_short(before, after) ||
+    if (is_said || retries_.failed < judge::kLeastShortfall || !falls_short(before, after) ||
         (percent && after.reaches(*percent)))
       return;
     doubt_recovery(judged_, {"retries-fail-after-recovery",
@@ -192,7 +169,8 @@ class RecoveryCheck {
           reached_signer(judged_, request, history_.end_us))
         left.add(!request.valid);
     }
-    if (left.all == 0) return doubt_recovery(judged_, judge::Finding("success-unmeasured"));
+    if (left.is_silent_on(*percent))
+      return doubt_recovery(judged_, judge::Finding("success-unmeasured"));
     if (left.reaches(*percent)) return judged_.out.state(judge::Claim::shown(kRecoveryClaim, 1));
     doubt_recovery(judged_, {"success-missed-after-loss",
                              {{"failed", left.failed}, {"of", left.all}, {"percent", *percent}}});
@@ -210,9 +188,10 @@ class RecoveryCheck {
 
   void compare_with_objective(std::uint64_t percent, bool had_fault) {
     judge::Verdict& verdict = judged_.out.verdict;
-    if (promised_.all == 0) return doubt_recovery(judged_, judge::Finding("success-unmeasured"));
     const bool is_missed = !settled_.reaches(percent) && !never_worked(history_);
     const Attempts& counted = is_missed ? settled_ : promised_;
+    if (counted.is_silent_on(percent))
+      return doubt_recovery(judged_, judge::Finding("success-unmeasured"));
     verdict.objectives.push_back(
         {std::string("first attempts that were signed") + (had_fault ? " after a recovery" : ""),
          "at least " + std::to_string(percent) + " %",
@@ -222,7 +201,7 @@ class RecoveryCheck {
     judge::Finding missed(had_fault ? "success-missed" : "success-missed-without-fault",
                           {{"failed", counted.failed}, {"of", counted.all}, {"percent", percent}});
     if (had_fault) missed = with_outcomes(std::move(missed));
-    if (!is_missed)
+    if (!is_missed || !counted.misses_beyond_chance(percent))
       return doubt_recovery(judged_, judge::Finding("success-unclear").because(missed));
     judged_.out.state(judge::Claim::violated(kRecoveryClaim, missed));
     if (verdict.harm.empty())
