@@ -500,7 +500,7 @@ TEST_CASE("an edit of the parts closes a finding only if it changes how one of t
   year.spring.tested = year.autumn.tested;
   year.spring.setup = R"({"parts": {"payout": {"command": ["payout"]}}})";
   for (const std::string edit :
-       {R"("version": "2")", R"("start_within_s": 90)", R"("ready": {"tcp": "127.0.0.1:1"})",
+       {R"("version": "2")", R"("disposable": true)", R"("ready": {"tcp": "127.0.0.1:1"})",
         R"("data": {"dir": "d"})", R"("after": []}, "idle": {"command": ["sleep"])"}) {
     INFO(edit);
     year.autumn.setup = R"({"parts": {"payout": {"command": ["payout"], )" + edit + "}}}";
@@ -648,14 +648,73 @@ TEST_CASE(
 
 TEST_CASE("a retest names the settings in which it differs from the run that failed") {
   Year year;
-  year.spring.settings = {{"payment.refused", "[400]"}, {"payment.wallet", "{}"}};
+  year.spring.settings = {{"chain.cookie", R"("a")"}, {"payment.wallet", "{}"}};
   year.autumn.settings = year.spring.settings;
   const std::size_t limits = year.made().limits.size();
   year.autumn.settings = {{"payment.wallet", R"({"destinations": []})"}};
   CHECK(year.made().limits.size() == limits + 1);
   const std::string limit =
-      "the retest of F-1 has other settings: system.payment.refused, system.payment.wallet";
+      "the retest of F-1 has other settings: system.chain.cookie, system.payment.wallet";
   CHECK_THAT(year.made().limits, Catch::VectorContains(limit));
+}
+
+TEST_CASE("a retest that demands less leaves its finding open, even with a new build and a fix") {
+  struct Edit {
+    std::string setting, strict, mild, key;
+  };
+  const std::vector<Edit> edits{
+      {"payment.customers", R"({"settles_within_s": 5})", R"({"settles_within_s": 600})",
+       "payment.customers.settles_within_s"},
+      {"payment.customers", "{}", "null", "payment.customers"},
+      {"payment.wallet", "{}", R"({"destinations": ["a"]})", "payment.wallet.destinations"},
+      {"procedures.rotate", R"({"timeout_ms": 100})", R"({"timeout_ms": 9000})",
+       "procedures.rotate.timeout_ms"},
+      {"procedures.rotate", R"({"check": ["done"]})", "{}", "procedures.rotate.check"},
+      {"signing.form", R"({"low_s": true})", R"({"low_s": false})", "signing.form.low_s"},
+      {"signing.form", R"({"recovery_id": 27})", "{}", "signing.form.recovery_id"},
+      {"round_trip_ms", "80", "1", "round_trip_ms"}};
+  Year year;
+  year.file += "    fix: a unique index\n";
+  for (const Edit& edit : edits) {
+    INFO(edit.key);
+    year.spring.settings[edit.setting] = edit.strict;
+    year.autumn.settings[edit.setting] = edit.mild;
+    expect(year, Gravity::Finding, "may be a milder test: set " + edit.key + " as in spring.tar");
+    year.spring.settings.swap(year.autumn.settings);
+    CHECK(year.made().concerns.empty());
+    year.spring.settings.clear();
+    year.autumn.settings.clear();
+  }
+  year.spring.setup = R"({"parts": {"payout": {"ready": {"http": "http://a/ready"}}}})";
+  year.autumn.setup = R"({"parts": {"payout": {"ready": {"tcp": "a:80"}, "start_within_s": 90}}})";
+  expect(year, Gravity::Finding, "set parts.payout.ready.http, parts.payout.start_within_s as in");
+}
+
+TEST_CASE("a retest with a setting of unknown effect closes a finding only with a stated fix") {
+  Year year;
+  year.spring.settings["payment.request"] = R"({"url": "http://a/", "body": {"id": "{id}"}})";
+  year.autumn.settings["payment.request"] = R"({"url": "http://b/", "body": {"key": "{id}"}})";
+  CHECK(year.made().concerns.empty());
+  const std::string key = GENERATE("payment.refused", "store.key_of_a_plug_in");
+  year.spring.settings[key] = "[400]";
+  expect(year, Gravity::Finding, "autumn.tar changes " + key + ", which can hide the failure");
+  year.file += "    fix: other responses\n";
+  CHECK(year.made().concerns.empty());
+  const std::string limit = "the retest of F-1 may be milder because of " + key;
+  CHECK_THAT(year.made().limits, Catch::VectorContains(limit));
+}
+
+TEST_CASE("a retest with fewer amounts or less time for faults leaves its finding open") {
+  Year year;
+  year.spring.plan.workload = R"({"duration_s": 30, "undisturbed_s": 5, "amounts": [10, 90]})";
+  year.autumn.plan.workload = R"({"duration_s": 40, "undisturbed_s": 9, "amounts": [9, 91]})";
+  CHECK(year.made().concerns.empty());
+  year.autumn.plan.workload = R"({"duration_s": 30, "undisturbed_s": 29, "amounts": [10, 90]})";
+  expect(year, Gravity::Finding, "set workload.undisturbed_s as in");
+  year.autumn.plan.workload = R"({"duration_s": 30, "undisturbed_s": 5, "amounts": [11, 90]})";
+  expect(year, Gravity::Finding, "set workload.min_amount_sat as in");
+  year.autumn.plan.workload = R"({"duration_s": 30, "undisturbed_s": 5, "amounts": [10, 89]})";
+  expect(year, Gravity::Finding, "set workload.max_amount_sat as in");
 }
 
 TEST_CASE("an earlier pass does not stand in for a later test that is inconclusive") {

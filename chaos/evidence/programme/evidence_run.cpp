@@ -53,9 +53,20 @@ json stated(const std::string& experiment, const char* pointer) {
   return json::array();
 }
 
+json stated_hypothesis(const std::string& experiment) {
+  json tree;
+  if (!experiment::parse_yaml(experiment, "experiment.yaml", tree)) return nullptr;
+  const json::json_pointer at("/steady-state-hypothesis/probes");
+  return tree.contains(at) ? tree.at(at) : json();
+}
+
 std::string setup_of(const std::string& experiment) {
   return json_line(json{{"cluster", stated(experiment, "/cluster")},
-                        {"parts", stated(experiment, "/system/parts")}});
+                        {"parts", stated(experiment, "/system/parts")},
+                        {"blast_radius", stated(experiment, "/blast_radius")},
+                        {"expect", stated(experiment, "/expect")},
+                        {"require", stated(experiment, "/require")},
+                        {"steady-state-hypothesis", stated_hypothesis(experiment)}});
 }
 
 // They include what each response means, and what the system may do.
@@ -63,7 +74,11 @@ std::map<std::string, std::string> system_settings(const std::string& experiment
   const json system = stated(experiment, "/system");
   std::map<std::string, std::string> out;
   for (const auto& [name, section] : system.items()) {
-    if (name == "parts" || !section.is_object()) continue;
+    if (name == "parts") continue;
+    if (!section.is_object()) {
+      out[name] = json_line(section);
+      continue;
+    }
     for (const auto& [key, value] : section.items()) out[name + "." + key] = json_line(value);
   }
   return out;

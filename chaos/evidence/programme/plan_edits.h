@@ -13,6 +13,13 @@ namespace roulette::chaos::evidence::programme {
 
 // The first key with which the retest may be a lighter test: "workload.clients". Else empty.
 [[nodiscard]] std::string lightened_key(const EvidenceRun& found, const EvidenceRun& retest);
+// The keys outside the load and the faults that differ, named as in a short file. A key that only
+// says how to reach the system, or that has become stricter, is in neither list.
+struct SettingEdits {
+  std::vector<std::string> milder;   // it may demand less: "payment.wallet.destinations"
+  std::vector<std::string> unclear;  // a fix may need it, or it may hide the failure
+};
+[[nodiscard]] SettingEdits setting_edits(const EvidenceRun& found, const EvidenceRun& retest);
 // The names of the parts and taps that the retest lacks. Then the keys of what is under test that
 // it has lowered or replaced, such as "threshold" or "scheme".
 [[nodiscard]] std::vector<std::string> not_kept(const EvidenceRun& found,

@@ -404,6 +404,13 @@ class Maker {
       return name + " may be a lighter test: set " + key + " as in " + entry.found_in;
     const std::string other = system_not_retested(found, retest, !entry.fix.empty());
     if (!other.empty()) return name + " " + other;
+    const SettingEdits edits = setting_edits(found, retest);
+    if (!edits.milder.empty())
+      return name + " may be a milder test: set " + joined(edits.milder, ", ") + " as in " +
+             entry.found_in;
+    if (!edits.unclear.empty() && entry.fix.empty())
+      return name + " changes " + joined(edits.unclear, ", ") +
+             ", which can hide the failure. If the fix needs that change, state it in `fix`";
     const auto counts = [&](const TestRow& one) { return one.entry.bundle == name && one.counts; };
     return std::ranges::any_of(out_.tests, counts) ? "" : name + " does not count as a test";
   }
@@ -417,6 +424,8 @@ class Maker {
       out_.limits.push_back("the retest of " + entry.id + " differs in " + other);
     if (const std::string keys = changed_settings(found, retest); !keys.empty())
       out_.limits.push_back("the retest of " + entry.id + " has other settings: " + keys);
+    if (const std::string keys = joined(setting_edits(found, retest).unclear, ", "); !keys.empty())
+      out_.limits.push_back("the retest of " + entry.id + " may be milder because of " + keys);
     if (const std::string dropped = joined(not_kept(found, retest), ", "); !dropped.empty())
       out_.limits.push_back("the retest of " + entry.id + " did not keep " + dropped);
     const auto software = compare_tested(system_software(found), system_software(retest));
