@@ -12,6 +12,7 @@
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/own_delays.h"
 #include "chaos/judge/own_system.h"
+#include "chaos/record/ready_port.h"
 
 namespace roulette::chaos::judge {
 namespace {
@@ -76,6 +77,7 @@ class PartEvidence {
       const std::int64_t end_us =
           takes_nothing_down(fault) ? fault.sent_us : phases_.drain.value_or(fault.sent_us);
       all.push_back({&fault, {fault.sent_us, fault.ready_us.value_or(end_us)}});
+      if (fault.counts()) hit_[fault.victim][fault.sent_us] = all.back().time.to;
     }
     std::ranges::sort(all, {}, [](const LoneOutage& one) { return one.time.from; });
     std::int64_t busy_until_us = INT64_MIN;
@@ -136,16 +138,31 @@ class PartEvidence {
   [[nodiscard]] bool only_names_witness(const experiment::PartPlan& part) const {
     const std::string url = plan_.workload->witness_url();
     if (url.empty() || &part != experiment::part_at(plan_, url)) return false;
-    const auto hits_it = [&part](const FaultRecord& fault) {
-      return fault.counts() && fault.victim == part.name;
-    };
-    return std::ranges::any_of(records_.faults, hits_it) &&
+    return hit_.contains(part.name) &&
            (not_witness_.contains(part.name) || !silenced_witness_.contains(part.name));
   }
 
   void add_part_at(const std::string& url) {
     const experiment::PartPlan* part = url.empty() ? nullptr : experiment::part_at(plan_, url);
     if (part != nullptr && !only_names_witness(*part)) out_.insert(part->name);
+  }
+
+  // It had the listening socket, or it is a container and the address has its name.
+  [[nodiscard]] bool owns_address(const experiment::PartPlan& part) const {
+    const std::optional<experiment::HostPort> place = experiment::split_address(part.ready);
+    if (part.target.is_container && place && place->host == part.name) return true;
+    return std::ranges::any_of(records_.part_events, [&part](const PartEvent& seen) {
+      return seen.event == record::kOwnsReadyPort && seen.part == part.name;
+    });
+  }
+
+  // Any part can name a server's address too. If it was hit, the records must show that the address
+  // is its own, or that its fault held a request up. Those of older rules name no owner.
+  [[nodiscard]] bool only_names_server(const experiment::PartPlan& part) const {
+    if (std::min(records_.recorded_under, records_.rules) < kClaimRules) return false;
+    if (!hit_.contains(part.name) || owns_address(part)) return false;
+    const auto held_up = held_up_us_.find(part.name);
+    return held_up == held_up_us_.end() || held_up->second <= kUnusual * usual_wait_us_.value_or(0);
   }
 
   // At a system call, a part is its own sender, whatever it was doing.
@@ -172,7 +189,9 @@ class PartEvidence {
       flow.last_us = std::max(flow.last_us.value_or(seen.t_us), seen.t_us);
     }
     if (flows.empty()) return;
-    add_part_at("http://" + tap.to);
+    const std::string url = "http://" + tap.to;
+    const experiment::PartPlan* server = experiment::part_at(plan_, url);
+    if (server != nullptr && !only_names_server(*server)) add_part_at(url);
     out_.insert(tap.beside);
   }
 
@@ -212,8 +231,33 @@ class PartEvidence {
     }
   }
 
+  // Unlike weigh_wait(), also for a network fault, and for a request that was under way.
+  void weigh_hold_up(const ClientRequest& request) {
+    const LoneOutage* outage = outage_before(request.answered_us);
+    if (outage == nullptr) return;
+    const Interval waited{std::max(request.invoked_us, outage->time.from),
+                          std::min(request.answered_us, outage->time.to)};
+    if (waited.to - waited.from < kLeastWaitUs) return;
+    const std::int64_t waited_us = waited.to - waited.from - delays_.stalled_us(waited);
+    if (waited_us < kLeastWaitUs) return;
+    std::int64_t& longest_us = held_up_us_[outage->fault->victim];
+    longest_us = std::max(longest_us, waited_us);
+  }
+
+  // Also while several parts were down: a closed port is the doing of the one that serves it.
+  void weigh_closed_port(const ClientRequest& request) {
+    if (!request.not_sent) return;
+    for (const auto& [part, ends_us] : hit_) {
+      const auto next = ends_us.upper_bound(request.answered_us);
+      if (next != ends_us.begin() && request.invoked_us < std::prev(next)->second)
+        closed_without_.emplace(request.coordinator.str(), part);
+    }
+  }
+
   void weigh_request(const ClientRequest& request) {
     weigh_wait(request);
+    weigh_hold_up(request);
+    weigh_closed_port(request);
     const bool failed = !request.answered || request.status >= 500 || request.outcome == "unknown";
     if (failed && baseline_.contains(request.invoked_us, request.answered_us))
       failed_in_baseline_ = true;
@@ -234,7 +278,8 @@ class PartEvidence {
       if (step.urls.empty() || !step.unix_socket.empty()) continue;
       for (std::size_t i = 0; i < endpoints.size(); ++i) {
         const experiment::PartPlan* part = experiment::part_at(plan_, step.url_at(i));
-        if (part != nullptr && !answered_without_.contains({endpoints[i], part->name}))
+        if (part == nullptr || answered_without_.contains({endpoints[i], part->name})) continue;
+        if (closed_without_.contains({endpoints[i], part->name}) || !only_names_server(*part))
           add_part_at(step.url_at(i));
       }
     }
@@ -253,8 +298,12 @@ class PartEvidence {
   std::map<std::string, std::int64_t> waited_us_;               // the longest for a part's restart
   std::map<const LoneOutage*, std::int64_t> first_request_us_;  // after the part was gone
   std::set<std::pair<std::string, std::string>> answered_without_;  // an endpoint, and a part
-  std::set<std::string> not_witness_;       // parts without which the witness answered
-  std::set<std::string> silenced_witness_;  // parts during whose outage it did not
+  std::set<std::pair<std::string, std::string>> closed_without_;    // likewise
+  // By victim and time: when each proven fault was over.
+  std::map<std::string, std::map<std::int64_t, std::int64_t>> hit_;
+  std::map<std::string, std::int64_t> held_up_us_;  // the longest wait within a part's lone outage
+  std::set<std::string> not_witness_;               // parts without which the witness answered
+  std::set<std::string> silenced_witness_;          // parts during whose outage it did not
   std::set<std::string> out_;
 };
 

@@ -13,6 +13,7 @@
 #include "chaos/judge/involved_parts.h"
 #include "chaos/judge/own_delays.h"
 #include "chaos/judge/record_reader.h"
+#include "chaos/record/ready_port.h"
 #include "common/base/time.h"
 #include "common/json/json.h"
 
@@ -127,6 +128,16 @@ bool has_own_probe(const FaultRecord& fault) {
   return fault.seen.texts.contains(record::kSeenReadyBy);
 }
 
+// As events of their parts, for involved_parts().
+void read_port_owners(const std::string& run_dir, RunRecords& records) {
+  const json environment = read_document(run_dir + "/environment.json", "roulette-environment");
+  for (const experiment::PartPlan& part : records.experiment.system->parts) {
+    const json::json_pointer key("/parts/" + part.name + "/" + record::kOwnsReadyPort);
+    if (environment.contains(key) && environment.at(key) == json(true))
+      records.part_events.push_back({record::kOwnsReadyPort, part.name});
+  }
+}
+
 }  // namespace
 
 Status take_recorded_terms(const std::string& run_dir, experiment::Experiment& experiment) {
@@ -204,6 +215,7 @@ void read_taps(const std::string& run_dir, RunRecords& records) {
 // Its lines only prove faults or waive a claim, so a missing file or line cannot lead to a pass.
 void read_part_records(const std::string& run_dir, RunRecords& records) {
   using record::PartLine;
+  read_port_owners(run_dir, records);
   if (!files::record_exists(run_dir + "/" + record::kPartsRecord.path)) return;
   const auto take = [&](Fields& fields, const std::string& record, std::int64_t t_us) {
     PartLine line{.kind = record};

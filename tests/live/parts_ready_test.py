@@ -79,6 +79,7 @@ class HeldPort(system_test.Payout):
         self.assertEqual((done.returncode, verdict["verdict"]), (0, "pass"), done.stderr)
         environment, = (self.folder / "runs").glob("*/environment.json")
         self.assertEqual(json.loads(environment.read_text())["terms"]["proven_ready"], ["payout"])
+        self.assertTrue(json.loads(environment.read_text())["parts"]["payout"]["owns_ready_port"])
 
 
 if __name__ == "__main__":

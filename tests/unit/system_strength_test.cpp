@@ -9,6 +9,8 @@
 
 #include "chaos/judge/involved_parts.h"
 #include "chaos/judge/latency.h"
+#include "chaos/judge/own_system.h"
+#include "chaos/record/ready_port.h"
 #include "chaos/workload/payments/answer_samples.h"
 #include "tests/unit/system_run.h"
 
@@ -90,11 +92,78 @@ TEST_CASE("a part takes part if requests fail while it alone is down") {
 }
 
 TEST_CASE("a part at the address of the requests takes part, unless they succeed without it") {
-  TimedKill run("127.0.0.1:8080");
+  TimedKill run("127.0.0.1:8080"), elsewhere("127.0.0.1:9999");
+  run.part_events = elsewhere.part_events = {PartEvent{record::kOwnsReadyPort, "payout"}};
   CHECK(run.takes_part());
   run.request_at(11, 200);
   CHECK_FALSE(run.takes_part());
-  CHECK_FALSE(TimedKill("127.0.0.1:9999").takes_part());
+  CHECK_FALSE(elsewhere.takes_part());
+}
+
+TEST_CASE("a part that was hit does not take part merely by naming the address of the requests") {
+  TimedKill run("127.0.0.1:8080");
+  run.faults.front().signal = GENERATE("SIGKILL", "partition");
+  run.request_at(2, 200);
+  run.request_at(14, 200);
+  CHECK_FALSE(run.takes_part());
+  SECTION("a request waited for the end of the fault, and the machine was not to blame") {
+    run.request_at(9, 200, 5 * kSecondUs);
+    CHECK(run.takes_part());
+    run.events.stalls = {{"cpu", 10 * kSecondUs, 13 * kSecondUs, 3 * kSecondUs}};
+    CHECK_FALSE(run.takes_part());
+  }
+  SECTION("a request waited, but the service is slow anyway") {
+    run.request_at(3, 200, 2 * kSecondUs);
+    run.request_at(9, 200, 5 * kSecondUs);
+    CHECK_FALSE(run.takes_part());
+  }
+  SECTION("its port was closed, although another part was down too") {
+    FaultRecord other = run.faults.front();
+    other.victim = "db";
+    run.faults.push_back(other);
+    run.request_at(11, 0);
+    CHECK_FALSE(run.takes_part());
+    run.requests.back().not_sent = true;
+    CHECK(run.takes_part());
+  }
+  SECTION("a part that was not hit is still listed") {
+    run.faults.clear();
+    CHECK(run.takes_part());
+  }
+  SECTION("records of older rules are judged as before") {
+    run.recorded_under = kNonceRules;
+    CHECK(run.takes_part());
+  }
+}
+
+TEST_CASE("a part that was hit is the server behind a tap only if the address is its own") {
+  TimedKill run("db:5432");
+  const auto plan = std::make_shared<experiment::SystemPlan>(*run.experiment.system);
+  plan->taps.at(0).to = "db:5432";
+  run.experiment.system = plan;
+  run.messages("query", 2, 30);
+  CHECK_FALSE(run.takes_part());
+  plan->parts.at(0).target.is_container = true;
+  CHECK_FALSE(run.takes_part());
+  plan->parts.at(0).ready = plan->taps.at(0).to = "payout:5432";
+  CHECK(run.takes_part());
+}
+
+TEST_CASE("the judge reads from the environment which parts had their listening socket") {
+  const roulette::test::SystemRun run;
+  const auto owners = [&run] {
+    TimedKill records;
+    read_part_records(run.path(), records);
+    return records.part_events;
+  };
+  CHECK(owners().empty());
+  json environment = json::parse(run.read("environment.json"));
+  environment["parts"]["payout"][record::kOwnsReadyPort] = true;
+  run.write("environment.json", environment.dump(2) + "\n");
+  const std::vector<PartEvent> found = owners();
+  REQUIRE(found.size() == 1);
+  CHECK(found.front().event == record::kOwnsReadyPort);
+  CHECK(found.front().part == "payout");
 }
 
 TEST_CASE("a part is not taken for the node by an address that another part has too") {

@@ -6,16 +6,30 @@
 #include <thread>
 #include <utility>
 
+#include <netinet/tcp.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
 #include "chaos/base/http/carried_route.h"
+#include "chaos/record/ready_port.h"
 #include "chaos/targets/system/left_parts.h"
+#include "chaos/targets/system/network/part_sockets.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::targets {
+namespace {
+
+bool owns_ready_port(const experiment::PartPlan& part, pid_t pid) {
+  if (part.ready.empty()) return false;
+  const std::vector<TcpSocket> owned = tcp_sockets_of(pid);
+  return std::ranges::any_of(owned, [&part](const TcpSocket& one) {
+    return one.state == TCP_LISTEN && experiment::same_address(one.local.text(), part.ready);
+  });
+}
+
+}  // namespace
 
 SystemSubject::SystemSubject(runtime::EventLoop& loop, experiment::SystemPlan plan,
                              std::string run_dir, std::string program,
@@ -159,12 +173,15 @@ std::string SystemSubject::environment_json() const {
   out["cores"] = std::thread::hardware_concurrency();
   out["terms"] = json::parse(experiment::terms_json(plan));
   for (const auto& [part, member] : parts_.members()) {
-    if (const std::optional<ProcessFacts> found = member.part.local_process())
+    if (const std::optional<ProcessFacts> found = member.part.local_process()) {
       out["parts"][part] = {{"pid", found->pid},
                             {"start_ticks", found->start_ticks},
                             {"uid", found->uid},
                             {"executable", found->executable},
                             {"cgroup", found->cgroup}};
+      if (owns_ready_port(member.part.plan(), found->pid))
+        out["parts"][part][record::kOwnsReadyPort] = true;
+    }
     const Result<std::string> described = member.part.description();
     if (member.part.plan().is_remote() && described) out["parts"][part] = {{"found", *described}};
   }
