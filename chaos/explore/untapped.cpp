@@ -45,7 +45,7 @@ std::vector<Cell> untapped_gaps(const experiment::Experiment& explored,
 }
 
 void waive_untapped(const experiment::ExploreScope& scope, std::vector<std::string>& waivers) {
-  if (scope.untapped.empty()) return;
+  if (scope.untapped.empty() && scope.procedure_taps.empty()) return;
   record::note_once(waivers, kAllTappedWaiver);
   std::ranges::sort(waivers);
 }

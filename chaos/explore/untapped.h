@@ -16,7 +16,8 @@ namespace roulette::chaos::explore {
                                               const experiment::ExploreScope& scope,
                                               const std::string& run_dir);
 
-// If the scope lists any, adds `all-connections-tapped` to `waivers`, which stays sorted.
+// Adds `all-connections-tapped` to `waivers`, which stays sorted, if the scope lists any, or a tap
+// that operations may bypass.
 void waive_untapped(const experiment::ExploreScope& scope, std::vector<std::string>& waivers);
 
 }  // namespace roulette::chaos::explore

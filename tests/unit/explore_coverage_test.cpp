@@ -1163,6 +1163,9 @@ TEST_CASE("a tap without operations allows a pass only if it is listed and a pro
       "faults of operations that bypass the taps db: listed under `explore.procedure_taps`";
   CHECK(lists(claims.caveats().not_covered, caveat) == is_listed);
   CHECK(lists(planned.state.not_planned, caveat) == is_listed);
+  Sentences waivers;
+  waive_untapped(planned.scope, waivers);
+  CHECK(lists(waivers, "all-connections-tapped") == is_listed);
 }
 
 TEST_CASE("only a tap of the file can be listed as one for procedures") {
