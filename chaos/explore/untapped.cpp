@@ -44,8 +44,22 @@ std::vector<Cell> untapped_gaps(const experiment::Experiment& explored,
   return out;
 }
 
-void waive_untapped(const experiment::ExploreScope& scope, std::vector<std::string>& waivers) {
-  if (scope.untapped.empty() && scope.procedure_taps.empty()) return;
+std::vector<std::string> unwatched_servers(const experiment::Experiment& explored) {
+  const std::vector<experiment::PartPlan>& parts = explored.system->parts;
+  std::vector<std::string> out;
+  for (const experiment::TapPlan& tap : explored.system->taps) {
+    const auto part = std::ranges::find(parts, tap.beside, &experiment::PartPlan::name);
+    if (!tap.listen.empty() && part != parts.end() && part->target.own_network)
+      out.push_back("faults at direct connections of " + tap.beside + " to " + tap.to +
+                    ": remove `listen` from the tap " + tap.name + ", so that it gets them too");
+  }
+  return out;
+}
+
+void waive_untapped(const experiment::Experiment& explored, const experiment::ExploreScope& scope,
+                    std::vector<std::string>& waivers) {
+  if (scope.untapped.empty() && scope.procedure_taps.empty() && unwatched_servers(explored).empty())
+    return;
   record::note_once(waivers, kAllTappedWaiver);
   std::ranges::sort(waivers);
 }

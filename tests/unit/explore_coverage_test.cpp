@@ -356,14 +356,35 @@ TEST_CASE("a container's connection without a tap prevents a pass unless it is w
   write({{"event", "untapped"}, {"part", "api"}, {"port", 443}, {"server", "192.0.2.1"}});
   CHECK(gaps() == 1);
   Sentences waivers;
-  waive_untapped(scope, waivers);
+  waive_untapped(file, scope, waivers);
   CHECK(waivers == kNoSentences);
   scope.untapped = {"api:443"};
-  waive_untapped(scope, waivers);
+  waive_untapped(file, scope, waivers);
   CHECK(waivers == Sentences{"all-connections-tapped"});
   CHECK(gaps() == 0);
   write({{"event", "untapped"}, {"part", "api"}, {"port", 0}, {"problem", "no nft"}});
   CHECK(gaps() == 1);
+}
+
+TEST_CASE("a tap with an address of its own beside a container leaves its server unwatched") {
+  const Service local;
+  chaos::experiment::Experiment file = local.file;
+  auto system = std::make_shared<chaos::experiment::SystemPlan>(*file.system);
+  file.system = system;
+  const chaos::experiment::ExploreScope scope;
+  const auto waivers = [&] {
+    Sentences out;
+    waive_untapped(file, scope, out);
+    return out;
+  };
+  system->taps.front().beside = system->parts.front().name;
+  CHECK(waivers() == kNoSentences);  // on a host, no connection is watched
+  system->parts.front().target.own_network = true;
+  CHECK(waivers() == Sentences{"all-connections-tapped"});
+  REQUIRE(unwatched_servers(file).size() == 1);
+  CHECK_THAT(unwatched_servers(file).front(), Catch::Contains(system->taps.front().to));
+  system->taps.front().listen.clear();
+  CHECK(waivers() == kNoSentences);
 }
 
 TEST_CASE("cells that are cut from a plan that is too large prevent a pass") {
@@ -1164,7 +1185,7 @@ TEST_CASE("a tap without operations allows a pass only if it is listed and a pro
   CHECK(lists(claims.caveats().not_covered, caveat) == is_listed);
   CHECK(lists(planned.state.not_planned, caveat) == is_listed);
   Sentences waivers;
-  waive_untapped(planned.scope, waivers);
+  waive_untapped(service.file, planned.scope, waivers);
   CHECK(lists(waivers, "all-connections-tapped") == is_listed);
 }
 

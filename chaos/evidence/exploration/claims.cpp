@@ -189,6 +189,10 @@ Sentences Claims::check_cells() {
     }
   }
   caveats_.not_covered = required_.not_covered();
+  if (exploration_.version >= explore::kMeasuredVersion) {
+    for (const std::string& what : explore::unwatched_servers(explored_))
+      caveats_.not_covered.push_back(what);
+  }
   if (!later_kinds_.empty())
     caveats_.not_covered.push_back("faults of the kinds " + joined(later_kinds_, ", ") +
                                    ": version 1 of explore.json has none");
@@ -261,7 +265,7 @@ Sentences Claims::check_untested() const {
     out.emplace_back("`untested` is not what its runs leave out");
   Sentences waivers = waivers_;
   explore::waive_missing_restarts(exploration_, explore::lasting_parts(explored_), waivers);
-  explore::waive_untapped(scope_, waivers);
+  explore::waive_untapped(explored_, scope_, waivers);
   if (exploration_.waivers != waivers) out.emplace_back("`waivers` are not those of its runs");
   return out;
 }

@@ -363,7 +363,9 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
   if (const auto sentence =
           waive_missing_restarts(state_, lasting_parts(explored_), state_.waivers))
     state_.not_planned.push_back(*sentence);
-  waive_untapped(scope_, state_.waivers);
+  for (const std::string& sentence : unwatched_servers(explored_))
+    state_.not_planned.push_back(sentence);
+  waive_untapped(explored_, scope_, state_.waivers);
   state_.untested = workload_.untested;
   std::cerr << "\n"
             << diagram_text(state_.observation) << "\n"
