@@ -345,7 +345,8 @@ async function exploration(views, link) {
   const file = join(runs, "exploration-pass/explore.json");
   for (const view of views) {
     await view.page.goto(`${link.origin}/#/exploration/exploration-pass`);
-    await first_screen(view, "a finished exploration", ".result.good");
+    await first_screen(view, "a finished exploration", ".result.idle");
+    await view.page.locator(".result h2", {hasText: "Pass (stored)"}).waitFor();
     await look(view, "exploration", ".result", 1);
     await accessible(view, "an exploration");
     const text = await view.page.locator("main").innerText();
@@ -360,6 +361,9 @@ async function exploration(views, link) {
   }
   writeFileSync(file, JSON.stringify({...JSON.parse(readFileSync(file, "utf8")), ending: ""}));
   for (const view of views) {
+    await view.page.locator(".result h2", {hasText: /Running|Stopped/}).waitFor({
+      timeout: PATIENCE_MS
+    });
     const words = await first_screen(view, "an exploration before its end", ".result:not(.good)");
     check(`${view.size}: it suggests no pass`, !/pass|held/i.test(words), words);
     await look(view, "exploration-live", ".result", 1);

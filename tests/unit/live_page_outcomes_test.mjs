@@ -19,7 +19,7 @@ test("each end of a run has its word and its reason", () => {
   const stopped = {stopped: "the lever was engaged: customers call", reason: "interrupted: ..."};
   const twice = {violated: ["no-duplicate-payment"], reason: "no-duplicate-payment: a:1: b"};
   for (const [run, word, why] of [
-           [ended("pass"), "pass", ""], [{state: "live"}, "running", ""],
+           [ended("pass"), "pass (stored)", ""], [{state: "live"}, "running", ""],
            [ended("fail", twice), "fail", "no-duplicate-payment"],
            [ended("fail", {violated: ["a", "b", "c", "d"]}), "fail", "a, b and 2 more"],
            [ended("fail", {reason: "unasked exit: signer-1"}), "fail", "unasked exit: signer-1"],
@@ -48,6 +48,14 @@ test("only a run that passed is good", () => {
   for (const verdict of ["fail", "inconclusive", null, "constructor", "live"])
     assert.notEqual(outcomeOf(ended(verdict)).level, "good", verdict);
   assert.notEqual(outcomeOf({state: "broken", verdict: "pass"}).level, "good");
+});
+
+test("a pass that was only stored has another word, sign and colour than a checked one", () => {
+  const checked = outcomeOf(ended("pass", {checked: true}));
+  assert.deepEqual(checked, {level: "good", sign: "✓", word: "pass"});
+  for (const stored of [outcomeOf(ended("pass")), explorationOutcome(ended("pass"))]) {
+    for (const key of Object.keys(checked)) assert.notEqual(stored[key], checked[key]);
+  }
 });
 
 const FINISHED = {state: "finished", plan: {labels: {operations: "payments"}}};
@@ -111,7 +119,7 @@ test("a comparison shows what changed, and aligns runs at the start of their loa
   const a = ended("pass", {requested: 10, settled: 10, p99_ms_disturbed: 40, took_s: null});
   const b = {...a, verdict: "fail", reason: "lost", settled: 7, p99_ms_disturbed: 90, took_s: 5};
   assert.deepEqual(differences(a, b).filter((row) => row[3] !== ""), [
-    ["Result", "pass", "fail", "differs"], ["Reason", "–", "lost", "differs"],
+    ["Result", "pass (stored)", "fail", "differs"], ["Reason", "–", "lost", "differs"],
     ["Completed", "10", "7", "−3"], ["p99 with faults", "40 ms", "90 ms", "+50 ms"]
   ]);
   const points = (setup_s) => alignedPoints(
@@ -129,7 +137,8 @@ test("a long reason is cut between two words", () => {
 });
 
 test("runs are counted by how they ended, most first", () => {
-  assert.equal(tally([ended("fail"), ended("pass"), ended("pass")]), "3 runs: 2 pass, 1 fail");
+  assert.equal(
+      tally([ended("fail"), ended("pass"), ended("pass")]), "3 runs: 2 pass (stored), 1 fail");
 });
 
 test("a value that was not measured parts a line", () => {
@@ -142,16 +151,16 @@ test("a value that was not measured parts a line", () => {
 test("an exploration shows a violation at once, and a pass only when it has ended", () => {
   for (const [state, verdict, word] of [
            ["live", "fail", "fail"], ["live", "pass", "running"], ["broken", "pass", "stopped"],
-           ["finished", "pass", "pass"], ["finished", "inconclusive", "inconclusive"],
+           ["finished", "pass", "pass (stored)"], ["finished", "inconclusive", "inconclusive"],
            ["unreadable", undefined, "no verdict"]])
     assert.equal(explorationOutcome({state, verdict}).word, word);
 });
 
-test("the page of an exploration opens with the same word as that of a run", () => {
+test("the page of an exploration opens like that of a run, except for a stored pass", () => {
   const opening = (state, verdict) => openingOf(explorationOutcome({state, verdict}));
   assert.deepEqual(
       [opening("finished", "fail"), opening("finished", "pass"), opening("live", "pass")],
-      ["Failed", "Passed", "Running"]);
+      ["Failed", "Pass (stored)", "Running"]);
 });
 
 test("a step's time counts from the microsecond at which the load began, as in the report", () => {

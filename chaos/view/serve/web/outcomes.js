@@ -1,12 +1,14 @@
 // How a run ended and why: a word and a sign for lists, and a sentence for its own page.
 //
 // Invariant: functions of what the server lists of a run, without DOM, clock or network. A run
-// whose verdict is missing or cannot be read is never shown as one that passed.
+// whose verdict is missing or cannot be read is never shown as one that passed, and a pass that was
+// only stored never as one that was checked again.
 import {capital, number, plural, shortHashes} from "./moment.js";
 
 const OUTCOMES = {
   live: {level: "good", sign: "…", word: "running"},
   pass: {level: "good", sign: "✓", word: "pass"},
+  stored: {level: "idle", sign: "○", word: "pass (stored)"},
   fail: {level: "bad", sign: "✕", word: "fail"},
   stopped: {level: "care", sign: "■", word: "stopped"},
   inconclusive: {level: "care", sign: "?", word: "inconclusive"},
@@ -24,7 +26,12 @@ function kindOf(run) {
 }
 
 const nameOf = (run) => run.title || run.label;
-const outcomeOf = (run) => OUTCOMES[kindOf(run)];
+
+// Only a run's own page sets `checked`.
+function outcomeOf(run) {
+  const kind = kindOf(run);
+  return OUTCOMES[kind === "pass" && !run.checked ? "stored" : kind];
+}
 
 // Of an exploration. A violation counts at once; a pass counts only when the exploration has ended.
 function explorationOutcome({state, verdict}) {

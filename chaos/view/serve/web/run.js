@@ -218,7 +218,7 @@ class RunView {
     parts.answers.hidden = ended && !back;
     for (const tile of parts.tiles) this.answer(tile, answers[tile.name]);
     notify(parts.schedule, silent_ms > 3000 ? "" : scheduleSentence(run));
-    const outcome = {state: run.state, verdict: this.result};
+    const outcome = {state: run.state, verdict: this.result, checked: true};
     const sign = live ? SIGNS[answers.money.level] : outcomeOf(outcome).sign;
     // A hidden tab is not kept up to date, so its title gives no answer.
     document.title =
