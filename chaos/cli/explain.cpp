@@ -13,6 +13,7 @@
 #include "chaos/evidence/programme/run_timeline.h"
 #include "chaos/evidence/views.h"
 #include "chaos/explore/record/grid.h"
+#include "chaos/explore/record/stored_strength.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/judge/wording.h"
@@ -141,7 +142,7 @@ Result<int> explain_exploration(const fs::path& folder, bool as_json) {
   const Result<explore::Exploration> read = explore::read_exploration(folder);
   if (!read) return read.error();
   if (!as_json) {
-    std::cout << view::grid_text(*read, folder) << std::flush;
+    std::cout << view::grid_text(*read, folder, explore::stored_strength(folder)) << std::flush;
     if (read->findings.empty() || run_of(read->findings.front()).empty()) return kExitPass;
     std::cout << "\nThe run of finding 1:" << std::endl;
     const explore::ExplorationFinding& first = read->findings.front();

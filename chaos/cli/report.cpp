@@ -15,6 +15,7 @@
 #include "chaos/cli/report.h"
 #include "chaos/evidence/attached.h"
 #include "chaos/evidence/bundle_files.h"
+#include "chaos/explore/record/stored_strength.h"
 #include "chaos/view/exploration/views.h"
 #include "common/runtime/durable_file.h"
 
@@ -161,7 +162,9 @@ Status make_report(const std::string& run_dir, const std::string& page,
   if (explore::is_exploration(run_dir)) {
     const Result<explore::Exploration> exploration = explore::read_exploration(run_dir);
     if (!exploration) return exploration.error();
-    return runtime::write_file_durably(page, as_bytes(view::exploration_html(*exploration)), 0644);
+    const std::string text =
+        view::exploration_html(*exploration, explore::stored_strength(run_dir));
+    return runtime::write_file_durably(page, as_bytes(text), 0644);
   }
   if (const Result<fs::path> web = web_folder(web_dir); !web) return web.error();  // before judging
   const Result<std::string> model = report_model(run_dir);

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "chaos/base/text/junit_text.h"
+#include "chaos/record/cell_suites.h"
 
 namespace roulette::chaos::record {
 namespace {
@@ -51,8 +52,8 @@ std::size_t count_cells(std::span<const CellResult> cells, CellStatus status) {
   return static_cast<std::size_t>(std::ranges::count(cells, status, &CellResult::status));
 }
 
-std::string cells_junit(const std::string& title, std::span<const CellResult> cells,
-                        std::string (*name_of)(const CellResult&)) {
+std::vector<JunitSuite> cell_suites(std::span<const CellResult> cells,
+                                    std::string (*name_of)(const CellResult&)) {
   std::map<std::string, std::vector<JunitCase>> by_point;
   for (const CellResult& cell : cells)
     by_point[cell.point].push_back(
@@ -60,6 +61,12 @@ std::string cells_junit(const std::string& title, std::span<const CellResult> ce
   std::vector<JunitSuite> suites;
   suites.reserve(by_point.size());
   for (auto& [point, cases] : by_point) suites.push_back({point, std::move(cases)});
+  return suites;
+}
+
+std::string cells_junit(const std::string& title, std::span<const CellResult> cells,
+                        std::string (*name_of)(const CellResult&)) {
+  const std::vector<JunitSuite> suites = cell_suites(cells, name_of);
   return junit_text(title, suites);
 }
 

@@ -166,6 +166,16 @@ class Explorations(unittest.TestCase):
         self.assertEqual(self.forger("correct").signed("pass"),
                          (self.folder / "correct.tar").read_bytes(), "the forger changes nothing")
 
+    def test_the_folder_shows_the_strength_that_verify_derives(self):
+        folder = self.folder / "correct"
+        strength = (folder / "strength.txt").read_text().strip()
+        self.assertRegex(strength, "^hit 1 of 1 part .*SIGKILL.*SIGSTOP.*outage_ms 30000; build: ")
+        self.assertIn("strength: " + strength, self.expect(0, "verify", "correct.tar"))
+        self.assertIn("strength: " + strength,
+                      " ".join(self.expect(0, "explain", "correct").split()))
+        self.assertIn("strength: " + strength, (folder / "junit.xml").read_text())
+        self.assertIn("All runs together: hit 1 of 1 part", (folder / "report.html").read_text())
+
     def test_the_flags_apply(self):
         other = "SHA256:" + "0" * 64
         for flags, words in ((("--trust", other), "but the trusted key is"),

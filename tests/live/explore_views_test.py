@@ -154,6 +154,8 @@ class ExploreViews(unittest.TestCase):
             first = server.json("GET", path)["first_screen"]
             self.assertEqual([first[key] for key in ("result", "happened", "strength", "next")],
                              ["pass", *stored])
+            (folder / "strength.txt").write_text("hit 1 of 1 part\n")
+            self.assertIn("hit 1 of 1 part", server.json("GET", path)["first_screen"]["strength"])
             # Every cell has held and the closing run has passed, but the call has not ended.
             file.write_text(json.dumps({**json.loads(file.read_text()), "ending": ""}))
             for changed_s, result in ((2 ** 31 - 1, "running"), (1, "stopped")):

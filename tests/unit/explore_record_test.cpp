@@ -310,6 +310,20 @@ TEST_CASE("a failed run of an exploration is shown even if it has no finding") {
              Contains("A failure in <a href=\"#run-3\">"));
 }
 
+TEST_CASE("each view of an exploration shows the strength of its runs, if it is given one") {
+  namespace view = roulette::chaos::view;
+  Exploration exploration = all_cells_held();
+  exploration.waivers = {"all-connections-tapped"};
+  const std::string strength = "hit 1 of 2 parts <x>";
+  CHECK_THAT(view::grid_text(exploration, "out", strength), Contains("strength: " + strength));
+  CHECK_THAT(view::exploration_html(exploration, strength),
+             Contains("hit 1 of 2 parts &lt;x") && !Contains("<x"));
+  CHECK_THAT(view::exploration_junit(exploration, strength),
+             Contains(R"(<property name="coverage" value="strength: hit 1 of 2 parts &lt;x)") &&
+                 Contains("WAIVED: all-connections-tapped"));
+  CHECK_THAT(view::exploration_junit(exploration), !Contains("<properties>"));
+}
+
 TEST_CASE("text from a service stays text in every view of an exploration") {
   const std::string text = "<x a=\"`'\">&\x1b[2J\xff\xef\xbf\xbf\n";
   Exploration exploration = with_a_finding();

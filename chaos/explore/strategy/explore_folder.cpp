@@ -13,6 +13,7 @@
 #include "chaos/explore/closing.h"
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/exploration_id.h"
+#include "chaos/explore/record/stored_strength.h"
 #include "chaos/explore/search.h"
 #include "chaos/view/exploration/views.h"
 #include "common/base/utf8.h"
@@ -167,10 +168,11 @@ bool has_reproduction(const Exploration& exploration) {
 }
 
 Status ExploreFolder::save() const {
+  const std::string strength = stored_strength(path);
   const Status written =
       engine::write_files(path, {{kExplorationFile, exploration_json(exploration)},
-                                 {"junit.xml", view::exploration_junit(exploration)},
-                                 {"report.html", view::exploration_html(exploration)}});
+                                 {"junit.xml", view::exploration_junit(exploration, strength)},
+                                 {"report.html", view::exploration_html(exploration, strength)}});
   if (written) return {};
   return Error{ErrorKind::Preflight, written.error().message};
 }

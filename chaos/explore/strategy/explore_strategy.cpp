@@ -20,6 +20,7 @@
 #include "chaos/explore/follow_ups.h"
 #include "chaos/explore/observe/diagram.h"
 #include "chaos/explore/programs.h"
+#include "chaos/explore/record/stored_strength.h"
 #include "chaos/explore/run_costs.h"
 #include "chaos/explore/search.h"
 #include "chaos/explore/strategy/explore_copies.h"
@@ -30,6 +31,7 @@
 #include "chaos/explore/trial_file.h"
 #include "chaos/explore/untapped.h"
 #include "chaos/judge/run_journal.h"
+#include "chaos/judge/strength.h"
 #include "chaos/targets/agent/kept_agents.h"
 #include "chaos/view/exploration/views.h"
 #include "common/base/strings.h"
@@ -87,6 +89,9 @@ class ExploreStrategy final : public engine::Strategy {
   [[nodiscard]] bool ends_with_other_build(const std::string& run_dir);
   [[nodiscard]] Status plan(const std::string& run_dir);
   void add_untapped_gaps(const std::string& run_dir);
+  void add_strength(const judge::Verdict& verdict);
+  void add_earlier_strengths();
+  [[nodiscard]] Status save_strength() const;
   [[nodiscard]] Status write_reproduction(const std::string& run);
   void print_next_steps() const;
 
@@ -103,12 +108,41 @@ class ExploreStrategy final : public engine::Strategy {
   TrialsInFlight in_flight_{options_.copies};
   Trial trial_;  // that is being planned or recorded
   std::optional<ObservingScript> observer_;
+  std::optional<judge::Strength> strength_;  // of all runs with a verdict
+  std::string operation_;                    // as their verdicts call it
+  std::string why_no_strength_;
   bool has_run_ = false;  // in this call
   int errors_in_a_row_ = 0;
   bool approval_used_up_ = false;
 };
 
+void ExploreStrategy::add_strength(const judge::Verdict& verdict) {
+  strength_ = strength_ ? judge::combined(*strength_, verdict.strength) : verdict.strength;
+  operation_ = verdict.labels.operation;
+}
+
+// A verdict.json has only the number of its points, so the runs are judged again.
+void ExploreStrategy::add_earlier_strengths() {
+  for (const RunEntry& run : state_.runs) {
+    if (run.verdict == "error") continue;
+    const Result<judge::Verdict> verdict = judge::judge_folder(folder_.path / run.folder);
+    if (verdict)
+      add_strength(*verdict);
+    else
+      why_no_strength_ = run.folder + " cannot be judged again: " + verdict.error().message;
+  }
+}
+
+Status ExploreStrategy::save_strength() const {
+  if (!strength_) return {};
+  const std::string sentence = why_no_strength_.empty()
+                                   ? judge::strength_sentence(*strength_, operation_)
+                                   : "unknown, because " + why_no_strength_;
+  return engine::write_files(folder_.path, {{kStrengthFile, sentence + "\n"}});
+}
+
 Status ExploreStrategy::resume() {
+  add_earlier_strengths();
   search_.account_for_errors();
   state_.ending.clear();
   if (state_.findings.empty() && reopen_tagged_upgrades(*explored_.system, state_))
@@ -277,7 +311,9 @@ Status ExploreStrategy::record(const engine::RunResult& run) {
     take_error(run, run.end ? taken.error() : run.end.error());
   if (run.stopped && state_.ending.empty()) state_.ending = "it was stopped";
   if (state_.version >= kMeasuredVersion) state_.left_s = std::round(time_left_s());
-  return targets::both(taken, folder_.save());
+  if (run.end) add_strength(run.end->verdict);
+  const Status kept = targets::both(taken, save_strength());  // first, because the views show it
+  return targets::both(kept, folder_.save());
 }
 
 // It costs one run. An observing run that has begun cannot be made up for: it has no cell that
@@ -417,14 +453,15 @@ void ExploreStrategy::print_next_steps() const {
 Result<int> ExploreStrategy::conclude() {
   if (state_.ending.empty()) state_.ending = "it was stopped";  // between two runs
   if (const Status saved = folder_.save(); !saved) return saved.error();
+  const std::string strength = stored_strength(folder_.path);
   if (!options_.junit.empty()) {
-    const std::string xml = view::exploration_junit(state_);
+    const std::string xml = view::exploration_junit(state_, strength);
     if (const Status kept = runtime::write_file_durably(options_.junit, as_bytes(xml), 0644); !kept)
       return Error{ErrorKind::Preflight, "--junit: " + kept.error().message};
   }
   if (options_.json) std::cout << exploration_json(state_) << std::flush;
   std::ostream& screen = options_.json ? std::cerr : std::cout;
-  screen << "\n" << view::grid_text(state_, folder_.path) << std::flush;
+  screen << "\n" << view::grid_text(state_, folder_.path, strength) << std::flush;
   print_next_steps();
   leave_copies(options_, folder_);
   if (explored_.stack && can_be_continued(state_, options_)) explored_.stack->keep();

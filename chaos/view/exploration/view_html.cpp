@@ -269,7 +269,8 @@ std::string gaps_section(const explore::Exploration& exploration) {
 
 }  // namespace
 
-html::FirstScreen exploration_first_screen(const explore::Exploration& exploration) {
+html::FirstScreen exploration_first_screen(const explore::Exploration& exploration,
+                                           const std::string& strength) {
   const std::string word = judge::verdict_name(explore::verdict_of(exploration));
   const std::vector<record::CellResult> cells = explore::results_of(exploration);
   std::vector<std::string> counts;
@@ -280,14 +281,16 @@ html::FirstScreen exploration_first_screen(const explore::Exploration& explorati
   const std::string planned =
       "The plan has " + counted(cells.size(), "cell") +
       ", each one fault at one step of an operation: " + joined(counts, ", ") + ". ";
+  const std::string tested =
+      strength.empty() ? "" : "All runs together: " + explore::as_sentence(strength) + " ";
   return {.tone = html::tone_of(word),
           .result = word,
           .happened = html::with_amounts_in_btc(what_happened(exploration)),
-          .strength = (cells.empty() ? "" : planned) + explore::effort_of(exploration),
+          .strength = (cells.empty() ? "" : planned) + tested + explore::effort_of(exploration),
           .next = next_step(exploration)};
 }
 
-std::string exploration_html(const explore::Exploration& exploration) {
+std::string exploration_html(const explore::Exploration& exploration, const std::string& strength) {
   const bool has_finding = !exploration.findings.empty();
   return html::page_text(
       {.kind = "exploration",
@@ -295,7 +298,7 @@ std::string exploration_html(const explore::Exploration& exploration) {
        .note_html = "Exploration " + code(exploration.id) + ", seed " +
                     std::to_string(exploration.seed) + ", of the experiment with SHA-256 " +
                     code(exploration.experiment_sha256) + ".",
-       .first = exploration_first_screen(exploration),
+       .first = exploration_first_screen(exploration, strength),
        .sections = {{"findings", "Findings", findings_section(exploration), false},
                     {"operation", "One operation", operation_section(exploration), !has_finding},
                     {"grid", "What was tried",

@@ -1,5 +1,6 @@
 // An exploration as JUnit XML. See views.h.
 #include "chaos/explore/record/grid.h"
+#include "chaos/record/cell_suites.h"
 #include "chaos/view/exploration/views.h"
 #include "common/base/strings.h"
 
@@ -9,9 +10,11 @@ namespace {
 using record::CellResult;
 using record::CellStatus;
 
+constexpr char kSummarySuite[] = "(exploration)";
+
 CellResult summary_case(const std::string& name, CellStatus status, const std::string& message) {
   CellResult out;
-  out.point = "(exploration)";
+  out.point = kSummarySuite;
   out.id = name;
   out.status = status;
   out.reason = message;
@@ -48,7 +51,8 @@ CellResult finding_case(const explore::Exploration& exploration, std::size_t ind
 
 }  // namespace
 
-std::string exploration_junit(const explore::Exploration& exploration) {
+std::string exploration_junit(const explore::Exploration& exploration,
+                              const std::string& strength) {
   std::vector<CellResult> cases{verdict_case(exploration)};
   for (std::size_t i = 0; i < exploration.findings.size(); ++i)
     cases.push_back(finding_case(exploration, i));
@@ -58,8 +62,15 @@ std::string exploration_junit(const explore::Exploration& exploration) {
                  (one.reason.empty() ? explore::meaning_of(one.status) : one.reason) + " (" +
                  cell.sentence + ")";
   }
-  return cells_junit("roulette explore: " + exploration.title, cases,
-                     [](const CellResult& one) { return one.id; });
+  std::vector<JunitSuite> suites =
+      record::cell_suites(cases, [](const CellResult& one) { return one.id; });
+  for (JunitSuite& suite : suites) {
+    if (suite.name != kSummarySuite || strength.empty()) continue;
+    // A case that passed has no message, so the waivers would be missing.
+    suite.properties.emplace_back("summary", explore::summary_of(exploration));
+    suite.properties.emplace_back("coverage", "strength: " + strength);
+  }
+  return junit_text("roulette explore: " + exploration.title, suites);
 }
 
 }  // namespace roulette::chaos::view

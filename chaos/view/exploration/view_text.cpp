@@ -26,7 +26,7 @@ class TextPage {
   TextPage(const explore::Exploration& exploration, std::filesystem::path folder, std::size_t width)
       : exploration_(exploration), folder_(std::move(folder)), width_(width) {}
 
-  std::string text() && {
+  std::string text(const std::string& strength) && {
     if (!exploration_.cells.empty()) grid();
     open_cells();
     titled_list("Not covered", explore::not_covered(exploration_));
@@ -37,6 +37,7 @@ class TextPage {
       command("Timeline:  roulette explain ", run.folder);
       out_ += "\n";
     }
+    if (!strength.empty()) paragraph("strength: ", strength);
     verdict();
     return std::move(out_);
   }
@@ -178,8 +179,8 @@ class TextPage {
 }  // namespace
 
 std::string grid_text(const explore::Exploration& exploration, const std::filesystem::path& folder,
-                      std::size_t width) {
-  return TextPage(exploration, folder, width).text();
+                      const std::string& strength, std::size_t width) {
+  return TextPage(exploration, folder, width).text(strength);
 }
 
 }  // namespace roulette::chaos::view

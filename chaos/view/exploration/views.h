@@ -1,7 +1,8 @@
 // An exploration for people and for CI: text for a terminal, JUnit XML, and one HTML page.
 //
-// Invariant: each view follows from explore.json alone, and text from a user's file or service is
-// escaped. The JUnit XML has a failure or an error unless the verdict is `pass`.
+// Invariant: each view follows from explore.json and `strength` alone, and text from a user's file
+// or service is escaped. The JUnit XML has a failure or an error unless the verdict is `pass`.
+// `strength` is the sentence of explore::stored_strength(). The views of a bundle have none.
 #pragma once
 
 #include <cstddef>
@@ -19,15 +20,19 @@ inline constexpr std::size_t kTextColumns = 80;
 // printed commands should name it. Sentences are wrapped at `width`; commands are not.
 [[nodiscard]] std::string grid_text(const explore::Exploration& exploration,
                                     const std::filesystem::path& folder,
+                                    const std::string& strength = "",
                                     std::size_t width = kTextColumns);
 
 // A test case for each cell, each finding and the verdict.
-[[nodiscard]] std::string exploration_junit(const explore::Exploration& exploration);
+[[nodiscard]] std::string exploration_junit(const explore::Exploration& exploration,
+                                            const std::string& strength = "");
 
 // What its report and the live page say first.
-[[nodiscard]] html::FirstScreen exploration_first_screen(const explore::Exploration& exploration);
+[[nodiscard]] html::FirstScreen exploration_first_screen(const explore::Exploration& exploration,
+                                                         const std::string& strength = "");
 
 // Complete without scripts or a network. Paths in it are relative to the exploration's folder.
-[[nodiscard]] std::string exploration_html(const explore::Exploration& exploration);
+[[nodiscard]] std::string exploration_html(const explore::Exploration& exploration,
+                                           const std::string& strength = "");
 
 }  // namespace roulette::chaos::view

@@ -2,6 +2,7 @@
 #include <fstream>
 
 #include "chaos/base/text/shallow_json.h"
+#include "chaos/explore/record/stored_strength.h"
 #include "chaos/view/exploration/views.h"
 #include "chaos/view/serve/answers.h"
 #include "chaos/view/serve/console.h"
@@ -161,7 +162,7 @@ void Console::operate_on_exploration(const Found& found, const HttpResponder& re
     return respond(problem(409, "exploration-unreadable", "The exploration cannot be read",
                            listed->record.error().message));
   HttpResponse report = attachment(found.argument + ".html", kHtmlType);
-  report.body = exploration_html(*listed->record);
+  report.body = exploration_html(*listed->record, explore::stored_strength(listed->folder));
   respond(guarded(std::move(report)));
 }
 

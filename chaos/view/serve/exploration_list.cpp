@@ -9,6 +9,7 @@
 
 #include "chaos/base/text/shell_word.h"
 #include "chaos/explore/record/grid.h"
+#include "chaos/explore/record/stored_strength.h"
 #include "chaos/view/exploration/views.h"
 #include "chaos/view/serve/first_screens.h"
 #include "chaos/view/serve/limits.h"
@@ -146,9 +147,10 @@ Json exploration_page(const ListedExploration& listed) {
   const Exploration& exploration = *listed.record;
   const explore::Grid grid = grid_of(exploration);
   const bool is_live = string_member(out, "state") == "live";
-  out["first_screen"] =
-      first_screen_json(exploration.ending.empty() ? open_exploration_screen(exploration, is_live)
-                                                   : exploration_first_screen(exploration));
+  const std::string strength = explore::stored_strength(listed.folder);
+  out["first_screen"] = first_screen_json(exploration.ending.empty()
+                                              ? open_exploration_screen(exploration, is_live)
+                                              : exploration_first_screen(exploration, strength));
   out["findings"] = findings_json(exploration, listed.folder);
   out["columns"] = grid.columns;
   out["rows"] = rows_json(grid.rows);
