@@ -67,6 +67,16 @@ class JUnit(unittest.TestCase):
                                      len([case for case in cases if case.find(tag) is not None]))
         self.assertLessEqual({"failure", "skipped"}, outcomes, "what is shown here shows little")
 
+    def test_a_run_states_its_strength(self):
+        suites = xml.fromstring(self.of_bundle(self.folder / "system.tar").encode())
+        values = [one.get("value")
+                  for one in suites.findall("testsuite[@name='verdict']/properties/property")]
+        strength, = [value for value in values if value.startswith("strength: ")]
+        for words in ("hit 1 of 1 part shown to take part in a payment, at 1 of 1 point;",
+                      "faults: 1 SIGKILL;", "not tried: power-loss,",
+                      "system.payment.paid_within_s 5", "build: not identified"):
+            self.assertIn(words, strength)
+
     def test_each_rule_bites(self):
         whole = self.files["fail"]
         case = whole[whole.index("<testcase"):whole.index("/>", whole.index("<testcase"))]
