@@ -322,7 +322,7 @@ std::optional<Claim> recovery_claim(const RequestRecords& records) {
   for (const FaultRecord& fault : records.faults) {
     if (fault.fired) fault_us = std::min(fault_us, fault.sent_us);
   }
-  Attempts before, after;
+  Attempts before, after, last;
   for (const KeyedOperation& one : keyed_operations(records)) {
     const RecordedRequest& first = *one.first;
     if (!first.of_load) continue;
@@ -330,19 +330,20 @@ std::optional<Claim> recovery_claim(const RequestRecords& records) {
     if (first.answered_us < fault_us && (before.all > 0 || one.at_first_attempt))
       before.add(!one.at_first_attempt);
     const std::span<const Interval> later = ending_from(times, first.invoked_us);
-    if (!later.empty() && later.front().from <= first.invoked_us &&
-        had_time_until(records, first, later.front().to))
-      after.add(!one.at_first_attempt);
+    if (later.empty() || later.front().from > first.invoked_us ||
+        !had_time_until(records, first, later.front().to))
+      continue;
+    after.add(!one.at_first_attempt);
+    if (later.size() == 1) last.add(!one.at_first_attempt);
   }
-  const bool is_sample = std::cmp_greater_equal(after.all, kLeastSample);
-  if (is_sample ? falls_short(before, after) : after.failed > 0) {
+  if (may_fall_short(before, after) || may_not_have_recovered(before, last)) {
     return Claim::open(kId,
                        Finding("fewer-successes-after-recovery", {{"failed", after.failed},
                                                                   {"of", after.all},
                                                                   {"failed_before", before.failed},
                                                                   {"of_before", before.all}}));
   }
-  if (is_sample) return Claim::shown(kId, after.all);
+  if (std::cmp_greater_equal(last.all, kLeastSample)) return Claim::shown(kId, after.all);
   return Claim::waived(kId, "workload.duration_s", Finding("few-requests-after-recovery"));
 }
 

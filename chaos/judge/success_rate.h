@@ -12,6 +12,7 @@ namespace roulette::chaos::judge {
 
 inline constexpr std::int64_t kLeastSample = 5;      // fewer operations say nothing of a share
 inline constexpr std::uint64_t kLeastShortfall = 3;  // fewer failures are no rate
+inline constexpr std::uint64_t kAttemptsPerStrayFailure = 10;
 inline constexpr double kToleratedShare = 0.01, kStandardErrors = 3;
 // For so long after a recovery, a workload without an objective for outages may fail requests.
 inline constexpr std::int64_t kRecoveryGraceUs = 5'000'000;
@@ -48,14 +49,31 @@ struct Attempts {
 };
 
 // Two proportions, with the variance that the earlier one gives.
-[[nodiscard]] inline bool falls_short(const Attempts& before, const Attempts& after,
-                                      double tolerated = kToleratedShare) {
+[[nodiscard]] inline bool fails_more_often(const Attempts& before, const Attempts& after,
+                                           double tolerated) {
   const auto earlier = static_cast<double>(std::max<std::uint64_t>(1, before.all));
   const auto later = static_cast<double>(after.all);
   const double share = static_cast<double>(before.failed) / earlier;
   const double error = std::sqrt(later * share * (1 - share) * (1 + later / earlier));
-  return after.failed >= kLeastShortfall &&
-         static_cast<double>(after.failed) > later * (share + tolerated) + kStandardErrors * error;
+  return static_cast<double>(after.failed) > later * (share + tolerated) + kStandardErrors * error;
+}
+
+[[nodiscard]] inline bool falls_short(const Attempts& before, const Attempts& after,
+                                      double tolerated = kToleratedShare) {
+  return after.failed >= kLeastShortfall && fails_more_often(before, after, tolerated);
+}
+
+// Also with too few failures for a rate, unless enough attempts show that they are rare.
+[[nodiscard]] inline bool may_fall_short(const Attempts& before, const Attempts& after) {
+  const bool are_stray =
+      after.failed < kLeastShortfall && after.failed * kAttemptsPerStrayFailure <= after.all;
+  return !are_stray && fails_more_often(before, after, kToleratedShare);
+}
+
+// `last` are the attempts since the last recovery, which earlier successes must not outweigh. If
+// they are no sample, a few failures before the first fault could excuse any number of them.
+[[nodiscard]] inline bool may_not_have_recovered(const Attempts& before, const Attempts& last) {
+  return std::cmp_less(last.all, kLeastSample) ? last.failed > 0 : may_fall_short(before, last);
 }
 
 }  // namespace roulette::chaos::judge

@@ -57,6 +57,9 @@ TEST_CASE("a few requests after a recovery do not show that a plug-in's service 
   CHECK(test::has_finding(recovery_with(12'600, never).waivers, {"few-requests-after-recovery"}));
   CHECK(test::has_finding(recovery_with(12'600, once).doubts,
                           {"fewer-successes-after-recovery", {{"failed", 1}, {"of", 3}}}));
+  const auto once_later = [](std::int64_t ms) { return ms == 12'800; };
+  CHECK(test::has_finding(recovery_with(13'000, once_later).doubts,
+                          {"fewer-successes-after-recovery", {{"failed", 1}, {"of", 5}}}));
 }
 
 TEST_CASE("skipped turns leave a doubt, unless they waited during an outage") {

@@ -57,12 +57,11 @@ TEST_CASE("after a sequence, a signer that fails is watched for longer than its 
   CHECK(requests_watched(seconds(10), [](int) { return true; }) == 4);
 }
 
-TEST_CASE("after a sequence, a burst of retries is no sample for an objective") {
-  const bool needs_sample = GENERATE(false, true);
-  RecoveryWatch watch(kRoundsLimit, needs_sample);
+TEST_CASE("after a sequence, a burst of retries is no sample") {
+  RecoveryWatch watch(kRoundsLimit);
   watch.note_change(kChangeAt);
   for (int i = 0; i < 16; ++i) watch.note_ended(kChangeAt + milliseconds(10), true);
-  CHECK(watch.needs_requests(kChangeAt + seconds(1)) == needs_sample);
+  CHECK(watch.needs_requests(kChangeAt + seconds(1)));
   for (int i = 0; i < 8; ++i) watch.note_ended(kChangeAt + seconds(2), true);
   CHECK_FALSE(watch.needs_requests(kChangeAt + seconds(3)));
 }

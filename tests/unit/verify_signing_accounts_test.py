@@ -340,6 +340,33 @@ class Recovery(Accounts):
         run.stalls = [("cpu", 5000, 11000)]
         self.is_open(run, "success-unclear")
 
+    def test_a_few_failures_are_tolerated_only_among_many_attempts(self):
+        """After a kill at 8500, 4 first attempts count. After one at 3000, 25 do."""
+        run = SigningRun([fault("m1", 8500)])
+        self.passes(run)
+        self.assertEqual(self.state("service-recovers"), "shown")
+        retry(run, run.between(10_500)[0], ERROR_500)
+        self.is_open(run, "fewer-signatures-after-recovery")
+        run = killed()
+        for request in run.between(10_500):
+            retry(run, request, ERROR_500)
+        self.passes(run)
+
+    def test_neither_an_earlier_recovery_nor_an_earlier_failure_excuses_the_last_ones(self):
+        for earlier in ([fault("m2", 2000)], []):
+            run = SigningRun([*earlier, fault("m1", 8500)])
+            for request in [] if earlier else run.between(2000, 8000)[::3]:
+                retry(run, request, ERROR_500)
+            self.passes(run)
+            retry(run, run.between(10_500)[0], ERROR_500)
+            self.is_open(run, "fewer-signatures-after-recovery")
+
+    def test_fewer_attempts_than_members_do_not_show_a_recovery(self):
+        for earlier in ([fault("m2", 2000)], []):
+            self.passes(SigningRun([*earlier, fault("m1", 9500)]))
+            self.assertEqual(self.state("service-recovers"), "waived")
+            self.assertIn("few-requests-after-recovery", self.limits)
+
     def test_only_a_miss_beyond_chance_violates_the_objective(self):
         """25 first attempts count."""
         run = killed(success_percent=95)

@@ -14,7 +14,7 @@ constexpr Duration kWaitForSlowLoad = seconds(30);
 }  // namespace
 
 void RecoveryWatch::note_change(Instant now) {
-  *this = RecoveryWatch(outage_limit_, needs_sample_);
+  *this = RecoveryWatch(outage_limit_);
   changed_ = now;
 }
 
@@ -30,9 +30,8 @@ void RecoveryWatch::note_ended(Instant sent, bool succeeded) {
 
 // The retries of the outage may all come at its beginning.
 bool RecoveryWatch::lacks_sample(Duration watched) const {
-  return needs_sample_ && std::ranges::any_of(latest_, [&](Duration after) {
-           return after * 2 < watched && after < outage_limit_;
-         });
+  return std::ranges::any_of(
+      latest_, [&](Duration after) { return after * 2 < watched && after < outage_limit_; });
 }
 
 bool RecoveryWatch::needs_requests(Instant now) const {

@@ -2,8 +2,8 @@
 //
 // The faults of a sequence follow each other within `outage_limit`, in which a system may fail. So
 // only this time shows one that goes on failing a part of its requests. Invariant: it ends early
-// only if the time that the judge then counts for `service-recovers`, the later half, has no
-// failure. Has no clock: the caller passes the time.
+// only if the time that the judge then counts for `service-recovers`, the later half, has several
+// requests and no failure. Has no clock: the caller passes the time.
 #pragma once
 
 #include <cstdint>
@@ -16,9 +16,7 @@ namespace roulette::chaos::workload {
 
 class RecoveryWatch {
  public:
-  // `needs_sample`: the judge wants a least number of requests in that half.
-  explicit RecoveryWatch(Duration outage_limit, bool needs_sample = false)
-      : outage_limit_(outage_limit), needs_sample_(needs_sample) {}
+  explicit RecoveryWatch(Duration outage_limit) : outage_limit_(outage_limit) {}
 
   // A fault has been injected, or is over.
   void note_change(Instant now);
@@ -29,7 +27,6 @@ class RecoveryWatch {
   [[nodiscard]] bool lacks_sample(Duration watched) const;
 
   Duration outage_limit_;
-  bool needs_sample_;
   Instant changed_{};
   // Of the requests that were sent since then and have ended:
   std::uint64_t ended_ = 0, ended_after_limit_ = 0;

@@ -30,7 +30,7 @@ RequestWorkload::RequestWorkload(const WorkloadContext& context)
       seed_(context.experiment.seed ^ std::hash<std::string>()(run_dir_)),
       endpoints_(experiment::endpoint_names(system_.plan().workload->client_plan())),
       taps_created_(taps_.create(run_dir_, record::kTapsRecord)),
-      recovery_(microseconds(judge::kRecoveryGraceUs), /*needs_sample=*/true) {
+      recovery_(microseconds(judge::kRecoveryGraceUs)) {
   system_.observe(*this);
 }
 

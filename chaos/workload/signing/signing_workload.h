@@ -119,8 +119,7 @@ class SigningWorkload : public Workload, private Client {
   HeartbeatPace pace_{milliseconds(setup_.plan.objectives.outage_ms)};
   EndpointRounds rounds_{experiment::endpoint_names(setup_.plan.client).size(),
                          milliseconds(setup_.plan.objectives.outage_ms)};
-  RecoveryWatch recovery_{milliseconds(setup_.plan.objectives.outage_ms),
-                          setup_.plan.objectives.success_percent.has_value()};
+  RecoveryWatch recovery_{milliseconds(setup_.plan.objectives.outage_ms)};
   std::optional<SeriesMemory> series_;
   std::uint32_t survivors_ = 0;     // members that were up after the last kill that took a quorum
   bool awaits_restart_ = false;     // of that quorum, if there are survivors

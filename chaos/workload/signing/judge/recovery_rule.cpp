@@ -17,6 +17,7 @@ namespace {
 
 using judge::Attempts;
 using judge::falls_short;
+using judge::may_fall_short;
 
 // Requests that are sent so close together arrive in any order. Others seldom do.
 constexpr std::int64_t kSentTogetherUs = 50'000;
@@ -36,15 +37,17 @@ class RecoveryCheck {
     check_retries();
     if (const auto percent = history_.plan().objectives.success_percent)
       compare_with_objective(*percent, true);
-    else if (falls_short(before_, watched_))
+    else if (signs_less())
       doubt_recovery(judged_, with_outcomes({"fewer-signatures-after-recovery",
                                              {{"failed", watched_.failed},
                                               {"of", watched_.all},
                                               {"failed_before", before_.failed},
                                               {"of_before", before_.all}}}));
-    else if (history_.series.compared > 0 && falls_short(of_standbys(), watched_))
+    else if (history_.series.compared > 0 && may_fall_short(of_standbys(), watched_))
       doubt_recovery(judged_, with_outcomes({"signatures-fail-in-series",
                                              {{"failed", watched_.failed}, {"of", watched_.all}}}));
+    else
+      waive_short_watch(times.back().is_last ? last_ : watched_);
   }
 
  private:
@@ -74,11 +77,22 @@ class RecoveryCheck {
                               {"of_before", in_order_before_.all}}});
   }
 
+  [[nodiscard]] bool signs_less() const {
+    return may_fall_short(before_, watched_) || judge::may_not_have_recovered(before_, last_);
+  }
+
+  // One URL may lead to each member in turn. A sequence goes on until it has enough requests.
+  void waive_short_watch(const Attempts& counted) {
+    if (history_.experiment.sequence || counted.all >= history_.plan().quorum.parts.size()) return;
+    judged_.out.state(judge::Claim::waived(kRecoveryClaim, "workload.duration_s",
+                                           judge::Finding("few-requests-after-recovery")));
+  }
+
   // Where first attempts fall short, their own rule says so.
   void check_retries() {
     const auto percent = history_.plan().objectives.success_percent;
     const Attempts before = before_.with(retries_before_), after = promised_.with(retries_);
-    const bool is_said = percent ? !promised_.reaches(*percent) : falls_short(before_, watched_);
+    const bool is_said = percent ? !promised_.reaches(*percent) : signs_less();
     if (is_said || retries_.failed < judge::kLeastShortfall || !falls_short(before, after) ||
         (percent && after.reaches(*percent)))
       return;
@@ -145,6 +159,7 @@ class RecoveryCheck {
       endpoints_[request.coordinator.str()].after.add(!request.valid);
       if (went_to_standby(request, quiet.time)) continue;
       promised_.add(!request.valid);
+      if (quiet.is_last && !may_be_standby(request)) last_.add(!request.valid);
       if (request.invoked_us - quiet.time.from <= limit_us_ || may_be_standby(request)) continue;
       settled_.add(!request.valid &&
                    judged_.tool_time.doubtful_us({request.invoked_us, request.answered_us}) == 0);
@@ -231,6 +246,7 @@ class RecoveryCheck {
   Attempts retries_before_, retries_;
   Attempts in_order_before_, in_order_;  // here, `failed` are those that count as overtaken
   Attempts promised_;  // what `success_percent` applies to: `watched_` without the standbys
+  Attempts last_;      // since the last recovery, also without the standbys
   Attempts settled_;   // later than `outage_ms`; a failure during a stall counts as a success
 };
 
