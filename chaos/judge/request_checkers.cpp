@@ -336,10 +336,12 @@ std::optional<Claim> recovery_claim(const RequestRecords& records) {
     after.add(!one.at_first_attempt);
     if (later.size() == 1) last.add(!one.at_first_attempt);
   }
-  if (may_fall_short(before, after) || may_not_have_recovered(before, last)) {
+  const bool all_fall_short = may_fall_short(before, after);
+  if (all_fall_short || may_not_have_recovered(before, last)) {
+    const Attempts& counted = all_fall_short ? after : last;
     return Claim::open(kId,
-                       Finding("fewer-successes-after-recovery", {{"failed", after.failed},
-                                                                  {"of", after.all},
+                       Finding("fewer-successes-after-recovery", {{"failed", counted.failed},
+                                                                  {"of", counted.all},
                                                                   {"failed_before", before.failed},
                                                                   {"of_before", before.all}}));
   }

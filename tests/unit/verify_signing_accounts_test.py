@@ -361,6 +361,30 @@ class Recovery(Accounts):
             retry(run, run.between(10_500)[0], ERROR_500)
             self.is_open(run, "fewer-signatures-after-recovery")
 
+    def test_the_objective_also_holds_for_the_last_recovery_alone(self):
+        run = SigningRun([fault("m2", 2000), fault("m1", 8500)], success_percent=85)
+        self.passes(run)
+        for request in run.between(10_500):
+            retry(run, request, ERROR_500)
+        self.is_open(run, "success-unclear")
+
+    def test_the_errors_of_a_standby_do_not_excuse_those_of_the_leader(self):
+        run = failover()
+        self.passes(run)
+        for request in [one for one in run.between(5000) if one["at"] % 250 == 50
+                        and one["endpoint"] == 1][::3]:
+            retry(run, request, ERROR_500)
+        self.is_open(run, "fewer-signatures-after-recovery")
+
+    def test_a_leader_may_take_the_lead_back_late(self):
+        run = killed(members=2, threshold=1)
+        run.ports = [FIRST_PORT, FIRST_PORT + 1]
+        for number, request in enumerate(list(run.requests)):
+            request["endpoint"] = number % 2
+            if request["endpoint"] != (3000 <= request["at"] < 7000):
+                retry(run, request, "error")
+        self.passes(run)
+
     def test_fewer_attempts_than_members_do_not_show_a_recovery(self):
         for earlier in ([fault("m2", 2000)], []):
             self.passes(SigningRun([*earlier, fault("m1", 9500)]))

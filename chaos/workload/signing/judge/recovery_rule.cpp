@@ -18,6 +18,7 @@ namespace {
 using judge::Attempts;
 using judge::falls_short;
 using judge::may_fall_short;
+using judge::may_not_have_recovered;
 
 // Requests that are sent so close together arrive in any order. Others seldom do.
 constexpr std::int64_t kSentTogetherUs = 50'000;
@@ -37,17 +38,8 @@ class RecoveryCheck {
     check_retries();
     if (const auto percent = history_.plan().objectives.success_percent)
       compare_with_objective(*percent, true);
-    else if (signs_less())
-      doubt_recovery(judged_, with_outcomes({"fewer-signatures-after-recovery",
-                                             {{"failed", watched_.failed},
-                                              {"of", watched_.all},
-                                              {"failed_before", before_.failed},
-                                              {"of_before", before_.all}}}));
-    else if (history_.series.compared > 0 && may_fall_short(of_standbys(), watched_))
-      doubt_recovery(judged_, with_outcomes({"signatures-fail-in-series",
-                                             {{"failed", watched_.failed}, {"of", watched_.all}}}));
     else
-      waive_short_watch(times.back().is_last ? last_ : watched_);
+      compare_with_baseline();
   }
 
  private:
@@ -77,22 +69,37 @@ class RecoveryCheck {
                               {"of_before", in_order_before_.all}}});
   }
 
-  [[nodiscard]] bool signs_less() const {
-    return may_fall_short(before_, watched_) || judge::may_not_have_recovered(before_, last_);
+  // Returns whether it has left the claim open.
+  bool doubt_if(bool is_short, const Attempts& before, const Attempts& after) {
+    if (!is_short) return false;
+    doubt_recovery(judged_, with_outcomes({"fewer-signatures-after-recovery",
+                                           {{"failed", after.failed},
+                                            {"of", after.all},
+                                            {"failed_before", before.failed},
+                                            {"of_before", before.all}}}));
+    return true;
   }
 
-  // One URL may lead to each member in turn. A sequence goes on until it has enough requests.
-  void waive_short_watch(const Attempts& counted) {
-    if (history_.experiment.sequence || counted.all >= history_.plan().quorum.parts.size()) return;
-    judged_.out.state(judge::Claim::waived(kRecoveryClaim, "workload.duration_s",
-                                           judge::Finding("few-requests-after-recovery")));
+  void compare_with_baseline() {
+    const Attempts served = of_served();
+    if (doubt_if(may_fall_short(before_, watched_), before_, watched_) ||
+        doubt_if(may_not_have_recovered(served, last_), served, last_))
+      return;
+    if (history_.series.compared > 0 &&
+        (may_fall_short(of_standbys(), watched_) || may_not_have_recovered({}, last_)))
+      doubt_recovery(judged_, with_outcomes({"signatures-fail-in-series",
+                                             {{"failed", watched_.failed}, {"of", watched_.all}}}));
+    // One URL may lead to each member in turn. A sequence waits for its requests.
+    else if (!history_.experiment.sequence && last_.all < history_.plan().quorum.parts.size())
+      judged_.out.state(judge::Claim::waived(kRecoveryClaim, "workload.duration_s",
+                                             judge::Finding("few-requests-after-recovery")));
   }
 
   // Where first attempts fall short, their own rule says so.
   void check_retries() {
     const auto percent = history_.plan().objectives.success_percent;
     const Attempts before = before_.with(retries_before_), after = promised_.with(retries_);
-    const bool is_said = percent ? !promised_.reaches(*percent) : signs_less();
+    const bool is_said = percent ? !promised_.reaches(*percent) : may_fall_short(before_, watched_);
     if (is_said || retries_.failed < judge::kLeastShortfall || !falls_short(before, after) ||
         (percent && after.reaches(*percent)))
       return;
@@ -126,11 +133,27 @@ class RecoveryCheck {
            std::ranges::any_of(endpoints_, answered_so);
   }
 
+  // Likewise, but it leads before or after this request.
+  [[nodiscard]] bool was_standby_then(const SignRequest& request,
+                                      const judge::Interval& time) const {
+    return went_to_standby(request, {time.from, request.invoked_us}) ||
+           went_to_standby(request, {request.invoked_us, time.to});
+  }
+
   // Its URL never signs, and answers as it did before the first fault. No recovery is to blame.
   [[nodiscard]] bool may_be_standby(const SignRequest& request) const {
     const auto known = endpoints_.find(request.coordinator.str());
     return known != endpoints_.end() && known->second.statuses.contains(request.status) &&
            !history_.signed_us.contains(known->first);
+  }
+
+  // The baseline without the standbys.
+  [[nodiscard]] Attempts of_served() const {
+    Attempts out;
+    for (const auto& [name, endpoint] : endpoints_) {
+      if (endpoint.served) out = out.with(endpoint.before);
+    }
+    return out;
   }
 
   // The restarts of earlier runs may have spoilt the baseline. Then only these failures are usual.
@@ -150,6 +173,7 @@ class RecoveryCheck {
     const std::int64_t from_us =
         std::max(quiet.time.from + (quiet.is_last ? std::min(limit_us_, half_us) : limit_us_),
                  history_.next_signature_us(quiet.time.from).value_or(judge::kForever));
+    last_ = {};
     for (const SignRequest& request : history_.sent_in({from_us, quiet.time.to})) {
       count_order(request, quiet.time.to, in_order_);
       if (first_.is_plain_retry(request, quiet.time.to) && !went_to_standby(request, quiet.time))
@@ -159,7 +183,8 @@ class RecoveryCheck {
       endpoints_[request.coordinator.str()].after.add(!request.valid);
       if (went_to_standby(request, quiet.time)) continue;
       promised_.add(!request.valid);
-      if (quiet.is_last && !may_be_standby(request)) last_.add(!request.valid);
+      if (!may_be_standby(request) && !was_standby_then(request, quiet.time))
+        last_.add(!request.valid);
       if (request.invoked_us - quiet.time.from <= limit_us_ || may_be_standby(request)) continue;
       settled_.add(!request.valid &&
                    judged_.tool_time.doubtful_us({request.invoked_us, request.answered_us}) == 0);
@@ -201,6 +226,17 @@ class RecoveryCheck {
     compare_with_objective(*percent, false);
   }
 
+  // The successes after earlier recoveries must not outweigh the failures after the last one.
+  void compare_last_with_objective(std::uint64_t percent) {
+    const bool is_sample = std::cmp_greater_equal(last_.all, judge::kLeastSample);
+    if (is_sample ? !last_.misses_beyond_chance(percent) : last_.reaches(percent)) return;
+    doubt_recovery(
+        judged_,
+        judge::Finding("success-unclear")
+            .because({"success-missed",
+                      {{"failed", last_.failed}, {"of", last_.all}, {"percent", percent}}}));
+  }
+
   void compare_with_objective(std::uint64_t percent, bool had_fault) {
     judge::Verdict& verdict = judged_.out.verdict;
     const bool is_missed = !settled_.reaches(percent) && !never_worked(history_);
@@ -212,7 +248,7 @@ class RecoveryCheck {
          "at least " + std::to_string(percent) + " %",
          std::to_string((counted.all - counted.failed) * 100 / counted.all) + " %",
          counted.reaches(percent)});
-    if (counted.reaches(percent)) return;
+    if (counted.reaches(percent)) return compare_last_with_objective(percent);
     judge::Finding missed(had_fault ? "success-missed" : "success-missed-without-fault",
                           {{"failed", counted.failed}, {"of", counted.all}, {"percent", percent}});
     if (had_fault) missed = with_outcomes(std::move(missed));
