@@ -322,7 +322,8 @@ std::optional<Claim> recovery_claim(const RequestRecords& records) {
   for (const FaultRecord& fault : records.faults) {
     if (fault.fired) fault_us = std::min(fault_us, fault.sent_us);
   }
-  Attempts before, after, last;
+  Attempts before, after;
+  std::vector<Attempts> recoveries(times.size());
   for (const KeyedOperation& one : keyed_operations(records)) {
     const RecordedRequest& first = *one.first;
     if (!first.of_load) continue;
@@ -334,18 +335,18 @@ std::optional<Claim> recovery_claim(const RequestRecords& records) {
         !had_time_until(records, first, later.front().to))
       continue;
     after.add(!one.at_first_attempt);
-    if (later.size() == 1) last.add(!one.at_first_attempt);
+    recoveries[times.size() - later.size()].add(!one.at_first_attempt);
   }
-  const bool all_fall_short = may_fall_short(before, after);
-  if (all_fall_short || may_not_have_recovered(before, last)) {
-    const Attempts& counted = all_fall_short ? after : last;
+  if (const auto bad =
+          may_fall_short(before, after) ? after : doubtful_recovery(before, recoveries)) {
     return Claim::open(kId,
-                       Finding("fewer-successes-after-recovery", {{"failed", counted.failed},
-                                                                  {"of", counted.all},
+                       Finding("fewer-successes-after-recovery", {{"failed", bad->failed},
+                                                                  {"of", bad->all},
                                                                   {"failed_before", before.failed},
                                                                   {"of_before", before.all}}));
   }
-  if (std::cmp_greater_equal(last.all, kLeastSample)) return Claim::shown(kId, after.all);
+  if (std::cmp_greater_equal(recoveries.back().all, kLeastSample))
+    return Claim::shown(kId, after.all);
   return Claim::waived(kId, "workload.duration_s", Finding("few-requests-after-recovery"));
 }
 

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
+#include <optional>
+#include <span>
 #include <utility>
 
 namespace roulette::chaos::judge {
@@ -14,6 +16,8 @@ inline constexpr std::int64_t kLeastSample = 5;      // fewer operations say not
 inline constexpr std::uint64_t kLeastShortfall = 3;  // fewer failures are no rate
 inline constexpr std::uint64_t kAttemptsPerStrayFailure = 10;
 inline constexpr double kToleratedShare = 0.01, kStandardErrors = 3;
+// Wider, because among many recoveries one has more failures than usual by chance.
+inline constexpr double kToleratedInOneRecovery = 0.2;
 // For so long after a recovery, a workload without an objective for outages may fail requests.
 inline constexpr std::int64_t kRecoveryGraceUs = 5'000'000;
 
@@ -70,10 +74,36 @@ struct Attempts {
   return !are_stray && fails_more_often(before, after, kToleratedShare);
 }
 
-// `last` are the attempts since the last recovery, which earlier successes must not outweigh. If
-// they are no sample, a few failures before the first fault could excuse any number of them.
-[[nodiscard]] inline bool may_not_have_recovered(const Attempts& before, const Attempts& last) {
-  return std::cmp_less(last.all, kLeastSample) ? last.failed > 0 : may_fall_short(before, last);
+// `recoveries` has the attempts after each recovery. The good ones must not outweigh a bad one.
+[[nodiscard]] inline std::optional<Attempts> first_bad_recovery(
+    const Attempts& usual, std::span<const Attempts> recoveries) {
+  for (const Attempts& one : recoveries) {
+    if (falls_short(usual, one, kToleratedInOneRecovery)) return one;
+  }
+  return std::nullopt;
+}
+
+// Stricter with the last recovery, because no later one shows that the system works. If its
+// attempts are no sample, a few failures before the first fault could excuse any number of them.
+[[nodiscard]] inline std::optional<Attempts> doubtful_recovery(
+    const Attempts& before, std::span<const Attempts> recoveries) {
+  if (recoveries.empty()) return std::nullopt;
+  const Attempts& last = recoveries.back();
+  if (std::cmp_less(last.all, kLeastSample) ? last.failed > 0 : may_fall_short(before, last))
+    return last;
+  return first_bad_recovery(before, recoveries);
+}
+
+// The same for an objective, which stands for a baseline so large that it has no error of its own.
+[[nodiscard]] inline std::optional<Attempts> recovery_below(std::uint64_t percent,
+                                                            std::span<const Attempts> recoveries) {
+  constexpr std::uint64_t kPerPercent = 1'000'000;
+  if (recoveries.empty()) return std::nullopt;
+  const Attempts& last = recoveries.back();
+  if (std::cmp_less(last.all, kLeastSample) ? !last.reaches(percent)
+                                            : last.misses_beyond_chance(percent))
+    return last;
+  return first_bad_recovery({100 * kPerPercent, (100 - percent) * kPerPercent}, recoveries);
 }
 
 }  // namespace roulette::chaos::judge

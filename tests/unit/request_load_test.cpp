@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "chaos/judge/request_checkers.h"
 #include "tests/unit/expected_finding.h"
@@ -10,14 +11,17 @@
 namespace roulette::chaos::judge {
 namespace {
 
-// Ten operations a second, and a kill from 10 s to 12 s. Each retry succeeds.
-Claim recovery_with(std::int64_t duration_ms, const std::function<bool(std::int64_t)>& fails_at) {
+// Ten operations a second, and kills that last for 2 s. Each retry succeeds.
+Claim recovery_with(std::int64_t duration_ms, const std::function<bool(std::int64_t)>& fails_at,
+                    const std::vector<std::int64_t>& kills_ms = {10'000}) {
   RequestRecords records;
-  FaultRecord& fault = records.faults.emplace_back();
-  fault.fired = true;
-  fault.signal = "SIGKILL";
-  fault.sent_us = 10'000'000;
-  fault.ready_us = 12'000'000;
+  for (const std::int64_t kill_ms : kills_ms) {
+    FaultRecord& fault = records.faults.emplace_back();
+    fault.fired = true;
+    fault.signal = "SIGKILL";
+    fault.sent_us = kill_ms * 1000;
+    fault.ready_us = fault.sent_us + 2'000'000;
+  }
   const auto send = [&records](std::int64_t key, std::int64_t at_ms, const char* intent,
                                const char* outcome) {
     RecordedRequest& one = records.requests.emplace_back();
@@ -48,6 +52,14 @@ TEST_CASE("a plug-in's service must succeed as often after a recovery as before"
   CHECK(recovery_with(30'000, declines_by_design).state() == ClaimState::Shown);
   CHECK(test::has_finding(recovery_with(30'000, mostly_fails).doubts,
                           {"fewer-successes-after-recovery", {{"failed", 117}, {"of", 130}}}));
+}
+
+TEST_CASE("good recoveries of a plug-in's service do not outweigh a bad one") {
+  const auto until_next_kill = [](std::int64_t ms) { return ms >= 10'000 && ms < 18'000; };
+  const auto twice = [](std::int64_t ms) { return ms == 17'100 || ms == 17'200; };
+  CHECK(recovery_with(200'000, twice, {10'000, 18'000}).state() == ClaimState::Shown);
+  CHECK(test::has_finding(recovery_with(200'000, until_next_kill, {10'000, 18'000}).doubts,
+                          {"fewer-successes-after-recovery", {{"failed", 10}, {"of", 10}}}));
 }
 
 TEST_CASE("a few requests after a recovery do not show that a plug-in's service works") {

@@ -1,6 +1,7 @@
 // Each order of a payout service ends in one state: late, lost, refused or failed, and whose fault
 // that is.
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -313,6 +314,41 @@ TEST_CASE("a hold excuses refusals only if enough orders came after it") {
   CHECK(success_of(story) == ClaimState::Open);
   story.pay_each(28, 28);
   CHECK(success_of(story) == ClaimState::Shown);
+}
+
+TEST_CASE("good recoveries do not outweigh one after which orders are refused") {
+  Story story;
+  story.pay_each(1, 4);
+  story.refuse_each(5, 5);
+  story.pay_each(6, 19);
+  story.crash(20'000, 21'000);
+  story.pay_each(23, 24);
+  story.refuse_each(25, 25);
+  story.crash(40'000, 41'000);
+  story.pay_each(43, 140);
+  story.payments.end_us = 150'000 * kMs;
+  const std::optional<std::uint32_t> percent = GENERATE(std::optional<std::uint32_t>(), 90U);
+  story.terms.success_percent = percent;
+  CHECK(success_of(story) == ClaimState::Shown);
+  story.refuse_each(26, 30);
+  CHECK(has_finding(service_claim(story, "orders-succeed").doubts,
+                    {percent ? "recovery-below-objective" : "fewer-orders-paid",
+                     {{"unpaid", 6}, {"orders", 8}}}));
+}
+
+TEST_CASE("earlier orders do not outweigh a few refusals after the last recovery") {
+  Story story;
+  story.refuse_each(2, 2);
+  story.pay_each(1, 1);
+  story.pay_each(3, 19);
+  story.crash(20'000, 21'000);
+  story.pay_each(23, 69);
+  story.crash(70'000, 71'000);
+  story.pay_each(73, 74);
+  story.terms.success_percent = GENERATE(std::optional<std::uint32_t>(), 90U);
+  CHECK(success_of(story) == ClaimState::Shown);
+  story.refuse_each(75, 76);
+  CHECK(success_of(story) == ClaimState::Open);
 }
 
 TEST_CASE("a service that refuses by design is compared with itself") {

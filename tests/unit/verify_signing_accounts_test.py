@@ -368,6 +368,17 @@ class Recovery(Accounts):
             retry(run, request, ERROR_500)
         self.is_open(run, "success-unclear")
 
+    def test_good_recoveries_do_not_outweigh_an_earlier_bad_one(self):
+        for percent, code in ((None, "fewer-signatures-after-recovery"), (90, "success-unclear")):
+            run = SigningRun([fault("m2", 2000, 400), fault("m1", 4600, 400)],
+                             **{"success_percent": percent} if percent else {})
+            for at_ms in range(6200, 10_900, 10):
+                run.ask(at_ms + 1)
+            self.passes(run)
+            for request in run.between(3500, 4500):
+                retry(run, request, ERROR_500)
+            self.is_open(run, code)
+
     def test_the_errors_of_a_standby_do_not_excuse_those_of_the_leader(self):
         run = failover()
         self.passes(run)
@@ -390,6 +401,8 @@ class Recovery(Accounts):
             self.passes(SigningRun([*earlier, fault("m1", 9500)]))
             self.assertEqual(self.state("service-recovers"), "waived")
             self.assertIn("few-requests-after-recovery", self.limits)
+        self.passes(SigningRun([fault("m2", 2000), fault("m1", 9500)], success_percent=90))
+        self.assertEqual(self.state("service-recovers"), "waived")
 
     def test_only_a_miss_beyond_chance_violates_the_objective(self):
         """25 first attempts count."""

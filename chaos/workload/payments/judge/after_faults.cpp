@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "chaos/judge/success_rate.h"
 #include "chaos/workload/payments/judge/payment_clock.h"
@@ -43,6 +44,8 @@ struct OrderGroups {
   OrderTally whole_run;      // outside faults and holds, from `warm_us` on
   std::int64_t warm_us = 0;  // the start has the grace of a recovery
   bool ends_unpaid = false;  // no order was paid that is as new as the newest unpaid one
+  // `calm` and `with_held`, by the number of outages that had begun.
+  std::vector<judge::Attempts> calm_by_recovery, with_held_by_recovery;
 };
 
 // Nothing for an order that another finding or doubt is about.
@@ -100,7 +103,10 @@ OrderGroups group_orders(const Payments& payments, const Judgement& judged) {
   // Refusals while a service warms up do not show that it declines orders by design.
   const std::int64_t first_paid_us = first_order_us(judged, true);
   const Periods faults = faults_with_grace(payments, judged), holds = holds_with_grace(payments);
+  const std::vector<Interval> outages = outages_of(payments);
   OrderGroups out;
+  out.calm_by_recovery = out.with_held_by_recovery =
+      std::vector<judge::Attempts>(outages.size() + 1);
   out.warm_us =
       std::min(first_paid_us - kMostGraceUs, first_order_us(judged, false)) + kMostGraceUs;
   std::int64_t last_paid_us = -1, last_unpaid_us = -1;
@@ -115,8 +121,13 @@ OrderGroups group_orders(const Payments& payments, const Judgement& judged) {
     const bool is_held = !holds.touching(from_us, to_us).empty();
     if (!is_held && from_us >= out.warm_us) out.whole_run.add(*paid);
     if (from_us < fault_us) continue;
+    const auto recovery = static_cast<std::size_t>(
+        std::ranges::upper_bound(outages, from_us, {}, &Interval::from) - outages.begin());
     out.with_held.add(*paid);
-    if (!is_held) out.calm.add(*paid);
+    out.with_held_by_recovery[recovery].add(!*paid);
+    if (is_held) continue;
+    out.calm.add(*paid);
+    out.calm_by_recovery[recovery].add(!*paid);
   }
   out.ends_unpaid = last_unpaid_us > last_paid_us;
   return out;
@@ -147,6 +158,32 @@ Claim missed_objective(const Payments& payments, std::uint32_t percent, const Or
              : Claim::open(kSuccessClaim, missed);
 }
 
+Claim fewer_paid(const OrderTally& before, const OrderTally& after) {
+  return Claim::open(kSuccessClaim,
+                     Finding("fewer-orders-paid", {{"unpaid", after.unpaid},
+                                                   {"orders", after.orders},
+                                                   {"unpaid_before", before.unpaid},
+                                                   {"orders_before", before.orders}}));
+}
+
+// The orders after other recoveries must not outweigh those after one.
+std::optional<Claim> doubt_of_one_recovery(const Terms& terms, const OrderTally& before,
+                                           const std::vector<judge::Attempts>& recoveries) {
+  if (const auto percent = terms.success_percent) {
+    const auto bad = judge::recovery_below(*percent, recoveries);
+    if (!bad) return std::nullopt;
+    return Claim::open(kSuccessClaim, Finding("recovery-below-objective", {{"unpaid", bad->failed},
+                                                                           {"orders", bad->all},
+                                                                           {"percent", *percent}}));
+  }
+  const auto bad = judge::doubtful_recovery(
+      {static_cast<std::uint64_t>(before.orders), static_cast<std::uint64_t>(before.unpaid)},
+      recoveries);
+  if (!bad) return std::nullopt;
+  return fewer_paid(before,
+                    {static_cast<std::int64_t>(bad->all), static_cast<std::int64_t>(bad->failed)});
+}
+
 Claim success_since_fault(const Payments& payments, const Terms& terms, const OrderGroups& groups) {
   // A sequence of faults is one long hold, which must not excuse every order.
   const bool is_calm = groups.calm.orders >= judge::kLeastSample;
@@ -158,21 +195,19 @@ Claim success_since_fault(const Payments& payments, const Terms& terms, const Or
     if (percent || groups.ends_unpaid) return Claim::open(kSuccessClaim, unmeasured);
     return Claim::waived(kSuccessClaim, "workload.duration_s", unmeasured);
   }
-  if (!percent && is_shortfall(groups.before, after)) {
-    return Claim::open(kSuccessClaim,
-                       Finding("fewer-orders-paid", {{"unpaid", after.unpaid},
-                                                     {"orders", after.orders},
-                                                     {"unpaid_before", groups.before.unpaid},
-                                                     {"orders_before", groups.before.orders}}));
-  }
+  if (!percent && is_shortfall(groups.before, after)) return fewer_paid(groups.before, after);
   // The restarts of earlier runs may have spoilt this run's baseline too.
   if (!percent && after.unpaid > 0 && payments.node && payments.node->earlier_compared > 0) {
     return Claim::open(
         kSuccessClaim,
         Finding("orders-unpaid-in-series", {{"unpaid", after.unpaid}, {"orders", after.orders}}));
   }
-  if (!percent || !after.is_below(*percent)) return Claim::shown(kSuccessClaim, after.orders);
-  return missed_objective(payments, *percent, after, first_fault_us(payments).value_or(0), is_calm);
+  const std::int64_t fault_us = first_fault_us(payments).value_or(0);
+  if (percent && after.is_below(*percent))
+    return missed_objective(payments, *percent, after, fault_us, is_calm);
+  const auto& recoveries = is_calm ? groups.calm_by_recovery : groups.with_held_by_recovery;
+  return doubt_of_one_recovery(terms, groups.before, recoveries)
+      .value_or(Claim::shown(kSuccessClaim, after.orders));
 }
 
 // The objective holds since the first fault, and also for the run as a whole.

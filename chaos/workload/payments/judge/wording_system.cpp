@@ -56,6 +56,10 @@ std::span<const judge::Wording> system_wording() {
        "{unpaid} of {orders#order} outside faults were refused or failed, but {percent}% must be "
        "paid",
        "Read the service's log to see why it does not pay them, or lower payment.success_percent."},
+      {"recovery-below-objective",
+       "after one recovery, {unpaid} of {orders#order} were refused or failed, but {percent}% must "
+       "be paid. The run as a whole met that",
+       "Read the service's log from each restart on. If these are few orders, use a longer load."},
       {"output-to-stranger",
        "{txid}:{vout} pays {sat} sat from the wallet to {to}, which is not an order, the wallet's "
        "own or a declared destination",

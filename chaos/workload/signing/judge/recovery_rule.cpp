@@ -16,9 +16,9 @@ namespace roulette::chaos::workload::signing {
 namespace {
 
 using judge::Attempts;
+using judge::doubtful_recovery;
 using judge::falls_short;
 using judge::may_fall_short;
-using judge::may_not_have_recovered;
 
 // Requests that are sent so close together arrive in any order. Others seldom do.
 constexpr std::int64_t kSentTogetherUs = 50'000;
@@ -69,30 +69,33 @@ class RecoveryCheck {
                               {"of_before", in_order_before_.all}}});
   }
 
-  // Returns whether it has left the claim open.
-  bool doubt_if(bool is_short, const Attempts& before, const Attempts& after) {
-    if (!is_short) return false;
+  void doubt_shortfall(const Attempts& before, const Attempts& after) {
     doubt_recovery(judged_, with_outcomes({"fewer-signatures-after-recovery",
                                            {{"failed", after.failed},
                                             {"of", after.all},
                                             {"failed_before", before.failed},
                                             {"of_before", before.all}}}));
-    return true;
   }
 
   void compare_with_baseline() {
+    if (may_fall_short(before_, watched_)) return doubt_shortfall(before_, watched_);
     const Attempts served = of_served();
-    if (doubt_if(may_fall_short(before_, watched_), before_, watched_) ||
-        doubt_if(may_not_have_recovered(served, last_), served, last_))
+    if (const auto bad = doubtful_recovery(served, recoveries_))
+      return doubt_shortfall(served, *bad);
+    const auto bad =
+        may_fall_short(of_standbys(), watched_) ? watched_ : doubtful_recovery({}, recoveries_);
+    if (history_.series.compared == 0 || !bad) return waive_if_too_few();
+    doubt_recovery(judged_, with_outcomes({"signatures-fail-in-series",
+                                           {{"failed", bad->failed}, {"of", bad->all}}}));
+  }
+
+  // One URL may lead to each member in turn. A sequence waits for its requests.
+  void waive_if_too_few() {
+    if (history_.experiment.sequence || first_fault_us(history_) == judge::kForever ||
+        recoveries_.back().all >= history_.plan().quorum.parts.size())
       return;
-    if (history_.series.compared > 0 &&
-        (may_fall_short(of_standbys(), watched_) || may_not_have_recovered({}, last_)))
-      doubt_recovery(judged_, with_outcomes({"signatures-fail-in-series",
-                                             {{"failed", watched_.failed}, {"of", watched_.all}}}));
-    // One URL may lead to each member in turn. A sequence waits for its requests.
-    else if (!history_.experiment.sequence && last_.all < history_.plan().quorum.parts.size())
-      judged_.out.state(judge::Claim::waived(kRecoveryClaim, "workload.duration_s",
-                                             judge::Finding("few-requests-after-recovery")));
+    judged_.out.state(judge::Claim::waived(kRecoveryClaim, "workload.duration_s",
+                                           judge::Finding("few-requests-after-recovery")));
   }
 
   // Where first attempts fall short, their own rule says so.
@@ -173,7 +176,7 @@ class RecoveryCheck {
     const std::int64_t from_us =
         std::max(quiet.time.from + (quiet.is_last ? std::min(limit_us_, half_us) : limit_us_),
                  history_.next_signature_us(quiet.time.from).value_or(judge::kForever));
-    last_ = {};
+    Attempts& recovery = recoveries_.emplace_back();
     for (const SignRequest& request : history_.sent_in({from_us, quiet.time.to})) {
       count_order(request, quiet.time.to, in_order_);
       if (first_.is_plain_retry(request, quiet.time.to) && !went_to_standby(request, quiet.time))
@@ -184,7 +187,7 @@ class RecoveryCheck {
       if (went_to_standby(request, quiet.time)) continue;
       promised_.add(!request.valid);
       if (!may_be_standby(request) && !was_standby_then(request, quiet.time))
-        last_.add(!request.valid);
+        recovery.add(!request.valid);
       if (request.invoked_us - quiet.time.from <= limit_us_ || may_be_standby(request)) continue;
       settled_.add(!request.valid &&
                    judged_.tool_time.doubtful_us({request.invoked_us, request.answered_us}) == 0);
@@ -226,15 +229,14 @@ class RecoveryCheck {
     compare_with_objective(*percent, false);
   }
 
-  // The successes after earlier recoveries must not outweigh the failures after the last one.
-  void compare_last_with_objective(std::uint64_t percent) {
-    const bool is_sample = std::cmp_greater_equal(last_.all, judge::kLeastSample);
-    if (is_sample ? !last_.misses_beyond_chance(percent) : last_.reaches(percent)) return;
+  // The successes after other recoveries must not outweigh the failures after one.
+  void compare_each_with_objective(std::uint64_t percent) {
+    const auto bad = judge::recovery_below(percent, recoveries_);
+    if (!bad) return waive_if_too_few();
     doubt_recovery(
-        judged_,
-        judge::Finding("success-unclear")
-            .because({"success-missed",
-                      {{"failed", last_.failed}, {"of", last_.all}, {"percent", percent}}}));
+        judged_, judge::Finding("success-unclear")
+                     .because({"success-missed",
+                               {{"failed", bad->failed}, {"of", bad->all}, {"percent", percent}}}));
   }
 
   void compare_with_objective(std::uint64_t percent, bool had_fault) {
@@ -248,7 +250,7 @@ class RecoveryCheck {
          "at least " + std::to_string(percent) + " %",
          std::to_string((counted.all - counted.failed) * 100 / counted.all) + " %",
          counted.reaches(percent)});
-    if (counted.reaches(percent)) return compare_last_with_objective(percent);
+    if (counted.reaches(percent)) return compare_each_with_objective(percent);
     judge::Finding missed(had_fault ? "success-missed" : "success-missed-without-fault",
                           {{"failed", counted.failed}, {"of", counted.all}, {"percent", percent}});
     if (had_fault) missed = with_outcomes(std::move(missed));
@@ -282,8 +284,8 @@ class RecoveryCheck {
   Attempts retries_before_, retries_;
   Attempts in_order_before_, in_order_;  // here, `failed` are those that count as overtaken
   Attempts promised_;  // what `success_percent` applies to: `watched_` without the standbys
-  Attempts last_;      // since the last recovery, also without the standbys
   Attempts settled_;   // later than `outage_ms`; a failure during a stall counts as a success
+  std::vector<Attempts> recoveries_;  // after each one, also without the standbys
 };
 
 }  // namespace

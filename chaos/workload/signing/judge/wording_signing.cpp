@@ -195,9 +195,9 @@ std::span<const judge::Wording> signing_wording() {
        "Read the signer's log from its restart on. If so many errors are acceptable, say so with "
        "`objectives.success_percent`."},
       {"success-unclear",
-       "the objective `success_percent` was missed by so little that it may be chance, only since "
-       "the last recovery, within `outage_ms` after a start or a recovery, while the machine "
-       "stalled, or at a URL that never signed and may be a standby: {causes}"},
+       "the objective `success_percent` was missed, but not clearly enough to fail: {causes}. The "
+       "miss is small, or concerns only one recovery, the first `outage_ms` after a start or a "
+       "recovery, a stall of the machine, or a URL that may be a standby"},
       {"success-unmeasured",
        "too few requests outside faults can be compared with the objective `success_percent`",
        "Let the load last for longer than `outage_ms` after its start or a recovery."},
