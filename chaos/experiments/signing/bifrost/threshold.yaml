@@ -4,7 +4,8 @@ description: >-
   Two of the three members are paused. Nothing may be signed until they continue, and signing must
   resume afterwards.
 tags: [signing, bifrost]
-configuration: {call: sign}
+# With `call=sign`, the requests of the probe stay in the library's queue and block later ones.
+configuration: {call: sign_batch}
 extensions:
   - name: quorum-roulette
     version: 1
