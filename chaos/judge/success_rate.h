@@ -94,7 +94,7 @@ struct Attempts {
   return first_bad_recovery(before, recoveries);
 }
 
-// The same for an objective, which stands for a baseline so large that it has no error of its own.
+// Like doubtful_recovery(). The objective stands for a baseline too large to have an error.
 [[nodiscard]] inline std::optional<Attempts> recovery_below(std::uint64_t percent,
                                                             std::span<const Attempts> recoveries) {
   constexpr std::uint64_t kPerPercent = 1'000'000;

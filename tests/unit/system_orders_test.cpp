@@ -351,6 +351,34 @@ TEST_CASE("earlier orders do not outweigh a few refusals after the last recovery
   CHECK(success_of(story) == ClaimState::Open);
 }
 
+TEST_CASE("earlier orders do not show the last recovery, and a hold to the end excuses nothing") {
+  Story story = crashed_service();
+  story.pay_each(14, 30);
+  story.crash(31'000, 32'000);
+  story.hold_blocks(31'000, 40'000);
+  CHECK(
+      has_finding(service_claim(story, "orders-succeed").waivers, {"few-requests-after-recovery"}));
+  story.refuse_each(32, 32);
+  CHECK(success_of(story) == ClaimState::Open);
+  story.pay_each(34, 34);
+  CHECK(success_of(story) == ClaimState::Shown);
+  story.refuse_each(35, 39);
+  CHECK(has_finding(service_claim(story, "orders-succeed").doubts,
+                    {"fewer-orders-paid", {{"unpaid", 5}, {"orders", 6}}}));
+}
+
+TEST_CASE("orders that were paid during a hold do not outweigh the refusals after it") {
+  Story story = crashed_service();
+  story.terms.success_percent = 90;
+  story.pay_each(14, 40);
+  story.crash(41'000, 42'000);
+  story.hold_blocks(41'000, 70'000);
+  story.pay_each(44, 69);
+  story.refuse_each(72, 73);
+  CHECK(has_finding(service_claim(story, "orders-succeed").doubts,
+                    {"recovery-below-objective", {{"unpaid", 2}, {"orders", 2}}}));
+}
+
 TEST_CASE("a service that refuses by design is compared with itself") {
   const auto success_with = [](std::int64_t paid_after, std::uint64_t earlier_orders = 0) {
     Story story;
@@ -389,6 +417,7 @@ TEST_CASE("a fault excuses a failure only if it came before the order's deadline
   story.pay_each(14, 20);
   const Order order = story.ask(21'000);
   story.tell(order, PaymentStatus::Failed, 40'000);
+  story.pay_each(41, 41);
   SECTION("before") {
     story.crash(24'000, 39'000);
     CHECK(success_of(story) == ClaimState::Shown);

@@ -626,5 +626,6 @@ def check_system(archive: Archive, report: Report, verdict: Verdict,
                  ["%s: %s" % one for one in sorted(system.found)] + system.breaches)
     report.count("payments of the system under test", len(system.keys))
     report.count("blocks of its chain", system.blocks)
-    report.unchecked.append("that each endpoint served again, and refusals in a series of runs")
+    report.unchecked.append("that each endpoint served again, and refusals after a single recovery "
+                            "or in a series of runs")
     return None

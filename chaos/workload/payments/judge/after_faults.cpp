@@ -205,9 +205,16 @@ Claim success_since_fault(const Payments& payments, const Terms& terms, const Or
   const std::int64_t fault_us = first_fault_us(payments).value_or(0);
   if (percent && after.is_below(*percent))
     return missed_objective(payments, *percent, after, fault_us, is_calm);
-  const auto& recoveries = is_calm ? groups.calm_by_recovery : groups.with_held_by_recovery;
-  return doubt_of_one_recovery(terms, groups.before, recoveries)
-      .value_or(Claim::shown(kSuccessClaim, after.orders));
+  auto recoveries = is_calm ? groups.calm_by_recovery : groups.with_held_by_recovery;
+  if (const auto doubt = doubt_of_one_recovery(terms, groups.before, recoveries)) return *doubt;
+  // Nor may a hold excuse the orders of the last recovery, if too few came after it.
+  if (std::cmp_less(recoveries.back().all, judge::kLeastSample))
+    recoveries.back() = groups.with_held_by_recovery.back();
+  if (const auto doubt = doubt_of_one_recovery(terms, groups.before, recoveries)) return *doubt;
+  if (recoveries.back().all > 0) return Claim::shown(kSuccessClaim, after.orders);
+  const Finding unmeasured("few-requests-after-recovery");
+  return groups.ends_unpaid ? Claim::open(kSuccessClaim, unmeasured)
+                            : Claim::waived(kSuccessClaim, "workload.duration_s", unmeasured);
 }
 
 // The objective holds since the first fault, and also for the run as a whole.

@@ -58,7 +58,7 @@ std::span<const judge::Wording> system_wording() {
        "Read the service's log to see why it does not pay them, or lower payment.success_percent."},
       {"recovery-below-objective",
        "after one recovery, {unpaid} of {orders#order} were refused or failed, but {percent}% must "
-       "be paid. The run as a whole met that",
+       "be paid. The run as a whole met that objective",
        "Read the service's log from each restart on. If these are few orders, use a longer load."},
       {"output-to-stranger",
        "{txid}:{vout} pays {sat} sat from the wallet to {to}, which is not an order, the wallet's "
@@ -112,10 +112,10 @@ std::span<const judge::Wording> system_wording() {
        "payment came too close to its deadline",
        "Run the experiment again on a less busy machine, or set a longer payment.paid_within_s."},
       {"fewer-orders-paid",
-       "after recovery, {unpaid} of {orders#order} were refused or failed; before the first fault, "
-       "{unpaid_before} of {orders_before}",
+       "after a recovery, {unpaid} of {orders#order} were refused or failed; before the first "
+       "fault, {unpaid_before} of {orders_before}",
        "Read the service's log to see why it pays fewer orders. If it declines some by design, set "
-       "payment.success_percent."},
+       "payment.success_percent, and let the load last well beyond the last recovery."},
       {"orders-unpaid-in-later-run",
        "{unpaid} of {orders#order} were refused or failed without a fault. An earlier run may have "
        "caused that",
