@@ -560,6 +560,28 @@ TEST_CASE("a standby that takes over gets no fresh request before it has answere
   CHECK_FALSE(run.take_holds().empty());
 }
 
+TEST_CASE("the first new slot after the hold of a standby goes alone") {
+  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
+  chaos::record::OwnDelayLog log;
+  signing::StandbyHold hold;
+  CHECK_FALSE(hold.keeps_apart(at(900)));
+  CHECK_FALSE(hold.keeps_apart(at(900)));
+  hold.note_fault(at(1000), seconds(1));
+  hold.note_conflict(at(1000), at(1004), ReplyOutcome::Refused, log);
+  CHECK_FALSE(hold.keeps_apart(at(1004)));
+  CHECK(hold.keeps_apart(at(1005)));
+  SECTION("it signs") {
+    hold.note_fresh(at(1004), at(1010), ReplyOutcome::Accepted, log);
+    CHECK_FALSE(hold.keeps_apart(at(1010)));
+    CHECK_FALSE(hold.keeps_apart(at(1010)));
+  }
+  SECTION("it is silent") {
+    CHECK(hold.keeps_apart(at(1053)));
+    CHECK_FALSE(hold.keeps_apart(at(1054)));
+    CHECK_FALSE(hold.keeps_apart(at(1054)));
+  }
+}
+
 TEST_CASE("the hold of a standby is bounded, and recorded as far as it may have cost time") {
   const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
   chaos::record::OwnDelayLog log;

@@ -208,7 +208,7 @@ bool SlotConflicts::keeps_from_standby(std::size_t endpoint) {
   Endpoint& one = endpoints_[endpoint];
   const Instant now = loop_.now();
   return one.standby.holds(now) || one.slow.keeps_back(now) ||
-         (one.asking > 0 && one.returning.keeps_back(now));
+         (one.asking > 0 && one.returning.keeps_back(now)) || one.standby.keeps_apart(now);
 }
 
 void SlotConflicts::enqueue(std::int64_t slot, std::size_t endpoint) {

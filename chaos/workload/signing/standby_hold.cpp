@@ -7,11 +7,24 @@
 #include "chaos/workload/signing/signing_lines.h"
 
 namespace roulette::chaos::workload::signing {
+namespace {
+
+// Later requests seldom overtake. The time is short, because the member may be silent.
+constexpr Duration kLongestAlone = milliseconds(50);
+
+}  // namespace
 
 void StandbyHold::note_fault(Instant now, Duration limit) {
   has_signed_ = false;
   since_ = now;
   until_ = now + limit;
+}
+
+bool StandbyHold::keeps_apart(Instant now) {
+  if (has_signed_ || now >= until_) return false;
+  if (!std::exchange(is_next_alone_, false)) return now < alone_until_;
+  alone_until_ = now + kLongestAlone;
+  return false;
 }
 
 void StandbyHold::note_conflict(Instant sent, Instant now, ReplyOutcome outcome,
@@ -23,6 +36,7 @@ void StandbyHold::note_conflict(Instant sent, Instant now, ReplyOutcome outcome,
   }
   log.add(kHeldRequests, std::max(*since_, failed_), now);
   since_.reset();
+  is_next_alone_ = true;
 }
 
 void StandbyHold::note_fresh(Instant sent, Instant now, ReplyOutcome outcome,

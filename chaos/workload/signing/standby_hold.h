@@ -22,6 +22,9 @@ class StandbyHold {
   // No takeover is due there any more.
   void end() { until_ = {}; }
   [[nodiscard]] bool holds(Instant now) const { return since_ && now < until_; }
+  // For a fresh request that nothing else keeps back. The first one after a hold goes alone:
+  // the refusal of one that was overtaken would look like a standby's refusal of everything.
+  [[nodiscard]] bool keeps_apart(Instant now);
 
   // Both add to `log` the time in which the endpoint might have signed, had it been asked.
   void note_conflict(Instant sent, Instant now, ReplyOutcome outcome, record::OwnDelayLog& log);
@@ -32,6 +35,8 @@ class StandbyHold {
   std::optional<Instant> since_;  // until it answers a conflict, or a request after `until_`
   Instant failed_{};              // when the last conflict that failed was sent
   Instant until_{};
+  bool is_next_alone_ = false;
+  Instant alone_until_{};
 };
 
 // Of one endpoint that was out of reach. It may take the lead back without the slots that were
