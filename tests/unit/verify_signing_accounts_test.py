@@ -223,6 +223,18 @@ class SlotControls(Accounts):
         run.ask(3040, result="refused", endpoint=1, key={"slot": 100, "purpose": "heartbeat"})
         self.is_open(run, "standby-did-not-refuse")
 
+    def test_a_request_in_flight_may_teach_the_standby_a_higher_slot(self):
+        run = SigningRun([fault("m1", 3000)], members=2, threshold=1, conflicting_slots=True)
+        for request in run.requests:
+            request["key"] = {"slot": request["at"]}
+        last = {"result": "refused", "key": {"slot": 2800, "purpose": "conflict"}}
+        run.ask(4000, digest=run.ask(3020, **last)["digest"], **last)
+        self.passes(run, "one-signature-per-slot")
+        crossing = run.ask(2995, key={"slot": 2995})
+        self.is_open(run, "request-crossed-takeover")
+        crossing["result"] = "error"
+        self.passes(run, "one-signature-per-slot")
+
     def test_the_only_url_must_refuse_the_last_slot_after_each_fault_of_a_member(self):
         run = SigningRun([fault("m1", 3000), fault("m2", 7000, signal="SIGSTOP")], members=2,
                          threshold=1, conflicting_slots=True)

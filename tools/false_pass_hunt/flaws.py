@@ -157,9 +157,10 @@ def signer(members: int, faults: list[Json], duration_s: int, flaw: str, *,
 
 
 def leader_and_standby(flaw: str) -> Setup:
-    """Behind the standby's URL. The leader is killed, and leads again later than `outage_ms`."""
-    setup = signer(2, [M1 | KILL], 12, flaw, flawed=(1, 2), slots=True,
-                   objectives={"outage_ms": 3000})
+    """Behind the standby's URL. The leader is killed, and leads again later than `outage_ms`.
+    The kill falls between two requests, because one in flight leaves the twin inconclusive."""
+    setup = signer(2, [M1 | KILL | {"trigger": {"at_ms": 2125}}], 12, flaw, flawed=(1, 2),
+                   slots=True, objectives={"outage_ms": 3000})
     setup.client["quorum"]["threshold"] = 1
     del setup.client["request"]["urls"][0]
     return setup

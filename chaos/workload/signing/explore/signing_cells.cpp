@@ -172,6 +172,7 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
                          "nothing-fresh-reached-signer",
                          "p99-unmeasured",
                          "probe-shorter-than-signing",
+                         "request-crossed-takeover",
                          "slow-while-observed",
                          "standby-did-not-refuse",
                          "success-unmeasured",

@@ -45,6 +45,22 @@ std::optional<bool> refuses_first(const SigningHistory& history, const std::stri
   return std::nullopt;
 }
 
+// Whether the URL's first signature after a fault was for a request from before it. A standby may
+// have made it, and then refuses every lower slot, whatever it knew.
+bool first_signs_earlier_request(const SigningHistory& history, const std::string& endpoint,
+                                 const judge::Interval& before, const judge::Interval& after) {
+  const auto first_signature_us = [&](const judge::Interval& time) {
+    std::int64_t out = judge::kForever;
+    for (const SignRequest& request : history.sent_in(time)) {
+      if (request.valid && request.answered_us >= after.from &&
+          request.coordinator.str() == endpoint)
+        out = std::min(out, request.answered_us);
+    }
+    return out;
+  };
+  return first_signature_us(before) < first_signature_us(after);
+}
+
 // The URLs that sign, and that may lead to another member after the faults that began in this time.
 // A member may forward requests to the leader, so its own URL is among them, unless it was hit.
 std::vector<std::string> forwarding_urls(const SigningHistory& history, const judge::Interval& time,
@@ -94,6 +110,8 @@ void check_takeovers(const SigningHistory& history, judge::Findings& findings) {
     for (const std::string& endpoint : forwarding_urls(history, after, standbys)) {
       if (!refuses_first(history, endpoint, after, *last_slot, true).value_or(true))
         return doubt(endpoint);
+      if (first_signs_earlier_request(history, endpoint, before, after))
+        return findings.inconclusive({"request-crossed-takeover", {{"endpoint", endpoint}}});
     }
     if (history.has_one_endpoint()) continue;
     for (const std::string& endpoint : standbys) {

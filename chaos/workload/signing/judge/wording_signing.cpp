@@ -227,6 +227,10 @@ std::span<const judge::Wording> signing_wording() {
        "slot for another digest, so it may not know which slots are used",
        "The run waits `outage_ms` after a fault for that refusal. Let the "
        "standby answer with an error until it can refuse a slot at once."},
+      {"request-crossed-takeover",
+       "a request at {endpoint} was in flight at the fault, and a standby may have signed it. Its "
+       "later refusals then do not show that it knew which slots were used",
+       "Inject the fault between two requests: lower `rate_per_s`, or change `at_ms`."},
       {"last-slot-not-refused",
        "after fault {fault}, the signer signed a new slot before each URL had refused its last one "
        "for another digest, so it may have forgotten every slot",
