@@ -7643,7 +7643,7 @@ class Signer(OwnSystem):
                 own = self.endpoint_members.get(name) if len(urls) > 1 else None
                 forwards = own is None or name not in standbys and down.isdisjoint(own)
                 if forwards and (self.refuses_first(name, start, end, last_slot, True) is False or
-                                 self.first_signs_earlier_request(name, since, start, end)):
+                                 self.has_crossing_request(name, since, start)):
                     return True
             for name in standbys if len(urls) > 1 else ():
                 refused = self.refuses_first(name, start, end, last_slot, False)
@@ -7651,13 +7651,11 @@ class Signer(OwnSystem):
                     has_refused[name] = refused or has_refused.get(name, False)
         return not all(has_refused.values())
 
-    def first_signs_earlier_request(self, endpoint: str, since: float, start: float,
-                                    end: float) -> bool:
+    def has_crossing_request(self, endpoint: str, since: float, start: float) -> bool:
         """A standby may have signed one that was in flight, and then refuses every lower slot."""
-        earlier, later = (min((one.ended for one in self.sent_in(*time) if one.valid and
-                               one.ended >= start and one.coordinator == endpoint), default=FOREVER)
-                          for time in ((since, start), (start, end)))
-        return earlier < later
+        return any(one.ended >= start and one.told in ("accepted", "unknown") and
+                   not one.is_conflict and one.coordinator == endpoint
+                   for one in self.sent_in(since, start))
 
     def refuses_first(self, endpoint: str, start: float, end: float, slot: int,
                       shares_member: bool) -> Optional[bool]:

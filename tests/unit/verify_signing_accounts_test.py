@@ -233,6 +233,8 @@ class SlotControls(Accounts):
         crossing = run.ask(2995, key={"slot": 2995})
         self.is_open(run, "request-crossed-takeover")
         crossing["result"] = "error"
+        self.is_open(run, "request-crossed-takeover")
+        crossing["end"] = 2999
         self.passes(run, "one-signature-per-slot")
 
     def test_the_only_url_must_refuse_the_last_slot_after_each_fault_of_a_member(self):

@@ -45,20 +45,15 @@ std::optional<bool> refuses_first(const SigningHistory& history, const std::stri
   return std::nullopt;
 }
 
-// Whether the URL's first signature after a fault was for a request from before it. A standby may
-// have made it, and then refuses every lower slot, whatever it knew.
-bool first_signs_earlier_request(const SigningHistory& history, const std::string& endpoint,
-                                 const judge::Interval& before, const judge::Interval& after) {
-  const auto first_signature_us = [&](const judge::Interval& time) {
-    std::int64_t out = judge::kForever;
-    for (const SignRequest& request : history.sent_in(time)) {
-      if (request.valid && request.answered_us >= after.from &&
-          request.coordinator.str() == endpoint)
-        out = std::min(out, request.answered_us);
-    }
-    return out;
-  };
-  return first_signature_us(before) < first_signature_us(after);
+// Whether a request was in flight at the URL when this time ended, and was not refused. A standby
+// may have signed it, also if the answer was lost, and then refuses every lower slot.
+bool has_crossing_request(const SigningHistory& history, const std::string& endpoint,
+                          const judge::Interval& before) {
+  return std::ranges::any_of(history.sent_in(before), [&](const SignRequest& request) {
+    return request.answered_us >= before.to && !request.not_sent && request.outcome != "refused" &&
+           history.digests[request.digest].purpose != "conflict" &&
+           request.coordinator.str() == endpoint;
+  });
 }
 
 // The URLs that sign, and that may lead to another member after the faults that began in this time.
@@ -110,7 +105,7 @@ void check_takeovers(const SigningHistory& history, judge::Findings& findings) {
     for (const std::string& endpoint : forwarding_urls(history, after, standbys)) {
       if (!refuses_first(history, endpoint, after, *last_slot, true).value_or(true))
         return doubt(endpoint);
-      if (first_signs_earlier_request(history, endpoint, before, after))
+      if (has_crossing_request(history, endpoint, before))
         return findings.inconclusive({"request-crossed-takeover", {{"endpoint", endpoint}}});
     }
     if (history.has_one_endpoint()) continue;
