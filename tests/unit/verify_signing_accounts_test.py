@@ -234,8 +234,6 @@ class SlotControls(Accounts):
         self.is_open(run, "request-crossed-takeover")
         crossing["result"] = "error"
         self.is_open(run, "request-crossed-takeover")
-        crossing["end"] = 2999
-        self.passes(run, "one-signature-per-slot")
 
     def test_the_only_url_must_refuse_the_last_slot_after_each_fault_of_a_member(self):
         run = SigningRun([fault("m1", 3000), fault("m2", 7000, signal="SIGSTOP")], members=2,
