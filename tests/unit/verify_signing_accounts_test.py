@@ -232,8 +232,12 @@ class SlotControls(Accounts):
         self.passes(run, "one-signature-per-slot")
         crossing = run.ask(2995, key={"slot": 2995})
         self.is_open(run, "request-crossed-takeover")
-        crossing["result"] = "error"
-        self.is_open(run, "request-crossed-takeover")
+        for result in ("error", "silent"):
+            crossing["result"] = result
+            self.is_open(run, "request-crossed-takeover")
+        crossing["result"] = "not-sent"
+        run.ask(3060, digest=crossing["digest"])
+        self.passes(run, "one-signature-per-slot")
 
     def test_the_only_url_must_refuse_the_last_slot_after_each_fault_of_a_member(self):
         run = SigningRun([fault("m1", 3000), fault("m2", 7000, signal="SIGSTOP")], members=2,

@@ -927,9 +927,10 @@ class Signer(OwnSystem):
 
     def has_crossing_request(self, endpoint: str, since: float, start: float) -> bool:
         """A standby may have signed one that was in flight, and then refuses every lower slot."""
-        return any(one.ended >= start and one.told in ("accepted", "unknown") and
+        return any(one.ended >= start and one.told != "refused" and not one.not_sent and
                    not one.is_conflict and one.coordinator == endpoint
-                   for one in self.sent_in(since, start))
+                   for one in self.sent_in(since, start)) and \
+            any(one.valid and one.coordinator == endpoint for one in self.requests)
 
     def refuses_first(self, endpoint: str, start: float, end: float, slot: int,
                       shares_member: bool) -> Optional[bool]:
