@@ -53,9 +53,9 @@ import tempfile
 import time
 import traceback
 import zlib
-from typing import (Any, BinaryIO, Callable, Dict, FrozenSet, Generic, Iterable, Iterator, List,
-                    Mapping, NamedTuple, Optional, Protocol, Sequence, Set, TextIO, Tuple, TypeVar,
-                    TypedDict, Union, cast, overload)
+from typing import (Any, BinaryIO, Callable, Deque, Dict, FrozenSet, Generic, Iterable, Iterator,
+                    List, Mapping, NamedTuple, Optional, Protocol, Sequence, Set, TextIO, Tuple,
+                    TypeVar, TypedDict, Union, cast, overload)
 
 
 # ---- verifier/hashes.py --------------------------------------------------------------------------
@@ -6748,6 +6748,140 @@ def state_of_form(signing: SigningTerms, valid: Iterable[SignRequest]) -> str:
     return state
 
 
+# ---- verifier/takeovers.py -----------------------------------------------------------------------
+# Whether a standby that signs alone knew which slots were used (docs/audit/signer-checks.md).
+SHORTEST_TIMEOUT_US = 1_000_000  # a quicker error is taken as final
+NO_REFUSAL = "a standby signed before it had refused the last slot"
+SentIn = Callable[[float, float], Iterator[SignRequest]]
+
+
+def may_be_queued(request: SignRequest, signalled: float, gone: float) -> bool:
+    """It failed by a timeout, and not just with the victims of a fault."""
+    since = request.invoked if request.ended < signalled else max(request.invoked, gone)
+    return not (request.valid or request.not_sent or request.told == "refused") and \
+        (request.status == 504 or request.ended - since >= SHORTEST_TIMEOUT_US)
+
+
+def handovers(hit: Iterable[Tuple[str, Fault]]) -> Iterator[Tuple[float, float, Set[str]]]:
+    """From each moment at which a fault of members was sent or they were gone, until the next one,
+    with the members that are down."""
+    sent: Dict[int, int] = {}  # by fault
+    gone: Dict[int, int] = {}
+    for _, one in hit:
+        key, proof = one["fault_id"], one["proof"]
+        sent[key] = min(sent.get(key, proof["sent_us"]), proof["sent_us"])
+        gone[key] = max(gone.get(key, 0), 0 if keeps_running(one) else proof.get("reaped_us") or 0)
+    times: List[float] = sorted({*sent.values(), *(max(sent[key], gone[key]) for key in sent)})
+    waiting: Deque[Tuple[int, float, str]] = collections.deque(
+        sorted((sent[one["fault_id"]], ready_at(one), member) for member, one in hit))
+    lasting: List[Tuple[int, float, str]] = []
+    for start, end in zip(times, [*times[1:], FOREVER]):
+        while waiting and waiting[0][0] <= start:
+            lasting.append(waiting.popleft())
+        lasting = [one for one in lasting if one[1] >= start]
+        yield start, end, {member for _, _, member in lasting}
+
+
+class SlotSweep:
+    """What the clients knew at a time, which must not decrease."""
+
+    def __init__(self, sent_in: SentIn) -> None:
+        self.sent_in = sent_in
+        self.now: float = 0
+        self.last_slot: Optional[int] = None  # the highest that was signed
+        self.open: List[SignRequest] = []  # in flight or queued, for that slot or a later one
+
+    def advance(self, now: float) -> None:
+        for one in self.sent_in(self.now, now):
+            if one.valid and one.ended < now and one.slot is not None:
+                self.note_signed(one.slot)
+            elif (one.valid or not (one.not_sent or one.told == "refused" or one.is_conflict)) and \
+                    (one.ended >= now or may_be_queued(one, now, now)):
+                self.open.append(one)
+        for one in self.open:
+            if one.valid and one.ended < now and one.slot is not None:
+                self.note_signed(one.slot)
+        self.now, self.open = now, [
+            one for one in self.open if (one.ended >= now or may_be_queued(one, now, now)) and
+            (self.last_slot is None or one.slot is not None and one.slot >= self.last_slot)]
+
+    def note_signed(self, slot: int) -> None:
+        self.last_slot = slot if self.last_slot is None else max(self.last_slot, slot)
+
+
+class Takeovers:
+    """A standby is a URL that answered between two faults, and signed nothing. The only URL, a
+    gateway's, and that of a member which forwards may lead to one after each fault."""
+
+    def __init__(self, sent_in: SentIn, fault_starts: Iterable[float], members: int,
+                 endpoint_members: Mapping[str, Sequence[str]]) -> None:
+        self.sent_in, self.members, self.endpoint_members = sent_in, members, endpoint_members
+        self.times: List[float] = [0, *fault_starts, FOREVER]
+        self.urls = {one.coordinator for one in sent_in(0, FOREVER)}
+        self.signing_urls = {one.coordinator for one in sent_in(0, FOREVER) if one.valid}
+
+    def doubts(self, hit: Iterable[Tuple[str, Fault]]) -> Iterator[str]:
+        """`hit` has the faults of members, each with its member. It is read twice."""
+        sweep, begun = SlotSweep(self.sent_in), 0
+        standbys: Set[str] = set()
+        for start, end, down in handovers(hit):
+            while self.times[begun + 1] <= start:
+                standbys, begun = self.standbys_in(*self.times[begun:begun + 2]), begun + 1
+            sweep.advance(start)
+            if sweep.last_slot is None or len(down) == self.members:
+                continue
+            for name in self.signing_urls:
+                own = self.endpoint_members.get(name) if len(self.urls) > 1 else None
+                if own is not None and (name in standbys or not down.isdisjoint(own)):
+                    continue
+                if self.refuses_first(name, start, end, sweep.last_slot, True) is False:
+                    yield NO_REFUSAL
+                if any(one.coordinator == name for one in sweep.open):
+                    yield "a standby may have signed a request that was open at the fault"
+        if len(self.urls) > 1 and not self.each_standby_refuses():
+            yield NO_REFUSAL
+
+    def each_standby_refuses(self) -> bool:
+        """At its own URL, if it takes over. Once is enough."""
+        sweep = SlotSweep(self.sent_in)
+        has_refused: Dict[str, bool] = {}
+        for since, start, end in zip(self.times, self.times[1:], self.times[2:]):
+            sweep.advance(start)
+            if sweep.last_slot is None:
+                continue
+            for name in self.standbys_in(since, start):
+                refused = self.refuses_first(name, start, end, sweep.last_slot, False)
+                if refused is not None:
+                    has_refused[name] = refused or has_refused.get(name, False)
+        return all(has_refused.values())
+
+    def standbys_in(self, start: float, end: float) -> Set[str]:
+        return {one.coordinator for one in self.sent_in(start, end)
+                if one.told in ("accepted", "refused", "unknown")} - \
+            {one.coordinator for one in self.sent_in(start, end) if one.valid}
+
+    def refuses_first(self, endpoint: str, start: float, end: float, slot: int,
+                      shares_member: bool) -> Optional[bool]:
+        """None if it signs nothing. A standby may refuse everything, so a refusal of a new slot
+        cancels the earlier ones, unless it shares a member with a URL that has got that far."""
+        refused: float = FOREVER
+        used = slot
+        for one in self.sent_in(start, end):
+            if one.coordinator != endpoint:
+                if shares_member and one.valid and one.slot is not None:
+                    used = max(used, one.slot)
+                continue
+            if one.valid:
+                return refused <= one.invoked
+            if one.told != "refused" or one.slot is None:
+                continue
+            if one.is_conflict and one.slot >= slot:
+                refused = min(refused, one.ended)
+            elif not one.is_conflict and one.slot > used:
+                refused = FOREVER
+        return None
+
+
 # ---- verifier/signing.py -------------------------------------------------------------------------
 # Derives the invariants of a user's own signer again (docs/audit/signer-checks.md).
 SIGNING_INVARIANTS = ["signature-valid", "nonce-unique", "threshold-enforced", "member-rejoins",
@@ -7021,7 +7155,8 @@ class Signer(OwnSystem):
         return end - start - max(self.paused(start, end), self.held(start, end))
 
     def doubtful(self, start: float, end: float) -> float:
-        return self.stalls.at_most(start, end) + self.holds.at_least("requests", start, end)
+        return self.stalls.at_most(start, end) + sum(self.holds.at_least(cause, start, end)
+                                                     for cause in ("requests", "gap"))
 
     @remembered
     def first_fault(self) -> float:
@@ -7612,72 +7747,12 @@ class Signer(OwnSystem):
                    if len({fault["victim"] for fault in one.kills}) >=
                    max(self.threshold, self.spare + 1)):
             outcome.doubts.append("a new slot was signed before the last one was refused")
-        if self.rules >= CLAIM_RULES and self.threshold == 1 and self.spare > 0 and \
-                self.has_unchecked_takeover():
-            outcome.doubts.append("a standby signed before it had refused the last slot")
-
-    def has_unchecked_takeover(self) -> bool:
-        """A standby is a URL that answered between two faults, and signed nothing. The only URL,
-        a gateway's, and that of a member which forwards may lead to one after each fault."""
-        urls = {one.coordinator for one in self.requests}
-        victims = Sorted(((one["proof"]["sent_us"], self.part_of(one)) for one in self.part_faults()
-                          if self.part_of(one) in self.members), first_of)
-        times: List[float] = [0, *self.times_of_faults().starts, FOREVER]
-        last_slot: Optional[int] = None
-        has_refused: Dict[str, bool] = {}  # by URL that took over; once is enough
-        for since, start, end in zip(times, times[1:], times[2:]):
-            asked, signing = set(), set()
-            for one in self.sent_in(since, start):
-                if one.told in ("accepted", "refused", "unknown"):
-                    asked.add(one.coordinator)
-                if one.valid:
-                    signing.add(one.coordinator)
-                if one.valid and one.ended < start and one.slot is not None:
-                    last_slot = one.slot if last_slot is None else max(last_slot, one.slot)
-            if last_slot is None:
-                continue
-            down = {part for _, part in
-                    victims[victims.count_below(start):victims.count_below(end)]}
-            standbys = asked - signing
-            for name in urls if 0 < len(down) < len(self.members) else ():
-                own = self.endpoint_members.get(name) if len(urls) > 1 else None
-                forwards = own is None or name not in standbys and down.isdisjoint(own)
-                if forwards and (self.refuses_first(name, start, end, last_slot, True) is False or
-                                 self.has_crossing_request(name, since, start)):
-                    return True
-            for name in standbys if len(urls) > 1 else ():
-                refused = self.refuses_first(name, start, end, last_slot, False)
-                if refused is not None:
-                    has_refused[name] = refused or has_refused.get(name, False)
-        return not all(has_refused.values())
-
-    def has_crossing_request(self, endpoint: str, since: float, start: float) -> bool:
-        """A standby may have signed one that was in flight, and then refuses every lower slot."""
-        return any(one.ended >= start and one.told != "refused" and not one.not_sent and
-                   not one.is_conflict and one.coordinator == endpoint
-                   for one in self.sent_in(since, start)) and \
-            any(one.valid and one.coordinator == endpoint for one in self.requests)
-
-    def refuses_first(self, endpoint: str, start: float, end: float, slot: int,
-                      shares_member: bool) -> Optional[bool]:
-        """None if it signs nothing. A standby may refuse everything, so a refusal of a new slot
-        cancels the earlier ones, unless it shares a member with a URL that has got that far."""
-        refused: float = FOREVER
-        used = slot
-        for one in self.sent_in(start, end):
-            if one.coordinator != endpoint:
-                if shares_member and one.valid and one.slot is not None:
-                    used = max(used, one.slot)
-                continue
-            if one.valid:
-                return refused <= one.invoked
-            if one.told != "refused" or one.slot is None:
-                continue
-            if one.is_conflict and one.slot >= slot:
-                refused = min(refused, one.ended)
-            elif not one.is_conflict and one.slot > used:
-                refused = FOREVER
-        return None
+        if self.rules >= CLAIM_RULES and self.threshold == 1 and self.spare > 0:
+            hit = Spool((self.part_of(one), one) for one in self.part_faults()
+                        if self.part_of(one) in self.members)
+            takeovers = Takeovers(self.sent_in, self.times_of_faults().starts, len(self.members),
+                                  self.endpoint_members)
+            outcome.doubts += itertools.islice(takeovers.doubts(hit), 1)
 
     def has_skipped_earlier_slot(self) -> bool:
         """A later run of a series begins with a conflict for the highest slot of the run before."""
@@ -7723,6 +7798,13 @@ class Signer(OwnSystem):
         if at == 0:
             return False
         last_slot, moved_on = steps[at - 1][1], steps[at][2] if at < len(steps) else FOREVER
+        stop = min(one["proof"]["sent_us"] for one in restarted), gone
+        earliest = min(steps[at - 1][2], faults[later - 2] if later > 1 else 0)
+        if len({one["victim"] for one in restarted}) == len(self.members) and any(
+                one.slot is not None and one.slot >= last_slot and not one.is_conflict and
+                one.coordinator not in self.endpoint_members and may_be_queued(one, *stop)
+                for one in self.sent_in(earliest, gone)):
+            return False  # a gateway may have kept it for them
         for one in self.sent_in(gone, moved_on):
             if one.told != "refused" or one.ended > moved_on or one.slot is None:
                 continue

@@ -11,8 +11,10 @@
 #include "chaos/engine/fault_record.h"
 #include "chaos/experiment/fault_rules.h"
 #include "chaos/experiment/system_faults.h"
+#include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/tap_plan.h"
 #include "chaos/fault/fault_kind.h"
+#include "chaos/fault/operation_control.h"
 #include "chaos/record/event_lines.h"
 #include "chaos/record/run_files.h"
 #include "common/base/strings.h"
@@ -23,6 +25,7 @@ namespace {
 constexpr std::uint32_t kMaxDeferrals = 2000;  // passes let through because the budget was used up
 constexpr Duration kDeferral = milliseconds(100);    // timed faults try again then
 constexpr Duration kRestartLook = milliseconds(10);  // while the next fault keeps a victim down
+constexpr Duration kGapLook = milliseconds(2);       // while the workload delays a fault
 // Messages of an unknown sender that a fault lets pass. Then it is injected: it proves nothing, but
 // it may still bring out a double payment.
 constexpr std::uint32_t kMaxUnknownSenders = 30;
@@ -242,8 +245,41 @@ struct FaultEngine::State {
 
   void inject_or_defer(Instance& instance) {
     if (instance.phase != Phase::Waiting) return;  // it was given up meanwhile
-    if (aim(instance, std::nullopt)) return inject_all(instance);
+    if (!aim(instance, std::nullopt)) return defer(instance);
+    awaits_gap(instance.plan) ? look_for_gap(instance) : inject_all(instance);
+  }
+
+  void defer(Instance& instance) {
     if (++instance.deferrals < kMaxDeferrals) schedule(instance, loop.now() + kDeferral);
+  }
+
+  // It keeps its victims meanwhile, because the question of who leads can outlast the gap.
+  void look_for_gap(Instance& instance) {
+    instance.why_not = "it waited for the requests in flight when the load ended";
+    instance.timer = std::make_unique<runtime::Timer>(loop, [this, &instance] {
+      if (awaits_gap(instance.plan)) return look_for_gap(instance);
+      may_hit_victims(instance, std::nullopt) ? inject_all(instance) : defer(instance);
+    });
+    instance.timer->arm(loop.now() + kGapLook);
+  }
+
+  // While a member is down, a wait could undo an overlap that the file has planned.
+  [[nodiscard]] bool awaits_gap(const experiment::FaultInstance& plan) const {
+    const auto is_down = [this](const targets::Victim& one) {
+      return experiment::is_quorum_member(*experiment.system, one.name) && !is_available(one);
+    };
+    return may_change_lead(plan) && std::ranges::none_of(victims.all(), is_down) &&
+           targets.operations->delays_fault();
+  }
+
+  // A cut of a tap may take a member down too.
+  [[nodiscard]] bool may_change_lead(const experiment::FaultInstance& plan) const {
+    if (!experiment.system || targets.operations == nullptr || plan.fault->takes_nothing_down())
+      return false;
+    if (plan.fault->network) return plan.fault->effect != fault::FaultEffect::Slows;
+    return std::ranges::any_of(plan.victims, [this](const targets::Victim& victim) {
+      return experiment::is_quorum_member(*experiment.system, victim.name);
+    });
   }
 
   // Who passes the point that the fault waits for now.
@@ -326,6 +362,17 @@ struct FaultEngine::State {
       }
       instance.plan.victims = {*found};
     }
+    if (!may_hit_victims(instance, by)) return false;
+    if (const experiment::FaultRule* rule = rule_of(instance); rule != nullptr && !late.empty()) {
+      instance.plan.recover.after_ms =  // as if the file had named the part
+          experiment::recovery_delay_ms(experiment, *rule, instance.plan.victims.front().name);
+    }
+    return true;
+  }
+
+  // If not, `why_not` has the reason, and a target that was found late is open again.
+  bool may_hit_victims(Instance& instance, const std::optional<targets::Victim>& by) {
+    const std::string& late = instance.late_target;
     if (!within_budget(instance, by) || !within_member_limit(instance)) {
       instance.why_not = by ? "the blast radius was used up whenever the point was passed"
                             : "the blast radius was used up whenever it was due";
@@ -339,10 +386,6 @@ struct FaultEngine::State {
         if (!late.empty()) instance.plan.victims = {{late, late}};
         return false;
       }
-    }
-    if (const experiment::FaultRule* rule = rule_of(instance); rule != nullptr && !late.empty()) {
-      instance.plan.recover.after_ms =  // as if the file had named the part
-          experiment::recovery_delay_ms(experiment, *rule, instance.plan.victims.front().name);
     }
     return true;
   }

@@ -28,6 +28,9 @@ class OperationControl {
   [[nodiscard]] virtual bool request(std::function<void(const std::string& key)> sent) = 0;
   // Whether one has been carried out that was first requested then or later.
   [[nodiscard]] virtual bool has_succeeded_since(Instant requested) = 0;
+  // A timed fault is about to take a part down. It asks again shortly while this is true, which the
+  // workload must limit to a second.
+  [[nodiscard]] virtual bool delays_fault() { return false; }
 
  protected:
   ~OperationControl() = default;

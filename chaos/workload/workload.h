@@ -119,6 +119,7 @@ class Workload {
     return {};
   }
   [[nodiscard]] virtual bool is_carried_out(const std::string& /*key*/) const { return false; }
+  [[nodiscard]] virtual bool delays_fault() { return false; }
 
   // ---- for a sequence of faults (chaos/engine/fault_sequence.h) and fault::OperationControl ----
   [[nodiscard]] virtual Outcomes outcomes() { return {}; }

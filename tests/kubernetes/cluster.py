@@ -189,7 +189,9 @@ class ClusterTest(unittest.TestCase):
             process = subprocess.Popen(
                 [*program("bitcoind"), "-regtest", f"-datadir={data}", "-listen=0",
                  f"-rpcport={port}", "-rpcbind=127.0.0.1", f"-rpcbind={host}",
-                 "-rpcallowip=10.0.0.0/8", "-fallbackfee=0.0001"], stdout=log, stderr=log)
+                 "-rpcallowip=10.0.0.0/8", "-fallbackfee=0.0001",
+                 "-rejectparasites=0"],  # or Knots refuses a lock time of 21
+                stdout=log, stderr=log)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
         node = NodeRpc(f"http://127.0.0.1:{port}", data / "regtest/.cookie")

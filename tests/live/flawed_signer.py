@@ -12,6 +12,7 @@ import itertools
 import json
 import os
 import pathlib
+import signal
 import sys
 import threading
 import time
@@ -22,7 +23,7 @@ from toy_signer import FLAWS as TOY_FLAWS, PEER_TIMEOUT_S, Member, call  # noqa:
 
 TEST_KEY = "03024c3f6cb1580594fa9e2670afa5ac4795f33f79fed5fdedba14c647f5e96a74"
 MEMBER_ERROR = "no peer responds"
-RECENT_SLOTS, SLOW_ANSWER_S, CATCH_UP_S = 8, 0.3, 4
+RECENT_SLOTS, SLOW_ANSWER_S, CATCH_UP_S, GRACEFUL_STOP_S = 8, 0.3, 4, 0.4
 FLAWS = {
     **{name: TOY_FLAWS[name]
        for name in ("none", "nonces-on-disk", "never-rejoins", "no-fsync", "stale-digest")},
@@ -186,7 +187,8 @@ class FlawedSigner(Member):
 
 class Pair(FlawedSigner):
     """Clients ask member 2, which signs only if member 1 does not. After a restart, member 1 takes
-    the lead back late. Both keep the highest slot in one file, beside their folders of data."""
+    the lead back late, and after SIGTERM it goes on signing for a moment. Both keep the highest
+    slot in one file, beside their folders of data."""
 
     def __init__(self, given: argparse.Namespace) -> None:
         super().__init__(given)
@@ -195,6 +197,8 @@ class Pair(FlawedSigner):
         self.highest = HighestSlot(self.file, forgets=False)
         self.is_stale = (self.flaw, self.index) in (("standby-without-slots", 2),
                                                     ("stale-failback", 1))
+        signal.signal(signal.SIGTERM,
+                      lambda *_: threading.Timer(GRACEFUL_STOP_S, os._exit, [0]).start())
 
     def bind_slot(self, request: Json) -> None:
         with open(self.file.with_suffix(".lock"), "w") as lock:

@@ -193,7 +193,7 @@ class SigningRun:
     @staticmethod
     def moments(one):
         paused, back = one["signal"] == "SIGSTOP", one["at"] + one["down"]
-        out = {"sent": one["at"], "stopped" if paused else "reaped": one["at"] + 5}
+        out = {"sent": one["at"], "stopped" if paused else "reaped": one["at"] + one.get("stop", 5)}
         if one["recover"] != "none":
             out.update({"restarted": back, "continued" if paused else "ready": back + 100})
         return {moment: at_ms * 1000 for moment, at_ms in out.items()}

@@ -151,6 +151,7 @@ class SigningRun final : public signing::SigningWorkload {
   std::uint32_t threshold = 2;
   std::uint32_t survivors = 0;  // of three members, in State::Down
   std::string url_of_victim;    // an endpoint's name
+  bool is_stopping = false;     // a member
 
   // Empty if it succeeds.
   std::string first_error() {
@@ -218,6 +219,7 @@ class SigningRun final : public signing::SigningWorkload {
     return {"signers", service->state == Signer::State::Down ? survivors : 3U, 3, threshold};
   }
   bool is_member_down(const std::string& name) const override { return name == url_of_victim; }
+  bool has_stopping_member() const override { return is_stopping; }
 
   runtime::EventLoop& loop_;
   runtime::test::TemporaryFolder folder_;
@@ -558,6 +560,82 @@ TEST_CASE("a standby that takes over gets no fresh request before it has answere
   const Error held = not_sent_error("the standby is first asked for the last slot");
   CHECK_FALSE(run.history("no_answer", {{"error", held.message}}).empty());
   CHECK_FALSE(run.take_holds().empty());
+}
+
+TEST_CASE("a standby gets the conflict first although the stopping leader has refused it") {
+  runtime::EventLoop loop;
+  SigningRun run(
+      loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true, .outage_ms = 60'000});
+  run.threshold = 1;
+  run.begin_load();
+  run.until_more_signed(3);
+  run.until([&] { return !run.delays_fault(); });
+  run.fault(Signer::State::Up);
+  run.is_stopping = true;
+  const std::int64_t last = run.service->highest_slot;
+  const std::uint64_t requested = run.load->counts().requested;
+  run.until([&] { return run.load->counts().requested >= requested + 10; });
+  CHECK(run.service->highest_slot == last);
+  run.is_stopping = false;
+  run.service->highest_slot = 0;
+  run.until_more_signed(3);
+  run.load->close();
+  CHECK(run.service->signed_slots[last].size() == 2);
+  CHECK_FALSE(run.take_holds().empty());
+}
+
+TEST_CASE("a timed fault waits for the requests in flight only if the members sign alone") {
+  runtime::EventLoop loop;
+  SigningRun run(
+      loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true, .outage_ms = 60'000});
+  run.begin_load();
+  run.until_more_signed(40);
+  run.service->state = Signer::State::Holding;
+  run.until([&] { return run.service->held.size() > 5; });
+  CHECK_FALSE(run.delays_fault());
+  run.threshold = 1;
+  CHECK(run.delays_fault());
+  run.until([&] { return !run.delays_fault(); });  // it gives up on requests that hang
+  run.load->close();
+  const Error held = not_sent_error("a fault waits for the requests in flight");
+  CHECK_FALSE(run.history("no_answer", {{"error", held.message}}).empty());
+  CHECK_FALSE(run.take_holds().empty());
+}
+
+TEST_CASE("the hold during a slow stop is recorded although conflicts fail afterwards") {
+  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
+  chaos::record::OwnDelayLog log;
+  signing::StandbyHold hold;
+  hold.note_fault(at(1000), seconds(5));
+  hold.ignore_conflicts_until(at(3500));
+  hold.note_conflict(at(1900), at(2000), ReplyOutcome::Refused, log);
+  hold.note_conflict(at(2900), at(3000), ReplyOutcome::Refused, log);
+  hold.note_gone(at(3010), seconds(5));
+  hold.note_conflict(at(6400), at(6410), ReplyOutcome::Unknown, log);
+  CHECK(hold.holds(at(6420)));
+  hold.note_conflict(at(6490), at(6500), ReplyOutcome::Refused, log);
+  CHECK_FALSE(hold.holds(at(6500)));
+  std::int64_t lost_us = 0;
+  for (const chaos::record::OwnDelay& one : log.take()) lost_us += one.lost_us;
+  CHECK(lost_us == milliseconds(2100).us);
+}
+
+TEST_CASE("a gap is bounded, and recorded from the first request that it kept back") {
+  const auto at = [](std::int64_t ms) { return Instant{} + milliseconds(ms); };
+  chaos::record::OwnDelayLog log;
+  signing::GapHold gap;
+  CHECK_FALSE(gap.keeps_back(at(900)));
+  CHECK(gap.delays_fault(at(1000), seconds(1), log));
+  CHECK(gap.keeps_back(at(1200)));
+  CHECK_FALSE(gap.delays_fault(at(2000), seconds(1), log));
+  CHECK_FALSE(gap.keeps_back(at(2000)));
+  CHECK(gap.delays_fault(at(3000), seconds(1), log));  // for another fault
+  gap.end(at(3010), log);
+  CHECK_FALSE(gap.keeps_back(at(3020)));
+  const std::vector<chaos::record::OwnDelay> holds = log.take();
+  REQUIRE(holds.size() == 1);
+  CHECK(holds[0].from_us == at(1200).us);
+  CHECK(holds[0].to_us == at(2000).us);
 }
 
 TEST_CASE("the first new slot after the hold of a standby goes alone") {

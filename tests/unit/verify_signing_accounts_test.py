@@ -59,7 +59,25 @@ def failover(**options):
     return run
 
 
+def behind_gateway(*faults, members=2):
+    """Each member signs alone. The slot of a request is its time."""
+    run = SigningRun(faults, members=members, threshold=1, conflicting_slots=True)
+    run.keys = {"blast_radius": {"signers": 2}}
+    for request in run.requests:
+        request["key"] = {"slot": request["at"]}
+    refuse(run, 9000, 2800)
+    return run
+
+
+def refuse(run, at_ms, slot):
+    return run.ask(at_ms, result="refused", key={"slot": slot, "purpose": "conflict"})
+
+
 class Accounts(Judged):
+    def doubts(self, run):
+        self.judge(run)
+        return self.found("doubt")
+
     def state(self, claim):
         return next((one["state"] for one in self.verdict["claims"] if one["id"] == claim), None)
 
@@ -238,6 +256,51 @@ class SlotControls(Accounts):
         crossing["result"] = "not-sent"
         run.ask(3060, digest=crossing["digest"])
         self.passes(run, "one-signature-per-slot")
+
+    def test_a_request_that_timed_out_before_the_fault_may_still_reach_the_standby(self):
+        run = behind_gateway(fault("m1", 3000))
+        refuse(run, 3020, 2800)
+        lost = run.ask(2900, key={"slot": 2900}, result="error")
+        run.ask(3100, digest=lost["digest"])
+        self.passes(run, "one-signature-per-slot")
+        for changes in ({"result": {"status": 504, "told": "unknown"}},
+                        {"result": "silent", "at": 1900, "end": 2950}):
+            lost.update(changes)
+            lost["key"]["slot"] = 2900
+            self.is_open(run, "request-crossed-takeover")
+            lost["key"]["slot"] = 2700  # it teaches nothing about slot 2800
+            self.assertNotIn("request-crossed-takeover", self.doubts(run))
+
+    def test_the_refusal_of_a_leader_that_is_stopping_does_not_count_for_the_standby(self):
+        run = behind_gateway({**fault("m1", 3000, 1000, "SIGTERM"), "stop": 400})
+        refuse(run, 3010, 2800)
+        self.is_open(run, "standby-did-not-refuse")
+        late = refuse(run, 3410, 3300)
+        self.passes(run, "one-signature-per-slot")
+        late["at"] = 3390
+        self.is_open(run, "standby-did-not-refuse")
+
+    def test_each_of_two_faults_that_overlap_needs_its_own_refusal(self):
+        for members in (2, 3):
+            run = behind_gateway(fault("m1", 3000, 2000), fault("m2", 4000, 200, "SIGSTOP"),
+                                 members=members)
+            first = refuse(run, 4900, 2800)
+            self.is_open(run, "standby-did-not-refuse")
+            first.update(at=3010, end=3030)
+            refuse(run, 8000, 2800)
+            if members == 3:
+                self.is_open(run, "standby-did-not-refuse")
+                refuse(run, 4010, 3800)
+            self.passes(run, "one-signature-per-slot")
+
+    def test_a_gateway_may_keep_a_request_for_the_restarted_signer(self):
+        run, _ = restarted_signer()
+        lost = run.ask(2990, key={"slot": 9}, result="error")
+        self.assertNotIn("request-crossed-takeover", self.doubts(run))
+        lost.update(result="silent", end=4100)
+        self.is_open(run, "request-crossed-takeover")
+        run.ports = [FIRST_PORT]
+        self.assertNotIn("request-crossed-takeover", self.doubts(run))
 
     def test_the_only_url_must_refuse_the_last_slot_after_each_fault_of_a_member(self):
         run = SigningRun([fault("m1", 3000), fault("m2", 7000, signal="SIGSTOP")], members=2,
@@ -478,6 +541,16 @@ class Recovery(Accounts):
         self.is_open(run, "fewer-signatures-after-recovery")
         for conflict in conflicts:
             conflict["endpoint"] = 0
+        self.passes(run)
+
+    def test_a_gap_for_a_fault_excuses_every_url(self):
+        run = spread(killed())
+        kept = run.between(7000, 8000)
+        for request in kept:
+            retry(run, request, "not-sent")
+        run.holds = [("requests", one["at"], one["end"]) for one in kept]
+        self.is_open(run, "fewer-signatures-after-recovery")
+        run.holds = [("gap", one["at"], one["end"]) for one in kept]
         self.passes(run)
 
     def test_the_objective_holds_in_a_run_without_faults(self):

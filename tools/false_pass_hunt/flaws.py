@@ -156,10 +156,9 @@ def signer(members: int, faults: list[Json], duration_s: int, flaw: str, *,
                  runs, replicable="m1" if members == 1 and not slots else "")
 
 
-def leader_and_standby(flaw: str) -> Setup:
-    """Behind the standby's URL. The leader is killed, and leads again later than `outage_ms`.
-    The kill falls between two requests, because one in flight leaves the twin inconclusive."""
-    setup = signer(2, [M1 | KILL | {"trigger": {"at_ms": 2125}}], 12, flaw, flawed=(1, 2),
+def leader_and_standby(flaw: str, signal: str = "SIGKILL") -> Setup:
+    """Behind the standby's URL. The leader is ended, and leads again later than `outage_ms`."""
+    setup = signer(2, [M1 | KILL | {"signal": signal}], 12, flaw, flawed=(1, 2),
                    slots=True, objectives={"outage_ms": 3000})
     setup.client["quorum"]["threshold"] = 1
     del setup.client["request"]["urls"][0]
@@ -183,6 +182,7 @@ SIGNERS: dict[str, Maker] = {
     "forgets-slots.series": partial(SINGLE, [], 2, slots=True, runs=2),
     "prunes-slots": partial(SINGLE, [], 6, slots=True),
     "standby-without-slots": leader_and_standby,
+    "standby-without-slots.graceful": partial(leader_and_standby, signal="SIGTERM"),
     "stale-failback": leader_and_standby,
     "no-fsync": partial(GROUP, [M1 | {"signal": "power-loss"}], 7, slots=True),
     "fails-after-restart": partial(GROUP, REJOIN, 12),

@@ -23,6 +23,7 @@ from .signature_batch import SignatureBatch
 from .signature_form import state_of_form, with_low_s
 from .signing_records import (Digest, SignedAnswer, SignRequest, answer_check, commitments_in,
                               digest_of_preimage, is_own_answer, signed_answer, signed_input)
+from .takeovers import Takeovers, may_be_queued
 
 SIGNING_INVARIANTS = ["signature-valid", "nonce-unique", "threshold-enforced", "member-rejoins",
                       "quorum-continuity", "one-signature-per-slot", "parts-return"]
@@ -295,7 +296,8 @@ class Signer(OwnSystem):
         return end - start - max(self.paused(start, end), self.held(start, end))
 
     def doubtful(self, start: float, end: float) -> float:
-        return self.stalls.at_most(start, end) + self.holds.at_least("requests", start, end)
+        return self.stalls.at_most(start, end) + sum(self.holds.at_least(cause, start, end)
+                                                     for cause in ("requests", "gap"))
 
     @remembered
     def first_fault(self) -> float:
@@ -886,72 +888,12 @@ class Signer(OwnSystem):
                    if len({fault["victim"] for fault in one.kills}) >=
                    max(self.threshold, self.spare + 1)):
             outcome.doubts.append("a new slot was signed before the last one was refused")
-        if self.rules >= CLAIM_RULES and self.threshold == 1 and self.spare > 0 and \
-                self.has_unchecked_takeover():
-            outcome.doubts.append("a standby signed before it had refused the last slot")
-
-    def has_unchecked_takeover(self) -> bool:
-        """A standby is a URL that answered between two faults, and signed nothing. The only URL,
-        a gateway's, and that of a member which forwards may lead to one after each fault."""
-        urls = {one.coordinator for one in self.requests}
-        victims = Sorted(((one["proof"]["sent_us"], self.part_of(one)) for one in self.part_faults()
-                          if self.part_of(one) in self.members), first_of)
-        times: List[float] = [0, *self.times_of_faults().starts, FOREVER]
-        last_slot: Optional[int] = None
-        has_refused: Dict[str, bool] = {}  # by URL that took over; once is enough
-        for since, start, end in zip(times, times[1:], times[2:]):
-            asked, signing = set(), set()
-            for one in self.sent_in(since, start):
-                if one.told in ("accepted", "refused", "unknown"):
-                    asked.add(one.coordinator)
-                if one.valid:
-                    signing.add(one.coordinator)
-                if one.valid and one.ended < start and one.slot is not None:
-                    last_slot = one.slot if last_slot is None else max(last_slot, one.slot)
-            if last_slot is None:
-                continue
-            down = {part for _, part in
-                    victims[victims.count_below(start):victims.count_below(end)]}
-            standbys = asked - signing
-            for name in urls if 0 < len(down) < len(self.members) else ():
-                own = self.endpoint_members.get(name) if len(urls) > 1 else None
-                forwards = own is None or name not in standbys and down.isdisjoint(own)
-                if forwards and (self.refuses_first(name, start, end, last_slot, True) is False or
-                                 self.has_crossing_request(name, since, start)):
-                    return True
-            for name in standbys if len(urls) > 1 else ():
-                refused = self.refuses_first(name, start, end, last_slot, False)
-                if refused is not None:
-                    has_refused[name] = refused or has_refused.get(name, False)
-        return not all(has_refused.values())
-
-    def has_crossing_request(self, endpoint: str, since: float, start: float) -> bool:
-        """A standby may have signed one that was in flight, and then refuses every lower slot."""
-        return any(one.ended >= start and one.told != "refused" and not one.not_sent and
-                   not one.is_conflict and one.coordinator == endpoint
-                   for one in self.sent_in(since, start)) and \
-            any(one.valid and one.coordinator == endpoint for one in self.requests)
-
-    def refuses_first(self, endpoint: str, start: float, end: float, slot: int,
-                      shares_member: bool) -> Optional[bool]:
-        """None if it signs nothing. A standby may refuse everything, so a refusal of a new slot
-        cancels the earlier ones, unless it shares a member with a URL that has got that far."""
-        refused: float = FOREVER
-        used = slot
-        for one in self.sent_in(start, end):
-            if one.coordinator != endpoint:
-                if shares_member and one.valid and one.slot is not None:
-                    used = max(used, one.slot)
-                continue
-            if one.valid:
-                return refused <= one.invoked
-            if one.told != "refused" or one.slot is None:
-                continue
-            if one.is_conflict and one.slot >= slot:
-                refused = min(refused, one.ended)
-            elif not one.is_conflict and one.slot > used:
-                refused = FOREVER
-        return None
+        if self.rules >= CLAIM_RULES and self.threshold == 1 and self.spare > 0:
+            hit = Spool((self.part_of(one), one) for one in self.part_faults()
+                        if self.part_of(one) in self.members)
+            takeovers = Takeovers(self.sent_in, self.times_of_faults().starts, len(self.members),
+                                  self.endpoint_members)
+            outcome.doubts += itertools.islice(takeovers.doubts(hit), 1)
 
     def has_skipped_earlier_slot(self) -> bool:
         """A later run of a series begins with a conflict for the highest slot of the run before."""
@@ -997,6 +939,13 @@ class Signer(OwnSystem):
         if at == 0:
             return False
         last_slot, moved_on = steps[at - 1][1], steps[at][2] if at < len(steps) else FOREVER
+        stop = min(one["proof"]["sent_us"] for one in restarted), gone
+        earliest = min(steps[at - 1][2], faults[later - 2] if later > 1 else 0)
+        if len({one["victim"] for one in restarted}) == len(self.members) and any(
+                one.slot is not None and one.slot >= last_slot and not one.is_conflict and
+                one.coordinator not in self.endpoint_members and may_be_queued(one, *stop)
+                for one in self.sent_in(earliest, gone)):
+            return False  # a gateway may have kept it for them
         for one in self.sent_in(gone, moved_on):
             if one.told != "refused" or one.ended > moved_on or one.slot is None:
                 continue

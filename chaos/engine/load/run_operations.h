@@ -32,6 +32,7 @@ class RunOperations final : public fault::OperationControl {
     const std::optional<Instant> newest = workload_.outcomes().newest_success;
     return newest && *newest >= requested;
   }
+  [[nodiscard]] bool delays_fault() override { return workload_.delays_fault(); }
 
  private:
   workload::Workload& workload_;

@@ -16,6 +16,8 @@ namespace roulette::chaos::workload::signing {
 // The cause of a hold (record::OwnDelay): the client sent nothing but conflicts to a restarted
 // signer.
 inline constexpr std::string_view kHeldRequests = "requests";
+// Likewise, at every URL: a fault waited for the requests in flight.
+inline constexpr std::string_view kHeldForGap = "gap";
 
 struct SigningPayload {
   std::string_view digest = {};

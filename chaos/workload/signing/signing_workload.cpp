@@ -107,12 +107,26 @@ WorkloadLabels SigningWorkload::labels() const {
 void SigningWorkload::before_requests(const std::function<void()>& go) {
   if (!conflicts_) return go();
   weigh_new_kill();
+  weigh_stopping_members();
   conflicts_->before_requests(go);
+}
+
+// Null if a fresh request may be sent.
+const char* SigningWorkload::why_kept_back(std::size_t endpoint) {
+  if (!conflicts_) return nullptr;
+  weigh_new_kill();
+  weigh_stopping_members();
+  if (conflicts_->withholds_requests())
+    return "the restarted signer is first asked for its last slot";
+  if (conflicts_->keeps_gap()) return "a fault waits for the requests in flight";
+  return conflicts_->keeps_from_standby(endpoint) ? "the standby is first asked for the last slot"
+                                                  : nullptr;
 }
 
 void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, Answered done) {
   const SigningRequest request = request_of(operation.payload);
-  if (series_)
+  const char* const kept_back = request.is_conflict ? nullptr : why_kept_back(endpoint);
+  if (series_ && kept_back == nullptr)
     done = [this, endpoint, request, next = std::move(done)](const Result<Answer>& answer) {
       if (series_ && answer.ok())
         series_->note(request, record::unflatten<SigningResult>(answer->result));
@@ -122,15 +136,8 @@ void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, A
   if (request.is_conflict) return signer().submit(endpoint, operation, std::move(done));
   const Instant sent = loop_.now();
   if (!unsigned_since_) unsigned_since_ = sent;
-  weigh_new_kill();
-  if (conflicts_ && conflicts_->withholds_requests())
-    return loop_.post([done = std::move(done)] {
-      done(not_sent_error("the restarted signer is first asked for its last slot"));
-    });
-  if (conflicts_ && conflicts_->keeps_from_standby(endpoint))
-    return loop_.post([done = std::move(done)] {
-      done(not_sent_error("the standby is first asked for the last slot"));
-    });
+  if (kept_back != nullptr)
+    return loop_.post([kept_back, done = std::move(done)] { done(not_sent_error(kept_back)); });
   if (conflicts_ && request.slot) conflicts_->note_sent(*request.slot);
   ++requests_in_flight_;
   if (setup_.in_sequence) first_sent_.emplace(request.digest, sent);
@@ -192,6 +199,11 @@ bool SigningWorkload::members_sign_alone() const {
   return members.needed == 1 && members.all > 1;
 }
 
+bool SigningWorkload::delays_fault() {
+  return conflicts_ && members_sign_alone() &&
+         conflicts_->awaits_gap(milliseconds(setup_.plan.objectives.outage_ms / 4));
+}
+
 void SigningWorkload::note_fault() {
   if (series_) series_->note_fault();
   if (conflicts_) conflicts_->note_fault();
@@ -216,6 +228,22 @@ void SigningWorkload::note_kill() {
   has_new_kill_ = true;
 }
 
+// Until a member is gone, a refusal may be its own. A stop that takes long is not waited for.
+void SigningWorkload::weigh_stopping_members() {
+  if (!conflicts_ || !members_sign_alone()) return;
+  const bool is_stopping = has_stopping_member();
+  if (!std::exchange(was_stopping_, is_stopping) && !is_stopping) return;
+  const Duration limit = milliseconds(setup_.plan.objectives.outage_ms);
+  for (std::size_t i = 0; i < endpoints().size(); ++i) {
+    if (endpoints().size() > 1 && is_member_down(endpoints()[i])) continue;
+    StandbyHold& hold = conflicts_->standby_hold(i);
+    if (is_stopping)
+      hold.ignore_conflicts_until(last_change_ + Duration{limit.us / 2});
+    else
+      hold.note_gone(loop_.now(), limit);
+  }
+}
+
 // Survivors get fresh digests until the restart, because they must not sign them.
 void SigningWorkload::weigh_new_kill() {
   if (!std::exchange(has_new_kill_, false) || !conflicts_) return;
@@ -238,6 +266,7 @@ std::vector<record::OwnDelay> SigningWorkload::take_holds() {
 
 void SigningWorkload::tick() {
   weigh_new_kill();
+  weigh_stopping_members();
   if (conflicts_ && members_sign_alone()) {
     for (std::size_t i = 0; i < endpoints().size(); ++i) {
       if (is_member_down(endpoints()[i])) conflicts_->note_member_down(i);

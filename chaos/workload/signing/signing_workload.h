@@ -56,6 +56,7 @@ class SigningWorkload : public Workload, private Client {
   void before_requests(const std::function<void()>& go) override;
   Outcomes outcomes() override;
   bool needs_more_load() override;
+  bool delays_fault() override;
   [[nodiscard]] bool is_settled() const override { return rounds_.is_settled(group_state()); }
   std::vector<record::OwnDelay> take_holds() override;
   WorkloadLabels labels() const override;
@@ -73,6 +74,8 @@ class SigningWorkload : public Workload, private Client {
   // A part is down, or a fault holds a message.
   [[nodiscard]] virtual bool is_disturbed() const = 0;
   [[nodiscard]] virtual targets::QuorumStatus quorum() const = 0;
+  // A member has been signalled, and may still answer.
+  [[nodiscard]] virtual bool has_stopping_member() const = 0;
   // The endpoint of this name is a member's own URL, and that member is down.
   [[nodiscard]] virtual bool is_member_down(const std::string& endpoint) const = 0;
   // Before every fault.
@@ -96,6 +99,8 @@ class SigningWorkload : public Workload, private Client {
   void note_signature(Instant sent);
   void verify(const SigningRequest& request, const Answer& answer);
   void weigh_new_kill();
+  void weigh_stopping_members();
+  [[nodiscard]] const char* why_kept_back(std::size_t endpoint);
   [[nodiscard]] bool members_sign_alone() const;
   void tick();
   [[nodiscard]] bool needs_heartbeat() const;
@@ -124,6 +129,7 @@ class SigningWorkload : public Workload, private Client {
   std::uint32_t survivors_ = 0;     // members that were up after the last kill that took a quorum
   bool awaits_restart_ = false;     // of that quorum, if there are survivors
   bool has_new_kill_ = false;       // quorum() shows it only after note_kill() has returned
+  bool was_stopping_ = false;       // a member, when that was last looked at
   std::uint64_t digests_seen_ = 0;  // by `pace_`
   Instant last_change_{}, last_signature_{};
   std::size_t next_endpoint_ = 0, heartbeats_in_flight_ = 0, requests_in_flight_ = 0;

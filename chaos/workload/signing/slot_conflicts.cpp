@@ -18,6 +18,7 @@ constexpr std::size_t kMostConflictsKept = 2 * kMostQueued;
 constexpr std::size_t kMostQueuedInFlight = 4;
 constexpr std::size_t kMostAheadInFlight = 64;  // at one endpoint
 constexpr int kMostAttempts = 3;
+constexpr Duration kLongestGapWait = seconds(1);
 // For the response to a conflict that was sent ahead. Short enough not to make a turn late.
 constexpr Duration kLongestHold = engine::kLateTurn - milliseconds(10);
 
@@ -183,9 +184,22 @@ void SlotConflicts::stop_withholding() {
   withholding_limit_.cancel();
 }
 
+std::vector<record::OwnDelay> SlotConflicts::take_holds() {
+  gap_.end(loop_.now(), holds_);
+  return holds_.take();
+}
+
+// A request for a slot below the highest signed one teaches a standby nothing.
+bool SlotConflicts::awaits_gap(Duration limit) {
+  const std::optional<std::int64_t> highest = digests_.highest_signed();
+  return highest && in_flight_.lower_bound(*highest) != in_flight_.end() &&
+         gap_.delays_fault(loop_.now(), std::min(limit, kLongestGapWait), holds_);
+}
+
 void SlotConflicts::hold_standbys(Duration limit) {
   may_change_lead_ = true;
   const Instant now = loop_.now();
+  gap_.end(now, holds_);
   for (Endpoint& one : endpoints_) {
     // A fault with several victims, or at a message, comes here more than once.
     one.may_forward = endpoints_.size() == 1 || one.standby.has_signed() ||

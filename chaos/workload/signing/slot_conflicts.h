@@ -53,15 +53,21 @@ class SlotConflicts {
   [[nodiscard]] bool withholds_requests() const { return withholding_; }
 
   // ---- a signer whose members sign alone ----
+  // See GapHold.
+  [[nodiscard]] bool awaits_gap(Duration limit);
+  [[nodiscard]] bool keeps_gap() { return gap_.keeps_back(loop_.now()); }
   // Before a fault: see standby_hold.h. A signature does not show who leads, so from now on every
   // endpoint is treated as one that may have restarted.
   void hold_standbys(Duration limit);
+  [[nodiscard]] StandbyHold& standby_hold(std::size_t endpoint) {
+    return endpoints_[endpoint].standby;
+  }
   // Again and again, while a fault keeps the member down whose own URL this is.
   void note_member_down(std::size_t endpoint);
   // Whether a fresh request for this endpoint is not to be sent now.
   [[nodiscard]] bool keeps_from_standby(std::size_t endpoint);
 
-  [[nodiscard]] std::vector<record::OwnDelay> take_holds() { return holds_.take(); }
+  [[nodiscard]] std::vector<record::OwnDelay> take_holds();
 
   // To be called a few times a second.
   void send_queued();
@@ -113,6 +119,7 @@ class SlotConflicts {
   bool last_ahead_refused_ = false;
   bool withholding_ = false;
   std::optional<Instant> back_since_;  // while it is withholding
+  GapHold gap_;
   record::OwnDelayLog holds_;
   runtime::Timer withholding_limit_{loop_, [this] { stop_withholding(); }};
 };

@@ -14,9 +14,35 @@ constexpr Duration kLongestAlone = milliseconds(50);
 
 }  // namespace
 
+bool GapHold::delays_fault(Instant now, Duration limit, record::OwnDelayLog& log) {
+  // The fault that the last gap was made for never came.
+  if (until_ && now >= *until_ + limit) end(now, log);
+  if (!until_) until_ = now + limit;
+  return now < *until_;
+}
+
+bool GapHold::keeps_back(Instant now) {
+  if (!until_ || now >= *until_) return false;
+  if (!since_) since_ = now;
+  return true;
+}
+
+void GapHold::end(Instant now, record::OwnDelayLog& log) {
+  if (since_ && until_) log.add(kHeldForGap, *since_, std::min(now, *until_));
+  since_.reset();
+  until_.reset();
+}
+
 void StandbyHold::note_fault(Instant now, Duration limit) {
   has_signed_ = false;
   since_ = now;
+  until_ = now + limit;
+}
+
+void StandbyHold::note_gone(Instant now, Duration limit) {
+  if (!holds(now)) since_ = now;
+  has_signed_ = false;
+  counts_from_ = now;
   until_ = now + limit;
 }
 
@@ -31,10 +57,11 @@ void StandbyHold::note_conflict(Instant sent, Instant now, ReplyOutcome outcome,
                                 record::OwnDelayLog& log) {
   if (!since_ || now >= until_ || sent < *since_) return;
   if (outcome == ReplyOutcome::Unknown) {
-    failed_ = sent;
+    accounted_ = std::max(accounted_, sent);
     return;
   }
-  log.add(kHeldRequests, std::max(*since_, failed_), now);
+  log.add(kHeldRequests, std::max(*since_, std::exchange(accounted_, now)), now);
+  if (sent < counts_from_) return;
   since_.reset();
   is_next_alone_ = true;
 }

@@ -1,8 +1,9 @@
 // Keeps fresh requests from a standby after a fault, until it has answered a conflict.
 //
 // Once it has signed a higher slot, a refusal no longer shows that it knew the leader's last one.
-// Invariant: a hold ends at the latest `limit` after the fault, after the endpoint last failed
-// a conflict, or after the slow conflict was sent. Has no clock: the caller passes the time.
+// Invariant: a hold ends at the latest `limit` after the fault, after its victim was gone, after
+// the endpoint last failed a conflict, or after the slow conflict was sent. Has no clock: the
+// caller passes the time.
 #pragma once
 
 #include <optional>
@@ -13,10 +14,29 @@
 
 namespace roulette::chaos::workload::signing {
 
+// Makes a gap in the load for a fault. A request that is in flight at the fault may reach the
+// standby before any conflict.
+class GapHold {
+ public:
+  // A fault is due, and such a request is in flight. False once it has waited for `limit`.
+  [[nodiscard]] bool delays_fault(Instant now, Duration limit, record::OwnDelayLog& log);
+  // For a fresh request.
+  [[nodiscard]] bool keeps_back(Instant now);
+  // The fault is injected. Adds to `log` the time since the first request that was kept back.
+  void end(Instant now, record::OwnDelayLog& log);
+
+ private:
+  std::optional<Instant> until_, since_;
+};
+
 // Of one endpoint, which may be a standby's or lead to one.
 class StandbyHold {
  public:
   void note_fault(Instant now, Duration limit);
+  // The victim is still stopping, and may be the one that answers a conflict.
+  void ignore_conflicts_until(Instant until) { counts_from_ = until; }
+  // The victim is gone: only a conflict that is sent from now on ends the hold.
+  void note_gone(Instant now, Duration limit);
   // Since the last fault.
   [[nodiscard]] bool has_signed() const { return has_signed_; }
   // No takeover is due there any more.
@@ -33,8 +53,8 @@ class StandbyHold {
  private:
   bool has_signed_ = false;
   std::optional<Instant> since_;  // until it answers a conflict, or a request after `until_`
-  Instant failed_{};              // when the last conflict that failed was sent
-  Instant until_{};
+  Instant accounted_{};           // until then the hold is logged, or conflicts failed
+  Instant until_{}, counts_from_{};
   bool is_next_alone_ = false;
   Instant alone_until_{};
 };

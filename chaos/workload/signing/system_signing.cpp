@@ -100,6 +100,7 @@ class SystemSigning final : public SigningWorkload, public targets::FaultObserve
   }
   workload::Client& signer() const override { return *signer_; }
   bool is_disturbed() const override { return system_.is_disturbed(); }
+  bool has_stopping_member() const override { return system_.has_stopping_member(); }
   targets::QuorumStatus quorum() const override { return system_.quorum_status(); }
   bool is_member_down(const std::string& endpoint) const override {
     const auto own = endpoint_members_.find(endpoint);

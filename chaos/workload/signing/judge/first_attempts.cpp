@@ -68,9 +68,10 @@ bool FirstAttempts::is_overtaken(const SignRequest& request) const {
 // that is held is working on a conflict.
 bool FirstAttempts::was_kept_back(const SignRequest& request) const {
   constexpr std::int64_t kMarginUs = 1000;  // such a request takes no time
-  if (!request.not_sent ||
-      delays_.held_us(kHeldRequests, {request.invoked_us, request.answered_us + kMarginUs}) == 0)
-    return false;
+  if (!request.not_sent) return false;
+  const judge::Interval time{request.invoked_us, request.answered_us + kMarginUs};
+  if (delays_.held_us(kHeldForGap, time) > 0) return true;
+  if (delays_.held_us(kHeldRequests, time) == 0) return false;
   if (history_.has_one_endpoint()) return true;
   const auto is_awaited = [&](const SignRequest& other) {
     return other.coordinator == request.coordinator && !other.not_sent &&
@@ -101,7 +102,8 @@ std::vector<const SignRequest*> FirstAttempts::baseline() const {
   bool has_begun = false;
   for (const SignRequest& request : history_.sent_in({0, fault_us})) {
     has_begun = has_begun || request.valid;
-    if (has_begun && request.answered_us < fault_us) out.push_back(&request);
+    if (has_begun && request.answered_us < fault_us && !was_kept_back(request))
+      out.push_back(&request);
   }
   return out;
 }

@@ -82,6 +82,9 @@ void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings)
 // ---- takeover_rule.cpp ----
 // A doubt if a standby that needs no other member signed before it had refused the last slot.
 void check_takeovers(const SigningHistory& history, judge::Findings& findings);
+// Whether it failed by a timeout, so that a gateway or a queue may still deliver it. A prompt error
+// during `stop`, from the signal until the victims were gone, or just after it, is that fault's.
+[[nodiscard]] bool may_be_queued(const SignRequest& request, const judge::Interval& stop);
 
 // ---- earlier_runs.cpp ----
 // Violations for what this run shares with an earlier one of its exploration or canary.

@@ -78,7 +78,7 @@ SignedSlots signed_slots(SigningJudgement& judged, judge::Findings& findings) {
 struct MemberRestart {
   std::uint64_t fault_id = 0;  // the last one
   std::set<std::string> members;
-  std::int64_t first_gone_us = judge::kForever;
+  std::int64_t first_sent_us = judge::kForever, first_gone_us = judge::kForever;
   std::int64_t gone_us = 0;                   // all of them
   std::int64_t started_us = judge::kForever;  // the first of them, at the earliest
   std::int64_t ready_us = judge::kForever;    // the first of them
@@ -96,6 +96,7 @@ MemberRestarts restarts_by_fault(const SigningHistory& history) {
     MemberRestart& restart = by_id[fault.fault_id];
     restart.fault_id = fault.fault_id;
     restart.members.insert(fault.victim);
+    restart.first_sent_us = std::min(restart.first_sent_us, fault.sent_us);
     restart.first_gone_us = std::min(restart.first_gone_us, gone_us);
     restart.gone_us = std::max(restart.gone_us, gone_us);
     restart.started_us =
@@ -149,6 +150,7 @@ class SlotProgress {
         continue;
       }
       out.members.insert(one.members.begin(), one.members.end());
+      out.first_sent_us = std::min(out.first_sent_us, one.first_sent_us);
       out.gone_us = std::max(out.gone_us, one.gone_us);
       out.ready_us = std::min(out.ready_us, one.ready_us);
     }
@@ -180,6 +182,26 @@ class SlotProgress {
     return !refused_us.empty() && std::ranges::all_of(history_.signed_us, [&](const auto& one) {
       return refused_us.contains(one.first) || !signs_after(restart, one.first);
     });
+  }
+
+  // A request for the last slot or a later one, which a gateway may have kept for the restarted
+  // members. One at a member's own URL died with that member. Null if there is none.
+  [[nodiscard]] const SignRequest* queued_across(const MemberRestart& restart) const {
+    const auto next =
+        std::ranges::lower_bound(steps_, restart.started_us, {}, &Step::latest_answer_us);
+    if (next == steps_.begin()) return nullptr;
+    const Step& last = *std::prev(next);
+    const auto own = std::ranges::upper_bound(faults_, restart.gone_us, {}, &judge::Interval::from);
+    const std::int64_t from_us = own - faults_.begin() < 2 ? 0 : std::prev(own, 2)->from;
+    for (const SignRequest& request :
+         history_.sent_in({std::min(from_us, last.sent_us), restart.gone_us})) {
+      const Digest& digest = history_.digests[request.digest];
+      if (digest.purpose != "conflict" && digest.slot >= last.highest_slot &&
+          !history_.endpoint_members.contains(request.coordinator.str()) &&
+          may_be_queued(request, {restart.first_sent_us, restart.gone_us}))
+        return &request;
+    }
+    return nullptr;
   }
 
  private:
@@ -218,7 +240,13 @@ std::uint64_t check_restarts(const SigningHistory& history, judge::Findings& fin
       findings.inconclusive({"last-slot-not-refused", {{"fault", restart.fault_id}}});
       break;
     }
-    if (killed == quorum.parts.size()) ++of_all;
+    if (killed < quorum.parts.size()) continue;
+    if (const SignRequest* queued = progress.queued_across(restart)) {
+      findings.inconclusive(
+          {"request-crossed-takeover", {{"endpoint", queued->coordinator.str()}}});
+      break;
+    }
+    ++of_all;
   }
   return of_all;
 }

@@ -74,7 +74,9 @@ std::int64_t ToolTime::latency_us(const judge::Interval& time) const {
 }
 
 std::int64_t ToolTime::doubtful_us(const judge::Interval& time) const {
-  return applies_ ? delays_.stalled_us(time) + delays_.held_us(kHeldRequests, time) : 0;
+  if (!applies_) return 0;
+  return delays_.stalled_us(time) + delays_.held_us(kHeldRequests, time) +
+         delays_.held_us(kHeldForGap, time);
 }
 
 }  // namespace roulette::chaos::workload::signing

@@ -228,9 +228,11 @@ std::span<const judge::Wording> signing_wording() {
        "The run waits `outage_ms` after a fault for that refusal. Let the "
        "standby answer with an error until it can refuse a slot at once."},
       {"request-crossed-takeover",
-       "a request at {endpoint} was in flight at the fault, and a standby may have signed it. Its "
-       "later refusals then do not show that it knew which slots were used",
-       "Inject the fault between two requests: lower `rate_per_s`, or change `at_ms`."},
+       "a request at {endpoint} was in flight or had timed out at the fault, and a standby or a "
+       "restarted member may have signed it. Its later refusals then do not show that it knew "
+       "which slots were used",
+       "Inject the fault between two requests: use `at_ms` instead of a point, or lower "
+       "`rate_per_s`. If the victim stops slowly, raise `outage_ms` above twice that time."},
       {"last-slot-not-refused",
        "after fault {fault}, the signer signed a new slot before each URL had refused its last one "
        "for another digest, so it may have forgotten every slot",
