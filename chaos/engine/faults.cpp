@@ -26,6 +26,7 @@ constexpr std::uint32_t kMaxDeferrals = 2000;  // passes let through because the
 constexpr Duration kDeferral = milliseconds(100);    // timed faults try again then
 constexpr Duration kRestartLook = milliseconds(10);  // while the next fault keeps a victim down
 constexpr Duration kGapLook = milliseconds(2);       // while the workload delays a fault
+constexpr Duration kLongestGap = seconds(1);
 // Messages of an unknown sender that a fault lets pass. Then it is injected: it proves nothing, but
 // it may still bring out a double payment.
 constexpr std::uint32_t kMaxUnknownSenders = 30;
@@ -246,7 +247,8 @@ struct FaultEngine::State {
   void inject_or_defer(Instance& instance) {
     if (instance.phase != Phase::Waiting) return;  // it was given up meanwhile
     if (!aim(instance, std::nullopt)) return defer(instance);
-    awaits_gap(instance.plan) ? look_for_gap(instance) : inject_all(instance);
+    awaits_gap(instance.plan) ? look_for_gap(instance, loop.now() + kLongestGap)
+                              : inject_all(instance);
   }
 
   void defer(Instance& instance) {
@@ -254,22 +256,33 @@ struct FaultEngine::State {
   }
 
   // It keeps its victims meanwhile, because the question of who leads can outlast the gap.
-  void look_for_gap(Instance& instance) {
+  void look_for_gap(Instance& instance, Instant until) {
     instance.why_not = "it waited for the requests in flight when the load ended";
-    instance.timer = std::make_unique<runtime::Timer>(loop, [this, &instance] {
-      if (awaits_gap(instance.plan)) return look_for_gap(instance);
+    instance.timer = std::make_unique<runtime::Timer>(loop, [this, &instance, until] {
+      if (loop.now() < until && awaits_gap(instance.plan)) return look_for_gap(instance, until);
       may_hit_victims(instance, std::nullopt) ? inject_all(instance) : defer(instance);
     });
     instance.timer->arm(loop.now() + kGapLook);
   }
 
-  // While a member is down, a wait could undo an overlap that the file has planned.
+  // Otherwise a wait could undo an overlap with it that the file has planned.
+  [[nodiscard]] bool leaves_time_for_gap(const Instance& other) const {
+    if (other.is_over()) return true;
+    const fault::Fault& kind = other.plan.fault;
+    if (kind->network != fault::NetworkAction::Delay) return false;
+    const Instant sent{other.injections.front()->facts.sent_us};
+    return loop.now() + kLongestGap < sent + milliseconds(kind.parameters.at(fault::kForMs));
+  }
+
   [[nodiscard]] bool awaits_gap(const experiment::FaultInstance& plan) const {
     const auto is_down = [this](const targets::Victim& one) {
       return experiment::is_quorum_member(*experiment.system, one.name) && !is_available(one);
     };
-    return may_change_lead(plan) && std::ranges::none_of(victims.all(), is_down) &&
-           targets.operations->delays_fault();
+    const auto leaves_time = [this](std::size_t position) {
+      return leaves_time_for_gap(instances[position]);
+    };
+    return may_change_lead(plan) && std::ranges::all_of(active, leaves_time) &&
+           std::ranges::none_of(victims.all(), is_down) && targets.operations->delays_fault();
   }
 
   // A cut of a tap may take a member down too.

@@ -11,6 +11,7 @@
 #include "chaos/engine/faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
+#include "chaos/fault/network_control.h"
 #include "chaos/fault/operation_control.h"
 #include "chaos/targets/senders.h"
 #include "chaos/workload/payments/chain_control.h"
@@ -159,8 +160,10 @@ struct Orders final : chaos::fault::OperationControl {
     return has_room;
   }
   bool has_succeeded_since(Instant /*requested*/) override { return paid.contains("later"); }
+  bool delays_fault() override { return times_asked++ < times_delayed; }
 
   bool has_room = true;
+  int times_asked = 0, times_delayed = 0;
   std::vector<std::string> unpaid;
   std::set<std::string> paid;
 };
@@ -527,7 +530,9 @@ namespace {
 // A quorum of 2 of the members a, b and c, with one timed fault for each list of victims.
 struct Quorum : Faults {
   Quorum(const std::vector<std::string>& victims, std::size_t probe)
-      : Faults(timed(victims), file(victims.size(), probe)) {
+      : Quorum(timed(victims), file(victims.size(), probe)) {}
+  Quorum(std::vector<FaultInstance> instances, Experiment file)
+      : Faults(std::move(instances), std::move(file)) {
     system.parts = {{"a", "a"}, {"b", "b"}, {"c", "c"}, {"relay", "relay"}};
   }
   static std::vector<FaultInstance> timed(const std::vector<std::string>& victims) {
@@ -563,6 +568,49 @@ TEST_CASE("no more members are down at once than the quorum can spare") {
   REQUIRE(run.settled());
   CHECK(run.system.done ==
         std::vector<std::string>{"SIGKILL a", "start a", "SIGKILL b", "start b"});
+}
+
+TEST_CASE("a timed fault of a member waits for the requests in flight, for a second at most") {
+  Orders orders;
+  orders.times_delayed = GENERATE(1, 1'000'000);
+  Quorum run({"a"}, 1);
+  const Instant began = run.loop.now();
+  run.engine.reach({.operations = &orders});
+  REQUIRE(run.settled());
+  CHECK(run.system.done == std::vector<std::string>{"SIGKILL a", "start a"});
+  const Duration waited = Instant{run.record()["proof"]["sent_us"].get<std::int64_t>()} - began;
+  if (orders.times_delayed == 1)
+    CHECK((orders.times_asked == 2 || (orders.times_asked == 1 && waited >= seconds(1))));
+  else
+    CHECK((waited >= seconds(1) && orders.times_asked <= 502));  // it asks every 2 ms
+}
+
+TEST_CASE("a timed fault does not wait for the requests in flight while another fault lasts") {
+  Orders orders;
+  std::vector<FaultInstance> faults = Quorum::timed({"relay", "a"});
+  for (FaultInstance& fault : faults) fault.recover.after_ms = 3'600'000;
+  Quorum run(faults, Quorum::file(2, 2));
+  run.engine.reach({.operations = &orders});
+  REQUIRE(run.loop.run_until([&] { return run.engine.fired() == 2; }, kFaultTimeout));
+  CHECK(run.system.done == std::vector<std::string>{"SIGKILL relay", "SIGKILL a"});
+  CHECK(orders.times_asked == 0);
+}
+
+TEST_CASE("a timed fault may wait during a delay that has more than a second left") {
+  struct Network final : chaos::fault::NetworkControl {
+    Status begin(const chaos::fault::NetworkFault& /*fault*/) override { return {}; }
+    void end(std::uint32_t /*id*/,
+             std::function<void(chaos::fault::NetworkEvidence)> /*healed*/) override {}
+  } network;
+  Orders orders;
+  const bool is_long = GENERATE(true, false);
+  std::vector<FaultInstance> faults = Quorum::timed({"relay", "a"});
+  faults[0].fault = chaos::fault::Fault("network-delay");
+  faults[0].fault.parameters = {{"delay_ms", 10}, {"for_ms", is_long ? 600'000 : 900}};
+  Quorum run(faults, Quorum::file(2, 2));
+  run.engine.reach({.network = &network, .operations = &orders});
+  REQUIRE(run.loop.run_until([&] { return run.engine.fired() == 2; }, kFaultTimeout));
+  CHECK((orders.times_asked > 0) == is_long);
 }
 
 TEST_CASE("a probe waits for the fault before it, and the fault after it waits for the probe") {

@@ -58,6 +58,7 @@ class Signer final : public ServiceClient {
   std::int64_t waking_slot = 0;    // the first endpoint returns with this request, and holds it
   int errors = 0;                  // so many of the next requests fail
   int new_slots_not_taken = 0;
+  int standby_status = 0;  // 0: a standby refuses the connection
 
   void submit(std::size_t endpoint, const ServiceCall& call, Replied done) override {
     const std::function<void()> respond = [this, call, done] { done(reply_to(call)); };
@@ -69,6 +70,10 @@ class Signer final : public ServiceClient {
     if (call.values.contains("slot") &&
         std::get<std::int64_t>(call.values.at("slot")) > highest_slot)
       ++new_slots_not_taken;
+    if (standby_status != 0)
+      return loop_.post([this, done] {
+        done(Reply{ReplyOutcome::Unknown, standby_status, "", {}, true, "standby"});
+      });
     loop_.post([done] { done(not_sent_error("connection refused")); });
   }
   void ask_status(std::size_t /*endpoint*/, const ServiceCall& /*call*/,
@@ -131,6 +136,15 @@ signing::SigningWorkloadSetup setup_with(const Options& options) {
           options.run_dir};
 }
 
+json series_totals(const std::string& run_dir) {
+  std::ifstream file(run_dir + "/" + signing::kEarlierSignaturesRecord.path);
+  json out = json::object();
+  for (std::string line; std::getline(file, line);) {
+    if (json::parse(line).contains("compared")) out = json::parse(line);
+  }
+  return out;
+}
+
 class SigningRun final : public signing::SigningWorkload {
  public:
   SigningRun(runtime::EventLoop& loop, const Options& options)
@@ -145,6 +159,8 @@ class SigningRun final : public signing::SigningWorkload {
     plan.think_ms = 1;
     load = Load::create(loop, plan, *this, (folder_ / "history.ndjson").string()).value();
   }
+
+  using SigningWorkload::join_series, SigningWorkload::leave_series;
 
   Signer* service;
   std::unique_ptr<Load> load;
@@ -498,11 +514,7 @@ TEST_CASE("a series keeps the fewest URLs that did not sign when one of its runs
     SigningRun run(loop, {.urls = 3, .run_dir = folder / name});
     run.service->standbys = standbys;
     run.visit_series(folder / "series");
-    std::ifstream file(folder / name / signing::kEarlierSignaturesRecord.path);
-    int out = -1;
-    for (std::string line; std::getline(file, line);)
-      out = json::parse(line).value("standbys", out);
-    return out;
+    return series_totals(folder / name).value("standbys", -1);
   };
   CHECK(standbys_in("run-1", {1, 2}) == 2);
   CHECK(standbys_in("run-2", {2}) == 1);
@@ -523,12 +535,7 @@ TEST_CASE("a series learns how a standby answers only from a URL that has never 
     memory.note_fault();
     memory.note_answer(1 - leader, not_sent_error("it was killed"));
     REQUIRE(memory.close(std::nullopt, [] {}).ok());
-    std::ifstream file(folder / name / signing::kEarlierSignaturesRecord.path);
-    json out;
-    for (std::string line; std::getline(file, line);) {
-      if (json::parse(line).contains("compared")) out = json::parse(line);
-    }
-    return out;
+    return series_totals(folder / name);
   };
   CHECK(totals_after("run-1", 0, 503).at("served") == json::array({"service-1"}));
   const json totals = totals_after("run-2", 1, 500);
@@ -600,6 +607,31 @@ TEST_CASE("a timed fault waits for the requests in flight only if the members si
   const Error held = not_sent_error("a fault waits for the requests in flight");
   CHECK_FALSE(run.history("no_answer", {{"error", held.message}}).empty());
   CHECK_FALSE(run.take_holds().empty());
+}
+
+TEST_CASE("a series does not take a request that was kept back for the answer of a standby") {
+  const runtime::test::TemporaryFolder folder;
+  runtime::EventLoop loop;
+  SigningRun run(loop, {.rate_per_s = 200,
+                        .slots = true,
+                        .conflicting_slots = true,
+                        .urls = 2,
+                        .outage_ms = 60'000,
+                        .run_dir = folder / "run"});
+  run.threshold = 1;
+  run.service->standbys = {1};
+  run.service->standby_status = 503;
+  REQUIRE(run.join_series(folder / "series").ok());
+  run.begin_load();
+  run.until_more_signed(10);
+  run.service->state = Signer::State::Holding;
+  run.until([&] { return run.service->held.size() > 5; });
+  REQUIRE(run.delays_fault());
+  const std::uint64_t requested = run.load->counts().requested;
+  run.until([&] { return run.load->counts().requested >= requested + 10; });
+  REQUIRE(run.leave_series([] {}).ok());
+  run.load->close();
+  CHECK(series_totals(folder / "run").at("standby_statuses") == json::array({503}));
 }
 
 TEST_CASE("the hold during a slow stop is recorded although conflicts fail afterwards") {

@@ -231,7 +231,8 @@ std::span<const judge::Wording> signing_wording() {
        "a request at {endpoint} was in flight or had timed out at the fault, and a standby or a "
        "restarted member may have signed it. Its later refusals then do not show that it knew "
        "which slots were used",
-       "Inject the fault between two requests: use `at_ms` instead of a point, or lower "
+       "Inject the fault between two requests: use `at_ms` instead of a point, do not overlap it "
+       "with another fault, or lower "
        "`rate_per_s`. If the victim stops slowly, raise `outage_ms` above twice that time."},
       {"last-slot-not-refused",
        "after fault {fault}, the signer signed a new slot before each URL had refused its last one "
