@@ -7769,6 +7769,13 @@ class Signer(OwnSystem):
              if one.valid and one.slot is not None),
             lambda past, one: (max(past[0], one[0]), max(past[1], one[1]), one[2])), first_of)
 
+    @remembered
+    def slots_asked(self) -> Sorted[Tuple[int, int]]:
+        """Of each request with a slot: the highest slot up to it, and when it was sent."""
+        return Sorted(itertools.accumulate(
+            ((one.slot, one.invoked) for one in self.requests if one.slot is not None),
+            lambda past, one: (max(past[0], one[0]), one[1])), first_of)
+
     def started_at(self, kills: List[Fault]) -> int:
         """The first of their victims, at the earliest."""
         own = self.terms.get("started_by_run", [])
@@ -7799,7 +7806,8 @@ class Signer(OwnSystem):
             return False
         last_slot, moved_on = steps[at - 1][1], steps[at][2] if at < len(steps) else FOREVER
         stop = min(one["proof"]["sent_us"] for one in restarted), gone
-        earliest = min(steps[at - 1][2], faults[later - 2] if later > 1 else 0)
+        asked = self.slots_asked()
+        earliest = asked[asked.count_below(last_slot)][1]
         if len({one["victim"] for one in restarted}) == len(self.members) and any(
                 one.slot is not None and one.slot >= last_slot and not one.is_conflict and
                 one.coordinator not in self.endpoint_members and may_be_queued(one, *stop)

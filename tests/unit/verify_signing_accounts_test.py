@@ -302,6 +302,16 @@ class SlotControls(Accounts):
         run.ports = [FIRST_PORT]
         self.assertNotIn("request-crossed-takeover", self.doubts(run))
 
+    def test_a_gateway_may_keep_a_request_across_several_faults(self):
+        run = SigningRun([fault("m1", 3000, signal="SIGSTOP"), fault("m1", 7000)], members=1,
+                         threshold=1, conflicting_slots=True)
+        for slot, request in enumerate(run.requests, 1):
+            request["key"] = {"slot": slot}
+        run.ask(7650, result="refused", key={"slot": 24, "purpose": "conflict"})
+        self.passes(run, "one-signature-per-slot")
+        run.ask(1100, key={"slot": 24}, result="silent", end=2200)
+        self.is_open(run, "request-crossed-takeover")
+
     def test_the_only_url_must_refuse_the_last_slot_after_each_fault_of_a_member(self):
         run = SigningRun([fault("m1", 3000), fault("m2", 7000, signal="SIGSTOP")], members=2,
                          threshold=1, conflicting_slots=True)
@@ -730,6 +740,10 @@ class EarlierRuns(Accounts):
         totals = run.earlier[-1]
         totals.update(standbys=1, served=["service-1", "service-2", "service-3"],
                       standby_statuses=[500])
+        self.passes(run)
+        kept = run.ask(2900, result="not-sent", endpoint=0)
+        self.is_open(run, "endpoint-stopped-in-series")
+        run.holds = [("gap", kept["at"], kept["end"])]
         self.passes(run)
         totals["standby_statuses"] = [503]
         self.is_open(run, "endpoint-stopped-in-series")

@@ -8,9 +8,7 @@
 #include "chaos/workload/signing/judge/quorum_timeline.h"
 
 namespace roulette::chaos::workload::signing {
-namespace {
 
-// By slot: when a request first had that slot. Only those that were the highest so far are listed.
 std::map<std::int64_t, std::int64_t> rising_slots(const SigningHistory& history) {
   std::map<std::int64_t, std::int64_t> out;
   for (const SignRequest& request : history.requests) {
@@ -19,8 +17,6 @@ std::map<std::int64_t, std::int64_t> rising_slots(const SigningHistory& history)
   }
   return out;
 }
-
-}  // namespace
 
 std::vector<QuietTime> quiet_times(const SigningHistory& history) {
   std::map<std::int64_t, std::uint64_t> ids;  // of the faults, by when they were sent

@@ -24,6 +24,8 @@ struct QuietTime {
 };
 
 [[nodiscard]] std::vector<QuietTime> quiet_times(const SigningHistory& history);
+// By slot: when a request first had that slot. Only those that were the highest so far are listed.
+[[nodiscard]] std::map<std::int64_t, std::int64_t> rising_slots(const SigningHistory& history);
 
 class FirstAttempts {
  public:

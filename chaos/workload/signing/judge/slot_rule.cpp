@@ -13,6 +13,7 @@
 
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/own_system.h"
+#include "chaos/workload/signing/judge/first_attempts.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
 
 namespace roulette::chaos::workload::signing {
@@ -190,13 +191,11 @@ class SlotProgress {
     const auto next =
         std::ranges::lower_bound(steps_, restart.started_us, {}, &Step::latest_answer_us);
     if (next == steps_.begin()) return nullptr;
-    const Step& last = *std::prev(next);
-    const auto own = std::ranges::upper_bound(faults_, restart.gone_us, {}, &judge::Interval::from);
-    const std::int64_t from_us = own - faults_.begin() < 2 ? 0 : std::prev(own, 2)->from;
-    for (const SignRequest& request :
-         history_.sent_in({std::min(from_us, last.sent_us), restart.gone_us})) {
+    const std::int64_t last_slot = std::prev(next)->highest_slot;
+    const std::int64_t from_us = rising_slots_.lower_bound(last_slot)->second;
+    for (const SignRequest& request : history_.sent_in({from_us, restart.gone_us})) {
       const Digest& digest = history_.digests[request.digest];
-      if (digest.purpose != "conflict" && digest.slot >= last.highest_slot &&
+      if (digest.purpose != "conflict" && digest.slot >= last_slot &&
           !history_.endpoint_members.contains(request.coordinator.str()) &&
           may_be_queued(request, {restart.first_sent_us, restart.gone_us}))
         return &request;
@@ -221,6 +220,7 @@ class SlotProgress {
 
   const SigningHistory& history_;
   const std::vector<judge::Interval> faults_ = fault_times(history_);
+  const std::map<std::int64_t, std::int64_t> rising_slots_ = rising_slots(history_);
   std::vector<Step> steps_;
 };
 
