@@ -1,6 +1,7 @@
 // A test key that is read from a file or a URL.
 #include "chaos/workload/signing/key_source.h"
 
+#include <atomic>
 #include <fstream>
 
 #include <catch2/catch.hpp>
@@ -39,6 +40,19 @@ TEST_CASE("a key from a URL is recorded in the terms, from which the judge takes
   judged.workload = written.workload->with_recorded_terms(terms).value();
   CHECK(experiment::terms_json(judged) == experiment::terms_json(ran));
   CHECK_FALSE(written.workload->with_recorded_terms(json::object()).ok());
+}
+
+TEST_CASE("a key's URL is asked again while its member may be waiting for a leader") {
+  using runtime::test::ScriptedServer;
+  const int status = GENERATE(307, 429, 503, 403);
+  std::atomic<int> asked = 0;
+  const ScriptedServer server([&](std::size_t) {
+    return ScriptedServer::Reply{
+        ScriptedServer::response(asked++ == 0 ? status : 200, kSourcedKey)};
+  });
+  const experiment::SystemPlan system = signer_with_key({{"url", server.url()}});
+  CHECK(with_key_read(signing_plan(system), "").ok() == (status != 403));
+  CHECK(asked == (status == 403 ? 1 : 2));
 }
 
 TEST_CASE("a series does not go on under another key") {

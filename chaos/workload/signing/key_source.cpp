@@ -25,14 +25,19 @@ Result<std::string> text_of_key_file(const std::filesystem::path& path) {
   return text_of_file(*content);
 }
 
+// Members that are ready may still be electing their leader. A standby then redirects to the last
+// one or responds with 429.
+bool may_be_electing(const Result<runtime::HttpResponse>& response) {
+  return !response || response->status >= 500 || response->status == 307 || response->status == 429;
+}
+
 Result<std::string> text_at_key_url(const RequestTemplate& request) {
   Result<FilledRequest> filled = render(request, {});
   if (!filled) return filled.error();
   filled->request.max_response_bytes = kMostKeySourceBytes;
-  // Members that are ready may still be electing their leader.
   const auto until = std::chrono::steady_clock::now() + kKeyUrlLimit;
   Result<runtime::HttpResponse> response = curl_fetch(filled->request);
-  while ((!response || response->status >= 500) && std::chrono::steady_clock::now() < until) {
+  while (may_be_electing(response) && std::chrono::steady_clock::now() < until) {
     std::this_thread::sleep_for(kKeyUrlPause);
     response = curl_fetch(filled->request);
   }
