@@ -3,7 +3,7 @@
 # Then remove the last fault: Vault supports a downgrade only with a snapshot of the older data.
 title: Three Vault nodes rotate their keys and are restarted in turn, under kills
 description: >-
-  Hypothesis: an interrupted rotation can be repeated, the first version of the transit key still
+  Hypothesis: an interrupted rotation of the transit key can be repeated, its first version still
   signs afterwards, and a node that is killed while it starts rejoins.
 tags: [signing, vault, procedure]
 configuration:
@@ -37,7 +37,10 @@ leader:
     vault-2: {http: "http://127.0.0.1:28302/v1/sys/health"}
     vault-3: {http: "http://127.0.0.1:28303/v1/sys/health"}
 procedures:
-  rotate:                  # the key that encrypts the storage, and the transit key
+  rotate-storage:          # the key that encrypts the storage
+    command: [bash, operate.sh, "1", rotate-storage]
+    repeatable: true
+  rotate:                  # the transit key
     command: [bash, operate.sh, "1", rotate]
     repeatable: true
     timeout_ms: 30000
@@ -63,6 +66,7 @@ workload: {rate_per_s: 5, duration_s: 600, undisturbed_s: 2}
 sequence: {}
 faults:
   - {target: {procedure: rotate}, do: procedure}
+  - {target: {procedure: rotate-storage}, do: procedure}
   - {target: {procedure: rotate}, do: procedure}
   - {target: sender, during_recovery: true, trigger: {point: "vault-1.fsync(raft.db).before"},
      signal: SIGKILL, recover: {after_ms: 10500}}

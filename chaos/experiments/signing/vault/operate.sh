@@ -1,5 +1,5 @@
 #!/bin/bash
-# What an operator does to node N: operate.sh N initialise|unseal|provision|rotate
+# What an operator does to node N: operate.sh N initialise|unseal|provision|rotate|rotate-storage
 #
 # A step that comes too early fails, and the run repeats it. For tests only: the unseal key and the
 # tokens are kept in plain files.
@@ -10,6 +10,11 @@ export VAULT_ADDR=http://127.0.0.1:2830$1
 # api PATH [CURL_FLAG...]. The `vault` command takes much longer to start than curl.
 api() { curl -fsS --noproxy '*' --max-time 20 "$VAULT_ADDR/v1/$1" "${@:2}"; }
 credential() { sed -n "s/^$1: //p" "$folder/credentials"; }
+# A standby forwards or redirects the request.
+post_as_root() {
+  api "$1" --location-trusted -X POST \
+    -H @<(echo "X-Vault-Token: $(credential 'Initial Root Token')")
+}
 
 case $2 in
   initialise)
@@ -33,11 +38,9 @@ case $2 in
     vault token create -policy=sign -orphan -field=token >"$folder/token.new"
     mv "$folder/token.new" "$folder/token"
     ;;
-  rotate) # a standby forwards or redirects both requests
-    for path in sys/rotate transit/keys/test/rotate; do
-      api "$path" --location-trusted -X POST -o /dev/null \
-        -H @<(echo "X-Vault-Token: $(credential 'Initial Root Token')")
-    done
+  rotate) # several versions, so that a follower writes one of them while the command runs
+    for _ in 1 2 3 4 5; do post_as_root transit/keys/test/rotate >/dev/null; done
     ;;
+  rotate-storage) post_as_root sys/rotate >/dev/null ;;
   *) exit 64 ;;
 esac
