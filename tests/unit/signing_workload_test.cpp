@@ -55,8 +55,10 @@ class Signer final : public ServiceClient {
   std::map<std::int64_t, std::set<Hash32>> signed_slots;
   std::vector<std::function<void()>> held;
   std::set<std::size_t> standbys;  // endpoints that take no request
+  std::set<std::size_t> silent;    // endpoints that answer none
   std::int64_t waking_slot = 0;    // the first endpoint returns with this request, and holds it
   int errors = 0;                  // so many of the next requests fail
+  std::function<void(std::int64_t slot)> before_reply;
   int new_slots_not_taken = 0;
   int standby_status = 0;  // 0: a standby refuses the connection
 
@@ -66,10 +68,12 @@ class Signer final : public ServiceClient {
                        std::get<std::int64_t>(call.values.at("slot")) == waking_slot &&
                        standbys.erase(endpoint) > 0;
     if (state == State::Holding || wakes) return held.push_back(respond);
-    if (state == State::Up && !standbys.contains(endpoint)) return loop_.post(respond);
+    if (state == State::Up && !standbys.contains(endpoint) && !silent.contains(endpoint))
+      return loop_.post(respond);
     if (call.values.contains("slot") &&
         std::get<std::int64_t>(call.values.at("slot")) > highest_slot)
       ++new_slots_not_taken;
+    if (silent.contains(endpoint)) return;
     if (standby_status != 0)
       return loop_.post([this, done] {
         done(Reply{ReplyOutcome::Unknown, standby_status, "", {}, true, "standby"});
@@ -89,6 +93,7 @@ class Signer final : public ServiceClient {
 
  private:
   Reply reply_to(const ServiceCall& call) {
+    if (before_reply) before_reply(std::get<std::int64_t>(call.values.at("slot")));
     if (errors > 0) {
       --errors;
       return {ReplyOutcome::Unknown, 503, "", {}, true, "starting"};
@@ -591,6 +596,41 @@ TEST_CASE("a standby gets the conflict first although the stopping leader has re
   CHECK_FALSE(run.take_holds().empty());
 }
 
+TEST_CASE("a leader that returns and fails its first request gets a second conflict") {
+  runtime::EventLoop loop;
+  SigningRun run(loop,
+                 {.clients = 1, .slots = true, .conflicting_slots = true, .outage_ms = 60'000});
+  run.threshold = 1;
+  run.begin_load();
+  run.until_more_signed(3);
+  run.fault(Signer::State::Up);
+  run.until_more_signed(20);
+  std::int64_t last = 0;
+  run.service->before_reply = [&](std::int64_t slot) {
+    if (last > 0 || slot != run.service->highest_slot) return;
+    last = std::exchange(run.service->highest_slot, 0);
+    run.service->errors = 1;
+  };
+  run.until([&] { return last > 0; });
+  run.until_more_signed(3);
+  run.load->close();
+  CHECK(run.service->signed_slots[last].size() == 2);
+}
+
+TEST_CASE("no fresh request waits at a paused member") {
+  runtime::EventLoop loop;
+  SigningRun run(loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true, .urls = 2});
+  run.threshold = 1;
+  run.begin_load();
+  run.until_more_signed(3);
+  run.fault(Signer::State::Up);
+  run.service->silent = {0};
+  run.url_of_victim = "service-1";
+  run.until_more_signed(60);
+  run.load->close();
+  CHECK(run.service->new_slots_not_taken == 0);
+}
+
 TEST_CASE("a timed fault waits for the requests in flight only if the members sign alone") {
   runtime::EventLoop loop;
   SigningRun run(
@@ -869,10 +909,11 @@ TEST_CASE("a URL that used to sign is held until it answers, unless its own memb
   run.service->standbys = {1};
   if (is_down) run.url_of_victim = "service-2";
   run.recovered();
-  run.until_more_signed(40);
-  if (is_down) run.until([&] { return run.service->new_slots_not_taken > 0; });
+  run.until_more_signed(200);  // the hold ends at the next tick
   run.load->close();
-  CHECK((run.service->new_slots_not_taken > 0) == is_down);
+  CHECK(run.service->new_slots_not_taken == 0);
+  const Error down = not_sent_error("its member is down, and is first asked for the last slot");
+  CHECK(run.history("no_answer", {{"error", down.message}}).empty() != is_down);
 }
 
 TEST_CASE("behind gateways, a slow standby gets the conflict first although no request failed") {

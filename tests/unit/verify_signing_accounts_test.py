@@ -66,7 +66,19 @@ def behind_gateway(*faults, members=2):
     for request in run.requests:
         request["key"] = {"slot": request["at"]}
     refuse(run, 9000, 2800)
+    ask_ahead(run, min(one["at"] + one["down"] for one in faults))
     return run
+
+
+def ask_ahead(run, since_ms, until_ms=11000, took_ms=5):
+    """Each URL that signs in this time has just refused the highest slot. Returns the conflicts."""
+    signed = [one for one in run.requests if one["result"] == "signed"]
+    slots = {one["digest"]: one["key"]["slot"] for one in run.requests if "slot" in one["key"]}
+    return [run.ask(one["at"] - took_ms, end=one["at"] - 1, result="refused",
+                    endpoint=one.get("endpoint", 0),
+                    key={"purpose": "conflict", "slot": max(
+                        slots[other["digest"]] for other in signed if other["end"] < one["at"])})
+            for one in signed if since_ms <= one["at"] < until_ms]
 
 
 def refuse(run, at_ms, slot):
@@ -247,6 +259,7 @@ class SlotControls(Accounts):
             request["key"] = {"slot": request["at"]}
         last = {"result": "refused", "key": {"slot": 2800, "purpose": "conflict"}}
         run.ask(4000, digest=run.ask(3020, **last)["digest"], **last)
+        ask_ahead(run, 3500)
         self.passes(run, "one-signature-per-slot")
         crossing = run.ask(2995, key={"slot": 2995})
         self.is_open(run, "request-crossed-takeover")
@@ -318,6 +331,8 @@ class SlotControls(Accounts):
         for slot, request in enumerate(run.requests, 1):
             request["key"] = {"slot": slot}
         run.ask(4000, result="refused", key={"slot": 8, "purpose": "conflict"})
+        ask_ahead(run, 3500, 7000)
+        ask_ahead(run, 7100)
         for at_ms, slot in ((3010, 8), (7010, 24)):
             self.is_open(run, "standby-did-not-refuse")
             ahead = run.ask(at_ms, result="refused", key={"slot": slot, "purpose": "conflict"})
@@ -334,14 +349,84 @@ class SlotControls(Accounts):
             spread(run).ports = [port, port + 1]
             last = {"result": "refused", "key": {"slot": 8, "purpose": "conflict"}}
             later = run.ask(5000, **last)
+            ask_ahead(run, 3500)
             for endpoint in forwarding:
                 self.is_open(run, "standby-did-not-refuse")
                 run.ask(3010, digest=later["digest"], endpoint=endpoint, **last)
             self.passes(run, "one-signature-per-slot")
         run.ask(3400, digest=9, result="refused")  # the other gateway has got slot 10 signed
         self.passes(run, "one-signature-per-slot")
-        run.ask(3450, result="refused", key={"slot": 100, "purpose": "heartbeat"})
+        run.ask(4047, result="refused", key={"slot": 100, "purpose": "heartbeat"})
         self.is_open(run, "standby-did-not-refuse")
+
+    def test_conflicts_must_cover_the_time_in_which_a_member_may_take_the_lead_back(self):
+        run = behind_gateway(fault("m1", 3000))
+        refuse(run, 3020, 2800)
+        self.passes(run, "one-signature-per-slot")
+        ahead = [one for one in run.requests if one["result"] == "refused" and
+                 one["at"] % 250 == 45]
+        for took_ms, is_covered in ((30, False), (20, True)):
+            for one in ahead:
+                one["at"] = one["end"] + 1 - took_ms
+            self.assertEqual("failback-untested" not in self.doubts(run), is_covered, self.screen)
+        ahead[5]["result"] = "error"
+        self.is_open(run, "member-did-not-refuse")
+        ahead[5]["result"] = "refused"
+        for one in ahead[:4]:
+            one["end"] += 30  # after the signature
+        self.is_open(run, "failback-untested")
+        for one in ahead[:4]:
+            one["end"] -= 30
+            one["key"]["slot"] = 2800  # which a member without the later slots refuses too
+        self.is_open(run, "failback-untested")
+        run.faults[0]["recover"] = "none"
+        self.assertNotIn("failback-untested", self.doubts(run))
+
+    def test_a_restarted_member_must_refuse_the_highest_slot_at_its_own_url(self):
+        run = failover(conflicting_slots=True)
+        last = {"result": "refused", "key": {"slot": 8, "purpose": "conflict"}}
+        run.ask(4000, digest=run.ask(3010, endpoint=1, **last)["digest"], endpoint=1, **last)
+        self.passes(run, "one-signature-per-slot")  # m2 has stood by, so it forwards nothing
+        run.ask(3700, key={"slot": 1000})
+        self.is_open(run, "member-did-not-refuse")
+        conflict = run.ask(3670, **last)
+        self.is_open(run, "member-did-not-refuse")
+        conflict["key"] = {"slot": 11, "purpose": "conflict"}
+        self.assertNotIn("member-did-not-refuse", self.doubts(run))
+        conflict["end"] = 3710
+        self.is_open(run, "member-did-not-refuse")
+        run.ask(3640, result="refused", key=conflict["key"])  # one refusal is enough
+        self.assertNotIn("member-did-not-refuse", self.doubts(run))
+
+    def test_a_gateway_must_not_leave_a_request_at_a_paused_member(self):
+        run = behind_gateway(fault("m1", 3000, 1000, "SIGSTOP"))
+        refuse(run, 3020, 2800)
+        slow = run.between(3550, 3551, end=3990)[0]
+        self.passes(run, "one-signature-per-slot")
+        for result in ("signed", "silent"):
+            slow.update(end=4010, result=result)
+            self.is_open(run, "member-did-not-refuse")
+        slow["result"] = "refused"
+        self.assertNotIn("member-did-not-refuse", self.doubts(run))
+        slow.update(end=3990, result={"status": 504, "told": "unknown"})
+        self.assertNotIn("member-did-not-refuse", self.doubts(run))
+        run.between(3800, 3801, end=3995, result=slow["result"])  # no higher slot follows
+        self.is_open(run, "member-did-not-refuse")
+
+    def test_a_paused_member_must_not_sign_what_waited_for_it(self):
+        run = failover(conflicting_slots=True)
+        run.faults = [fault("m1", 3000, signal="SIGSTOP")]
+        last = {"result": "refused", "key": {"slot": 8, "purpose": "conflict"}}
+        run.ask(4000, digest=run.ask(3010, endpoint=1, **last)["digest"], endpoint=1, **last)
+        self.assertNotIn("member-did-not-refuse", self.doubts(run))
+        run.ask(3001, end=3003, **last)  # just before the pause took effect
+        fresh = run.ask(3400, end=3510, key={"slot": 1000})
+        self.is_open(run, "member-did-not-refuse")
+        fresh.update(at=3520, end=3540)
+        run.ask(3010, end=3505, **last)  # it has signed that slot itself
+        self.is_open(run, "member-did-not-refuse")
+        run.ask(3506, end=3510, result="refused", key={"slot": 10, "purpose": "conflict"})
+        self.assertNotIn("member-did-not-refuse", self.doubts(run))
 
     def test_each_restart_needs_its_own_refusal(self):
         run, _ = restarted_signer()

@@ -156,10 +156,12 @@ def signer(members: int, faults: list[Json], duration_s: int, flaw: str, *,
                  runs, replicable="m1" if members == 1 and not slots else "")
 
 
-def leader_and_standby(flaw: str, signal: str = "SIGKILL") -> Setup:
+def leader_and_standby(flaw: str, signal: str = "SIGKILL", times: int = 1) -> Setup:
     """Behind the standby's URL. The leader is ended, and leads again later than `outage_ms`."""
-    setup = signer(2, [M1 | KILL | {"signal": signal}], 12, flaw, flawed=(1, 2),
-                   slots=True, objectives={"outage_ms": 3000})
+    faults = [M1 | KILL | {"signal": signal, "trigger": {"at_ms": 2000 + 11000 * i}}
+              for i in range(times)]
+    setup = signer(2, faults, 1 + 11 * times, flaw, flawed=(1, 2), slots=True,
+                   objectives={"outage_ms": 3000})
     setup.client["quorum"]["threshold"] = 1
     del setup.client["request"]["urls"][0]
     return setup
@@ -183,7 +185,8 @@ SIGNERS: dict[str, Maker] = {
     "prunes-slots": partial(SINGLE, [], 6, slots=True),
     "standby-without-slots": leader_and_standby,
     "standby-without-slots.graceful": partial(leader_and_standby, signal="SIGTERM"),
-    "stale-failback": leader_and_standby,
+    # Each return escapes if the lead changes just between a conflict and the next request.
+    "stale-failback": partial(leader_and_standby, times=2),
     "no-fsync": partial(GROUP, [M1 | {"signal": "power-loss"}], 7, slots=True),
     "fails-after-restart": partial(GROUP, REJOIN, 12),
     "never-rejoins": partial(GROUP, REJOIN, 12),

@@ -17,7 +17,8 @@ HARMLESS_DOUBTS = {
     "no-conflict-across-kill", "no-conflict-refused", "no-returned-member-needed",
     "nothing-fresh-reached-signer", "p99-unmeasured", "probe-shorter-than-signing",
     "slow-while-observed", "standby-did-not-refuse", "success-unmeasured",
-    "request-crossed-takeover", "threshold-endpoint-unknown"}
+    "request-crossed-takeover", "threshold-endpoint-unknown", "failback-untested",
+    "member-did-not-refuse"}
 # A stop causes these even in a correct system, unless they were already overdue.
 UNFINISHED_DOUBTS = {
     "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",

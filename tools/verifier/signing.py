@@ -9,6 +9,7 @@ from typing import (Any, Callable, Dict, FrozenSet, Generic, Iterable, Iterator,
                     Optional, Sequence, Set, Tuple, TypeVar, cast)
 
 from .archive import Archive
+from .failbacks import failback_doubts
 from .fault_proofs import CUTS, gone_at, keeps_running, ready_at, stays_down, takes_nothing_down
 from .findings import MISREAD, MOST_LISTED, Unreadable
 from .formats import CLAIM_RULES, CURRENT_RULES
@@ -893,7 +894,9 @@ class Signer(OwnSystem):
                         if self.part_of(one) in self.members)
             takeovers = Takeovers(self.sent_in, self.times_of_faults().starts, len(self.members),
                                   self.endpoint_members)
-            outcome.doubts += itertools.islice(takeovers.doubts(hit), 1)
+            failbacks = failback_doubts(takeovers, hit, self.end,
+                                        self.terms.get("started_by_run", []))
+            outcome.doubts += itertools.islice(itertools.chain(takeovers.doubts(hit), failbacks), 1)
 
     def has_skipped_earlier_slot(self) -> bool:
         """A later run of a series begins with a conflict for the highest slot of the run before."""

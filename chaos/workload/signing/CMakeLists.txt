@@ -7,7 +7,7 @@ chaos_module(answer_check.cpp digests.cpp endpoint_rounds.cpp first_signature.cp
   explore/signing_cells.cpp
   messages/binding.cpp messages/driver_message.cpp messages/message_plan.cpp
   judge/continuity_rule.cpp judge/cut_rules.cpp judge/earlier_runs.cpp judge/endpoint_rule.cpp
-  judge/first_attempts.cpp judge/form_rule.cpp
+  judge/failback_rule.cpp judge/first_attempts.cpp judge/form_rule.cpp
   judge/probe_rules.cpp judge/quorum_timeline.cpp judge/recovery_rule.cpp judge/request_states.cpp
   judge/signature_rules.cpp judge/signing_checkers.cpp judge/signing_display.cpp
   judge/signing_metrics.cpp judge/signing_records.cpp judge/slot_rule.cpp judge/takeover_rule.cpp

@@ -119,8 +119,12 @@ const char* SigningWorkload::why_kept_back(std::size_t endpoint) {
   if (conflicts_->withholds_requests())
     return "the restarted signer is first asked for its last slot";
   if (conflicts_->keeps_gap()) return "a fault waits for the requests in flight";
-  return conflicts_->keeps_from_standby(endpoint) ? "the standby is first asked for the last slot"
-                                                  : nullptr;
+  if (conflicts_->keeps_from_standby(endpoint))
+    return "the standby is first asked for the last slot";
+  // A member that starts or resumes could otherwise take this request first.
+  if (conflicts_->is_unheard(endpoint) && is_member_down(endpoints()[endpoint]))
+    return "its member is down, and is first asked for the last slot";
+  return nullptr;
 }
 
 void SigningWorkload::submit(std::size_t endpoint, const Operation& operation, Answered done) {
@@ -235,7 +239,9 @@ void SigningWorkload::weigh_stopping_members() {
   if (!std::exchange(was_stopping_, is_stopping) && !is_stopping) return;
   const Duration limit = milliseconds(setup_.plan.objectives.outage_ms);
   for (std::size_t i = 0; i < endpoints().size(); ++i) {
-    if (endpoints().size() > 1 && is_member_down(endpoints()[i])) continue;
+    const bool is_down = is_member_down(endpoints()[i]);
+    if (is_down) conflicts_->note_stopping(i);
+    if (is_down && endpoints().size() > 1) continue;
     StandbyHold& hold = conflicts_->standby_hold(i);
     if (is_stopping)
       hold.ignore_conflicts_until(last_change_ + Duration{limit.us / 2});

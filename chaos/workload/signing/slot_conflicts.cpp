@@ -43,6 +43,9 @@ void SlotConflicts::note_answer(std::size_t endpoint, std::int64_t slot, Instant
   }
   if (!answer.ok() || answer->outcome != ReplyOutcome::Accepted) return;
   if (suspect_since && sent > *suspect_since) suspect_since.reset();
+  // Not after a failed conflict: behind a gateway that asks two members in turn, a second one would
+  // give each fresh request to the member that fails.
+  if (last_ahead_refused_) endpoints_[endpoint].may_ask_again = true;
   if (!first_signed_) first_signed_ = slot;
   last_signed_.push_back(slot);
   if (last_signed_.size() > kSlotsPerFault) last_signed_.pop_front();
@@ -119,8 +122,33 @@ void SlotConflicts::send_ahead(std::size_t endpoint, std::int64_t slot) {
            one.owes_answer = false;
            if (std::ranges::none_of(endpoints_, &Endpoint::owes_answer)) stop_withholding();
          }
+         if (answer.ok() && one.unheard_since && *one.unheard_since <= sent) {
+           one.unheard_since.reset();
+           // It may have waited at a paused member, for a slot which that member signed itself.
+           if (last_ahead_refused_ && awaited_ > 0) ask_again(endpoint);
+         }
+         if (outcome == ReplyOutcome::Unknown) note_failed_conflict(endpoint, answer, round);
          if (round == round_ && --awaited_ == 0) release();
        });
+}
+
+// A member that has just begun to lead may fail its first request, and sign the next one.
+void SlotConflicts::note_failed_conflict(std::size_t endpoint, const Result<Answer>& answer,
+                                         std::uint64_t round) {
+  if (!may_change_lead_) return;
+  Endpoint& one = endpoints_[endpoint];
+  if (!answer.ok() && answer.error().not_sent) {
+    one.unheard_since = loop_.now();
+    one.may_ask_again = true;
+  } else if (round == round_ && std::exchange(one.may_ask_again, false)) {
+    ask_again(endpoint);
+  }
+}
+
+// Within the round that is open.
+void SlotConflicts::ask_again(std::size_t endpoint) {
+  if (const std::optional<std::int64_t> highest = digests_.highest_signed())
+    send_ahead(endpoint, *highest);
 }
 
 void SlotConflicts::release() {
@@ -205,6 +233,7 @@ void SlotConflicts::hold_standbys(Duration limit) {
     one.may_forward = endpoints_.size() == 1 || one.standby.has_signed() ||
                       (one.may_forward && one.standby.holds(now));
     one.standby.note_fault(now, limit);
+    one.unheard_since = now;
     if (one.may_forward) one.slow.enable(limit, Duration{kLongestHold.us / 2});
     if (endpoints_.size() > 1) one.returning.enable(limit);
   }

@@ -66,6 +66,12 @@ class SlotConflicts {
   void note_member_down(std::size_t endpoint);
   // Whether a fresh request for this endpoint is not to be sent now.
   [[nodiscard]] bool keeps_from_standby(std::size_t endpoint);
+  // It has answered no conflict since the last fault, since its member was stopping, or since it
+  // last gave no connection.
+  [[nodiscard]] bool is_unheard(std::size_t endpoint) const {
+    return has_refused_ && endpoints_[endpoint].unheard_since;
+  }
+  void note_stopping(std::size_t endpoint) { endpoints_[endpoint].unheard_since = loop_.now(); }
 
   [[nodiscard]] std::vector<record::OwnDelay> take_holds();
 
@@ -80,6 +86,8 @@ class SlotConflicts {
     Instant asked{};                       // when the last of them was sent
     bool owes_answer = false;              // while it is withholding
     bool may_forward = false;              // it signed before the last fault, or is the only one
+    std::optional<Instant> unheard_since;
+    bool may_ask_again = false;  // once, if the next conflict fails
     StandbyHold standby;
     ReturnHold returning;
     SlowConflictHold slow;
@@ -94,6 +102,9 @@ class SlotConflicts {
   void enqueue(std::int64_t slot, std::size_t endpoint);
   void send(std::size_t endpoint, std::int64_t slot, Client::Answered done);
   void send_ahead(std::size_t endpoint, std::int64_t slot);
+  void note_failed_conflict(std::size_t endpoint, const Result<Answer>& answer,
+                            std::uint64_t round);
+  void ask_again(std::size_t endpoint);
   void release();
   void stop_withholding();
 

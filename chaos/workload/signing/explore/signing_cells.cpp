@@ -162,9 +162,11 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
                            "refusal-without-control", "return-not-watched"};
   if (plan.objectives.p99_ms)
     out.not_judged = {"`objectives.p99_ms`: the runs consist almost only of faults"};
-  out.harmless_doubts = {"floor-signed",
+  out.harmless_doubts = {"failback-untested",
+                         "floor-signed",
                          "last-slot-not-refused",
                          "load-fell-behind",
+                         "member-did-not-refuse",
                          "member-still-waiting",
                          "no-conflict-across-kill",
                          "no-conflict-refused",

@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -82,9 +83,16 @@ void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings)
 // ---- takeover_rule.cpp ----
 // A doubt if a standby that needs no other member signed before it had refused the last slot.
 void check_takeovers(const SigningHistory& history, judge::Findings& findings);
+// The URLs that answered in this time, and signed nothing.
+[[nodiscard]] std::set<std::string> standbys_in(const SigningHistory& history,
+                                                const judge::Interval& time);
 // Whether it failed by a timeout, so that a gateway or a queue may still deliver it. A prompt error
 // during `stop`, from the signal until the victims were gone, or just after it, is that fault's.
 [[nodiscard]] bool may_be_queued(const SignRequest& request, const judge::Interval& stop);
+
+// ---- failback_rule.cpp ----
+// A doubt if a member that has returned may have led again without getting a conflict first.
+[[nodiscard]] std::optional<judge::Finding> failback_doubt(const SigningHistory& history);
 
 // ---- earlier_runs.cpp ----
 // Violations for what this run shares with an earlier one of its exploration or canary.

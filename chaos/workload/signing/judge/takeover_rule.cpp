@@ -16,16 +16,6 @@ namespace {
 constexpr int kGatewayTimeout = 504;
 constexpr std::int64_t kShortestTimeoutUs = 1'000'000;  // a quicker error is taken as final
 
-// The URLs that answered in this time, and signed nothing.
-std::set<std::string> standbys_in(const SigningHistory& history, const judge::Interval& time) {
-  std::set<std::string> out, signing;
-  for (const SignRequest& request : history.sent_in(time)) {
-    if (request.answered) (request.valid ? signing : out).insert(request.coordinator.str());
-  }
-  std::erase_if(out, [&](const std::string& name) { return signing.contains(name); });
-  return out;
-}
-
 // Whether the URL refused that slot or a later one before it signed in this time; nothing if it did
 // not sign. A standby may refuse everything, so a refusal of a new slot cancels the earlier ones,
 // unless the URL `shares_member` with another that has got that far.
@@ -199,6 +189,15 @@ std::optional<judge::Finding> own_url_doubt(const SigningHistory& history,
 
 }  // namespace
 
+std::set<std::string> standbys_in(const SigningHistory& history, const judge::Interval& time) {
+  std::set<std::string> out, signing;
+  for (const SignRequest& request : history.sent_in(time)) {
+    if (request.answered) (request.valid ? signing : out).insert(request.coordinator.str());
+  }
+  std::erase_if(out, [&](const std::string& name) { return signing.contains(name); });
+  return out;
+}
+
 bool may_be_queued(const SignRequest& request, const judge::Interval& stop) {
   if (request.valid || request.not_sent || request.outcome == "refused") return false;
   const std::int64_t from_us =
@@ -212,6 +211,7 @@ void check_takeovers(const SigningHistory& history, judge::Findings& findings) {
   const std::vector<judge::Interval> faults = fault_times(history);
   std::optional<judge::Finding> doubt = forwarding_doubt(history, faults);
   if (!doubt && !history.has_one_endpoint()) doubt = own_url_doubt(history, faults);
+  if (!doubt) doubt = failback_doubt(history);
   if (doubt) findings.inconclusive(*doubt);
 }
 

@@ -1,0 +1,131 @@
+"""Whether a member that signs alone and leads again knew which slots were used."""
+import bisect
+import collections
+import heapq
+import itertools
+from typing import Container, Dict, Iterable, Iterator, List, NamedTuple, Optional, Set, Tuple
+
+from .fault_proofs import NETWORK_FAULTS, gone_at, keeps_running, ready_at
+from .own_system import FOREVER
+from .record_types import Fault
+from .scratch import first_of
+from .signing_records import SignRequest
+from .takeovers import Takeovers, may_be_queued
+
+MOST_UNTESTED_PERCENT = 10
+SHORTEST_WAIT_US = 250_000  # a younger request is taken as being worked on
+
+
+def with_highest_signed(requests: Iterable[SignRequest]
+                        ) -> Iterator[Tuple[SignRequest, Optional[int]]]:
+    """Each with the highest slot whose signature the clients had when they sent it."""
+    coming: List[Tuple[int, int]] = []
+    highest: Optional[int] = None
+    for one in requests:
+        while coming and coming[0][0] < one.invoked:
+            slot = heapq.heappop(coming)[1]
+            highest = slot if highest is None else max(highest, slot)
+        if one.valid and one.slot is not None:
+            heapq.heappush(coming, (one.ended, one.slot))
+        yield one, highest
+
+
+def is_refused_by(conflict: Optional[SignRequest], time: float) -> bool:
+    return conflict is not None and conflict.told == "refused" and conflict.ended <= time
+
+
+def restarted_at(fault: Fault) -> float:
+    return fault.get("restarted_us") or ready_at(fault)
+
+
+class UrlState(NamedTuple):
+    tested: float = 0  # of its last signature or refusal, or its return
+    conflict: Optional[SignRequest] = None  # the last one for the highest slot since it signed
+    owes_refusal: bool = False  # since its member was gone or paused
+
+
+def forwardable_requests(run: Takeovers, returned_urls: Set[str]
+                         ) -> Iterator[Tuple[SignRequest, int]]:
+    """With the highest signed slot. A member that stood by and was never down forwards nothing."""
+    direct = (run.standbys_in(*run.times[:2]) & set(run.endpoint_members)) - returned_urls
+    return ((one, highest) for one, highest in with_highest_signed(run.sent_in(0, FOREVER))
+            if highest is not None and one.coordinator not in direct)
+
+
+def has_waited_for_member(requests: Iterable[Tuple[SignRequest, int]],
+                          silences: Iterable[Fault]) -> bool:
+    """A new request may have lain at a silent member, which then got it before any conflict."""
+    ends = sorted(((ready_at(fault), restarted_at(fault)) for fault in silences), key=first_of)
+    over, resumed, passed = [ready for ready, _ in ends], sorted(back for _, back in ends), 0
+    earliest: List[float] = list(itertools.accumulate((back for _, back in reversed(ends)), min))
+    earliest.reverse()
+    timed_out = -FOREVER  # the highest slot
+    for one, highest in requests:
+        while passed < len(ends) and resumed[passed] <= one.invoked:
+            passed += 1
+            if timed_out >= highest:
+                return True
+        if one.is_conflict or one.not_sent or one.told == "refused":
+            continue
+        if one.slot is not None and may_be_queued(one, 0, 0):
+            timed_out = max(timed_out, one.slot)
+        waited = one.invoked + SHORTEST_WAIT_US
+        at = bisect.bisect_left(over, waited)
+        if at < len(ends) and one.ended >= max(waited, earliest[at]):
+            return True
+    return False
+
+
+def signatures_and_states(requests: Iterable[Tuple[SignRequest, int]], own: List[Tuple[Fault, str]]
+                          ) -> Iterator[Tuple[SignRequest, UrlState]]:
+    """`own` has the faults from which a member returned, with each of its URLs."""
+    # A conflict that has waited at a paused member may be for a slot that it signed itself.
+    ended = collections.deque(sorted(
+        ((gone_at(fault), url, restarted_at(fault) if keeps_running(fault) else gone_at(fault))
+         for fault, url in own if fault["signal"] not in NETWORK_FAULTS), key=first_of))
+    states: Dict[str, UrlState] = collections.defaultdict(UrlState)
+    for one, highest in requests:
+        while ended and ended[0][0] <= one.invoked:
+            _, url, counts_from = ended.popleft()
+            states[url] = UrlState(counts_from, owes_refusal=True)
+        state = states[one.coordinator]
+        if one.valid:
+            yield one, state
+            states[one.coordinator] = UrlState(one.invoked)
+        elif one.is_conflict and one.slot is not None and one.slot >= highest and \
+                one.invoked >= state.tested:
+            if state.conflict is not None and is_refused_by(state.conflict, one.invoked):
+                state = UrlState(state.conflict.invoked)
+            states[one.coordinator] = state._replace(conflict=one)
+
+
+def failback_doubts(run: Takeovers, hit: Iterable[Tuple[str, Fault]], end: float,
+                    started_by_run: Container[str]) -> Iterator[str]:
+    """`hit` has the faults of members, each with its member."""
+    returned = [(member, fault) for member, fault in hit if fault.get("ready_us") is not None]
+    own = [(fault, url) for member, fault in returned
+           for url, members in run.endpoint_members.items() if member in members]
+    urls = {url for _, url in own}
+    if has_waited_for_member(forwardable_requests(run, urls),
+                             (fault for _, fault in returned if keeps_running(fault))):
+        yield "a request may have waited at a silent member, which got it before any conflict"
+    start = min((restarted_at(fault) if keeps_running(fault) or member in started_by_run
+                 else gone_at(fault) for member, fault in returned), default=FOREVER)
+    gaps: List[Tuple[float, float]] = []  # in which a new leader would have got a new slot first
+    signatures = signatures_and_states(forwardable_requests(run, urls), own)
+    for one, (since, conflict, owes) in signatures:
+        is_watched = start <= one.invoked < end
+        if owes and not is_refused_by(conflict, one.invoked) or \
+                is_watched and conflict is not None and conflict.told != "refused":
+            yield "a member that had returned may have signed before it refused the highest slot"
+        if not is_watched:
+            continue
+        if conflict is not None and is_refused_by(conflict, one.ended):
+            since = conflict.invoked
+        since = max(since, start)
+        while gaps and gaps[-1][1] >= since:
+            since = min(since, gaps.pop()[0])
+        gaps.append((since, one.invoked))
+    untested = sum(until - since for since, until in gaps)
+    if start < end and 100 * untested > MOST_UNTESTED_PERCENT * (end - start):
+        yield "a member that leads again may have got a new slot before a conflict"
