@@ -4231,6 +4231,10 @@ def takes_nothing_down(fault: Fault) -> bool:
                                *CHAIN_FAULTS, *CLIENT_FAULTS, *PROCEDURE_FAULTS)
 
 
+def takes_part_down(fault: Fault) -> bool:
+    return not takes_nothing_down(fault) and fault["signal"] != "network-delay"
+
+
 def keeps_running(fault: Fault) -> bool:
     """It takes its victim out for a time, and no new process is started."""
     return fault["signal"] in ("SIGSTOP", *NETWORK_FAULTS)
@@ -6680,6 +6684,7 @@ class SignRequest(Request):
         self.digest, self.intended = digest.hex, integer(record, "intended_us")
         self.slot: Optional[int] = digest.slot
         self.is_conflict = digest.purpose == "conflict"
+        self.is_conflict_or_first = digest.purpose in ("conflict", "first")
         if self.intent not in GETS and (record["digest"], record.get("slot")) != (digest.hex,
                                                                                   digest.slot):
             raise ValueError("the request has another digest or slot than its key")
@@ -6749,7 +6754,7 @@ def state_of_form(signing: SigningTerms, valid: Iterable[SignRequest]) -> str:
 
 
 # ---- verifier/takeovers.py -----------------------------------------------------------------------
-# Whether a standby that signs alone knew which slots were used (docs/audit/signer-checks.md).
+# Whether a standby that takes over knew which slots were used (docs/audit/signer-checks.md).
 SHORTEST_TIMEOUT_US = 1_000_000  # a quicker error is taken as final
 NO_REFUSAL = "a standby signed before it had refused the last slot"
 SentIn = Callable[[float, float], Iterator[SignRequest]]
@@ -6780,6 +6785,17 @@ def handovers(hit: Iterable[Tuple[str, Fault]]) -> Iterator[Tuple[float, float, 
             lasting.append(waiting.popleft())
         lasting = [one for one in lasting if one[1] >= start]
         yield start, end, {member for _, _, member in lasting}
+
+
+def reached_points(fired: Iterable[Fault]) -> Iterator[float]:
+    """A fault that began while an earlier victim was down or starting is meant for its recovery."""
+    ready = 0
+    for fault in sorted(fired, key=lambda one: one["proof"]["sent_us"]):
+        sent = fault["proof"]["sent_us"]
+        if fault.get("hit") and sent >= ready:
+            yield fault["hit"].get("reached_us") or sent
+        if takes_part_down(fault):
+            ready = max(ready, fault.get("ready_us") or 0)
 
 
 class SlotSweep:
@@ -6813,9 +6829,9 @@ class Takeovers:
     """A standby is a URL that answered between two faults, and signed nothing. The only URL, a
     gateway's, and that of a member which forwards may lead to one after each fault."""
 
-    def __init__(self, sent_in: SentIn, fault_starts: Iterable[float], members: int,
+    def __init__(self, sent_in: SentIn, fault_starts: Iterable[float], spare: int,
                  endpoint_members: Mapping[str, Sequence[str]]) -> None:
-        self.sent_in, self.members, self.endpoint_members = sent_in, members, endpoint_members
+        self.sent_in, self.spare, self.endpoint_members = sent_in, spare, endpoint_members
         self.times: List[float] = [0, *fault_starts, FOREVER]
         self.urls = {one.coordinator for one in sent_in(0, FOREVER)}
         self.signing_urls = {one.coordinator for one in sent_in(0, FOREVER) if one.valid}
@@ -6828,7 +6844,7 @@ class Takeovers:
             while self.times[begun + 1] <= start:
                 standbys, begun = self.standbys_in(*self.times[begun:begun + 2]), begun + 1
             sweep.advance(start)
-            if sweep.last_slot is None or len(down) == self.members:
+            if sweep.last_slot is None or len(down) > self.spare:
                 continue
             for name in self.signing_urls:
                 own = self.endpoint_members.get(name) if len(self.urls) > 1 else None
@@ -6840,6 +6856,21 @@ class Takeovers:
                     yield "a standby may have signed a request that was open at the fault"
         if len(self.urls) > 1 and not self.each_standby_refuses():
             yield NO_REFUSAL
+
+    def has_hit_conflict(self, reached: Iterable[float]) -> bool:
+        """Conflicts go ahead of all requests, so one of them may reach a fault's point first."""
+        since: float = 0
+        open_until: float = 0  # of the conflicts so far
+        is_conflict = False  # the last request
+        for time in sorted(reached):
+            for one in (one for one in self.sent_in(since, time) if not one.not_sent):
+                is_conflict = one.is_conflict
+                if is_conflict:
+                    open_until = max(open_until, one.ended)
+            if is_conflict or open_until >= time:
+                return True
+            since = time
+        return False
 
     def each_standby_refuses(self) -> bool:
         """At its own URL, if it takes over. Once is enough."""
@@ -6883,7 +6914,7 @@ class Takeovers:
 
 
 # ---- verifier/failbacks.py -----------------------------------------------------------------------
-# Whether a member that signs alone and leads again knew which slots were used.
+# Whether a member that leads again knew which slots were used.
 MOST_UNTESTED_PERCENT = 10
 SHORTEST_WAIT_US = 250_000  # a younger request is taken as being worked on
 
@@ -6916,6 +6947,34 @@ class UrlState(NamedTuple):
     owes_refusal: bool = False  # since its member was gone or paused
 
 
+class ProbeTimes:
+    """Threshold probes leave requests at their survivors, so their time is left out."""
+
+    def __init__(self, times: Iterable[Tuple[float, float]]) -> None:
+        self.starts: List[float] = []
+        self.ends: List[float] = []
+        for start, end in sorted(times):
+            if self.ends and self.ends[-1] >= start:
+                self.ends[-1] = max(self.ends[-1], end)
+            else:
+                self.starts.append(start)
+                self.ends.append(end)
+
+    def overlaps(self, request: SignRequest) -> bool:
+        """One that was already waiting is not the probe's doing."""
+        at = bisect.bisect_right(self.ends, request.invoked)
+        return at < len(self.starts) and \
+            self.starts[at] <= min(request.ended, request.invoked + SHORTEST_WAIT_US)
+
+    def last_end(self, until: float) -> float:
+        at = bisect.bisect_right(self.ends, until)
+        return self.ends[at - 1] if at else 0
+
+    def time_between(self, since: float, until: float) -> float:
+        return sum(max(0, min(end, until) - max(start, since))
+                   for start, end in zip(self.starts, self.ends))
+
+
 def forwardable_requests(run: Takeovers, returned_urls: Set[str]
                          ) -> Iterator[Tuple[SignRequest, int]]:
     """With the highest signed slot. A member that stood by and was never down forwards nothing."""
@@ -6925,7 +6984,7 @@ def forwardable_requests(run: Takeovers, returned_urls: Set[str]
 
 
 def has_waited_for_member(requests: Iterable[Tuple[SignRequest, int]],
-                          silences: Iterable[Fault]) -> bool:
+                          silences: Iterable[Fault], probes: ProbeTimes) -> bool:
     """A new request may have lain at a silent member, which then got it before any conflict."""
     ends = sorted(((ready_at(fault), restarted_at(fault)) for fault in silences), key=first_of)
     over, resumed, passed = [ready for ready, _ in ends], sorted(back for _, back in ends), 0
@@ -6937,7 +6996,7 @@ def has_waited_for_member(requests: Iterable[Tuple[SignRequest, int]],
             passed += 1
             if timed_out >= highest:
                 return True
-        if one.is_conflict or one.not_sent or one.told == "refused":
+        if one.is_conflict or one.not_sent or one.told == "refused" or probes.overlaps(one):
             continue
         if one.slot is not None and may_be_queued(one, 0, 0):
             timed_out = max(timed_out, one.slot)
@@ -6972,21 +7031,29 @@ def signatures_and_states(requests: Iterable[Tuple[SignRequest, int]], own: List
 
 
 def failback_doubts(run: Takeovers, hit: Iterable[Tuple[str, Fault]], end: float,
-                    started_by_run: Container[str]) -> Iterator[str]:
-    """`hit` has the faults of members, each with its member."""
+                    started_by_run: Container[str], probes: ProbeTimes,
+                    earlier_returns: Sequence[float]) -> Iterator[str]:
+    """`hit` has the faults of members, each with its member. `earlier_returns` has the start of the
+    load, if a member may have returned in an earlier run."""
     returned = [(member, fault) for member, fault in hit if fault.get("ready_us") is not None]
     own = [(fault, url) for member, fault in returned
            for url, members in run.endpoint_members.items() if member in members]
     urls = {url for _, url in own}
     if has_waited_for_member(forwardable_requests(run, urls),
-                             (fault for _, fault in returned if keeps_running(fault))):
+                             (fault for _, fault in returned if keeps_running(fault)), probes):
         yield "a request may have waited at a silent member, which got it before any conflict"
-    start = min((restarted_at(fault) if keeps_running(fault) or member in started_by_run
+    first = min((restarted_at(fault) if keeps_running(fault) or member in started_by_run
                  else gone_at(fault) for member, fault in returned), default=FOREVER)
+    for start in (first, *earlier_returns):
+        signatures = signatures_and_states(forwardable_requests(run, urls), own)
+        yield from gap_doubts(signatures, start, end, probes)
+
+
+def gap_doubts(signatures: Iterable[Tuple[SignRequest, UrlState]], start: float, end: float,
+               probes: ProbeTimes) -> Iterator[str]:
     gaps: List[Tuple[float, float]] = []  # in which a new leader would have got a new slot first
-    signatures = signatures_and_states(forwardable_requests(run, urls), own)
     for one, (since, conflict, owes) in signatures:
-        is_watched = start <= one.invoked < end
+        is_watched = start <= one.invoked < end and not probes.overlaps(one)
         if owes and not is_refused_by(conflict, one.invoked) or \
                 is_watched and conflict is not None and conflict.told != "refused":
             yield "a member that had returned may have signed before it refused the highest slot"
@@ -6994,12 +7061,13 @@ def failback_doubts(run: Takeovers, hit: Iterable[Tuple[str, Fault]], end: float
             continue
         if conflict is not None and is_refused_by(conflict, one.ended):
             since = conflict.invoked
-        since = max(since, start)
+        since = max(since, start, probes.last_end(one.invoked))
         while gaps and gaps[-1][1] >= since:
             since = min(since, gaps.pop()[0])
         gaps.append((since, one.invoked))
     untested = sum(until - since for since, until in gaps)
-    if start < end and 100 * untested > MOST_UNTESTED_PERCENT * (end - start):
+    watched = end - start - probes.time_between(start, end) if start < end else 0
+    if 100 * untested > MOST_UNTESTED_PERCENT * watched:
         yield "a member that leads again may have got a new slot before a conflict"
 
 
@@ -7296,8 +7364,7 @@ class Signer(OwnSystem):
     # ---- who was up ----
     @remembered
     def part_faults(self) -> Spool[Fault]:
-        return Spool(fault for fault in self.fired()
-                     if not takes_nothing_down(fault) and fault["signal"] != "network-delay")
+        return Spool(filter(takes_part_down, self.fired()))
 
     def part_of(self, fault: Fault) -> str:
         """The tap of one member counts as that member."""
@@ -7868,20 +7935,53 @@ class Signer(OwnSystem):
                    if len({fault["victim"] for fault in one.kills}) >=
                    max(self.threshold, self.spare + 1)):
             outcome.doubts.append("a new slot was signed before the last one was refused")
-        if self.rules >= CLAIM_RULES and self.threshold == 1 and self.spare > 0:
-            hit = Spool((self.part_of(one), one) for one in self.part_faults()
-                        if self.part_of(one) in self.members)
-            takeovers = Takeovers(self.sent_in, self.times_of_faults().starts, len(self.members),
-                                  self.endpoint_members)
-            failbacks = failback_doubts(takeovers, hit, self.end,
-                                        self.terms.get("started_by_run", []))
-            outcome.doubts += itertools.islice(itertools.chain(takeovers.doubts(hit), failbacks), 1)
+        if self.rules >= CLAIM_RULES and self.threshold <= self.spare:
+            outcome.doubts += itertools.islice(self.new_leader_doubts(), 1)
+
+    def new_leader_doubts(self) -> Iterator[str]:
+        """For a signer with two quorums that share no member."""
+        hit = Spool((self.part_of(one), one) for one in self.part_faults()
+                    if self.part_of(one) in self.members)
+        takeovers = Takeovers(self.sent_in, self.times_of_faults().starts, self.spare,
+                              self.endpoint_members)
+        yield from takeovers.doubts(hit)
+        load = (one.invoked for one in self.requests if not one.is_conflict_or_first)
+        yield from failback_doubts(
+            takeovers, hit, self.end, self.terms.get("started_by_run", []),
+            ProbeTimes(step[1:] for step in self.probes("threshold-enforced")),
+            list(itertools.islice(load, 1)) if self.follows_signed_slot() else [])
+        if takeovers.has_hit_conflict(reached_points(self.fired())):
+            yield "a fault at a point may have interrupted a refusal and no signature"
+
+    def follows_signed_slot(self) -> bool:
+        """A later run of a series begins with a conflict for the highest slot of the run before."""
+        return self.rules >= CLAIM_RULES and self.follows_a_run and \
+            any(one.is_conflict for one in itertools.islice(self.requests, 1))
 
     def has_skipped_earlier_slot(self) -> bool:
-        """A later run of a series begins with a conflict for the highest slot of the run before."""
-        told = {one.told for one in itertools.takewhile(lambda one: one.is_conflict, self.requests)}
-        return self.rules >= CLAIM_RULES and self.follows_a_run and bool(told) and \
-            "refused" not in told
+        """It must be refused before any new slot is sent, and again just before the first
+        signature. With separate quorums, so must the highest slot before each later one."""
+        if not self.follows_signed_slot():
+            return False
+        refused: Dict[str, float] = {}  # by URL, since its last new slot
+        retried: Set[str] = set()  # such a URL gets further conflicts after a refusal
+        has_refused = has_signed = False
+        for one in itertools.takewhile(lambda one: one.is_conflict_or_first, self.requests):
+            if one.is_conflict:
+                if one.coordinator not in retried:
+                    refused.pop(one.coordinator, None)
+                if one.told == "refused":
+                    refused.setdefault(one.coordinator, one.ended)
+                    has_refused = True
+                continue
+            retried.add(one.coordinator)
+            is_tested = refused.pop(one.coordinator, FOREVER) <= one.invoked
+            if not has_refused or one.valid and not is_tested:
+                return True
+            has_signed = has_signed or one.valid
+            if has_signed and self.threshold > self.spare:
+                break
+        return not has_signed
 
     @remembered
     def slot_progress(self) -> Sorted[Tuple[int, int, int]]:
@@ -8860,7 +8960,7 @@ HARMLESS_DOUBTS = {
     "nothing-fresh-reached-signer", "p99-unmeasured", "probe-shorter-than-signing",
     "slow-while-observed", "standby-did-not-refuse", "success-unmeasured",
     "request-crossed-takeover", "threshold-endpoint-unknown", "failback-untested",
-    "member-did-not-refuse"}
+    "member-did-not-refuse", "fault-hit-conflict"}
 # A stop causes these even in a correct system, unless they were already overdue.
 UNFINISHED_DOUBTS = {
     "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",

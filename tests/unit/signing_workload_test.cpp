@@ -169,8 +169,8 @@ class SigningRun final : public signing::SigningWorkload {
 
   Signer* service;
   std::unique_ptr<Load> load;
-  std::uint32_t threshold = 2;
-  std::uint32_t survivors = 0;  // of three members, in State::Down
+  std::uint32_t threshold = 2, members = 3;
+  std::uint32_t survivors = 0;  // in State::Down
   std::string url_of_victim;    // an endpoint's name
   bool is_stopping = false;     // a member
 
@@ -237,7 +237,8 @@ class SigningRun final : public signing::SigningWorkload {
   chaos::workload::Client& signer() const override { return *client_; }
   bool is_disturbed() const override { return service->state != Signer::State::Up; }
   chaos::targets::QuorumStatus quorum() const override {
-    return {"signers", service->state == Signer::State::Down ? survivors : 3U, 3, threshold};
+    return {"signers", service->state == Signer::State::Down ? survivors : members, members,
+            threshold};
   }
   bool is_member_down(const std::string& name) const override { return name == url_of_victim; }
   bool has_stopping_member() const override { return is_stopping; }
@@ -508,8 +509,81 @@ TEST_CASE("a later run asks for the last slot of its series until the signer ans
   second.visit_series(folder / "series");
   const json conflict{{"purpose", "conflict"}, {"slot", last}};
   CHECK(second.history("key", conflict).size() == 1);
-  CHECK(second.history("invoke", conflict).size() == static_cast<std::size_t>(errors) + 1);
+  CHECK(second.history("invoke", conflict).size() == static_cast<std::size_t>(errors) + 2);
   CHECK(second.service->signed_slots.contains(last) == forgets);
+}
+
+TEST_CASE("a later run of a series sends a conflict ahead wherever another quorum may lead") {
+  const std::uint32_t members = GENERATE(3U, 4U);
+  const runtime::test::TemporaryFolder folder;
+  Options options{.clients = 1, .slots = true, .conflicting_slots = true, .urls = 2};
+  runtime::EventLoop loop;
+  options.outage_ms = 60'000;
+  options.run_dir = folder / "run-1";
+  SigningRun first(loop, options);
+  first.visit_series(folder / "series");
+
+  options.run_dir = folder / "run-2";
+  SigningRun second(loop, options);
+  second.members = members;
+  second.service->highest_slot = first.service->highest_slot;
+  std::vector<bool> is_new;  // of each slot that the signer is asked for
+  second.service->before_reply = [&](std::int64_t slot) {
+    is_new.push_back(slot > second.service->highest_slot);
+  };
+  REQUIRE(second.join_series(folder / "series").ok());
+  second.begin_load();
+  CHECK(is_new == (members == 4 ? std::vector{false, false, true, false, true}
+                                : std::vector{false, false, true, true}));
+  second.until_more_signed(20);
+  CHECK((std::ranges::count(is_new, false) > 20) == (members == 4));
+  REQUIRE(second.leave_series([] {}).ok());
+  second.load->close();
+}
+
+TEST_CASE("a later run gets its first signature from a gateway that asks standbys in turn") {
+  const int members = GENERATE(2, 3);
+  const runtime::test::TemporaryFolder folder;
+  Options options{.slots = true, .conflicting_slots = true, .outage_ms = 60'000};
+  runtime::EventLoop loop;
+  options.run_dir = folder / "run-1";
+  SigningRun first(loop, options);
+  first.visit_series(folder / "series");
+
+  options.run_dir = folder / "run-2";
+  SigningRun second(loop, options);
+  second.service->highest_slot = first.service->highest_slot;
+  second.service->before_reply = [&, turn = 0](std::int64_t) mutable {
+    second.service->errors = turn++ % members;
+  };
+  second.visit_series(folder / "series");
+  CHECK(second.service->signed_slots.size() == 1);
+}
+
+TEST_CASE("no hold keeps fresh digests from too few members of two separate quorums") {
+  runtime::EventLoop loop;
+  SigningRun run(
+      loop, {.rate_per_s = 200, .slots = true, .conflicting_slots = true, .outage_ms = 60'000});
+  run.members = 4;
+  run.survivors = GENERATE(1U, 2U);
+  run.begin_load();
+  run.until_more_signed(10);
+  run.fault(Signer::State::Down);
+  const std::uint64_t requested = run.load->counts().requested;
+  run.until([&] { return run.load->counts().requested >= requested + 10; });
+  CHECK((run.service->new_slots_not_taken > 0) == (run.survivors == 1));
+  run.load->close();
+}
+
+TEST_CASE("the first request outlasts the redirects of a standby") {
+  runtime::EventLoop loop;
+  SigningRun run(loop, {});
+  int redirects = 5;
+  run.service->sign = [&redirects](const Hash32& digest) {
+    return redirects-- > 0 ? Reply{ReplyOutcome::Unknown, 307, "", {}, true, ""}
+                           : signed_reply(digest);
+  };
+  CHECK(run.first_error().empty());
 }
 
 TEST_CASE("a series keeps the fewest URLs that did not sign when one of its runs began") {

@@ -59,10 +59,10 @@ def failover(**options):
     return run
 
 
-def behind_gateway(*faults, members=2):
-    """Each member signs alone. The slot of a request is its time."""
-    run = SigningRun(faults, members=members, threshold=1, conflicting_slots=True)
-    run.keys = {"blast_radius": {"signers": 2}}
+def behind_gateway(*faults, members=2, threshold=1):
+    """The slot of a request is its time."""
+    run = SigningRun(faults, members=members, threshold=threshold, conflicting_slots=True)
+    run.keys = {"blast_radius": {"signers": members}}
     for request in run.requests:
         request["key"] = {"slot": request["at"]}
     refuse(run, 9000, 2800)
@@ -381,6 +381,45 @@ class SlotControls(Accounts):
         self.is_open(run, "failback-untested")
         run.faults[0]["recover"] = "none"
         self.assertNotIn("failback-untested", self.doubts(run))
+
+    def test_two_quorums_that_share_no_member_are_a_leader_and_a_standby(self):
+        for members in (3, 4):
+            run = behind_gateway(fault("m1", 3000), members=members, threshold=2)
+            self.assertEqual("standby-did-not-refuse" in self.doubts(run), members == 4)
+        refuse(run, 3020, 2800)
+        self.passes(run, "one-signature-per-slot")
+        run.between(6045, 6046, result="error")
+        self.is_open(run, "member-did-not-refuse")
+
+    def test_a_fault_at_a_point_must_not_have_hit_a_conflict(self):
+        point = "m1.fsync.before"
+        kill = verify_signing_test.Points.kill_at(point, {"part": "m1"}, sender="m1",
+                                                  sender_relation="victim").faults[0]
+        run, hit = behind_gateway(kill), kill["line"]["hit"]
+        run.part_records = [{"record": "call", "part": "m1", "t_us": 2_999_000, "fault_id": 1,
+                             "sequence": 4, "point": point}]
+        refuse(run, 3020, 2800)
+        self.passes(run, "one-signature-per-slot")
+        conflict = refuse(run, 2950, 2800)
+        self.is_open(run, "fault-hit-conflict")
+        hit["reached_us"] = 2_900_000
+        self.passes(run, "one-signature-per-slot")
+        conflict.update(at=2790, end=2910)  # a new request has followed it
+        self.is_open(run, "fault-hit-conflict")
+
+    def test_requests_may_wait_at_the_survivor_of_a_threshold_probe(self):
+        probe = fault("m2 m3 m4", 5000, 3000, "SIGSTOP", "threshold-enforced")
+        run = behind_gateway(probe, members=4, threshold=2)
+        run.ports = [FIRST_PORT]
+        run.between(7800, 7801, result="signed", end=8060)
+        self.passes(run, "one-signature-per-slot")
+        older = run.between(4550, 4551, result="silent", end=8010)[0]
+        self.is_open(run, "member-did-not-refuse")
+        older.update(result="signed", end=4570)
+        for one in run.requests:
+            if one["result"] == "refused" and one["at"] % 250 == 45:
+                one["at"] -= 30
+        self.is_open(run, "failback-untested")
 
     def test_a_restarted_member_must_refuse_the_highest_slot_at_its_own_url(self):
         run = failover(conflicting_slots=True)
@@ -837,10 +876,50 @@ class EarlierRuns(Accounts):
 
     def test_the_highest_slot_of_the_run_before_must_be_refused_first(self):
         run = self.after(restarted_signer()[0], 7, slot=0)
+        run.requests[0]["key"]["purpose"] = "first"
         conflict = run.ask(600, result="error", key={"slot": 0, "purpose": "conflict"})
         self.is_open(run, "earlier-slot-not-refused")
         run.ask(850, digest=conflict["digest"], result="refused")
         self.passes(run, "one-signature-per-slot")
+        failed = run.ask(950, digest=conflict["digest"], result="error")
+        self.is_open(run, "member-did-not-refuse")
+        run.requests.remove(failed)
+        new = run.ask(875, key={"slot": 1000, "purpose": "first"}, result="refused")
+        self.assertIn("member-did-not-refuse", self.doubts(run))  # it refused everything
+        run.ask(900, digest=conflict["digest"], result="refused")
+        run.requests.append(failed)  # the turn of a standby behind a gateway
+        self.passes(run, "one-signature-per-slot")
+        new.update(at=700, end=800, result="silent")  # and may be why the conflict is refused
+        self.assertIn("earlier-slot-not-refused", self.doubts(run))
+
+    def test_each_url_of_separate_quorums_must_refuse_before_its_first_signature(self):
+        for members in (3, 4):
+            run = self.after(behind_gateway(fault("m1", 7000), members=members, threshold=2), 7,
+                             slot=0)
+            run.ports = [PROXY_PORT, PROXY_PORT + 1]
+            refuse(run, 850, 0)
+            run.ask(900, key={"slot": 1, "purpose": "first"})
+            run.ask(970, key={"slot": 2, "purpose": "first"}, endpoint=1)
+            self.assertEqual("member-did-not-refuse" in self.doubts(run), members == 4)
+        refuse(run, 940, 1)["endpoint"] = 1
+        self.assertNotIn("member-did-not-refuse", self.doubts(run))
+
+    def test_a_member_may_take_the_lead_back_in_a_later_run(self):
+        run = behind_gateway(fault("m1", 7000))
+        refuse(run, 7020, 6800)
+        self.passes(run, "one-signature-per-slot")
+        refuse(self.after(run, 7, slot=0), 850, 0)
+        run.ask(900, key={"slot": 1, "purpose": "first"})
+        self.is_open(run, "failback-untested")
+        early = ask_ahead(run, 1000, 7500)
+        self.passes(run, "one-signature-per-slot")
+        early[5]["result"] = "error"
+        self.is_open(run, "member-did-not-refuse")
+        early[5]["result"] = "refused"
+        for one in run.requests:
+            if one["result"] == "refused" and one["at"] % 250 == 45 and one["at"] > 7500:
+                one["at"] -= 30
+        self.is_open(run, "failback-untested")
 
     def test_an_earlier_signature_is_verified_too(self):
         run = self.after(killed(), 1004)

@@ -156,11 +156,13 @@ def signer(members: int, faults: list[Json], duration_s: int, flaw: str, *,
                  runs, replicable="m1" if members == 1 and not slots else "")
 
 
-def leader_and_standby(flaw: str, signal: str = "SIGKILL", times: int = 1) -> Setup:
-    """Behind the standby's URL. The leader is ended, and leads again later than `outage_ms`."""
+def leader_and_standby(flaw: str, signal: str = "SIGKILL", times: int = 1,
+                       runs: int = 1) -> Setup:
+    """Behind the standby's URL. The leader is ended, and leads again later than `outage_ms`. It
+    is as late in each further run."""
     faults = [M1 | KILL | {"signal": signal, "trigger": {"at_ms": 2000 + 11000 * i}}
               for i in range(times)]
-    setup = signer(2, faults, 1 + 11 * times, flaw, flawed=(1, 2), slots=True,
+    setup = signer(2, faults, max(6, 1 + 11 * times), flaw, flawed=(1, 2), slots=True, runs=runs,
                    objectives={"outage_ms": 3000})
     setup.client["quorum"]["threshold"] = 1
     del setup.client["request"]["urls"][0]
@@ -187,6 +189,7 @@ SIGNERS: dict[str, Maker] = {
     "standby-without-slots.graceful": partial(leader_and_standby, signal="SIGTERM"),
     # Each return escapes if the lead changes just between a conflict and the next request.
     "stale-failback": partial(leader_and_standby, times=2),
+    "stale-failback.series": partial(leader_and_standby, times=0, runs=3),
     "no-fsync": partial(GROUP, [M1 | {"signal": "power-loss"}], 7, slots=True),
     "fails-after-restart": partial(GROUP, REJOIN, 12),
     "never-rejoins": partial(GROUP, REJOIN, 12),

@@ -1,9 +1,10 @@
-"""Whether a member that signs alone and leads again knew which slots were used."""
+"""Whether a member that leads again knew which slots were used."""
 import bisect
 import collections
 import heapq
 import itertools
-from typing import Container, Dict, Iterable, Iterator, List, NamedTuple, Optional, Set, Tuple
+from typing import (Container, Dict, Iterable, Iterator, List, NamedTuple, Optional, Sequence, Set,
+                    Tuple)
 
 from .fault_proofs import NETWORK_FAULTS, gone_at, keeps_running, ready_at
 from .own_system import FOREVER
@@ -44,6 +45,34 @@ class UrlState(NamedTuple):
     owes_refusal: bool = False  # since its member was gone or paused
 
 
+class ProbeTimes:
+    """Threshold probes leave requests at their survivors, so their time is left out."""
+
+    def __init__(self, times: Iterable[Tuple[float, float]]) -> None:
+        self.starts: List[float] = []
+        self.ends: List[float] = []
+        for start, end in sorted(times):
+            if self.ends and self.ends[-1] >= start:
+                self.ends[-1] = max(self.ends[-1], end)
+            else:
+                self.starts.append(start)
+                self.ends.append(end)
+
+    def overlaps(self, request: SignRequest) -> bool:
+        """One that was already waiting is not the probe's doing."""
+        at = bisect.bisect_right(self.ends, request.invoked)
+        return at < len(self.starts) and \
+            self.starts[at] <= min(request.ended, request.invoked + SHORTEST_WAIT_US)
+
+    def last_end(self, until: float) -> float:
+        at = bisect.bisect_right(self.ends, until)
+        return self.ends[at - 1] if at else 0
+
+    def time_between(self, since: float, until: float) -> float:
+        return sum(max(0, min(end, until) - max(start, since))
+                   for start, end in zip(self.starts, self.ends))
+
+
 def forwardable_requests(run: Takeovers, returned_urls: Set[str]
                          ) -> Iterator[Tuple[SignRequest, int]]:
     """With the highest signed slot. A member that stood by and was never down forwards nothing."""
@@ -53,7 +82,7 @@ def forwardable_requests(run: Takeovers, returned_urls: Set[str]
 
 
 def has_waited_for_member(requests: Iterable[Tuple[SignRequest, int]],
-                          silences: Iterable[Fault]) -> bool:
+                          silences: Iterable[Fault], probes: ProbeTimes) -> bool:
     """A new request may have lain at a silent member, which then got it before any conflict."""
     ends = sorted(((ready_at(fault), restarted_at(fault)) for fault in silences), key=first_of)
     over, resumed, passed = [ready for ready, _ in ends], sorted(back for _, back in ends), 0
@@ -65,7 +94,7 @@ def has_waited_for_member(requests: Iterable[Tuple[SignRequest, int]],
             passed += 1
             if timed_out >= highest:
                 return True
-        if one.is_conflict or one.not_sent or one.told == "refused":
+        if one.is_conflict or one.not_sent or one.told == "refused" or probes.overlaps(one):
             continue
         if one.slot is not None and may_be_queued(one, 0, 0):
             timed_out = max(timed_out, one.slot)
@@ -100,21 +129,29 @@ def signatures_and_states(requests: Iterable[Tuple[SignRequest, int]], own: List
 
 
 def failback_doubts(run: Takeovers, hit: Iterable[Tuple[str, Fault]], end: float,
-                    started_by_run: Container[str]) -> Iterator[str]:
-    """`hit` has the faults of members, each with its member."""
+                    started_by_run: Container[str], probes: ProbeTimes,
+                    earlier_returns: Sequence[float]) -> Iterator[str]:
+    """`hit` has the faults of members, each with its member. `earlier_returns` has the start of the
+    load, if a member may have returned in an earlier run."""
     returned = [(member, fault) for member, fault in hit if fault.get("ready_us") is not None]
     own = [(fault, url) for member, fault in returned
            for url, members in run.endpoint_members.items() if member in members]
     urls = {url for _, url in own}
     if has_waited_for_member(forwardable_requests(run, urls),
-                             (fault for _, fault in returned if keeps_running(fault))):
+                             (fault for _, fault in returned if keeps_running(fault)), probes):
         yield "a request may have waited at a silent member, which got it before any conflict"
-    start = min((restarted_at(fault) if keeps_running(fault) or member in started_by_run
+    first = min((restarted_at(fault) if keeps_running(fault) or member in started_by_run
                  else gone_at(fault) for member, fault in returned), default=FOREVER)
+    for start in (first, *earlier_returns):
+        signatures = signatures_and_states(forwardable_requests(run, urls), own)
+        yield from gap_doubts(signatures, start, end, probes)
+
+
+def gap_doubts(signatures: Iterable[Tuple[SignRequest, UrlState]], start: float, end: float,
+               probes: ProbeTimes) -> Iterator[str]:
     gaps: List[Tuple[float, float]] = []  # in which a new leader would have got a new slot first
-    signatures = signatures_and_states(forwardable_requests(run, urls), own)
     for one, (since, conflict, owes) in signatures:
-        is_watched = start <= one.invoked < end
+        is_watched = start <= one.invoked < end and not probes.overlaps(one)
         if owes and not is_refused_by(conflict, one.invoked) or \
                 is_watched and conflict is not None and conflict.told != "refused":
             yield "a member that had returned may have signed before it refused the highest slot"
@@ -122,10 +159,11 @@ def failback_doubts(run: Takeovers, hit: Iterable[Tuple[str, Fault]], end: float
             continue
         if conflict is not None and is_refused_by(conflict, one.ended):
             since = conflict.invoked
-        since = max(since, start)
+        since = max(since, start, probes.last_end(one.invoked))
         while gaps and gaps[-1][1] >= since:
             since = min(since, gaps.pop()[0])
         gaps.append((since, one.invoked))
     untested = sum(until - since for since, until in gaps)
-    if start < end and 100 * untested > MOST_UNTESTED_PERCENT * (end - start):
+    watched = end - start - probes.time_between(start, end) if start < end else 0
+    if 100 * untested > MOST_UNTESTED_PERCENT * watched:
         yield "a member that leads again may have got a new slot before a conflict"

@@ -94,6 +94,10 @@ def takes_nothing_down(fault: Fault) -> bool:
                                *CHAIN_FAULTS, *CLIENT_FAULTS, *PROCEDURE_FAULTS)
 
 
+def takes_part_down(fault: Fault) -> bool:
+    return not takes_nothing_down(fault) and fault["signal"] != "network-delay"
+
+
 def keeps_running(fault: Fault) -> bool:
     """It takes its victim out for a time, and no new process is started."""
     return fault["signal"] in ("SIGSTOP", *NETWORK_FAULTS)

@@ -18,7 +18,7 @@ HARMLESS_DOUBTS = {
     "nothing-fresh-reached-signer", "p99-unmeasured", "probe-shorter-than-signing",
     "slow-while-observed", "standby-did-not-refuse", "success-unmeasured",
     "request-crossed-takeover", "threshold-endpoint-unknown", "failback-untested",
-    "member-did-not-refuse"}
+    "member-did-not-refuse", "fault-hit-conflict"}
 # A stop causes these even in a correct system, unless they were already overdue.
 UNFINISHED_DOUBTS = {
     "cell-not-separated", "nothing-checked", "part-not-back", "return-not-shown",

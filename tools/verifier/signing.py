@@ -9,8 +9,9 @@ from typing import (Any, Callable, Dict, FrozenSet, Generic, Iterable, Iterator,
                     Optional, Sequence, Set, Tuple, TypeVar, cast)
 
 from .archive import Archive
-from .failbacks import failback_doubts
-from .fault_proofs import CUTS, gone_at, keeps_running, ready_at, stays_down, takes_nothing_down
+from .failbacks import ProbeTimes, failback_doubts
+from .fault_proofs import (CUTS, gone_at, keeps_running, ready_at, stays_down, takes_nothing_down,
+                           takes_part_down)
 from .findings import MISREAD, MOST_LISTED, Unreadable
 from .formats import CLAIM_RULES, CURRENT_RULES
 from .own_delays import DelayLog, DisjointSpans, OwnDelay, own_delays_in
@@ -24,7 +25,7 @@ from .signature_batch import SignatureBatch
 from .signature_form import state_of_form, with_low_s
 from .signing_records import (Digest, SignedAnswer, SignRequest, answer_check, commitments_in,
                               digest_of_preimage, is_own_answer, signed_answer, signed_input)
-from .takeovers import Takeovers, may_be_queued
+from .takeovers import Takeovers, may_be_queued, reached_points
 
 SIGNING_INVARIANTS = ["signature-valid", "nonce-unique", "threshold-enforced", "member-rejoins",
                       "quorum-continuity", "one-signature-per-slot", "parts-return"]
@@ -317,8 +318,7 @@ class Signer(OwnSystem):
     # ---- who was up ----
     @remembered
     def part_faults(self) -> Spool[Fault]:
-        return Spool(fault for fault in self.fired()
-                     if not takes_nothing_down(fault) and fault["signal"] != "network-delay")
+        return Spool(filter(takes_part_down, self.fired()))
 
     def part_of(self, fault: Fault) -> str:
         """The tap of one member counts as that member."""
@@ -889,20 +889,53 @@ class Signer(OwnSystem):
                    if len({fault["victim"] for fault in one.kills}) >=
                    max(self.threshold, self.spare + 1)):
             outcome.doubts.append("a new slot was signed before the last one was refused")
-        if self.rules >= CLAIM_RULES and self.threshold == 1 and self.spare > 0:
-            hit = Spool((self.part_of(one), one) for one in self.part_faults()
-                        if self.part_of(one) in self.members)
-            takeovers = Takeovers(self.sent_in, self.times_of_faults().starts, len(self.members),
-                                  self.endpoint_members)
-            failbacks = failback_doubts(takeovers, hit, self.end,
-                                        self.terms.get("started_by_run", []))
-            outcome.doubts += itertools.islice(itertools.chain(takeovers.doubts(hit), failbacks), 1)
+        if self.rules >= CLAIM_RULES and self.threshold <= self.spare:
+            outcome.doubts += itertools.islice(self.new_leader_doubts(), 1)
+
+    def new_leader_doubts(self) -> Iterator[str]:
+        """For a signer with two quorums that share no member."""
+        hit = Spool((self.part_of(one), one) for one in self.part_faults()
+                    if self.part_of(one) in self.members)
+        takeovers = Takeovers(self.sent_in, self.times_of_faults().starts, self.spare,
+                              self.endpoint_members)
+        yield from takeovers.doubts(hit)
+        load = (one.invoked for one in self.requests if not one.is_conflict_or_first)
+        yield from failback_doubts(
+            takeovers, hit, self.end, self.terms.get("started_by_run", []),
+            ProbeTimes(step[1:] for step in self.probes("threshold-enforced")),
+            list(itertools.islice(load, 1)) if self.follows_signed_slot() else [])
+        if takeovers.has_hit_conflict(reached_points(self.fired())):
+            yield "a fault at a point may have interrupted a refusal and no signature"
+
+    def follows_signed_slot(self) -> bool:
+        """A later run of a series begins with a conflict for the highest slot of the run before."""
+        return self.rules >= CLAIM_RULES and self.follows_a_run and \
+            any(one.is_conflict for one in itertools.islice(self.requests, 1))
 
     def has_skipped_earlier_slot(self) -> bool:
-        """A later run of a series begins with a conflict for the highest slot of the run before."""
-        told = {one.told for one in itertools.takewhile(lambda one: one.is_conflict, self.requests)}
-        return self.rules >= CLAIM_RULES and self.follows_a_run and bool(told) and \
-            "refused" not in told
+        """It must be refused before any new slot is sent, and again just before the first
+        signature. With separate quorums, so must the highest slot before each later one."""
+        if not self.follows_signed_slot():
+            return False
+        refused: Dict[str, float] = {}  # by URL, since its last new slot
+        retried: Set[str] = set()  # such a URL gets further conflicts after a refusal
+        has_refused = has_signed = False
+        for one in itertools.takewhile(lambda one: one.is_conflict_or_first, self.requests):
+            if one.is_conflict:
+                if one.coordinator not in retried:
+                    refused.pop(one.coordinator, None)
+                if one.told == "refused":
+                    refused.setdefault(one.coordinator, one.ended)
+                    has_refused = True
+                continue
+            retried.add(one.coordinator)
+            is_tested = refused.pop(one.coordinator, FOREVER) <= one.invoked
+            if not has_refused or one.valid and not is_tested:
+                return True
+            has_signed = has_signed or one.valid
+            if has_signed and self.threshold > self.spare:
+                break
+        return not has_signed
 
     @remembered
     def slot_progress(self) -> Sorted[Tuple[int, int, int]]:

@@ -106,6 +106,7 @@ class SignRequest(Request):
         self.digest, self.intended = digest.hex, integer(record, "intended_us")
         self.slot: Optional[int] = digest.slot
         self.is_conflict = digest.purpose == "conflict"
+        self.is_conflict_or_first = digest.purpose in ("conflict", "first")
         if self.intent not in GETS and (record["digest"], record.get("slot")) != (digest.hex,
                                                                                   digest.slot):
             raise ValueError("the request has another digest or slot than its key")

@@ -1,9 +1,9 @@
-"""Whether a standby that signs alone knew which slots were used (docs/audit/signer-checks.md)."""
+"""Whether a standby that takes over knew which slots were used (docs/audit/signer-checks.md)."""
 import collections
 from typing import (Callable, Deque, Dict, Iterable, Iterator, List, Mapping, Optional, Sequence,
                     Set, Tuple)
 
-from .fault_proofs import keeps_running, ready_at
+from .fault_proofs import keeps_running, ready_at, takes_part_down
 from .own_system import FOREVER
 from .record_types import Fault
 from .signing_records import SignRequest
@@ -40,6 +40,17 @@ def handovers(hit: Iterable[Tuple[str, Fault]]) -> Iterator[Tuple[float, float, 
         yield start, end, {member for _, _, member in lasting}
 
 
+def reached_points(fired: Iterable[Fault]) -> Iterator[float]:
+    """A fault that began while an earlier victim was down or starting is meant for its recovery."""
+    ready = 0
+    for fault in sorted(fired, key=lambda one: one["proof"]["sent_us"]):
+        sent = fault["proof"]["sent_us"]
+        if fault.get("hit") and sent >= ready:
+            yield fault["hit"].get("reached_us") or sent
+        if takes_part_down(fault):
+            ready = max(ready, fault.get("ready_us") or 0)
+
+
 class SlotSweep:
     """What the clients knew at a time, which must not decrease."""
 
@@ -71,9 +82,9 @@ class Takeovers:
     """A standby is a URL that answered between two faults, and signed nothing. The only URL, a
     gateway's, and that of a member which forwards may lead to one after each fault."""
 
-    def __init__(self, sent_in: SentIn, fault_starts: Iterable[float], members: int,
+    def __init__(self, sent_in: SentIn, fault_starts: Iterable[float], spare: int,
                  endpoint_members: Mapping[str, Sequence[str]]) -> None:
-        self.sent_in, self.members, self.endpoint_members = sent_in, members, endpoint_members
+        self.sent_in, self.spare, self.endpoint_members = sent_in, spare, endpoint_members
         self.times: List[float] = [0, *fault_starts, FOREVER]
         self.urls = {one.coordinator for one in sent_in(0, FOREVER)}
         self.signing_urls = {one.coordinator for one in sent_in(0, FOREVER) if one.valid}
@@ -86,7 +97,7 @@ class Takeovers:
             while self.times[begun + 1] <= start:
                 standbys, begun = self.standbys_in(*self.times[begun:begun + 2]), begun + 1
             sweep.advance(start)
-            if sweep.last_slot is None or len(down) == self.members:
+            if sweep.last_slot is None or len(down) > self.spare:
                 continue
             for name in self.signing_urls:
                 own = self.endpoint_members.get(name) if len(self.urls) > 1 else None
@@ -98,6 +109,21 @@ class Takeovers:
                     yield "a standby may have signed a request that was open at the fault"
         if len(self.urls) > 1 and not self.each_standby_refuses():
             yield NO_REFUSAL
+
+    def has_hit_conflict(self, reached: Iterable[float]) -> bool:
+        """Conflicts go ahead of all requests, so one of them may reach a fault's point first."""
+        since: float = 0
+        open_until: float = 0  # of the conflicts so far
+        is_conflict = False  # the last request
+        for time in sorted(reached):
+            for one in (one for one in self.sent_in(since, time) if not one.not_sent):
+                is_conflict = one.is_conflict
+                if is_conflict:
+                    open_until = max(open_until, one.ended)
+            if is_conflict or open_until >= time:
+                return True
+            since = time
+        return False
 
     def each_standby_refuses(self) -> bool:
         """At its own URL, if it takes over. Once is enough."""

@@ -1,7 +1,7 @@
 # The signing workload, on a user's own signer. Its checkers, in judge/, are pure.
 chaos_embed(kSigningSchema schema.json)
-chaos_module(answer_check.cpp digests.cpp endpoint_rounds.cpp first_signature.cpp heartbeat_pace.cpp
-  key_source.cpp nonces.cpp series_keys.cpp
+chaos_module(answer_check.cpp digests.cpp earlier_slot.cpp endpoint_rounds.cpp first_signature.cpp
+  heartbeat_pace.cpp key_source.cpp nonces.cpp series_keys.cpp
   plug_in.cpp probes.cpp series_memory.cpp signer_client.cpp signing_plan.cpp
   signing_watch.cpp signing_workload.cpp slot_conflicts.cpp standby_hold.cpp system_signing.cpp
   explore/signing_cells.cpp

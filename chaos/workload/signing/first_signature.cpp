@@ -16,12 +16,12 @@ constexpr Duration kPause = milliseconds(250);
 constexpr Duration kOtherEndpointLimit = seconds(3);  // beyond twice the first signature's time
 constexpr std::size_t kRejectionsPerEndpoint = 4;     // in a row; a signer may be electing a leader
 
-// Waiting longer will not change this response.
+// Waiting longer will not change this response. A standby may redirect during an election.
 bool is_rejection(const Result<Answer>& answer) {
   if (!answer.ok()) return false;
   const int status = answer->status;
   return answer->outcome == ReplyOutcome::Refused ||
-         (status != 0 && status < 500 && status != 408 && status != 429);
+         (status != 0 && status < 500 && status != 307 && status != 408 && status != 429);
 }
 
 std::string described(const Result<Answer>& answer) {
@@ -78,6 +78,7 @@ struct Attempt {
 
 Attempt ask(const FirstSignature& first, std::size_t endpoint, Duration limit,
             const std::function<bool()>& cancelled) {
+  first.before_request(endpoint);
   const RecordFields payload = first.digests.extra("first");
   // The response may come after this function has returned.
   const auto response = std::make_shared<std::optional<Result<Answer>>>();

@@ -19,7 +19,8 @@ struct FirstSignature {
   Digests& digests;
   ExtraOperations& extra;
   std::size_t endpoints;
-  Duration limit;  // for a signer that is not ready yet
+  Duration limit;                                            // for a signer that is not ready yet
+  std::function<void(std::size_t endpoint)> before_request;  // may run the loop
 
   // Runs the loop. Returns how long the signature took. Errors are of kind Preflight.
   [[nodiscard]] Result<Duration> obtain(const std::function<bool()>& cancelled) const;

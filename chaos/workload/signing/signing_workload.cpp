@@ -2,9 +2,10 @@
 #include "chaos/workload/signing/signing_workload.h"
 
 #include <algorithm>
-#include <memory>
+#include <optional>
 #include <utility>
 
+#include "chaos/workload/signing/earlier_slot.h"
 #include "chaos/workload/signing/first_signature.h"
 #include "chaos/workload/signing/signing_lines.h"
 #include "common/base/strings.h"
@@ -43,33 +44,22 @@ Status SigningWorkload::leave_series(const std::function<void()>& meanwhile) {
   return closed;
 }
 
-// Before a higher slot can hide that it was forgotten. That run has verified the test key.
-void SigningWorkload::ask_for_earlier_slot(ExtraOperations& extra,
-                                           const std::function<bool()>& cancelled) {
-  const auto slot = series_ ? series_->highest_signed() : std::nullopt;
-  if (!slot || !setup_.plan.conflicting_slots) return;
-  const Instant until = loop_.now() + answer_limit();
-  Operation conflict{"", digests_.for_used_slot(*slot)};
-  for (std::size_t attempt = 0; loop_.now() < until; ++attempt) {
-    // It may be set after this function has returned.
-    const auto outcome = std::make_shared<std::optional<ReplyOutcome>>();
-    conflict.key = extra.send_once(
-        attempt % endpoints().size(), conflict, [outcome](const Result<Answer>& answer) {
-          *outcome = answer.ok() ? answer->outcome : ReplyOutcome::Unknown;
-        });
-    const auto is_over = [&] { return outcome->has_value() || cancelled(); };
-    static_cast<void>(loop_.run_until(is_over, answer_limit()));
-    if (*outcome != ReplyOutcome::Unknown || loop_.run_until(cancelled, kHeartbeat)) return;
-  }
-}
-
 Status SigningWorkload::first_operation(ExtraOperations& extra, const targets::Say& say,
                                         const std::function<bool()>& cancelled) {
   const std::size_t count = endpoints().size();
   const Duration limit = std::max({kFirstSignatureLimit, answer_limit(), setup_.longest_start});
-  ask_for_earlier_slot(extra, cancelled);
-  const Result<Duration> took =
-      FirstSignature{loop_, answer_check(), digests_, extra, count, limit}.obtain(cancelled);
+  std::optional<EarlierSlot> earlier;
+  if (const auto slot = series_ ? series_->highest_signed() : std::nullopt;
+      slot && setup_.plan.conflicting_slots) {
+    earlier.emplace(loop_, digests_, extra, *slot, answer_limit(), cancelled);
+    earlier->await_answer(count);
+  }
+  const auto ask_ahead = [&](std::size_t endpoint) {
+    if (earlier && (!digests_.highest_signed() || has_separate_quorums()))
+      earlier->ask_ahead(endpoint);
+  };
+  const FirstSignature first{loop_, answer_check(), digests_, extra, count, limit, ask_ahead};
+  const Result<Duration> took = first.obtain(cancelled);
   if (!took) return took.error();
   say(formatted("signing: the first signature verifies under the test key (%s, %.0f ms)",
                 setup_.plan.scheme.c_str(), static_cast<double>(took->us) / 1000));
@@ -78,6 +68,8 @@ Status SigningWorkload::first_operation(ExtraOperations& extra, const targets::S
   if (series_) series_->note_load();
   if (setup_.plan.conflicting_slots)
     conflicts_.emplace(loop_, digests_, extra, count, setup_.conflict_share);
+  if (conflicts_ && earlier && has_separate_quorums())
+    conflicts_->expect_new_leader(rounds_, milliseconds(setup_.plan.objectives.outage_ms));
   return {};
 }
 
@@ -119,7 +111,8 @@ const char* SigningWorkload::why_kept_back(std::size_t endpoint) {
   if (conflicts_->withholds_requests())
     return "the restarted signer is first asked for its last slot";
   if (conflicts_->keeps_gap()) return "a fault waits for the requests in flight";
-  if (conflicts_->keeps_from_standby(endpoint))
+  // Too few members must be asked for fresh digests, to show that they do not sign them.
+  if (group_state() != GroupState::BelowThreshold && conflicts_->keeps_from_standby(endpoint))
     return "the standby is first asked for the last slot";
   // A member that starts or resumes could otherwise take this request first.
   if (conflicts_->is_unheard(endpoint) && is_member_down(endpoints()[endpoint]))
@@ -198,20 +191,21 @@ bool SigningWorkload::needs_more_load() {
 
 // ---- faults and outages ----
 
-bool SigningWorkload::members_sign_alone() const {
+// One quorum can then sign without a member that knows the slots of another.
+bool SigningWorkload::has_separate_quorums() const {
   const targets::QuorumStatus members = quorum();
-  return members.needed == 1 && members.all > 1;
+  return 2 * members.needed <= members.all;
 }
 
 bool SigningWorkload::delays_fault() {
-  return conflicts_ && members_sign_alone() &&
+  return conflicts_ && has_separate_quorums() &&
          conflicts_->awaits_gap(milliseconds(setup_.plan.objectives.outage_ms / 4));
 }
 
 void SigningWorkload::note_fault() {
   if (series_) series_->note_fault();
   if (conflicts_) conflicts_->note_fault();
-  if (conflicts_ && members_sign_alone())
+  if (conflicts_ && has_separate_quorums())
     conflicts_->hold_standbys(milliseconds(setup_.plan.objectives.outage_ms));
   note_change();
 }
@@ -234,7 +228,7 @@ void SigningWorkload::note_kill() {
 
 // Until a member is gone, a refusal may be its own. A stop that takes long is not waited for.
 void SigningWorkload::weigh_stopping_members() {
-  if (!conflicts_ || !members_sign_alone()) return;
+  if (!conflicts_ || !has_separate_quorums()) return;
   const bool is_stopping = has_stopping_member();
   if (!std::exchange(was_stopping_, is_stopping) && !is_stopping) return;
   const Duration limit = milliseconds(setup_.plan.objectives.outage_ms);
@@ -273,10 +267,11 @@ std::vector<record::OwnDelay> SigningWorkload::take_holds() {
 void SigningWorkload::tick() {
   weigh_new_kill();
   weigh_stopping_members();
-  if (conflicts_ && members_sign_alone()) {
+  if (conflicts_ && has_separate_quorums()) {
     for (std::size_t i = 0; i < endpoints().size(); ++i) {
       if (is_member_down(endpoints()[i])) conflicts_->note_member_down(i);
     }
+    if (group_state() == GroupState::BelowThreshold) conflicts_->end_holds();
   }
   if (const std::uint64_t fresh = digests_.fresh_count() - digests_seen_; fresh > 0)
     pace_.note_requests(fresh, loop_.now() - kTick);

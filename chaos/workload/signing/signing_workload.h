@@ -101,11 +101,10 @@ class SigningWorkload : public Workload, private Client {
   void weigh_new_kill();
   void weigh_stopping_members();
   [[nodiscard]] const char* why_kept_back(std::size_t endpoint);
-  [[nodiscard]] bool members_sign_alone() const;
+  [[nodiscard]] bool has_separate_quorums() const;
   void tick();
   [[nodiscard]] bool needs_heartbeat() const;
   [[nodiscard]] bool is_complete(Instant ending_since) const;
-  void ask_for_earlier_slot(ExtraOperations& extra, const std::function<bool()>& cancelled);
   void send_heartbeat(std::size_t tried);
   [[nodiscard]] GroupState group_state() const;
   void ask_each_endpoint();

@@ -224,8 +224,15 @@ bool SlotConflicts::awaits_gap(Duration limit) {
          gap_.delays_fault(loop_.now(), std::min(limit, kLongestGapWait), holds_);
 }
 
-void SlotConflicts::hold_standbys(Duration limit) {
+void SlotConflicts::watch_lead(Duration limit) {
   may_change_lead_ = true;
+  for (Endpoint& one : endpoints_) {
+    if (one.may_forward) one.slow.enable(limit, Duration{kLongestHold.us / 2});
+    if (endpoints_.size() > 1) one.returning.enable(limit);
+  }
+}
+
+void SlotConflicts::hold_standbys(Duration limit) {
   const Instant now = loop_.now();
   gap_.end(now, holds_);
   for (Endpoint& one : endpoints_) {
@@ -234,8 +241,20 @@ void SlotConflicts::hold_standbys(Duration limit) {
                       (one.may_forward && one.standby.holds(now));
     one.standby.note_fault(now, limit);
     one.unheard_since = now;
-    if (one.may_forward) one.slow.enable(limit, Duration{kLongestHold.us / 2});
-    if (endpoints_.size() > 1) one.returning.enable(limit);
+  }
+  watch_lead(limit);
+}
+
+void SlotConflicts::expect_new_leader(const EndpointRounds& rounds, Duration limit) {
+  for (std::size_t i = 0; i < endpoints_.size(); ++i) endpoints_[i].may_forward = rounds.serves(i);
+  watch_lead(limit);
+}
+
+void SlotConflicts::end_holds() {
+  for (Endpoint& one : endpoints_) {
+    one.standby.end();
+    one.slow.end();
+    one.returning.note_request_passed();
   }
 }
 

@@ -52,13 +52,17 @@ class SlotConflicts {
   void note_member_back(Duration limit);
   [[nodiscard]] bool withholds_requests() const { return withholding_; }
 
-  // ---- a signer whose members sign alone ----
+  // ---- a signer with two quorums that share no member ----
   // See GapHold.
   [[nodiscard]] bool awaits_gap(Duration limit);
   [[nodiscard]] bool keeps_gap() { return gap_.keeps_back(loop_.now()); }
   // Before a fault: see standby_hold.h. A signature does not show who leads, so from now on every
   // endpoint is treated as one that may have restarted.
   void hold_standbys(Duration limit);
+  // Treats them like that without a fault, because an earlier run may have had one.
+  void expect_new_leader(const EndpointRounds& rounds, Duration limit);
+  // Again and again, while too few members are up and get fresh requests.
+  void end_holds();
   [[nodiscard]] StandbyHold& standby_hold(std::size_t endpoint) {
     return endpoints_[endpoint].standby;
   }
@@ -98,6 +102,7 @@ class SlotConflicts {
     int attempts;
   };
   [[nodiscard]] bool is_due_ahead(const Endpoint& endpoint) const;
+  void watch_lead(Duration limit);
   void skip_gateway_turn();
   void enqueue(std::int64_t slot, std::size_t endpoint);
   void send(std::size_t endpoint, std::int64_t slot, Client::Answered done);

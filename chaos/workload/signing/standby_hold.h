@@ -66,6 +66,7 @@ class ReturnHold {
   void enable(Duration limit) { limit_ = limit; }
   // For a fresh request, while a conflict is in flight.
   [[nodiscard]] bool keeps_back(Instant now);
+  void note_request_passed() { since_.reset(); }
   // Adds to `log` the time in which the endpoint might have signed, had it been asked.
   void note_conflict(Instant now, const Result<Answer>& answer, record::OwnDelayLog& log);
 

@@ -163,6 +163,7 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
   if (plan.objectives.p99_ms)
     out.not_judged = {"`objectives.p99_ms`: the runs consist almost only of faults"};
   out.harmless_doubts = {"failback-untested",
+                         "fault-hit-conflict",
                          "floor-signed",
                          "last-slot-not-refused",
                          "load-fell-behind",

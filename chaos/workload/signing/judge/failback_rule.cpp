@@ -16,6 +16,7 @@
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/own_system.h"
 #include "chaos/workload/signing/judge/signing_rules.h"
+#include "chaos/workload/signing/probes.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
@@ -53,6 +54,8 @@ struct Returns {
   std::multimap<std::int64_t, std::int64_t> resuming;
   std::set<std::string> urls;                  // of the members that have returned
   std::multimap<std::int64_t, Absence> ended;  // by when such a member was gone or paused
+  // Of threshold probes, disjoint. Requests wait at their survivors by design.
+  std::vector<judge::Interval> probes;
 };
 
 Returns returns_of(const SigningHistory& history) {
@@ -80,6 +83,9 @@ Returns returns_of(const SigningHistory& history) {
     out.resumed_us.insert(one->second);
     one->second = earliest_us = std::min(earliest_us, one->second);
   }
+  for (const ProbeRun& probe : fired_probes(history, kThresholdProbe))
+    out.probes.push_back(probe.time);
+  out.probes = united(std::move(out.probes));
   return out;
 }
 
@@ -97,9 +103,10 @@ class FailbackSweep {
       urls_[next_->second.url] = {
           .owes_refusal = true, .conflict = nullptr, .tested_us = next_->second.counts_from_us};
     const std::string name = request.coordinator.str();
+    const bool is_probed = meets_probe(request);
     if (!highest || is_direct(name)) return nullptr;
     if (was_left_at_member(request, *highest)) return timed_out_;
-    if (digest.purpose != "conflict") {
+    if (digest.purpose != "conflict" && !is_probed) {
       if (has_waited_for_member(request)) return &request;
       if (may_be_queued(request, {0, 0}) && digest.slot > timed_out_slot_) {
         timed_out_slot_ = digest.slot;
@@ -107,7 +114,7 @@ class FailbackSweep {
       }
     }
     Url& url = urls_[name];
-    if (request.valid) return take_signature(request, url) ? nullptr : &request;
+    if (request.valid) return take_signature(request, url, is_probed) ? nullptr : &request;
     if (digest.purpose != "conflict" || digest.slot < highest || request.invoked_us < url.tested_us)
       return nullptr;
     if (is_refused_by(url.conflict, request.invoked_us)) {
@@ -135,6 +142,15 @@ class FailbackSweep {
     return conflict != nullptr && conflict->outcome == "refused" && conflict->answered_us <= t_us;
   }
 
+  // One that was already waiting is not the probe's doing.
+  bool meets_probe(const SignRequest& request) {
+    for (; next_probe_ != returns_.probes.end() && next_probe_->to <= request.invoked_us;
+         ++next_probe_)
+      watched_from_us_ = std::max(watched_from_us_, next_probe_->to);
+    return next_probe_ != returns_.probes.end() &&
+           next_probe_->from <= std::min(request.answered_us, request.invoked_us + kShortestWaitUs);
+  }
+
   // It may have lain at a silent member, which then got it before any conflict.
   [[nodiscard]] bool has_waited_for_member(const SignRequest& request) const {
     if (request.not_sent || request.outcome == "refused") return false;
@@ -159,18 +175,19 @@ class FailbackSweep {
            !returns_.urls.contains(url);
   }
 
-  bool take_signature(const SignRequest& request, Url& url) {
+  bool take_signature(const SignRequest& request, Url& url, bool is_probed) {
     const Url before = std::exchange(
         url, {.owes_refusal = false, .conflict = nullptr, .tested_us = request.invoked_us});
     const SignRequest* conflict = before.conflict;
     if (before.owes_refusal && !is_refused_by(conflict, request.invoked_us)) return false;
-    if (request.invoked_us < returns_.first_us || request.invoked_us >= history_.end_us)
+    if (is_probed || request.invoked_us < returns_.first_us ||
+        request.invoked_us >= history_.end_us)
       return true;
     if (conflict != nullptr && conflict->outcome != "refused") return false;
     // A refusal that came after the signature may be due to that.
     const std::int64_t from_us =
         is_refused_by(conflict, request.answered_us) ? conflict->invoked_us : before.tested_us;
-    add_gap({std::max(from_us, returns_.first_us), request.invoked_us});
+    add_gap({std::max(from_us, watched_from_us_), request.invoked_us});
     return true;
   }
 
@@ -186,28 +203,49 @@ class FailbackSweep {
   const std::set<std::string> standbys_ = standbys_in(history_, {0, first_fault_us(history_)});
   std::multimap<std::int64_t, Returns::Absence>::const_iterator next_ = returns_.ended.begin();
   std::set<std::int64_t>::const_iterator next_resumed_ = returns_.resumed_us.begin();
-  std::optional<std::int64_t> timed_out_slot_;  // the highest
-  const SignRequest* timed_out_ = nullptr;      // the first request for it
+  std::vector<judge::Interval>::const_iterator next_probe_ = returns_.probes.begin();
+  std::int64_t watched_from_us_ = returns_.first_us;  // or the end of the last probe
+  std::optional<std::int64_t> timed_out_slot_;        // the highest
+  const SignRequest* timed_out_ = nullptr;            // the first request for it
   HighestSigned signed_slots_;
   std::map<std::string, Url> urls_;
   // The times in which a member that began to lead would have got a new slot first. Disjoint.
   std::vector<judge::Interval> gaps_;
 };
 
-}  // namespace
-
-std::optional<judge::Finding> failback_doubt(const SigningHistory& history) {
-  const Returns returns = returns_of(history);
+std::optional<judge::Finding> doubt_after(const SigningHistory& history, const Returns& returns) {
   FailbackSweep sweep(history, returns);
   for (const SignRequest& request : history.requests) {
     if (const SignRequest* early = sweep.take(request))
       return judge::Finding("member-did-not-refuse", {{"endpoint", early->coordinator.str()}});
   }
   if (returns.first_us >= history.end_us) return std::nullopt;
-  const std::int64_t watched_us = history.end_us - returns.first_us;
+  std::int64_t watched_us = history.end_us - returns.first_us;
+  for (const judge::Interval& probe : returns.probes) {
+    watched_us -= std::clamp(probe.to, returns.first_us, history.end_us) -
+                  std::clamp(probe.from, returns.first_us, history.end_us);
+  }
+  if (watched_us == 0) return std::nullopt;
   const std::int64_t percent = (100 * sweep.untested_us() + watched_us - 1) / watched_us;
   if (percent <= kMostUntestedPercent) return std::nullopt;
   return judge::Finding("failback-untested", {{"percent", percent}});
+}
+
+}  // namespace
+
+// A member may also have returned in an earlier run. The longer time must not dilute the gaps that
+// follow a return in this one.
+std::optional<judge::Finding> failback_doubt(const SigningHistory& history) {
+  Returns returns = returns_of(history);
+  std::optional<judge::Finding> doubt = doubt_after(history, returns);
+  if (doubt || !follows_signed_slot(history)) return doubt;
+  const auto load = std::ranges::find_if(history.requests, [&](const SignRequest& request) {
+    const auto& purpose = history.digests[request.digest].purpose;
+    return purpose != "conflict" && purpose != "first";
+  });
+  if (load == history.requests.end()) return std::nullopt;
+  returns.first_us = load->invoked_us;
+  return doubt_after(history, returns);
 }
 
 }  // namespace roulette::chaos::workload::signing

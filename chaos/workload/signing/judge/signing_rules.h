@@ -79,9 +79,14 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings);
 
 // ---- slot_rule.cpp ----
 void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings);
+// Whether the run began with a conflict for the highest slot of the run before it in a series.
+[[nodiscard]] bool follows_signed_slot(const SigningHistory& history);
 
 // ---- takeover_rule.cpp ----
-// A doubt if a standby that needs no other member signed before it had refused the last slot.
+// Whether two quorums need not share a member.
+[[nodiscard]] bool has_separate_quorums(const SigningHistory& history);
+// A doubt if a standby that needs no member of the leader's quorum signed before it had refused the
+// last slot.
 void check_takeovers(const SigningHistory& history, judge::Findings& findings);
 // The URLs that answered in this time, and signed nothing.
 [[nodiscard]] std::set<std::string> standbys_in(const SigningHistory& history,
@@ -91,7 +96,8 @@ void check_takeovers(const SigningHistory& history, judge::Findings& findings);
 [[nodiscard]] bool may_be_queued(const SignRequest& request, const judge::Interval& stop);
 
 // ---- failback_rule.cpp ----
-// A doubt if a member that has returned may have led again without getting a conflict first.
+// A doubt if a member that has returned, in this run or an earlier one of its series, may have led
+// again without getting a conflict first.
 [[nodiscard]] std::optional<judge::Finding> failback_doubt(const SigningHistory& history);
 
 // ---- earlier_runs.cpp ----

@@ -251,18 +251,42 @@ std::uint64_t check_restarts(const SigningHistory& history, judge::Findings& fin
   return of_all;
 }
 
-// A later run of a series begins with a conflict for the highest slot of the run before.
-bool has_skipped_earlier_slot(const SigningHistory& history) {
-  if (history.rules < judge::kClaimRules || history.series.compared == 0) return false;
+// The highest slot of the run before must be refused before any new one is sent, and again just
+// before the first signature, at its URL. With separate quorums, each URL needs such a refusal.
+std::optional<judge::Finding> earlier_slot_doubt(const SigningHistory& history) {
+  if (!follows_signed_slot(history)) return std::nullopt;
+  std::map<std::string, std::int64_t> refused_us;  // by URL, since its last new slot
+  std::set<std::string> retried;  // URLs that get conflicts after a refusal: see EarlierSlot
+  bool has_refused = false, has_signed = false;
   for (const SignRequest& request : history.requests) {
-    if (history.digests[request.digest].purpose != "conflict")
-      return &request != &history.requests[0];
-    if (request.outcome == "refused") break;
+    const auto& purpose = history.digests[request.digest].purpose;
+    const std::string url = request.coordinator.str();
+    if (purpose == "conflict") {
+      has_refused = has_refused || request.outcome == "refused";
+      if (!retried.contains(url)) refused_us.erase(url);
+      if (request.outcome == "refused") refused_us.emplace(url, request.answered_us);
+      continue;
+    }
+    if (purpose != "first" || !has_refused) break;
+    const auto before = refused_us.extract(url);
+    retried.insert(url);
+    if (!request.valid) continue;
+    if (!before || before.mapped() > request.invoked_us)
+      return judge::Finding("member-did-not-refuse", {{"endpoint", url}});
+    has_signed = true;
+    if (!has_separate_quorums(history)) break;
   }
-  return false;
+  if (has_signed) return std::nullopt;
+  return judge::Finding("earlier-slot-not-refused");
 }
 
 }  // namespace
+
+bool follows_signed_slot(const SigningHistory& history) {
+  return history.rules >= judge::kClaimRules && history.series.compared > 0 &&
+         !history.requests.empty() &&
+         history.digests[history.requests.front().digest].purpose == "conflict";
+}
 
 void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings) {
   const SigningHistory& history = judged.history;
@@ -285,7 +309,7 @@ void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings)
   });
   if (findings.failed()) return;
   if (!contested) return findings.inconclusive({"no-conflict-refused"});
-  if (has_skipped_earlier_slot(history)) findings.inconclusive({"earlier-slot-not-refused"});
+  if (const auto doubt = earlier_slot_doubt(history)) findings.inconclusive(*doubt);
   if (judged.has_claims()) check_takeovers(history, findings);
   if (const std::uint64_t shown = judged.has_claims() ? check_restarts(history, findings) : 0)
     judged.out.state(judge::Claim::shown(kSlotMemoryClaim, shown));

@@ -80,7 +80,8 @@ std::vector<Handover> handovers_of(const SigningHistory& history) {
 // to the leader, so its own URL is among them, unless it is down.
 std::vector<std::string> forwarding_urls(const SigningHistory& history, const Handover& handover,
                                          const std::set<std::string>& standbys) {
-  if (handover.down.size() == history.plan().quorum.parts.size()) return {};
+  const QuorumPlan& quorum = history.plan().quorum;
+  if (quorum.parts.size() < handover.down.size() + quorum.threshold) return {};
   const auto is_down = [&](const std::string& member) { return handover.down.contains(member); };
   std::vector<std::string> out;
   for (const auto& [endpoint, times_us] : history.signed_us) {
@@ -187,7 +188,45 @@ std::optional<judge::Finding> own_url_doubt(const SigningHistory& history,
   return std::nullopt;
 }
 
+// The faults at points, by when they reached them. One is left out if it began while an earlier
+// victim was down or starting, because it is meant for that recovery.
+std::multimap<std::int64_t, std::uint64_t> reached_points(const SigningHistory& history) {
+  std::multimap<std::int64_t, const judge::FaultRecord*> by_time;
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (fault.fired) by_time.emplace(fault.sent_us, &fault);
+  }
+  std::multimap<std::int64_t, std::uint64_t> out;
+  std::int64_t ready_us = 0;
+  for (const auto& [sent_us, fault] : by_time) {
+    if (fault->has_hit && sent_us >= ready_us)
+      out.emplace(fault->reached_us.value_or(sent_us), fault->fault_id);
+    if (takes_part_down(*fault)) ready_us = std::max(ready_us, fault->ready_us.value_or(0));
+  }
+  return out;
+}
+
+// Conflicts go ahead of all requests, so one of them may reach a fault's point first.
+std::optional<judge::Finding> point_doubt(const SigningHistory& history) {
+  std::int64_t since_us = 0, open_until_us = 0;  // of the conflicts so far
+  bool is_conflict = false;                      // the last request
+  for (const auto& [reached_us, fault_id] : reached_points(history)) {
+    for (const SignRequest& request :
+         history.sent_in({std::exchange(since_us, reached_us), reached_us})) {
+      if (request.not_sent) continue;
+      is_conflict = history.digests[request.digest].purpose == "conflict";
+      if (is_conflict) open_until_us = std::max(open_until_us, request.answered_us);
+    }
+    if (is_conflict || open_until_us >= reached_us)
+      return judge::Finding("fault-hit-conflict", {{"fault", fault_id}});
+  }
+  return std::nullopt;
+}
+
 }  // namespace
+
+bool has_separate_quorums(const SigningHistory& history) {
+  return history.plan().quorum.threshold <= history.plan().quorum.parts.size() / 2;
+}
 
 std::set<std::string> standbys_in(const SigningHistory& history, const judge::Interval& time) {
   std::set<std::string> out, signing;
@@ -205,13 +244,14 @@ bool may_be_queued(const SignRequest& request, const judge::Interval& stop) {
   return request.status == kGatewayTimeout || request.answered_us - from_us >= kShortestTimeoutUs;
 }
 
-// With a threshold of 1, no other member refuses for a standby that has not learnt the slots.
+// If two quorums share no member, nobody refuses for a standby that has not learnt the slots.
 void check_takeovers(const SigningHistory& history, judge::Findings& findings) {
-  if (history.plan().quorum.threshold > 1 || history.plan().quorum.parts.size() == 1) return;
+  if (!has_separate_quorums(history)) return;
   const std::vector<judge::Interval> faults = fault_times(history);
   std::optional<judge::Finding> doubt = forwarding_doubt(history, faults);
   if (!doubt && !history.has_one_endpoint()) doubt = own_url_doubt(history, faults);
   if (!doubt) doubt = failback_doubt(history);
+  if (!doubt) doubt = point_doubt(history);
   if (doubt) findings.inconclusive(*doubt);
 }
 

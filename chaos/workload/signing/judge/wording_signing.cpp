@@ -228,16 +228,23 @@ std::span<const judge::Wording> signing_wording() {
        "The run waits `outage_ms` after a fault for that refusal. Let the "
        "standby answer with an error until it can refuse a slot at once."},
       {"member-did-not-refuse",
-       "after a member had returned, {endpoint} may have signed without first refusing the highest "
-       "slot for "
-       "another digest, so that member may lead without knowing which slots are used",
-       "Repeat the run: the member may have begun to lead just after it had failed a conflict. Let "
-       "a gateway send requests only to members that sign."},
+       "after a member's return or an earlier run, {endpoint} may have signed without first "
+       "refusing the highest slot for another digest, so a member may lead without knowing which "
+       "slots are used",
+       "Repeat the run: a member may have begun to lead just after it had failed a conflict. Let "
+       "a gateway send requests only to members that sign. If requests waited at a member that was "
+       "paused or cut off, kill it instead."},
       {"failback-untested",
-       "for {percent} % of the time after a member had returned, it would have got a new slot "
-       "before a conflict if it had taken the lead back; the limit is 10 %",
+       "for {percent} % of the time after a member's return or an earlier run, a new leader would "
+       "have got a new slot before a conflict; the limit is 10 %",
        "Lower `rate_per_s` or `clients`, so that the refusal of a conflict takes less than a tenth "
        "of the time between two requests."},
+      {"fault-hit-conflict",
+       "fault {fault} reached its point during or just after a conflict, so it may have "
+       "interrupted a "
+       "refusal and no signature",
+       "Use `at_ms` instead of a point. To interrupt signatures, use a second file without "
+       "`conflicting_slots`."},
       {"request-crossed-takeover",
        "a request at {endpoint} was in flight or had timed out at the fault, and a standby or a "
        "restarted member may have signed it. Its later refusals then do not show that it knew "
