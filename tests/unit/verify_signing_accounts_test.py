@@ -406,6 +406,8 @@ class SlotControls(Accounts):
         self.passes(run, "one-signature-per-slot")
         conflict.update(at=2790, end=2910)  # a new request has followed it
         self.is_open(run, "fault-hit-conflict")
+        run.faults.append(fault("relay", 2500, 1000))
+        self.assertIn("fault-hit-conflict", self.doubts(run))
 
     def test_requests_may_wait_at_the_survivor_of_a_threshold_probe(self):
         probe = fault("m2 m3 m4", 5000, 3000, "SIGSTOP", "threshold-enforced")

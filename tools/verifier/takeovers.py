@@ -3,7 +3,7 @@ import collections
 from typing import (Callable, Deque, Dict, Iterable, Iterator, List, Mapping, Optional, Sequence,
                     Set, Tuple)
 
-from .fault_proofs import keeps_running, ready_at, takes_part_down
+from .fault_proofs import keeps_running, ready_at
 from .own_system import FOREVER
 from .record_types import Fault
 from .signing_records import SignRequest
@@ -41,14 +41,8 @@ def handovers(hit: Iterable[Tuple[str, Fault]]) -> Iterator[Tuple[float, float, 
 
 
 def reached_points(fired: Iterable[Fault]) -> Iterator[float]:
-    """A fault that began while an earlier victim was down or starting is meant for its recovery."""
-    ready = 0
-    for fault in sorted(fired, key=lambda one: one["proof"]["sent_us"]):
-        sent = fault["proof"]["sent_us"]
-        if fault.get("hit") and sent >= ready:
-            yield fault["hit"].get("reached_us") or sent
-        if takes_part_down(fault):
-            ready = max(ready, fault.get("ready_us") or 0)
+    return (fault["hit"].get("reached_us") or fault["proof"]["sent_us"]
+            for fault in fired if fault.get("hit"))
 
 
 class SlotSweep:

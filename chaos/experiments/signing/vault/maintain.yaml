@@ -1,7 +1,7 @@
 # HashiCorp Vault. Run `roulette run maintain.yaml` in a copy of this folder, with `vault` and `curl`
 # on the PATH. With `--var new_vault=NAME`, the rolling restart is an upgrade to that program.
 # Then remove the last fault: Vault supports a downgrade only with a snapshot of the older data.
-title: Three Vault nodes are killed while they rotate the transit key and restart in turn
+title: Kills interrupt key rotations and a rolling restart of three Vault nodes
 description: >-
   Hypothesis: an interrupted rotation of the transit key can be repeated, its first version still
   signs afterwards, and a node that is killed while it starts rejoins.

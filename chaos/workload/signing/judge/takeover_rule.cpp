@@ -188,19 +188,12 @@ std::optional<judge::Finding> own_url_doubt(const SigningHistory& history,
   return std::nullopt;
 }
 
-// The faults at points, by when they reached them. One is left out if it began while an earlier
-// victim was down or starting, because it is meant for that recovery.
+// The faults at points, by when they reached them.
 std::multimap<std::int64_t, std::uint64_t> reached_points(const SigningHistory& history) {
-  std::multimap<std::int64_t, const judge::FaultRecord*> by_time;
-  for (const judge::FaultRecord& fault : history.faults) {
-    if (fault.fired) by_time.emplace(fault.sent_us, &fault);
-  }
   std::multimap<std::int64_t, std::uint64_t> out;
-  std::int64_t ready_us = 0;
-  for (const auto& [sent_us, fault] : by_time) {
-    if (fault->has_hit && sent_us >= ready_us)
-      out.emplace(fault->reached_us.value_or(sent_us), fault->fault_id);
-    if (takes_part_down(*fault)) ready_us = std::max(ready_us, fault->ready_us.value_or(0));
+  for (const judge::FaultRecord& fault : history.faults) {
+    if (fault.fired && fault.has_hit)
+      out.emplace(fault.reached_us.value_or(fault.sent_us), fault.fault_id);
   }
   return out;
 }
