@@ -392,6 +392,23 @@ TEST_CASE("a mapping is a doubt once it is made writable, and none while it is o
   CHECK_THAT(lost.doubt, Catch::Contains("table is mapped"));
 }
 
+TEST_CASE("a mapping that the kernel refuses for MAP_SYNC is no doubt, and its fallback is one") {
+  const auto map = [](const std::filesystem::path& file, int flags) {
+    return mmap(nullptr, 4096, PROT_READ | PROT_WRITE, flags, made(file), 0) != MAP_FAILED;
+  };
+  Disk disk;
+  const auto doubt_after_sync_mapping_and = [&](int flags) {
+    const PowerLoss lost = disk.lose_power_after([&] {
+      MUST(!map(disk / "log", MAP_SHARED_VALIDATE | MAP_SYNC) && errno == EOPNOTSUPP);
+      MUST(map(disk / "log", flags));
+    });
+    return lost.doubt;
+  };
+  CHECK(doubt_after_sync_mapping_and(MAP_PRIVATE).empty());
+  CHECK_THAT(doubt_after_sync_mapping_and(MAP_SHARED), Catch::Contains("log is mapped"));
+  CHECK_THAT(doubt_after_sync_mapping_and(MAP_SHARED_VALIDATE), Catch::Contains("log is mapped"));
+}
+
 TEST_CASE("a doubt of an earlier life is reported by the next power loss, once") {
   Disk disk;
   live(disk.watch, [&] {

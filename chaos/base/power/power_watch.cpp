@@ -52,6 +52,17 @@ struct Change {
   bool resizes = false;     // the file then ends at `offset`, or grows if that is UINT64_MAX
 };
 
+// MariaDB tries MAP_SYNC on its redo log to find out whether that is on persistent memory. On other
+// storage the call fails and maps nothing (mmap(2)). The same call here shows which it is.
+bool is_refused_sync_mapping(const Target& target, std::uint64_t flags) {
+  constexpr int kSyncMapping = MAP_SHARED_VALIDATE | MAP_SYNC;
+  if ((flags & (MAP_TYPE | MAP_SYNC)) != kSyncMapping) return false;
+  void* memory = mmap(nullptr, 1, PROT_READ, kSyncMapping, target.fd.get(), 0);
+  if (memory == MAP_FAILED) return errno == EOPNOTSUPP;
+  munmap(memory, 1);
+  return false;
+}
+
 }  // namespace
 
 struct PowerWatch::State {
@@ -294,7 +305,8 @@ struct PowerWatch::State {
     } else if (call.nr == SYS_mprotect || call.nr == SYS_pkey_mprotect) {
       follow_protection(thread, call.args[0], call.args[1]);
     } else if (call.nr == SYS_mmap) {
-      if (const auto target = target_of(thread, static_cast<int>(call.args[4])))
+      const auto target = target_of(thread, static_cast<int>(call.args[4]));
+      if (target && !is_refused_sync_mapping(*target, call.args[3]))
         follow_mapping(*target, (call.args[2] & PROT_WRITE) != 0);
     } else if (auto target = target_of(thread, written_descriptor(call))) {
       seen.writes_seen += is_counted(target->fd) ? 1 : 0;
