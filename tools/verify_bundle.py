@@ -6788,8 +6788,10 @@ def handovers(hit: Iterable[Tuple[str, Fault]]) -> Iterator[Tuple[float, float, 
 
 
 def reached_points(fired: Iterable[Fault]) -> Iterator[float]:
-    return (fault["hit"].get("reached_us") or fault["proof"]["sent_us"]
-            for fault in fired if fault.get("hit"))
+    for fault in fired:
+        if fault.get("hit"):
+            reached = fault["hit"].get("reached_us")
+            yield fault["proof"]["sent_us"] if reached is None else reached
 
 
 class SlotSweep:

@@ -442,6 +442,10 @@ class SlotControls(Accounts):
                              "sequence": 4, "point": point}]
         refuse(run, 3020, 2800)
         self.passes(run, "one-signature-per-slot")
+        passed, hit["reached_us"] = self.verdict, 0  # no request was sent before that
+        self.is_open(run, "fault-hit-conflict")
+        self.assertNotEqual(self.objections(passed), [])
+        del hit["reached_us"]
         conflict = refuse(run, 2950, 2800)
         self.is_open(run, "fault-hit-conflict")
         hit["reached_us"] = 2_900_000
