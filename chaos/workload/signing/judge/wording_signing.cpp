@@ -234,8 +234,7 @@ std::span<const judge::Wording> signing_wording() {
        "Repeat the run: a member may have begun to lead just after it had failed a conflict. Let "
        "a gateway send requests only to members that sign. If requests waited at a member that was "
        "paused or cut off, kill it instead. If a request timed out without a pause or a cut, raise "
-       "its `timeout_ms` "
-       "or the gateway's timeout."},
+       "its `timeout_ms` or the gateway's timeout."},
       {"failback-untested",
        "for {percent} % of the time after a member's return or an earlier run, a new leader would "
        "have got a new slot before a conflict; the limit is 10 %",

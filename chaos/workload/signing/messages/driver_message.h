@@ -17,7 +17,7 @@ inline constexpr std::size_t kMostInnerMessages = 8;
 // Without a signature, `undecodable` says what is wrong. It never quotes the driver.
 [[nodiscard]] SigningResult read_driver_message(const AnswerCheck& check, const json& result);
 
-// For the first answer of a run: what is wrong with it, and the remedy.
+// What is wrong with an answer, and the remedy.
 [[nodiscard]] std::string message_advice(AnswerDefect defect);
 
 }  // namespace roulette::chaos::workload::signing
