@@ -8,14 +8,15 @@ account_test(Orders.test_refuses_after_a_sequence "a sequence ends with orders o
   SLOW)
 account_test(Orders.test_gives_up "a service that gives up more orders than it may fails" SLOW)
 account_test(Orders.test_paid_then_failed "a service that takes back its paid fails")
-account_test(Orders.test_pays_late "a payment long after its deadline is late, and not lost")
+account_test(Orders.test_pays_late "a payment long after its deadline is late, and not lost" SLOW)
 account_test(Orders.test_empty_wallet "a service with an empty wallet does not work yet" SLOW)
 account_test(Orders.test_refuses_in_outage "a service that refuses while its node is down passes"
   SLOW)
 account_test(Coins.test_extra_output "an output from a named wallet to a stranger fails")
 account_test(Coins.test_unordered_payment "a payment that nobody ordered fails among other traffic"
   SLOW)
-account_test(Coins.test_loses_change "change that goes astray is no pass without a named wallet")
+account_test(Coins.test_loses_change "change that goes astray is no pass without a named wallet"
+  SLOW)
 account_test(Coins.test_high_fee "a fee that soars after a crash is no pass" SLOW)
 account_test(Coins.test_fee_above_bound "a fee above max_fee_sat fails" SLOW)
 account_test(Coins.test_twin "batches, consolidations, fee bumps and a shared node pass" SLOW)

@@ -1,5 +1,6 @@
 """A cluster's key is generated, renewed and restored. Both verifiers prove that from its bundle,
 and refuse what an operator who signs everything again could forge."""
+import functools
 import json
 import pathlib
 import shutil
@@ -54,10 +55,16 @@ class Ceremonies(unittest.TestCase):
         if code == 0:  # `said` is now the Python verifier's
             self.assertIn("not checked here: that the newest ceremonies", said)
 
+    @functools.cached_property
+    def true_bundle(self):
+        """Its path and its results, which take Python a third of a second to derive."""
+        path = self.bundle(self.cluster)
+        return path, auditor.KeyHistory(json.loads(Forger(path).files[auditor.CEREMONIES])).results
+
     def forged(self, change, **files):
         """With the results of the true history, under a valid signature."""
-        forger = Forger(self.bundle(self.cluster))
-        results = auditor.KeyHistory(json.loads(forger.files[auditor.CEREMONIES])).results
+        path, results = self.true_bundle
+        forger = Forger(path)
         forger.json(auditor.CEREMONIES, change).files.update(files)
         forger.own_key()
         forger.list_files()

@@ -1,6 +1,6 @@
 # Clusters whose etcd is somebody else's, and clusters on several machines.
 tool_test(NAME "an etcd that others use too holds a cluster's log, and their keys are as before"
-  TIMEOUT 240 COMMAND remote_etcd_test.py RemoteEtcd.test_shared)
+  TIMEOUT 240 SLOW COMMAND remote_etcd_test.py RemoteEtcd.test_shared)
 tool_test(NAME "an experiment passes on an etcd that the user runs" TIMEOUT 200
   SLOW COMMAND remote_etcd_test.py RemoteEtcd.test_run)
 tool_test(NAME "an etcd in which nothing can be written is refused with the remedy" TIMEOUT 120
@@ -67,7 +67,7 @@ tool_test(NAME "killed at each step of its making, a key is one, and everybody h
 tool_test(NAME "killed at each step of its renewal, a key stays, and everybody has a new share"
   TIMEOUT 200 SLOW COMMAND ceremony_points_test.py CeremonyPoints.test_renewal)
 tool_test(NAME "our signer keeps every rule that anybody's must" TIMEOUT 120
-  COMMAND conform_test.py Conform.test_ours)
+  SLOW COMMAND conform_test.py Conform.test_ours)
 tool_test(NAME "a signer that answers before its record is durable is caught" TIMEOUT 120
   COMMAND conform_test.py Conform.test_unsynced)
 tool_test(NAME "a signer that somebody started is examined as far as it goes" TIMEOUT 120

@@ -7,13 +7,14 @@ hidden_bug_test(Unconfirmed.test_ignores_mempool "a recovery that ignores the me
   SLOW)
 hidden_bug_test(Unconfirmed.test_reads_mempool "a recovery that reads the mempool passes" SLOW)
 hidden_bug_test(Unconfirmed.test_pays_stuck_again
-  "a service that pays an unconfirmed order again fails")
+  "a service that pays an unconfirmed order again fails" SLOW)
 hidden_bug_test(Unconfirmed.test_bumps_fees "a service that bumps the fee instead passes" SLOW)
 hidden_bug_test(Unconfirmed.test_confirmed_only
   "a wallet that spends only confirmed change passes while blocks are held" SLOW)
 hidden_bug_test(Unconfirmed.test_single_coin
   "a wallet with a single coin passes, and blocks are mined between two holds" SLOW)
-hidden_bug_test(Unconfirmed.test_other_miner "blocks of another miner during a hold are no pass")
+hidden_bug_test(Unconfirmed.test_other_miner "blocks of another miner during a hold are no pass"
+  SLOW)
 hidden_bug_test(Unconfirmed.test_rebroadcasts
   "a fault is not spent on a rebroadcast or on a stranger's payment")
 hidden_bug_test(Open.test_fails_for_a_while
@@ -29,7 +30,7 @@ hidden_bug_test(JobQueue.test_late_retry "a BullMQ job that runs again after its
 hidden_bug_test(JobQueue.test_stored_transaction
   "a BullMQ job that stores its transaction first passes" SLOW)
 tool_test(NAME "a service that pays again after a delayed answer fails" TIMEOUT 150
-  COMMAND delay_test.py Delay.test_pays_twice)
+  SLOW COMMAND delay_test.py Delay.test_pays_twice)
 tool_test(NAME "a service that sends the same transaction again after a delay passes" TIMEOUT 150
   SLOW COMMAND delay_test.py Delay.test_passes)
 tool_test(NAME "a delay without a time, a tap or a message is refused" TIMEOUT 60

@@ -4,4 +4,4 @@ tool_test(NAME "explore finds a repeated batch, and its reproduction fails too" 
 tool_test(NAME "explore passes the correct twin of that service" TIMEOUT 300
   SLOW COMMAND known_bugs_test.py Explored.test_twin)
 tool_test(NAME "the benchmark counts only expected, repeated and timely findings" TIMEOUT 60
-  COMMAND known_bugs_test.py Command)
+  SLOW COMMAND known_bugs_test.py Command)

@@ -4,7 +4,7 @@ tool_test(NAME "init and discover draft a signer's file that is refused until it
 tool_test(NAME "a signer with its nonces on disk fails after a rollback, and its twin passes"
   TIMEOUT 100 SLOW COMMAND signer_examples_test.py Toy.test_nonces_on_disk)
 tool_test(NAME "a signer that keeps the whole key fails below its threshold, and its twin passes"
-  TIMEOUT 100 COMMAND signer_examples_test.py Toy.test_keeps_key)
+  TIMEOUT 100 SLOW COMMAND signer_examples_test.py Toy.test_keeps_key)
 tool_test(NAME "a signer that reports ready and never rejoins fails, and its twin passes"
   TIMEOUT 100 SLOW COMMAND signer_examples_test.py Toy.test_never_rejoins)
 tool_test(NAME "a signer that forgets a slot at a power loss fails, and its twin passes"
@@ -36,7 +36,7 @@ tool_test(NAME "a high s and a wrong recovery id fail where the chain needs thei
 tool_test(NAME "a nonce or a slot of an earlier run of the series fails the later one"
   TIMEOUT 150 COMMAND signer_accounts_test.py Service.test_series)
 tool_test(NAME "the Ethereum driver's messages verify, and a nonce signed again after a kill fails"
-  TIMEOUT 100 COMMAND real_messages_test.py Ethereum.test_shipped_driver)
+  TIMEOUT 100 SLOW COMMAND real_messages_test.py Ethereum.test_shipped_driver)
 tool_test(NAME "anvil's transactions and prefixed messages verify across a kill"
   TIMEOUT 100 SLOW COMMAND real_messages_test.py Ethereum.test_anvil)
 tool_test(NAME "a run of real messages does not start without the opt-in, or with a wrong hash"

@@ -6,7 +6,7 @@ set(toy ENVIRONMENT ROULETTE_TOY=$<TARGET_FILE:roulette-toy>)
 tool_test(NAME "a plug-in's workload passes, is bundled, verified and shown" TIMEOUT 90 ${toy}
   COMMAND toy_workload_test.py Store.test_correct)
 tool_test(NAME "a plug-in's workload fails a store that loses writes" TIMEOUT 60 ${toy}
-  COMMAND toy_workload_test.py Store.test_bug)
+  SLOW COMMAND toy_workload_test.py Store.test_bug)
 tool_test(NAME "a plug-in's workload does not pass a store that only reads after a fault" TIMEOUT 60
   ${toy} COMMAND toy_workload_test.py Store.test_read_only)
 tool_test(NAME "a plug-in's workload is explored, and its bug is found" TIMEOUT 200 ${toy}
