@@ -21,8 +21,10 @@ endif()
 set(ROULETTE_SCRIPT_SKIPPED "OK [(]skipped=[0-9]+|# skipped [1-9]")
 set(ROULETTE_SCRIPT_RAN_NOTHING "Ran 0 tests in")
 
-# The weight of a test that harness/weights.txt does not list.
+# The weight of a test that harness/weights.txt does not list. Many short cases of the unit tier
+# wait for a timer or a child, so it takes three of them to fill two cores.
 set(ROULETTE_ONE_CORE 10)
+set(ROULETTE_SHORT_CASE 6)
 include(harness/launched_test.cmake)
 
 # roulette_test(NAME name TIER tier SOURCES a.cpp ... LINK target ... [TIMEOUT s])
@@ -38,14 +40,17 @@ function(roulette_test)
   add_executable(${T_NAME} ${T_SOURCES})
   target_link_libraries(${T_NAME} PRIVATE roulette_test_main ${T_LINK})
   set_target_properties(${T_NAME} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-  if(T_TIER STREQUAL live)  # Catch2's module puts this in front of each test's command
+  set(weight ${ROULETTE_ONE_CORE})
+  if(T_TIER STREQUAL unit)
+    set(weight ${ROULETTE_SHORT_CASE})
+  elseif(T_TIER STREQUAL live)  # Catch2's module puts this in front of each test's command
     set_target_properties(${T_NAME} PROPERTIES
       CROSSCOMPILING_EMULATOR "${ROULETTE_LAUNCHER};--timeout=${T_TIMEOUT};--")
     math(EXPR T_TIMEOUT "${T_TIMEOUT} + ${ROULETTE_LAUNCHER_S}")
   endif()
   catch_discover_tests(${T_NAME} TEST_PREFIX "${T_TIER}: "
     EXTRA_ARGS --warn NoAssertions  # which fails a case or section that asserted nothing
-    PROPERTIES LABELS ${T_TIER} TIMEOUT ${T_TIMEOUT} PROCESSORS ${ROULETTE_ONE_CORE}
+    PROPERTIES LABELS ${T_TIER} TIMEOUT ${T_TIMEOUT} PROCESSORS ${weight}
     SKIP_REGULAR_EXPRESSION "skipped: no"
     # A name with a semicolon arrives cut off, matches nothing and would pass.
     FAIL_REGULAR_EXPRESSION "No test cases matched")

@@ -145,12 +145,16 @@ class Weights(InFolder):
         (self.folder / "CTestTestfile.cmake").write_text(f'subdirs("{os.environ["BUILD"]}")\n')
         listed = subprocess.check_output([os.environ["CTEST"], "--show-only=json-v1"],
                                          cwd=self.folder)
+        tests = json.loads(listed)["tests"]
         slots = {test["name"]: {one["name"]: one["value"] for one in test["properties"]}
-                 .get("PROCESSORS", 1) for test in json.loads(listed)["tests"]}
+                 .get("PROCESSORS", 1) for test in tests}
         table = {name: weight for name, (weight, _) in weights.read_table().items()}
         self.assertEqual({name: slots.get(name) for name in table}, table)
-        self.assertEqual([name for name in slots.keys() - table if slots[name] < weights.ONE_CORE],
-                         [])
+        unit_cases = {test["name"] for test in tests if test["name"].startswith("unit:")
+                      and "NoAssertions" in test.get("command", [])}  # a flag of Catch2
+        self.assertEqual({slots[name] for name in unit_cases - table.keys()}, {6})
+        self.assertEqual([name for name in slots.keys() - table - unit_cases
+                          if slots[name] < weights.ONE_CORE], [])
 
     def test_a_run_updates_the_rows_of_the_tests_that_passed(self):
         table = self.folder / "weights.txt"

@@ -15,7 +15,7 @@ HEADER = "# Written by weights.py: tenths of a core, seconds, name of the test.\
 USED = re.compile(r"^used: ([\d.]+) s of CPU in ([\d.]+) s$", re.MULTILINE)
 ONE_CORE = 10
 LEAST_WEIGHT = 2  # a test that mostly waits is still busy while it starts its processes
-LEAST_LISTED_S = 2  # a shorter test counts as one core, like every test without a row
+LEAST_LISTED_S = 2  # a shorter test has the default weight of tests/CMakeLists.txt
 # These restore keys and restart several signers within a deadline. Their mean hides that burst.
 WHOLE_CORE = ("live: a signer that lost everything signs again in a drill",
               "live: every share is lost at once and comes back from backups")

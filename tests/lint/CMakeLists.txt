@@ -59,6 +59,6 @@ launched_test(NAME "lint: a launched test has folders of its own, and keeps them
   TIMEOUT 30 COMMAND ${harness_test} Launcher)
 launched_test(NAME "lint: a command or fault that no test exercised is reported"
   TIMEOUT 30 COMMAND ${harness_test} Exercised)
-launched_test(NAME "lint: ctest has each weight, and takes one core for a test without" TIMEOUT 30
+launched_test(NAME "lint: ctest has each weight, and a default for a test without one" TIMEOUT 30
   ENVIRONMENT CTEST=${CMAKE_CTEST_COMMAND} BUILD=${CMAKE_BINARY_DIR}
   COMMAND ${harness_test} Weights)
