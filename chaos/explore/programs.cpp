@@ -261,7 +261,7 @@ std::string programs_digest(const experiment::SystemPlan& system) {
     const int pid = part.target.stated_pid ? part.target.stated_pid() : 0;
     fs::path folder = pid == 0 ? "" : proc_link(proc_folder(pid) / "cwd");
     if (folder.empty()) folder = fs::current_path(error);
-    if (pid != 0) search.add_command(proc_lines(proc_folder(pid) / "cmdline", '\0'), folder);
+    if (pid != 0) search.add_command(command_line_of(pid), folder);
   }
   for (const auto& section : system.sections) {
     for (const experiment::SectionCommand& command : section->commands()) {

@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <chrono>
 #include <fstream>
 #include <sstream>
 #include <string_view>
+#include <thread>
 #include <utility>
 
 #include <arpa/inet.h>
@@ -70,6 +72,49 @@ std::map<int, std::uint64_t> sockets_in_fdinfo(const fs::path& folder) {
   return out;
 }
 
+// What the kernel has put into a process's memory. All is 0 for one that has ended, and for one
+// that this user may not inspect.
+struct LoadedProgram {
+  bool is_loading = false;
+  std::uint64_t argument_bytes = 0, environment_bytes = 0;
+};
+
+LoadedProgram loaded_program(pid_t pid) {
+  constexpr std::size_t kMemory = 23, kCodeStart = 26, kArgumentsStart = 48, kArgumentsEnd = 49,
+                        kEnvironmentStart = 50, kEnvironmentEnd = 51;  // numbered as in proc(5)
+  std::string text;
+  std::getline(std::ifstream(proc_folder(pid) / "stat"), text, '\0');
+  std::istringstream words(text.substr(text.rfind(')') + 1));
+  std::array<std::uint64_t, kEnvironmentEnd + 1> field{};
+  std::string word;
+  for (std::size_t i = 3; i < field.size() && words >> word; ++i)
+    std::from_chars(word.data(), word.data() + word.size(), field.at(i));
+  // The kernel sets the start of the code after the arguments and the environment.
+  return {field[kMemory] != 0 && field[kCodeStart] == 0,
+          field[kArgumentsEnd] - field[kArgumentsStart],
+          field[kEnvironmentEnd] - field[kEnvironmentStart]};
+}
+
+// Reads again while `is_short` says that the words are fewer than the process has: an open file
+// ends early when its process begins another program.
+template <typename IsShort>
+std::vector<std::string> words_of(pid_t pid, const char* file, IsShort is_short) {
+  constexpr int kMostReads = 500;
+  constexpr std::chrono::milliseconds kLoadingPause{2};
+  // gVisor shows no addresses, so each of its processes would seem to be loading.
+  static const bool shows_addresses = !loaded_program(::getpid()).is_loading;
+  std::vector<std::string> words;
+  for (int reads = 0; reads < kMostReads; ++reads) {
+    words = proc_lines(proc_folder(pid) / file, '\0');
+    const LoadedProgram program = loaded_program(pid);
+    if (program.is_loading && shows_addresses)
+      std::this_thread::sleep_for(kLoadingPause);
+    else if (!is_short(words, program))
+      break;
+  }
+  return words;
+}
+
 }  // namespace
 
 std::vector<pid_t> proc_pids(const fs::path& proc) {
@@ -97,6 +142,21 @@ std::vector<std::string> proc_lines(const fs::path& file, char separator) {
 std::string proc_link(const fs::path& link) {
   std::error_code unreadable;
   return fs::read_symlink(link, unreadable).string();
+}
+
+std::vector<std::string> command_line_of(pid_t pid) {
+  // A title may be shorter than the arguments that it replaces.
+  return words_of(pid, "cmdline", [](const auto& words, const LoadedProgram& program) {
+    return words.empty() && program.argument_bytes != 0;
+  });
+}
+
+std::vector<std::string> environment_of(pid_t pid) {
+  return words_of(pid, "environ", [](const auto& words, const LoadedProgram& program) {
+    std::uint64_t bytes = 0;
+    for (const std::string& word : words) bytes += word.size() + 1;
+    return bytes < program.environment_bytes;
+  });
 }
 
 std::optional<ProcStat> proc_stat(pid_t pid) {

@@ -20,10 +20,15 @@ namespace roulette::chaos::inline base {
 [[nodiscard]] std::vector<pid_t> proc_pids(const std::filesystem::path& proc = "/proc");
 [[nodiscard]] std::filesystem::path proc_folder(pid_t pid);
 
-// The lines of a file; with '\0', the words of `cmdline` or `environ`.
+// The lines of a file; with '\0', the words of `cmdline` or `environ` as they are at this instant.
 [[nodiscard]] std::vector<std::string> proc_lines(const std::filesystem::path& file,
                                                   char separator = '\n');
 [[nodiscard]] std::string proc_link(const std::filesystem::path& link);
+
+// Both files are empty while execve(2) loads a program, although `exe` already names it. These wait
+// for that to end, for at most a second.
+[[nodiscard]] std::vector<std::string> command_line_of(pid_t pid);
+[[nodiscard]] std::vector<std::string> environment_of(pid_t pid);
 
 struct ProcStat {
   char state = '?';

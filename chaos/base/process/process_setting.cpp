@@ -176,7 +176,7 @@ std::optional<ProcessSetting> setting_of(const HeldProcess& process) {
   out.has_own_root = !is_same_file(folder / "root", "/");
   if (const std::string path = proc_link(folder / "cwd"); is_same_file(folder / "cwd", path))
     out.folder = path;
-  std::vector<std::string> variables = proc_lines(folder / "environ", '\0');
+  std::vector<std::string> variables = environment_of(process.facts().pid);
   if (!variables.empty() && std::ranges::all_of(variables, is_assignment))
     out.environment = std::move(variables);
   if (process.gone()) return std::nullopt;  // its pid may have been another process's

@@ -168,8 +168,7 @@ ProgramIdentity identify_program(std::string executable, std::vector<std::string
 
 ProgramIdentity program_of(pid_t pid) {
   const std::string folder = proc_folder(pid);
-  ProgramIdentity program =
-      identify_program(proc_link(folder + "/exe"), proc_lines(folder + "/cmdline", '\0'));
+  ProgramIdentity program = identify_program(proc_link(folder + "/exe"), command_line_of(pid));
   // As the process sees its files, which may be those of a container.
   if (!program.file.empty())
     program.content =

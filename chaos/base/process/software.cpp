@@ -124,15 +124,15 @@ SoftwareItem named_file(const char* kind, const ProcessFacts& process, const std
 std::optional<SoftwareItem> loaded_code(const ProcessFacts& process, FileDigests& digests) {
   const fs::path folder = proc_folder(process.pid);
   const std::string root = folder / "root";
-  const auto variable = [&folder](const std::string& name) {
-    for (const std::string& line : proc_lines(folder / "environ", '\0')) {
+  const auto variable = [&process](const std::string& name) {
+    for (const std::string& line : environment_of(process.pid)) {
       if (line.starts_with(name + "=")) return line.substr(name.size() + 1);
     }
     return std::string();
   };
   const fs::path inside = fs::path(proc_link(folder / "cwd")).lexically_relative(proc_link(root));
   const std::vector<fs::path> paths =
-      loaded_paths(proc_lines(folder / "cmdline", '\0'), {root / inside, variable, root});
+      loaded_paths(command_line_of(process.pid), {root / inside, variable, root});
   std::set<fs::path> files;
   bool whole = true;
   for (const fs::path& path : paths) whole = add_code_files(path, files) && whole;
@@ -152,8 +152,7 @@ std::optional<SoftwareItem> loaded_code(const ProcessFacts& process, FileDigests
 Software software_of_process(const ProcessFacts& process, bool is_root, FileDigests& digests) {
   const fs::path folder = proc_folder(process.pid);
   const fs::path executable = proc_link(folder / "exe");
-  const ProgramIdentity program =
-      identify_program(executable, proc_lines(folder / "cmdline", '\0'));
+  const ProgramIdentity program = identify_program(executable, command_line_of(process.pid));
   if (program.launcher && !is_root) return {};  // `sleep` and the like come and go
   Software out{running_executable(process.pid, digests)};
   if (!program.runtime.empty() && !(program.runtime == "sh" && program.file.empty()))

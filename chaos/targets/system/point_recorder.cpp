@@ -63,8 +63,7 @@ Ports named_ports(const experiment::SystemPlan& plan) {
 }
 
 bool is_proxy(pid_t thread) {
-  const std::filesystem::path folder = proc_folder(thread);
-  return identify_program(proc_link(folder / "exe"), proc_lines(folder / "cmdline", '\0')).proxy;
+  return identify_program(proc_link(proc_folder(thread) / "exe"), command_line_of(thread)).proxy;
 }
 
 }  // namespace

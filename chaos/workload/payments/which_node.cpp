@@ -14,7 +14,7 @@ bool is_place_of(const ChainPlan& chain, const std::string& place) {
 bool runs_bitcoin(const ProcessFacts& process) {
   const std::string program = std::filesystem::path(process.executable).filename();
   if (!program.starts_with("ld-")) return program.find("bitcoin") != std::string::npos;
-  return std::ranges::any_of(proc_lines(proc_folder(process.pid) / "cmdline", '\0'),
+  return std::ranges::any_of(command_line_of(process.pid),
                              [](const std::string& word) { return word.ends_with("/bitcoind"); });
 }
 

@@ -34,10 +34,6 @@ std::string proc_text(pid_t pid, const char* name) {
   return joined(proc_lines(proc_folder(pid) / name), "\n");
 }
 
-Words command_line_of(pid_t pid) {
-  return proc_lines(proc_folder(pid) / "cmdline", '\0');
-}
-
 std::string program_name_of(pid_t pid) {
   const Words words = command_line_of(pid);
   return words.empty() ? "" : file_name(words.front());

@@ -26,10 +26,6 @@ namespace {
 // A `start` may report an error although the part is coming, as when it already runs.
 constexpr Duration kAfterFailedStart = seconds(3);
 
-void remember_secrets_of_process(pid_t pid) {
-  remember_secrets_of(proc_lines(proc_folder(pid) / "environ", '\0'));
-}
-
 }  // namespace
 
 ProcessControl::ProcessControl(const PartContext& context, Lineage lineage)
@@ -123,7 +119,7 @@ Status ProcessControl::remember_setting(const HeldProcess& root, bool may_end) {
 Status ProcessControl::check_signals() {
   const Result<HeldProcess> root = hold_checked(plan_.signals);
   if (!root) return root.error();
-  remember_secrets_of_process(root->facts().pid);
+  remember_secrets_of(environment_of(root->facts().pid));
   return {};
 }
 
@@ -261,11 +257,11 @@ void ProcessControl::returned() {
   const Result<HeldProcess> root = hold();
   if (!root) return;
   remember_log(*root);
-  remember_secrets_of_process(root->facts().pid);
+  remember_secrets_of(environment_of(root->facts().pid));
 }
 
 std::string ProcessControl::log_report() const {
-  if (latest_ >= 0 && !exited_) remember_secrets_of_process(latest_);
+  if (latest_ >= 0 && !exited_) remember_secrets_of(environment_of(latest_));
   const std::string said = quoted_log(log_, log_from_, words_);
   return said.empty() ? "it wrote nothing" : "its log ends: " + said;
 }

@@ -79,7 +79,7 @@ class RestartedControl final : public PausableProcessControl {
     }
     kept_ = std::move(now).value();
     if (kept_.process)  // its log is also quoted if it never gets ready
-      remember_secrets_of(proc_lines(proc_folder(kept_.process->facts().pid) / "environ", '\0'));
+      remember_secrets_of(environment_of(kept_.process->facts().pid));
     why_missing_ = {ErrorKind::Preflight,
                     kept_.coming ? kept_.terms + ": it has no process now" : kept_.why_down};
   }
