@@ -95,21 +95,22 @@ LoadedProgram loaded_program(pid_t pid) {
           field[kEnvironmentEnd] - field[kEnvironmentStart]};
 }
 
-// Reads again while `is_short` says that the words are fewer than the process has: an open file
-// ends early when its process begins another program.
+// Reads again while `is_short` says that the words are fewer than the process has now, because a
+// file that is open during execve(2) ends early. Only the amount is compared.
 template <typename IsShort>
 std::vector<std::string> words_of(pid_t pid, const char* file, IsShort is_short) {
   constexpr int kMostReads = 500;
   constexpr std::chrono::milliseconds kLoadingPause{2};
   // gVisor shows no addresses, so each of its processes would seem to be loading.
   static const bool shows_addresses = !loaded_program(::getpid()).is_loading;
+  const fs::path path = proc_folder(pid) / file;
   std::vector<std::string> words;
   for (int reads = 0; reads < kMostReads; ++reads) {
-    words = proc_lines(proc_folder(pid) / file, '\0');
+    words = proc_lines(path, '\0');
     const LoadedProgram program = loaded_program(pid);
     if (program.is_loading && shows_addresses)
       std::this_thread::sleep_for(kLoadingPause);
-    else if (!is_short(words, program))
+    else if (!is_short(words, program) || !std::ifstream(path))  // `stat` needs fewer rights
       break;
   }
   return words;
