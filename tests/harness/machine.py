@@ -5,8 +5,8 @@ from pathlib import Path
 MEMORY = Path("/dev/shm")
 MEMORY_PER_CORE_BYTES = 3 << 29  # each member of an etcd cluster takes 128 MB for its log
 # Weights are tenths of a core, measured in memory. Those of short and of waiting tests are higher
-# than their use, so ten slots leave a core idle for a seventh of the time. On a disk the same tests
-# need more CPU.
+# than their use: ten slots per core left about 15 % of the CPU time of two cores unused. On a disk
+# the same tests need more CPU.
 SLOTS_PER_CORE, SLOTS_PER_CORE_ON_DISK = 11, 7
 
 

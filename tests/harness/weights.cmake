@@ -1,5 +1,5 @@
 # Read by ctest after all tests are defined: gives each test of weights.txt its share of the CPU.
-# tools/test runs ctest with ten slots for each core. The longest tests start first.
+# tools/test runs ctest with the slots that machine.py counts. The longest tests start first.
 file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/weights.txt rows REGEX "^[^#]")
 foreach(row IN LISTS rows)
   if(NOT row MATCHES "^ *([0-9]+) +([0-9]+) (.+)$")

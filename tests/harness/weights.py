@@ -10,6 +10,8 @@ import sys
 import xml.etree.ElementTree as ElementTree
 from pathlib import Path
 
+import machine
+
 TABLE = Path(__file__).with_name("weights.txt")
 HEADER = "# Written by weights.py: tenths of a core, seconds, name of the test.\n"
 USED = re.compile(r"^used: ([\d.]+) s of CPU in ([\d.]+) s$", re.MULTILINE)
@@ -36,7 +38,7 @@ def measured(result):
             cpu_s, wall_s = map(float, used[-1])
             weight = max(LEAST_WEIGHT, round(ONE_CORE * cpu_s / max(wall_s, 0.1)))
         if case.get("name").startswith(WHOLE_CORE):
-            weight = max(weight, ONE_CORE)
+            weight = max(weight, machine.SLOTS_PER_CORE)
         yield case.get("name"), weight, seconds
 
 

@@ -11,9 +11,7 @@ lint_test("lint: the usual linters find nothing in new sources"
 set(name "lint: clang-tidy finds nothing in the sources that changed")
 launched_test(NAME ${name} TIMEOUT 720 ENVIRONMENT ROULETTE_BUILD=${CMAKE_BINARY_DIR}
   COMMAND ${ROULETTE_PYTHON} ${CMAKE_SOURCE_DIR}/tools/linters tidy-changed)
-cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
-math(EXPR weight "${ROULETTE_ONE_CORE} * ${cores}")
-set_tests_properties(${name} PROPERTIES PROCESSORS ${weight})
+set_tests_properties(${name} PROPERTIES RUN_SERIAL TRUE)
 lint_test("lint: tools/check resumes, and passes only what ran without a sanitizer report"
   ${CMAKE_CURRENT_SOURCE_DIR}/check_test.py)
 lint_test("lint: the usual linters report what is planted, in new files only"
