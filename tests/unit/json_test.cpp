@@ -2,6 +2,7 @@
 // same error, with our types and with the library's.
 #include "common/json/json.h"
 
+#include <concepts>
 #include <cstdint>
 #include <filesystem>
 #include <map>
@@ -26,7 +27,6 @@ struct Inner {
   int read = 0, not_read = 0;
 };
 ROULETTE_JSON_MEMBERS(Inner, read)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Inner, read)
 
 struct Outer {
   std::string value;
@@ -34,7 +34,29 @@ struct Outer {
   Inner inner{.read = 1, .not_read = 2};
 };
 ROULETTE_JSON_MEMBERS(Outer, value, list, inner)
+
+// The library's functions are offered to its own type only. GCC 14 would otherwise try to convert
+// our type to it, which is an error inside the library.
+template <class T>
+concept Shared = std::same_as<T, Inner> || std::same_as<T, Outer>;
+template <std::same_as<nlohmann::json> J, Shared T>
+void to_json(J& out, const T& value);
+template <std::same_as<nlohmann::json> J, Shared T>
+void from_json(const J& in, T& value);
+
+namespace by_library {
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Inner, read)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Outer, value, list, inner)
+}  // namespace by_library
+
+template <std::same_as<nlohmann::json> J, Shared T>
+void to_json(J& out, const T& value) {
+  by_library::to_json(out, value);
+}
+template <std::same_as<nlohmann::json> J, Shared T>
+void from_json(const J& in, T& value) {
+  by_library::from_json(in, value);
+}
 
 struct Wide {
   int a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s, t, u, v, w, x, y, z;
