@@ -115,7 +115,7 @@ void repeat_without_token(Run& run, const std::string& session,
 
 bool is_unproven_repeat(Run& run) {
   const Verdict verdict = run.judged();
-  const InvariantResult& result = invariant(verdict, "safe-refusal");
+  const InvariantResult result = invariant(verdict, "safe-refusal");
   return verdict.verdict != VerdictKind::Pass && result.status == InvariantStatus::Inconclusive &&
          has_note(result, "repeated-share-unproven");
 }

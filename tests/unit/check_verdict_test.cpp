@@ -340,7 +340,7 @@ TEST_CASE("violations are capped and the rest is counted") {
     run.files["history.ndjson"].push_back(answer);
   }
   const Verdict verdict = run.judged();
-  const InvariantResult& result = invariant(verdict, "idempotency-key-respected");
+  const InvariantResult result = invariant(verdict, "idempotency-key-respected");
   REQUIRE(result.violations.size() == 21);
   CHECK(result.violations.back() == "and 10 more");
 }

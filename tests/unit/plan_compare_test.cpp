@@ -150,7 +150,7 @@ TEST_CASE("a file may name its variants, and one without etcd leaves etcd's faul
   REQUIRE(plan.variants.size() == 2);
   CHECK(plan.late_ms == 500);
   CHECK(plan.reference == "redundant");
-  const Variant& alone = named(plan, "alone");
+  const Variant alone = named(plan, "alone");
   CHECK(chaos::cluster::cluster_plan(alone.experiment).log == "sqlite");
   CHECK(chaos::cluster::cluster_plan(alone.experiment).etcd == 0);
   CHECK(alone.experiment.faults.size() == 14);
