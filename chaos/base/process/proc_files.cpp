@@ -26,7 +26,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kHexWord = 8;
-constexpr std::size_t kMostStatBytes = 1024;  // enough for the first 23 fields
+constexpr std::size_t kMostStatBytes = 2048;  // enough for 52 fields of 20 digits
 
 // "0100007F:1F90": the address in 32-bit words, each in this machine's byte order, and the port.
 std::optional<TcpEnd> table_end(const std::string& text) {
@@ -72,29 +72,6 @@ std::map<int, std::uint64_t> sockets_in_fdinfo(const fs::path& folder) {
   return out;
 }
 
-// What the kernel has put into a process's memory. All is 0 for one that has ended, and for one
-// that this user may not inspect.
-struct LoadedProgram {
-  bool is_loading = false;
-  std::uint64_t argument_bytes = 0, environment_bytes = 0;
-};
-
-LoadedProgram loaded_program(pid_t pid) {
-  constexpr std::size_t kMemory = 23, kCodeStart = 26, kArgumentsStart = 48, kArgumentsEnd = 49,
-                        kEnvironmentStart = 50, kEnvironmentEnd = 51;  // numbered as in proc(5)
-  std::string text;
-  std::getline(std::ifstream(proc_folder(pid) / "stat"), text, '\0');
-  std::istringstream words(text.substr(text.rfind(')') + 1));
-  std::array<std::uint64_t, kEnvironmentEnd + 1> field{};
-  std::string word;
-  for (std::size_t i = 3; i < field.size() && words >> word; ++i)
-    std::from_chars(word.data(), word.data() + word.size(), field.at(i));
-  // The kernel sets the start of the code after the arguments and the environment.
-  return {field[kMemory] != 0 && field[kCodeStart] == 0,
-          field[kArgumentsEnd] - field[kArgumentsStart],
-          field[kEnvironmentEnd] - field[kEnvironmentStart]};
-}
-
 // Reads again while `is_short` says that the words are fewer than the process has now, because a
 // file that is open during execve(2) ends early. Only the amount is compared.
 template <typename IsShort>
@@ -102,15 +79,15 @@ std::vector<std::string> words_of(pid_t pid, const char* file, IsShort is_short)
   constexpr int kMostReads = 500;
   constexpr std::chrono::milliseconds kLoadingPause{2};
   // gVisor shows no addresses, so each of its processes would seem to be loading.
-  static const bool shows_addresses = !loaded_program(::getpid()).is_loading;
+  static const bool shows_addresses = !proc_stat(::getpid()).value_or(ProcStat{}).is_loading();
   const fs::path path = proc_folder(pid) / file;
   std::vector<std::string> words;
   for (int reads = 0; reads < kMostReads; ++reads) {
     words = proc_lines(path, '\0');
-    const LoadedProgram program = loaded_program(pid);
-    if (program.is_loading && shows_addresses)
+    const ProcStat stat = proc_stat(pid).value_or(ProcStat{});
+    if (stat.is_loading() && shows_addresses)
       std::this_thread::sleep_for(kLoadingPause);
-    else if (!is_short(words, program) || !std::ifstream(path))  // `stat` needs fewer rights
+    else if (!is_short(words, stat) || !std::ifstream(path))  // `stat` needs fewer rights
       break;
   }
   return words;
@@ -147,16 +124,16 @@ std::string proc_link(const fs::path& link) {
 
 std::vector<std::string> command_line_of(pid_t pid) {
   // A title may be shorter than the arguments that it replaces.
-  return words_of(pid, "cmdline", [](const auto& words, const LoadedProgram& program) {
-    return words.empty() && program.argument_bytes != 0;
+  return words_of(pid, "cmdline", [](const auto& words, const ProcStat& stat) {
+    return words.empty() && stat.arguments_end != stat.arguments_start;
   });
 }
 
 std::vector<std::string> environment_of(pid_t pid) {
-  return words_of(pid, "environ", [](const auto& words, const LoadedProgram& program) {
+  return words_of(pid, "environ", [](const auto& words, const ProcStat& stat) {
     std::uint64_t bytes = 0;
     for (const std::string& word : words) bytes += word.size() + 1;
-    return bytes < program.environment_bytes;
+    return bytes < stat.environment_end - stat.environment_start;
   });
 }
 
@@ -170,22 +147,30 @@ std::optional<ProcStat> proc_stat(pid_t pid) {
   // The name is in parentheses and may contain anything, parentheses too.
   std::size_t space = text.rfind(')');
   if (space == std::string_view::npos) return std::nullopt;
-  std::array<std::string_view, 23> fields{};  // numbered as in proc(5)
+  std::array<std::string_view, 52> fields{};  // numbered as in proc(5)
   ++space;
-  for (std::size_t i = 3; i < fields.size(); ++i) {
+  for (std::size_t i = 3; i < fields.size() && space < text.size(); ++i) {
     const std::size_t start = space + 1;
-    space = text.find(' ', start);
-    if (space == std::string_view::npos || space == start) return std::nullopt;
+    space = std::min(text.find(' ', start), text.size());
     fields[i] = text.substr(start, space - start);
   }
   const auto take = [&](std::size_t field, auto& number) {
     const std::string_view digits = fields[field];
     return std::from_chars(digits.data(), digits.data() + digits.size(), number).ec == std::errc();
   };
+  if (fields[3].empty()) return std::nullopt;
   ProcStat out{fields[3].front()};
   const bool complete = take(4, out.parent) && take(9, out.flags) && take(14, out.user_ticks) &&
                         take(15, out.system_ticks) && take(22, out.start_ticks);
-  return complete ? std::optional(out) : std::nullopt;
+  if (!complete) return std::nullopt;
+  // An emulator of Linux may end the line before these fields. They then stay 0.
+  take(23, out.virtual_bytes);
+  take(26, out.code_start);
+  take(48, out.arguments_start);
+  take(49, out.arguments_end);
+  take(50, out.environment_start);
+  take(51, out.environment_end);
+  return out;
 }
 
 TcpEnd tcp_end(int family, const void* address, std::uint16_t port) {

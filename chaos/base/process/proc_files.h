@@ -34,6 +34,14 @@ struct ProcStat {
   char state = '?';
   pid_t parent = 0;
   std::uint64_t flags = 0, user_ticks = 0, system_ticks = 0, start_ticks = 0;
+  // The size and addresses of its memory. All are 0 if it has none, as when it has ended.
+  std::uint64_t virtual_bytes = 0;
+  // If this user may not inspect the process, `code_start` is 1 and the other addresses are 0.
+  std::uint64_t code_start = 0, arguments_start = 0, arguments_end = 0, environment_start = 0,
+                environment_end = 0;
+
+  // execve(2) sets the start of the code after the arguments and the environment.
+  [[nodiscard]] bool is_loading() const { return virtual_bytes != 0 && code_start == 0; }
 };
 [[nodiscard]] std::optional<ProcStat> proc_stat(pid_t pid);
 
