@@ -10,6 +10,7 @@ from run_tool import PATIENCE, ROOT, TOOL, Tool, fresh_runs, records, run_folder
 EXAMPLES = ROOT / "chaos/experiments"
 PYTHON = str(pathlib.Path(sys.executable).resolve())
 TOY_KEY = "03024c3f6cb1580594fa9e2670afa5ac4795f33f79fed5fdedba14c647f5e96a74"
+SSHD_TITLES = ("sshd:", "sshd-session:", "sshd-auth:")  # the last two since OpenSSH 9.8 and 10.0
 
 
 class HostRuns(ssh_hosts.HostTest):
@@ -81,7 +82,7 @@ class HostRuns(ssh_hosts.HostTest):
             own = {*allowed, *(process.pid for host in self.hosts for process in host.processes)}
             return [*(path for host in self.hosts for path in host.temporary.iterdir()),
                     *(command_line(pid) for host in self.hosts for pid in host.pids()
-                      if pid not in own and not command_line(pid).startswith("sshd:"))]
+                      if pid not in own and not command_line(pid).startswith(SSHD_TITLES))]
         try:
             ssh_hosts.wait_for(lambda: not left(), "the hosts to be clean")
         except AssertionError:

@@ -64,6 +64,9 @@ TEST_CASE("launchers and proxies are known by name") {
   CHECK(program_run_by("/sbin/docker-init docker-init -- node a.js").launcher);
   CHECK_FALSE(program_run_by(kPython + "init.py").launcher);
   CHECK(identify_program("", {"nginx: worker process"}).proxy);
+  // Since OpenSSH 9.8, this program holds the port of `ssh -R`.
+  CHECK(identify_program("/usr/lib/openssh/sshd-session", {"sshd-session: alice"}).proxy);
+  CHECK(identify_program("", {"sshd-session: alice@notty"}).proxy);
   CHECK(program_run_by("/usr/bin/socat1 socat").proxy);
   CHECK(program_run_by("/usr/bin/roulette roulette tap serve").proxy);
   CHECK_FALSE(program_run_by("/usr/bin/roulette roulette run").proxy);

@@ -37,7 +37,7 @@ constexpr std::string_view kLaunchers =
 constexpr std::string_view kProxies =
     " haproxy nginx envoy traefik caddy httpd apache socat ncat stunnel toxiproxy toxiproxy-server "
     "docker-proxy rootlessport rootlesskit slirpnetns pasta passt systemd-socket-proxyd rinetd "
-    "redir squid tinyproxy ssh sshd kubectl linkerd-proxy ";
+    "redir squid tinyproxy ssh sshd sshd-session kubectl linkerd-proxy ";
 
 bool is_among(std::string_view list, const std::string& word) {
   return word.find(' ') == std::string::npos && list.find(" " + word + " ") != std::string::npos;

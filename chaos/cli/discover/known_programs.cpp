@@ -49,9 +49,9 @@ constexpr std::array kInfrastructure{
         "nbxplorer ",
         " 8332 8333 18332 18333 18443 18444 38332 38333 50001 50002 60401 "},
     InfrastructureKind{"a system or monitoring service", false,
-                       " sshd dropbear systemd systemd-resolved dnsmasq named unbound cupsd exim "
-                       "postfix sendmail rpcbind chronyd dockerd containerd conmon kubelet "
-                       "tailscaled prometheus alertmanager grafana grafana-server loki "
+                       " sshd sshd-session dropbear systemd systemd-resolved dnsmasq named unbound "
+                       "cupsd exim postfix sendmail rpcbind chronyd dockerd containerd conmon "
+                       "kubelet tailscaled prometheus alertmanager grafana grafana-server loki "
                        "node_exporter node-exporter otelcol ",
                        " 22 25 53 111 631 "}};
 
