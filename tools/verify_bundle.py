@@ -259,6 +259,7 @@ class SigningTerms(TypedDict, total=False):
 class SequenceTerms(TypedDict):
     optional: bool
     during_recovery: List[int]
+    survey: bool  # only if true
 
 
 class Terms(TypedDict, total=False):
@@ -5030,6 +5031,8 @@ class OwnSystem(Run):
         first sent at t or later; FOREVER if none did."""
         if self.optional and self.faults and not self.proven:
             self.doubts.append("no fault was proven")
+        if self.sequence and self.sequence.get("survey"):
+            self.doubts.append("it was a survey")
         next_began = FOREVER
         for first, faults in reversed(Sorted(self.cells().items(), first_of)):
             sent = [fault["proof"]["sent_us"] for fault in faults]
@@ -8977,7 +8980,7 @@ HARMLESS_DOUBTS = {
     "fault-did-not-happen", "fault-not-fired", "fault-not-proven", "floor-completed",
     "floor-faults", "floor-points", "hit-other-instance", "interrupted", "no-fault-injected",
     "no-fault-tested", "point-never-occurred", "point-too-rare", "required-not-exercised",
-    "sender-unknown", "missed-while-stalled", "builds-not-mixed",
+    "sender-unknown", "missed-while-stalled", "builds-not-mixed", "survey-only",
     # Payments:
     "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
     "no-order-outside-faults", "perhaps-paid-late",

@@ -113,6 +113,7 @@ void FaultSequence::await_success(const workload::Outcomes& outcomes) {
     busy_ = now_;
     return enter(next_ == schedule_.instances.size() ? Step::Watch : Step::Turn);
   }
+  if (experiment_.sequence->survey && !outcomes.admits_fault) workload_.interrupt_hold();
   const Duration limit = workload_.success_limit();
   if (waited_since(since_) < limit) return send_when_due(kLongestPause);
   stop("no new operation succeeded within " + whole_seconds(limit), true);
@@ -131,8 +132,11 @@ void FaultSequence::await_turn(const workload::Outcomes& outcomes) {
       stop("an accepted operation was not complete after " + whole_seconds(limit), true);
     return;
   }
-  if (in_time && (!outcomes.admits_fault || could_hide_a_retry(outcomes))) return;
-  if (in_time && could_end_a_hold(outcomes)) return;
+  const bool surveys = experiment_.sequence->survey;
+  const bool has_room = outcomes.admits_fault && !could_hide_a_repetition(outcomes);
+  if (surveys && !has_room) workload_.interrupt_hold();
+  if (in_time && !has_room) return;
+  if (in_time && !surveys && (could_hide_a_retry(outcomes) || could_end_a_hold(outcomes))) return;
   if (!ready_) ready_ = now_;
   if (now_ - busy_ < kIdleBeforeFault && now_ - *ready_ < kLongestWaitForIdle) return;
   first_ = next_;
@@ -160,7 +164,9 @@ void FaultSequence::await_injection(const workload::Outcomes& outcomes) {
     const std::uint32_t wait_ms = experiment_.sequence->wait_ms;
     const bool has_missed = index > first_ && rule_of(first_).fault->is_activity &&
                             faults_.stage(first_) == Stage::Recovered;
-    if (!has_missed && waited_since(since_) < milliseconds(wait_ms)) {
+    // A survey does not sit out a hold for a point that may need a block.
+    const Duration waited = experiment_.sequence->survey ? now_ - since_ : waited_since(since_);
+    if (!has_missed && waited < milliseconds(wait_ms)) {
       // A second fault is meant for the recovery, which a new operation could overtake.
       if (index > first_ && now_ - since_ < milliseconds(wait_ms / 2)) return;
       const bool plentiful = workload_.lifetime() == workload::Lifetime::Immediate;
@@ -238,8 +244,16 @@ bool FaultSequence::is_idle(const workload::Outcomes& outcomes, Instant since) c
 bool FaultSequence::could_hide_a_loss(const workload::Outcomes& outcomes) const {
   if (past_.empty() || outcomes.unfinished.empty()) return false;
   const fault::ClientFault* client = fault::client_fault(rule_of(next_).fault->name);
-  return (client != nullptr && client->repetition() == fault::Repetition::Later) ||
-         !restarted_by_next_cell().empty();
+  if (client != nullptr && client->repetition() == fault::Repetition::Later) return true;
+  const bool restarts = !restarted_by_next_cell().empty();
+  if (!experiment_.sequence->survey) return restarts;
+  // A survey does not wait for what another restart has left. But each fault starts the deadline
+  // anew, so it pauses once an operation seems lost.
+  return std::ranges::any_of(outcomes.unfinished, [&](Instant requested) {
+    const PastCell* cell = cell_that_met(requested);
+    if (cell != nullptr && now_ - cell->over > workload_.longest_lease()) return true;
+    return restarts && (cell == nullptr || cell->restarted.empty());
+  });
 }
 
 // Likewise, it would cancel a retry that the service has planned in memory, and that pays again.
@@ -262,6 +276,15 @@ bool FaultSequence::could_end_a_hold(const workload::Outcomes& outcomes) const {
     if (rule_of(i).fault->ends_hold) return true;
   }
   return false;
+}
+
+// What a paused victim has prepared, such as a transaction, does harm only if it is still valid
+// when the victim continues. With few free coins, its successor spends the same one. A file that
+// needs every fault within its `duration_s` has no time for this wait.
+bool FaultSequence::could_hide_a_repetition(const workload::Outcomes& outcomes) const {
+  return outcomes.is_crowded && experiment_.sequence->optional &&
+         rule_of(next_).fault->effect == fault::FaultEffect::Pauses &&
+         schedule_.instances[next_].trigger_process;
 }
 
 const FaultSequence::PastCell* FaultSequence::cell_that_met(Instant requested) const {

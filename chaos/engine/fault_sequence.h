@@ -65,6 +65,7 @@ class FaultSequence {
   [[nodiscard]] bool could_hide_a_loss(const workload::Outcomes& outcomes) const;
   [[nodiscard]] bool could_hide_a_retry(const workload::Outcomes& outcomes) const;
   [[nodiscard]] bool could_end_a_hold(const workload::Outcomes& outcomes) const;
+  [[nodiscard]] bool could_hide_a_repetition(const workload::Outcomes& outcomes) const;
   // The first one that was not over when an operation was requested; null if there is none.
   [[nodiscard]] const PastCell* cell_that_met(Instant requested) const;
   // Whether a fault of the cell is in progress. Stops the sequence if one takes too long.

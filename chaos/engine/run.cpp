@@ -293,6 +293,7 @@ void Run::report_schedule() {
 }
 
 void Run::load_phase() {
+  workload_->watch_stalls([this] { return folder_->stalled(); });
   workload_->begin();
   subject_->begin();
   began_ = folder_->loop().now();

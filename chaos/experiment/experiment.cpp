@@ -105,6 +105,7 @@ void read_extension(const json& object, const SubjectKind& subject, Experiment& 
   if (const auto found = object.find("sequence"); found != object.end()) {
     read_key(*found, "wait_ms", out.sequence.emplace().wait_ms);
     read_key(*found, "optional", out.sequence->optional);
+    read_key(*found, "survey", out.sequence->survey);
   }
   if (const auto found = object.find("faults"); found != object.end()) {
     for (const json& fault : *found) out.faults.push_back(read_fault(fault));

@@ -111,6 +111,9 @@ struct SequencePlan {
   std::uint32_t wait_ms = 10'000;  // of each fault, for its point
   // A fault that is not injected is listed under coverage, and does not prevent a pass.
   bool optional = false;
+  // The cells are tried without most of the waits that keep one from hiding another, so the run
+  // cannot pass.
+  bool survey = false;
 };
 
 struct StopRule {

@@ -33,7 +33,8 @@ std::string sequence_sentence(const Experiment& experiment) {
   if (!experiment.sequence) return "";
   return "The faults are tried in this order for up to " +
          std::to_string(experiment.workload.duration_s) +
-         " s, each after the system has recovered and completed a new operation.";
+         " s, each after the system has recovered and completed a new operation." +
+         (experiment.sequence->survey ? " The run is a survey, and cannot pass." : "");
 }
 
 }  // namespace roulette::chaos::experiment

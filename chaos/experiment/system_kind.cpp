@@ -70,7 +70,8 @@ void read_own_system(const json& extension, Experiment& out) {
   set_released_defaults(blast_radius, out);
   read_key(extension, "observe", system->observed);
   if (extension.value("clean_up", false)) make_temporary(*system);
-  if (out.sequence) system->sequence = SequenceTerms{out.sequence->optional, {}};
+  if (out.sequence)
+    system->sequence = SequenceTerms{out.sequence->optional, out.sequence->survey, {}};
   for (std::size_t i = 0; i < out.faults.size(); ++i) {
     const json& object = extension.at("faults").at(i);
     FaultRule& rule = out.faults[i];

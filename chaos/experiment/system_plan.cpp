@@ -168,6 +168,7 @@ std::string terms_json(const SystemPlan& plan) {
   if (const auto& sequence = plan.sequence) {
     out["sequence"] = {{"optional", sequence->optional},
                        {"during_recovery", sequence->during_recovery}};
+    if (sequence->survey) out["sequence"]["survey"] = true;  // older records lack the key
   }
   for (const PartPlan& part : plan.parts) {
     if (part.returns_within_ms)

@@ -41,7 +41,7 @@ struct LeaderPlan {
 
 // What the judge needs to know of `sequence`.
 struct SequenceTerms {
-  bool optional = false;
+  bool optional = false, survey = false;
   std::vector<std::size_t> during_recovery;  // indices of rules
 };
 

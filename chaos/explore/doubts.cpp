@@ -11,10 +11,12 @@ namespace {
 // These say that a run tested too little, and nothing about what the system did. A run that proves
 // the same faults and passes makes up for them.
 constexpr std::string_view kHarmlessDoubts[] = {
-    "fault-did-not-happen",   "fault-not-fired", "fault-not-proven",     "floor-completed",
-    "floor-faults",           "floor-points",    "hit-other-instance",   "interrupted",
-    "no-fault-injected",      "no-fault-tested", "point-never-occurred", "point-too-rare",
-    "required-not-exercised", "sender-unknown",  "missed-while-stalled", "builds-not-mixed"};
+    "fault-did-not-happen",   "fault-not-fired",      "fault-not-proven",
+    "floor-completed",        "floor-faults",         "floor-points",
+    "hit-other-instance",     "interrupted",          "no-fault-injected",
+    "no-fault-tested",        "point-never-occurred", "point-too-rare",
+    "required-not-exercised", "sender-unknown",       "missed-while-stalled",
+    "builds-not-mixed",       "survey-only"};
 
 // A stop causes these even in a correct system: something had no time to happen. That does not
 // excuse what was already overdue.

@@ -7,15 +7,6 @@
 #include "chaos/judge/checker.h"
 
 namespace roulette::chaos::judge {
-namespace {
-
-// A stall costs more than its length, because timeouts expire and work is repeated. So a machine
-// that was starved for a quarter of the time explains any delay.
-constexpr std::int64_t kCostOfStall = 4;
-// An earlier stall leaves a backlog, and counts with its own length.
-constexpr std::int64_t kBacklogUs = 30'000'000;
-
-}  // namespace
 
 Deadlines::Deadlines(const Events& events, RulesVersion rules)
     : delays_(rules >= kClaimRules ? OwnDelays(events) : OwnDelays(Events{})),

@@ -12,6 +12,12 @@ namespace roulette::chaos::judge {
 
 class Findings;
 
+// A stall costs more than its length, because timeouts expire and work is repeated. So a machine
+// that was starved for a quarter of the time explains any delay.
+inline constexpr std::int64_t kCostOfStall = 4;
+// An earlier stall leaves a backlog, and counts with its own length.
+inline constexpr std::int64_t kBacklogUs = 30'000'000;
+
 // Something was due within `time`, which ends when it happened or the run stopped watching.
 struct MissedDeadline {
   Interval time;

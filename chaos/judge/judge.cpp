@@ -38,6 +38,8 @@ void prove_faults(const CheckerList& list, Assessment& out) {
   const Source& source = list.records->source(list.records->faults_file);
   if (!source.complete())
     out.doubt(Topic::Faults, Finding("faults-unreadable").because(source.first_defect()));
+  if (const auto& sequence = list.records->experiment.sequence; sequence && sequence->survey)
+    out.doubt(Topic::Ending, {"survey-only"});
   std::set<std::uint64_t> waived;
   for (FaultRecord& fault : list.records->faults) {
     ++verdict.faults_requested;

@@ -30,6 +30,8 @@ std::span<const Wording> own_system_wording() {
        "no new operation succeeded between the end of fault {fault} and the next fault or the end "
        "of the run",
        "Read the service's log to see why it did not work after that fault."},
+      {"survey-only", "it was a survey, in which one cell can hide another",
+       "Remove `sequence.survey` for a run that can pass."},
       {"victim-not-gone", "its target was not seen to exit"},
       {"victim-gone-before", "its target exited before the signal was sent"},
       {"moment-not-logged", "the tool's log does not show that it was {moment} at that time"},

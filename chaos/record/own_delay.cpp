@@ -21,6 +21,7 @@ void OwnDelayLog::add(std::string_view cause, Instant from, Instant to) {
 
 void OwnDelayLog::add(const OwnDelay& delay) {
   if (delay.lost_us <= 0) return;
+  total_ = total_ + microseconds(delay.lost_us);
   merge_or_append(delay);
   while (entries_.size() > kMaxOwnDelays) {
     longest_merged_ = std::max(longest_merged_ * 2, seconds(1));

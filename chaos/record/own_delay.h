@@ -42,12 +42,14 @@ class OwnDelayLog {
   void add(std::string_view cause, Instant from, Instant to);
   // Those since the last call.
   [[nodiscard]] std::vector<OwnDelay> take();
+  // Of all that were ever added. Time in which several lasted counts for each.
+  [[nodiscard]] Duration total() const { return total_; }
 
  private:
   void merge_or_append(const OwnDelay& delay);
 
   std::vector<OwnDelay> entries_;
-  Duration longest_merged_{};
+  Duration longest_merged_{}, total_{};
 };
 
 }  // namespace roulette::chaos::record

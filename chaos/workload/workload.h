@@ -60,6 +60,8 @@ struct Outcomes {
   bool admits_fault = true;               // false: the next fault should wait
   std::string violation;                  // that the judge is going to find; usually empty
   bool held = false;                      // the workload keeps operations from completing
+  // Incomplete operations tie up so much, such as coins, that a repeated one may clash with them.
+  bool is_crowded = false;
 };
 
 class Workload {
@@ -78,6 +80,8 @@ class Workload {
                                                const std::function<bool()>& /*cancelled*/) {
     return {};
   }
+  // Before begin(). `stalled`: how long the machine or the run's loop has stalled so far.
+  virtual void watch_stalls(const std::function<Duration()>& /*stalled*/) {}
   // The load begins.
   virtual void begin() {}
 
@@ -125,6 +129,11 @@ class Workload {
   [[nodiscard]] virtual Outcomes outcomes() { return {}; }
   // How long a recovered system may take to complete an operation.
   [[nodiscard]] virtual Duration success_limit() const { return answer_limit(); }
+  // How long a fault may leave an operation waiting in a correct system.
+  [[nodiscard]] virtual Duration longest_lease() const { return success_limit(); }
+  // In a survey, to make room: it lets operations complete for a moment, and admits neither an
+  // operation nor a fault meanwhile. It may be called again and again.
+  virtual void interrupt_hold() {}
   // As admit(), for an operation that the sequence sends itself.
   [[nodiscard]] virtual bool admit_extra() { return true; }
   // Whether the system has as much work as it can do in time. Neither admit() nor admit_extra()

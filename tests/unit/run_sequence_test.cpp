@@ -99,6 +99,8 @@ struct SequenceScene final : Victims, Points, chaos::workload::Workload {
   chaos::workload::Outcomes outcomes() override { return seen; }
   bool needs_more_load() override { return watches; }
   Duration success_limit() const override { return seconds(30); }
+  Duration longest_lease() const override { return seconds(10); }
+  void interrupt_hold() override { interrupted = true; }
   Duration suspended_since(Instant since) const override { return held ? now - since : Duration{}; }
 
   void wait(Duration time) {
@@ -141,7 +143,7 @@ struct SequenceScene final : Victims, Points, chaos::workload::Workload {
   chaos::workload::Outcomes seen;
   std::vector<Instant> sent;
   std::uint64_t open = 0;
-  bool held = false, watches = false, can_lose = true;
+  bool held = false, interrupted = false, watches = false, can_lose = true;
 
   runtime::EventLoop loop;
   Instant now = loop.now() + seconds(86'400);  // real time never catches up
@@ -292,6 +294,64 @@ TEST_CASE("sequence: a restart of another part waits while the service may plan 
   CHECK(run.killed.size() == 2);
 }
 
+TEST_CASE("sequence: a survey does not wait for what a restart has left, unless it seems lost") {
+  SequenceScene run({kKillPayout, kKillDb, kKillPayout});
+  run.experiment.sequence->survey = true;
+  run.succeed();
+  run.seen.unfinished = run.seen.unreported = {run.sent.back()};
+  run.held = true;
+  run.recover("payout");
+  run.succeed();
+  REQUIRE(run.killed.size() == 2);
+  run.wait(seconds(11));
+  run.recover("db");
+  run.succeed();
+  run.wait(seconds(5));
+  CHECK(run.killed.size() == 2);
+  run.seen.unfinished.clear();
+  run.wait(seconds(3));
+  CHECK(run.killed.size() == 3);
+}
+
+TEST_CASE("sequence: only a survey interrupts the hold to make room") {
+  SequenceScene run({kKillPayout, kKillDb});
+  const bool surveys = GENERATE(false, true);
+  run.experiment.sequence->survey = surveys;
+  run.succeed();
+  run.recover("payout");
+  run.seen.admits_fault = false;
+  run.succeed();
+  CHECK(run.interrupted == surveys);
+  CHECK(run.killed.size() == 1);
+  run.seen.admits_fault = true;
+  run.wait(seconds(1));
+  CHECK(run.killed.size() == 2);
+}
+
+TEST_CASE("sequence: a pause at a step waits until few payments tie up coins, if it is optional") {
+  SequenceScene run({"{target: {part: payout}, trigger: {point: " + std::string(kSend) +
+                     "}, signal: SIGSTOP, recover: {how: continue, after_ms: 60000}}"});
+  const bool is_optional = GENERATE(false, true);
+  run.experiment.sequence->optional = is_optional;
+  run.seen.is_crowded = true;
+  run.succeed();
+  run.wait(seconds(1));
+  CHECK(run.armed.has_value() != is_optional);
+  run.seen.is_crowded = false;
+  run.wait(seconds(1));
+  CHECK(run.armed);
+}
+
+TEST_CASE("sequence: a survey waits for a point in real time, also during a hold") {
+  SequenceScene run({kill_at(kSend)});
+  const bool surveys = GENERATE(false, true);
+  run.experiment.sequence->survey = surveys;
+  run.succeed();
+  run.held = true;
+  run.wait(seconds(5));
+  CHECK(run.armed.has_value() != surveys);
+}
+
 TEST_CASE("sequence: passes count from the anchor, with one operation at a time") {
   SequenceScene run(
       {kill_at(std::string(kSend) + ", after: node.sign.request.before, occurrence: 2")});
@@ -387,12 +447,13 @@ TEST_CASE("sequence: an order succeeds by its payment, and 20 may be unconfirmed
   std::vector<chaos::workload::payments::Order> orders{{"a", "", 1000}};
   chaos::workload::payments::OrderOutcomes::State state{Instant{5}, true};
   Instant now{};
+  Duration excused{};
   const Experiment file = file_with({kKillDb});
   chaos::workload::payments::OrderOutcomes outcomes(
       chaos::workload::payments::payout_plan(*file.system),
       {[&] { return now; }, [&] { return std::cref(orders); },
        [&](const chaos::workload::payments::Order&) { return state; },
-       [&](Instant since) { return now - since; }});
+       [&](Instant since) { return now - since; }, [&] { return excused; }});
   CHECK(outcomes.look().unfinished.size() == 1);
   CHECK_FALSE(outcomes.look().newest_success);
   SECTION("paid") {
@@ -401,6 +462,7 @@ TEST_CASE("sequence: an order succeeds by its payment, and 20 may be unconfirmed
     orders.resize(20, orders.front());
     CHECK_FALSE(outcomes.look().admits_fault);
     CHECK_FALSE(outcomes.has_room());
+    CHECK(outcomes.look().is_crowded);
     state.in_block = true;
     CHECK(outcomes.look().admits_fault);
     CHECK(outcomes.look().violation.empty());
@@ -412,6 +474,9 @@ TEST_CASE("sequence: an order succeeds by its payment, and 20 may be unconfirmed
     now = now + seconds(20);
     CHECK(outcomes.look().violation.empty());
     now = now + seconds(11);
+    excused = seconds(12);  // by stalls of the machine
+    CHECK(outcomes.look().violation.empty());
+    now = now + seconds(1);
     CHECK(outcomes.look().violation == "order a was accepted, and not paid within paid_within_s");
   }
 }

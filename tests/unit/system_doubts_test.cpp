@@ -188,6 +188,14 @@ TEST_CASE("a sequence of optional faults does not pass if none was injected") {
   doubted(run, "no-fault-tested");
 }
 
+TEST_CASE("a survey does not pass, although the same sequence would") {
+  SystemRun run;
+  make_sequence(run, false);
+  passes(run);
+  run.experiment.sequence->survey = true;
+  doubted(run, "survey-only");
+}
+
 TEST_CASE("a sequence passes only if an order from after its last recovery was paid") {
   SystemRun run;
   make_sequence(run, false);

@@ -136,6 +136,32 @@ TEST_CASE("an order that is unpaid after paid_within_s is not waited for like an
   CHECK(waited() == 610);
 }
 
+TEST_CASE("an unpaid order is waited for until stalls no longer explain it") {
+  Waiting run;
+  run.asked.push_back({"b", "", 1});
+  run.accepted = run.asked;
+  run.plan.chain.mine_every_ms = 1000;
+  run.plan.payment.paid_within_s = 60;
+  Duration stalled = seconds(100);  // while the system started
+  OpenOrders open = run.orders();
+  open.watch_stalls([&] { return stalled; });
+  const auto [before_s, after_s, waited_s] = GENERATE(
+      table<int, int, int>({{0, 0, 71}, {0, 5, 83}, {3, 5, 86}, {500, 0, 93}, {0, 50, 120}}));
+  stalled = stalled + seconds(before_s);
+  open.recovered();
+  stalled = stalled + seconds(after_s);
+  CHECK(run.wait(open) == waited_s);
+}
+
+TEST_CASE("a survey without an open order does not watch for all of paid_within_s") {
+  Waiting run;
+  run.plan.payment.paid_within_s = 600;
+  OpenOrders open = run.orders();
+  open.shorten_watch();
+  open.recovered();
+  CHECK(run.wait(open) == 10);
+}
+
 TEST_CASE("a run is hopeless when no order is accepted, or none is paid") {
   Waiting run;
   run.accepted.clear();
@@ -171,6 +197,24 @@ TEST_CASE("a hold lasts until every part is back, and orders wait for the block 
   ++height;
   CHECK(hold.admit_order());
   CHECK(hold.finish().size() == 1);
+}
+
+TEST_CASE("a hold is interrupted once after each fault, and then begins anew") {
+  runtime::EventLoop loop;
+  bool mining = true;
+  BlockHold hold(loop, seconds(3600), seconds(3600),
+                 {[&] { mining = false; }, [&] { mining = true; }, [] { return std::int64_t{0}; },
+                  [] { return false; }});
+  hold.begin();
+  hold.interrupt(milliseconds(1));
+  CHECK((mining && !hold.admit_order()));
+  REQUIRE(loop.run_until([&] { return !mining; }, seconds(60)));
+  hold.interrupt(milliseconds(1));
+  CHECK((!mining && hold.admit_order()));
+  hold.begin();
+  hold.interrupt(seconds(3600));
+  CHECK(mining);
+  CHECK(hold.finish().size() == 2);
 }
 
 TEST_CASE("a hold ends without a part that never comes back") {

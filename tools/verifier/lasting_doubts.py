@@ -8,7 +8,7 @@ HARMLESS_DOUBTS = {
     "fault-did-not-happen", "fault-not-fired", "fault-not-proven", "floor-completed",
     "floor-faults", "floor-points", "hit-other-instance", "interrupted", "no-fault-injected",
     "no-fault-tested", "point-never-occurred", "point-too-rare", "required-not-exercised",
-    "sender-unknown", "missed-while-stalled", "builds-not-mixed",
+    "sender-unknown", "missed-while-stalled", "builds-not-mixed", "survey-only",
     # Payments:
     "floor-paid", "hold-missing", "mined-during-hold", "too-few-signatures", "watch-too-short",
     "no-order-outside-faults", "perhaps-paid-late",

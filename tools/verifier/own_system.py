@@ -396,6 +396,8 @@ class OwnSystem(Run):
         first sent at t or later; FOREVER if none did."""
         if self.optional and self.faults and not self.proven:
             self.doubts.append("no fault was proven")
+        if self.sequence and self.sequence.get("survey"):
+            self.doubts.append("it was a survey")
         next_began = FOREVER
         for first, faults in reversed(Sorted(self.cells().items(), first_of)):
             sent = [fault["proof"]["sent_us"] for fault in faults]

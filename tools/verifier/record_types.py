@@ -76,6 +76,7 @@ class SigningTerms(TypedDict, total=False):
 class SequenceTerms(TypedDict):
     optional: bool
     during_recovery: List[int]
+    survey: bool  # only if true
 
 
 class Terms(TypedDict, total=False):

@@ -17,6 +17,7 @@ class LoopWatch {
 
   // Those since the last call, including one that lasts until now.
   [[nodiscard]] std::vector<record::OwnDelay> take();
+  [[nodiscard]] Duration stalled() const { return stalls_.total(); }
 
  private:
   void look();

@@ -62,4 +62,9 @@ Duration MachineWatch::paused() {
   return paused_;
 }
 
+Duration MachineWatch::stalled() {
+  const std::lock_guard lock(mutex_);
+  return paused_ + stalls_.total();
+}
+
 }  // namespace roulette::chaos::engine

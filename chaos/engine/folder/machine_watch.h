@@ -31,6 +31,8 @@ class MachineWatch {
   [[nodiscard]] std::vector<record::OwnDelay> take_stalls();
   // Of all pauses so far.
   [[nodiscard]] Duration paused();
+  // Of all pauses and stalls so far.
+  [[nodiscard]] Duration stalled();
 
  private:
   void watch();

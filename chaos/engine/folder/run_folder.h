@@ -36,6 +36,8 @@ class RunFolder {
   void phase(const std::string& name, record::PhaseEvent event = {});
   // How long the machine has stood still so far.
   [[nodiscard]] Duration paused() { return machine_.paused(); }
+  // How long the machine or the loop has stalled so far, at most.
+  [[nodiscard]] Duration stalled() { return machine_.stalled() + loop_watch_.stalled(); }
   // As the loop's, but `limit` is of time in which the machine did not stand still.
   [[nodiscard]] bool run_until(const std::function<bool()>& done, Duration limit);
   // Durably, readable by all.

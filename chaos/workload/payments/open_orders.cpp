@@ -6,12 +6,15 @@
 #include <span>
 #include <utility>
 
+#include "chaos/judge/deadlines.h"
+
 namespace roulette::chaos::workload::payments {
 namespace {
 
 // A service that has just recovered, or has just closed an order, may still send a transaction.
 constexpr Duration kLateWork = seconds(10);
-constexpr Duration kLastBlocks = seconds(10);  // for what was paid at the last moment
+constexpr Duration kLastBlocks = seconds(10);   // for what was paid at the last moment
+constexpr Duration kBeyondStalls = seconds(2);  // more may follow until the records are closed
 constexpr Duration kLeastPaymentWait = seconds(45);
 constexpr std::size_t kRecentOrders = 64;
 // A fault may leave damage, such as a second worker, that only new orders meet. A batch needs two.
@@ -33,6 +36,22 @@ OpenOrders::OpenOrders(const PayoutPlan& plan, View view)
   if (plan.payment.paid_within_s) paid_within_ = seconds(*plan.payment.paid_within_s);
 }
 
+void OpenOrders::watch_stalls(std::function<Duration()> stalled) {
+  stalled_ = std::move(stalled);
+  stalled_at_start_ = stalled_at_recovery_ = stalled_();
+}
+
+void OpenOrders::recovered() {
+  last_recovery_ = view_.now();
+  stalled_at_recovery_ = stalled_();
+}
+
+// At least what Deadlines::is_in_doubt() allows.
+Duration OpenOrders::excused_by_stalls() const {
+  return (stalled_() - stalled_at_recovery_) * judge::kCostOfStall + kBeyondStalls +
+         std::min(stalled_at_recovery_ - stalled_at_start_, microseconds(judge::kBacklogUs));
+}
+
 Duration OpenOrders::running_since(Instant since) const {
   return (view_.now() - since) - view_.held_since(since);
 }
@@ -48,7 +67,7 @@ Duration OpenOrders::payment_limit() const {
 }
 
 Duration OpenOrders::watch_after_recovery() const {
-  return std::max(paid_within_.value_or(kLateWork), kLateWork);
+  return has_short_watch_ ? kLateWork : std::max(paid_within_.value_or(kLateWork), kLateWork);
 }
 
 Duration OpenOrders::longest_wait() const {
@@ -139,8 +158,9 @@ OpenOrders::Look OpenOrders::look() {
   // An order that is unpaid after its deadline is lost: waiting longer would hide that.
   const bool overdue =
       paid_within_ && !std::all_of(out.open.begin(), out.open.end(), view_.in_block);
-  const Duration limit =
-      overdue || !anything_paid() ? std::min(open_limit(), payment_limit()) : open_limit();
+  Duration limit = overdue || !anything_paid() ? payment_limit() : open_limit();
+  if (overdue) limit = std::max(limit, *paid_within_ + block_interval_ + excused_by_stalls());
+  limit = std::min(limit, open_limit());
   out.over = running_since(first_look_.value_or(now)) >= limit;
   if (out.over) {
     out.gave_up = "orders still open " + whole_seconds(limit) +

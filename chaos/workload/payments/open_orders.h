@@ -30,8 +30,13 @@ class OpenOrders {
   };
   OpenOrders(const PayoutPlan& plan, View view);
 
+  // See Workload::watch_stalls(). An unpaid order is then waited for until the stalls no longer
+  // explain it, within `wait_for_open_s`.
+  void watch_stalls(std::function<Duration()> stalled);
+  // For a survey: with no open order, the run need not watch for all of `paid_within_s`.
+  void shorten_watch() { has_short_watch_ = true; }
   // A part is back, or a message was lost.
-  void recovered() { last_recovery_ = view_.now(); }
+  void recovered();
   // Without a fault, the run may then end as soon as no order is open.
   void skip_late_watch() { watches_late_ = false; }
   // Again and again, while the load goes on after the last hold of a sequence. Only the first
@@ -45,6 +50,8 @@ class OpenOrders {
       const Order& order) const;  // the newest answer
   // The time since then, or since the last recovery if that is later, without holds.
   [[nodiscard]] Duration fault_free_since(Instant since) const;
+  // By how much an order may now be late before the judge is sure that no stall is to blame.
+  [[nodiscard]] Duration excused_by_stalls() const;
   // How long a new order may take to reach a block.
   [[nodiscard]] Duration success_limit() const;
 
@@ -77,11 +84,13 @@ class OpenOrders {
   View view_;
   bool has_status_;
   std::optional<Duration> paid_within_;
+  std::function<Duration()> stalled_ = [] { return Duration{}; };
+  Duration stalled_at_start_{}, stalled_at_recovery_{};
   Duration wait_for_open_, block_interval_;
   std::map<std::string, PaymentStatus> reported_;
   std::optional<Instant> began_, first_accepted_, first_look_, last_recovery_, last_closed_;
   std::size_t watched_ = SIZE_MAX;  // of View::asked; `last_closed_` is about these
-  bool paid_ = false, watches_late_ = true;
+  bool paid_ = false, watches_late_ = true, has_short_watch_ = false;
 };
 
 }  // namespace roulette::chaos::workload::payments

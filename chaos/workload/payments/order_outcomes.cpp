@@ -11,6 +11,7 @@ namespace {
 // that have no response yet, and for those that a fault sends itself.
 constexpr std::size_t kMostUnconfirmed = 20;
 constexpr std::size_t kOrdersOfOneCell = 3;
+constexpr std::size_t kCrowd = 6;  // unconfirmed payments; `chain.fund` gives a wallet 20 coins
 constexpr Duration kBetweenFullLooks = milliseconds(250);
 constexpr std::size_t kBacklog = 4;
 constexpr std::int64_t kLeastCapacity = 2;  // a batch needs two orders
@@ -24,8 +25,7 @@ OrderOutcomes::OrderOutcomes(const PayoutPlan& plan, View view)
       has_status_(plan.payment.status.has_value()),
       half_deadline_(milliseconds(500) *
                      plan.payment.paid_within_s.value_or(plan.payment.wait_for_open_s)) {
-  if (const auto& within_s = plan.payment.paid_within_s)
-    lost_after_ = seconds(*within_s) + kBeyondDeadline;
+  if (const auto& within_s = plan.payment.paid_within_s) paid_within_ = seconds(*within_s);
 }
 
 Outcomes OrderOutcomes::look() {
@@ -62,6 +62,7 @@ Outcomes OrderOutcomes::look() {
   owed_ = out.unfinished.size();
   out.newest_success = newest_success_;
   out.admits_fault = unconfirmed_ + kOrdersOfOneCell <= kMostUnconfirmed;
+  out.is_crowded = unconfirmed_ - owed_ >= kCrowd;
   out.violation = violation_;
   return out;
 }
@@ -79,9 +80,9 @@ void OrderOutcomes::check(const Order& order, const State& state, const Followed
     violation_ = name + " was paid more than its amount";
   } else if (state.offered > 0 && state.reported == PaymentStatus::Failed) {
     violation_ = name + " was paid, and reported as failed";
-  } else if (followed.owed_since && lost_after_ &&
+  } else if (followed.owed_since && paid_within_ &&
              view_.fault_free_since(std::max(*followed.owed_since, late_payment_)) >=
-                 *lost_after_) {
+                 *paid_within_ + std::max(kBeyondDeadline, view_.excused_by_stalls())) {
     violation_ = name + " was accepted, and not paid within paid_within_s";
   }
 }

@@ -32,6 +32,7 @@ class OrderOutcomes {
     std::function<State(const Order&)> state;
     // How long the system has worked since then: not before its last recovery, and without holds.
     std::function<Duration(Instant)> fault_free_since;
+    std::function<Duration()> excused_by_stalls = [] { return Duration{}; };  // see OpenOrders
   };
   OrderOutcomes(const PayoutPlan& plan, View view);
 
@@ -56,7 +57,7 @@ class OrderOutcomes {
 
   View view_;
   bool has_status_;
-  std::optional<Duration> lost_after_;
+  std::optional<Duration> paid_within_;
   Duration half_deadline_;
   std::vector<Followed> followed_;  // in the order of View::asked
   std::size_t unconfirmed_ = 0, owed_ = 0, unpaid_ = 0, asked_ = 0;

@@ -84,6 +84,11 @@ std::uint32_t hold_blocks_s(const SystemHistory& history) {
   return history.recorded_under == judge::kFirstRules ? 0 : history.plan().chain.hold_blocks_s;
 }
 
+// It cuts its holds and its watch short, and has a doubt of its own for that.
+bool is_survey(const SystemHistory& history) {
+  return history.experiment.sequence && history.experiment.sequence->survey;
+}
+
 // A reorganisation needs a longer branch. Its proof shows that this branch confirms no payment.
 // Blocks that do confirm one are weighed by weigh_holds().
 std::int64_t blocks_added_by_faults(const SystemHistory& history, const MiningHold& hold) {
@@ -112,6 +117,7 @@ void weigh_holds(const SystemHistory& history, const Payments& payments,
   for (const MiningHold& hold : holds)
     mined += std::abs(hold.until_height - hold.from_height - blocks_added_by_faults(history, hold));
   if (mined > 0) doubts.push_back(judge::Finding("mined-during-hold", {{"count", mined}}));
+  if (is_survey(history)) return;
   const std::int64_t after_us = std::int64_t{hold_blocks_s(history)} * 1'000'000;
   const std::vector<std::int64_t> confirmed_us = confirmations_us(history);
   for (const judge::FaultRecord& fault : history.faults) {
@@ -141,7 +147,7 @@ void weigh_watch(const SystemHistory& history, const Payments& payments,
     if (fault.fired && (fault.ready_us || judge::stays_down(fault)))
       recovered_us = std::max(recovered_us.value_or(0), fault.ready_us.value_or(fault.sent_us));
   }
-  if (!within_s || !recovered_us) return;
+  if (!within_s || !recovered_us || is_survey(history)) return;
   const std::int64_t watched_us =
       payments.end_us - *recovered_us -
       held_between(payments.chain.holds, *recovered_us, payments.end_us);
