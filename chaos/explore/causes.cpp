@@ -9,20 +9,6 @@
 namespace roulette::chaos::explore {
 namespace {
 
-// Those of its first fault: the one that it has hit, or those that it may hit.
-std::vector<std::string> likely_victims(const Observation& observation, const Cell& cell) {
-  const CellRule& rule = cell.rules.front();
-  if (!rule.target.name.empty()) return {rule.target.name};
-  if (!cell.result.victim_names.empty()) return {cell.result.victim_names.front()};
-  for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
-    for (const Step& step : *steps) {
-      if (rule.trigger == trigger_of(step))
-        return rule.target.kind == TargetKind::Receiver ? step.receivers : step.senders;
-    }
-  }
-  return rule.among;
-}
-
 bool begins_with_restart(const Cell& cell) {
   const std::optional<CellRecovery>& recover = cell.rules.front().recover;
   return recover && recover->how != targets::RecoverHow::Continue;
@@ -58,6 +44,19 @@ bool is_like_cell_of(const WorkloadCells& workload, const Exploration& explorati
 }
 
 }  // namespace
+
+std::vector<std::string> likely_victims(const Observation& observation, const Cell& cell) {
+  const CellRule& rule = cell.rules.front();
+  if (!rule.target.name.empty()) return {rule.target.name};
+  if (!cell.result.victim_names.empty()) return {cell.result.victim_names.front()};
+  for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
+    for (const Step& step : *steps) {
+      if (rule.trigger == trigger_of(step))
+        return rule.target.kind == TargetKind::Receiver ? step.receivers : step.senders;
+    }
+  }
+  return rule.among;
+}
 
 std::string victim_role(const WorkloadCells& workload, const std::string& name) {
   const std::optional<Quorum>& quorum = workload.quorum;

@@ -22,6 +22,9 @@ namespace roulette::chaos::explore {
                                                         const Exploration& exploration,
                                                         const ExplorationFinding& finding);
 
+// Those of its first fault: the one that it has hit, or those that it may hit.
+[[nodiscard]] std::vector<std::string> likely_victims(const Observation& observation,
+                                                      const Cell& cell);
 // The same for all members of a quorum; any other name is a role of its own.
 [[nodiscard]] std::string victim_role(const WorkloadCells& workload, const std::string& name);
 

@@ -22,4 +22,9 @@ struct BatchLimits {
 [[nodiscard]] CellList next_batch(const WorkloadCells& workload, const Exploration& exploration,
                                   const BatchLimits& limits);
 
+// Where the workload's holds are long, a run that can pass spends most of its time waiting. So the
+// first runs after the observation are surveys (`sequence.survey`) of the quick cells, and of the
+// likeliest slow ones. Empty if none is due.
+[[nodiscard]] CellList survey_batch(const WorkloadCells& workload, const Exploration& exploration);
+
 }  // namespace roulette::chaos::explore

@@ -55,6 +55,9 @@ void Search::add(const CellPlan& plan) {
 std::optional<Trial> Search::next(double load_s, std::span<const Trial> in_flight) const {
   if (investigates() && std::ranges::none_of(in_flight, is_repetition, &Trial::purpose))
     return next_repetition();
+  if (CellList cells = survey_batch(workload_, exploration_);
+      !cells.empty() && in_flight.empty() && doubted_.empty())
+    return Trial{Purpose::Survey, std::move(cells)};
   BatchLimits limits{load_s, std::min(most_cells_, kMostCellsInRun), {}, set_back_};
   for (const Trial& trial : in_flight) limits.busy.insert(trial.cells.begin(), trial.cells.end());
   for (const std::size_t cell : doubted_) {
@@ -96,6 +99,7 @@ void Search::record(const Trial& trial, const RunOutcome& outcome) {
   if (!failed && (!outcome.verdict || outcome.interrupted)) return;
   if (is_repetition(trial.purpose)) return take_repetition(trial, outcome);
   if (failed) return take_failure(trial, outcome);
+  if (trial.purpose == Purpose::Survey) return take_survey(trial, outcome);
   if (trial.purpose == Purpose::Close) return;  // its cells have had their own runs
   outcome.verdict == VerdictKind::Pass ? take_pass(trial, outcome) : take_doubt(trial, outcome);
 }
@@ -146,6 +150,16 @@ void Search::take_pass(const Trial& trial, const RunOutcome& outcome) {
       ++cell.attempts;
     }
   }
+}
+
+// It decides no cell and uses no attempt. There are only a few, so the search still ends.
+void Search::take_survey(const Trial& trial, const RunOutcome& outcome) {
+  for (std::size_t i = 0; i < trial.cells.size(); ++i) {
+    if (outcome.cells.at(i).injection != InjectionStatus::NotTried)
+      exploration_.cells[trial.cells[i]].surveyed = true;
+  }
+  if (outcome.has_lasting_doubt && !outcome.suspects.empty())
+    doubted_.insert(trial.cells[outcome.suspects.front()]);
 }
 
 // Nothing is held. The cells that may have caused the doubt are set aside, and the rest run again.

@@ -57,6 +57,7 @@ class Search {
 
   void rule_out_pass(std::size_t run, const std::string& why);
   void take_pass(const Trial& trial, const RunOutcome& outcome);
+  void take_survey(const Trial& trial, const RunOutcome& outcome);
   void take_doubt(const Trial& trial, const RunOutcome& outcome);
   void decide(std::size_t cell, record::CellStatus status, const std::string& reason,
               const RunOutcome& outcome, const CellOutcome& seen);

@@ -10,6 +10,7 @@ namespace roulette::chaos::explore {
 namespace {
 
 constexpr std::size_t kSingleSuspects = 3;
+constexpr std::size_t kSuspectsOfSurvey = 8;  // all of its cells would take too long with holds
 constexpr std::size_t kMostRunsForFinding = 48;
 
 // At least its first fault: a run that sees a violation stops at once.
@@ -133,7 +134,13 @@ Search::Investigation Search::suspect(const Trial& trial, const RunOutcome& outc
     decide(cell, record::CellStatus::Suspected, outcome.finding.text, outcome,
            outcome.cells[ranked.front()]);
   }
-  const CellList injected = injected_cells(trial, outcome);
+  CellList injected = injected_cells(trial, outcome);
+  if (trial.purpose == Purpose::Survey) {
+    ranked.resize(std::min(ranked.size(), kSuspectsOfSurvey));
+    std::ranges::sort(ranked);
+    injected.clear();
+    for (const std::size_t i : ranked) injected.push_back(trial.cells[i]);
+  }
   if (injected.size() > 1 && outcome.held_ms > 0 && outcome.harm_without_fault) {
     if (const auto hold = hold_of_at_least(outcome.held_ms)) out.candidates.push_back({*hold});
   }

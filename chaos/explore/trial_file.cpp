@@ -86,6 +86,8 @@ std::string description_of(const Trial& trial) {
     return "No fault is injected. The run records what one operation does.";
   if (trial.purpose == Purpose::Close)
     return "Every part in scope is restarted, and the system is watched.";
+  if (trial.purpose == Purpose::Survey)
+    return "The run surveys " + counted(trial.cells.size(), "cell") + ". It cannot pass.";
   return "The run tries " + counted(trial.cells.size(), "cell") + ".";
 }
 
@@ -110,6 +112,7 @@ Result<experiment::Experiment> trial_experiment(const experiment::Experiment& ex
   const auto observes = [&](std::size_t i) { return is_observed(exploration.cells[i]); };
   if (std::ranges::any_of(trial.cells, observes)) keys["observe"] = true;
   if (!trial.cells.empty() && trial.purpose != Purpose::Close) keys["sequence"]["optional"] = true;
+  if (trial.purpose == Purpose::Survey) keys["sequence"]["survey"] = true;
   return experiment::derived_experiment(explored, keys);
 }
 

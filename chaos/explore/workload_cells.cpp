@@ -6,6 +6,16 @@
 
 namespace roulette::chaos::explore {
 
+std::string first_untested(const WorkloadCells& workload, const experiment::ExploreScope& scope,
+                           std::uint64_t version) {
+  std::string out = workload.untested;
+  for (const auto& [kind, words] : workload.untested_without) {
+    if (version >= kSurveyVersion && lists(scope.unrequested, kind))
+      out += (out.empty() ? "" : "; ") + words;
+  }
+  return out;
+}
+
 void update_untested(const WorkloadCells& workload, const Cell& held, const judge::Verdict& verdict,
                      std::string& untested) {
   if (workload.untested_after) untested = workload.untested_after(held, verdict).value_or(untested);

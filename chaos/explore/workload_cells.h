@@ -75,6 +75,8 @@ struct WorkloadCells {
   std::vector<std::string> not_judged;  // sentences: objectives that no run is judged by
   // What a pass leaves out, for its headline, unless a run shows more: "threshold not tested".
   std::string untested;
+  // By a kind that is tried only on request: what a pass leaves out without it.
+  std::map<std::string, std::string> untested_without;
   // What takes its place once this cell has held in the run with this verdict. Nothing for a cell
   // that has no part in it. May be unset.
   std::function<std::optional<std::string>(const Cell&, const judge::Verdict&)> untested_after;
@@ -82,6 +84,7 @@ struct WorkloadCells {
   // ---- the runs
   bool declines_by_design = false;  // the observation then sends another operation instead
   double watch_s = 0;               // about how long a run goes on after its last cell
+  bool has_long_holds = false;      // an exploration then begins with a survey (cell_order.h)
   std::optional<WorkloadHold> hold;
   // Of a run that passed. Unset: no lease is learnt from a stalled operation.
   std::function<Result<EffectTimes>(const std::string& run_dir)> effect_times;
@@ -103,6 +106,10 @@ struct WorkloadExplorer {
   WorkloadCells (*cells)(const experiment::Experiment& explored) = nullptr;
 };
 
+// Exploration::untested before any cell has held.
+[[nodiscard]] std::string first_untested(const WorkloadCells& workload,
+                                         const experiment::ExploreScope& scope,
+                                         std::uint64_t version);
 // Updates `untested` for a cell that has held: see WorkloadCells::untested_after.
 void update_untested(const WorkloadCells& workload, const Cell& held, const judge::Verdict& verdict,
                      std::string& untested);

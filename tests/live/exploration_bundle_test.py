@@ -227,7 +227,7 @@ class Explorations(unittest.TestCase):
         forger.stated["version"] = 1
         for key in ("skipped", "untested", "unapproved", "spared_parts", "waivers", "left_s"):
             del forger.stated[key]
-        for entries, key in (("runs", "spent"), ("cells", "waited_ms")):
+        for entries, key in (("runs", "spent"), ("cells", "waited_ms"), ("cells", "surveyed")):
             for entry in forger.stated[entries]:
                 del entry[key]
         self.refused(forger.signed("pass"), "made for another explored file or version")
@@ -268,7 +268,7 @@ class Explorations(unittest.TestCase):
 
     def test_a_later_release_is_not_called_a_forgery(self):
         forger = self.forger("correct")
-        forger.stated["version"] = 4
+        forger.stated["version"] = 5
         (self.folder / "later.tar").write_bytes(forger.signed("pass"))
         for code, out in self.both("later.tar"):
             self.assertEqual((code, "later release" in out), (2, True), out)

@@ -13,6 +13,7 @@ KINDS = ["SIGKILL", "SIGSTOP", "power-loss", "lose-request", "lose-answer", "del
          "late-retry", "hold-blocks", "evict", "reorganise", "lag", "partition",
          "inbound-partition", "black-hole", "connection-reset", "SIGTERM", "error-answer",
          "reject-broadcast", "confirm", "rolling-restart", "overtake"]
+QUICK_KINDS = ["SIGKILL", "SIGTERM", "lose-request", "lose-answer", "error-answer"]
 STAND_IN = """#!/bin/sh
 [ "$1" = explore ] || exit 0
 echo call >>{folder}/calls
@@ -26,11 +27,12 @@ class Explored(unittest.TestCase):
         return subprocess.run([TOOL, *words], cwd=self.folder, text=True, capture_output=True,
                               timeout=280 * PATIENCE, stdin=subprocess.DEVNULL)
 
-    def explore(self, flaw, kinds):
-        self.folder = fresh_runs(f"known-bugs-{flaw}")
+    def explore(self, flaw, kinds, hold_s=4):
+        self.folder = fresh_runs(f"known-bugs-{flaw}-{hold_s}")
         (self.folder / "tests").symlink_to(ROOT / "tests")
         scope = {"parts": ["payout"], "skip": [kind for kind in KINDS if kind not in kinds]}
         text = (ROOT / "tests/known_bugs/wallet/experiment.yaml").read_text()
+        text = re.sub(r"hold_blocks_s: .*", f"hold_blocks_s: {hold_s}", text)
         (self.folder / "e.yaml").write_text(
             re.sub(r"explore: .*", f"explore: {json.dumps(scope)}", text))
         values = dict(zip(["api_port", "node_port", "node_tap_port"], free_ports(3)), flaw=flaw,
@@ -61,6 +63,32 @@ class Explored(unittest.TestCase):
         self.assertIn("node-rpc.send.answer.before", [cell["point"] for cell in explored["cells"]])
         self.assertEqual(explored["runs"][-1]["purpose"], "close")
         self.assertIn("connection-reset", [cell["fault"] for cell in explored["cells"]])
+
+    def surveyed(self, flaw, code):
+        done, explored = self.explore(flaw, QUICK_KINDS, hold_s=11)
+        self.assertEqual(done.returncode, code, done.stderr)
+        self.assertEqual(explored["runs"][1]["purpose"], "survey")
+        self.assertEqual(self.roulette("key", "new", "--key", "key.pem").returncode, 0)
+        self.assertEqual(self.roulette("bundle", "out", "--key", "key.pem").returncode, 0)
+        bundle = self.folder / "out.tar"
+        for verifier in ([TOOL, "verify"], [sys.executable, ROOT / "tools/verify_bundle.py"]):
+            checked = subprocess.run([*verifier, bundle], text=True, capture_output=True,
+                                     timeout=120 * PATIENCE)
+            self.assertEqual(checked.returncode, 0, checked.stdout + checked.stderr)
+        return explored
+
+    def test_survey_of_bug(self):
+        explored = self.surveyed("retry-after-lost-answer", 1)
+        finding, = explored["findings"]
+        self.assertEqual((finding["code"], finding["first_run"]),
+                         ("paid-twice", explored["runs"][1]["folder"]))
+        self.assertNotIn("survey", (self.folder / "out" / finding["reproduction"]).read_text())
+
+    def test_survey_of_twin(self):
+        explored = self.surveyed("none", 0)
+        survey = explored["runs"][1]
+        self.assertEqual(survey["verdict"], "inconclusive")
+        self.assertNotIn(survey["folder"], [cell["run"] for cell in explored["cells"]])
 
 
 class Command(unittest.TestCase):

@@ -887,6 +887,34 @@ TEST_CASE("verify notices a delay, a cut or a fault of the chain that was shorte
   CHECK(shortened > 0);
 }
 
+TEST_CASE("verify requires an outage at each tap of a payout service, from version 4 on") {
+  const Planned planned{Service()};
+  const std::string id = GENERATE("node.pay.answer.before/connection-reset",
+                                  "db.update.request.before/connection-reset");
+  Exploration doctored = planned.state;
+  std::uint32_t& for_ms =
+      doctored.cells.at(cells_named(doctored, {id}).at(0)).rules.at(0).parameters.at(kForMs);
+  CHECK(for_ms == planned.scope.pause_ms);
+  --for_ms;
+  const auto lacking = [&] {
+    return chaos::evidence::RequiredCells(doctored, planned.service.file, planned.scope,
+                                          planned.service.workload)
+        .lacking();
+  };
+  CHECK(lacking().size() == 1);
+  doctored.version = 3;
+  CHECK(lacking() == kNoSentences);
+}
+
+TEST_CASE("a pass says that no block was lost, unless the file requests that") {
+  const auto untested = [](const std::string& more, std::uint64_t version) {
+    const Planned planned{Service((kPayouts + more).c_str())};
+    return first_untested(planned.service.workload, planned.scope, version);
+  };
+  CHECK(untested("", 4) == untested("", 3) + "; lost blocks not tested");
+  CHECK(untested("    explore: {also: [orphan]}\n", 4) == untested("", 3));
+}
+
 TEST_CASE("verify notices a downtime, a probe or an eviction after a kill that was shortened") {
   const std::string signers = kSigners + std::string("    blast_radius: {signers: 2}\n");
   const bool signs = GENERATE(false, true);
@@ -1319,7 +1347,7 @@ TEST_CASE("verify requires a closing run without faults to outlast the service's
 
 TEST_CASE("verify refuses a pass with other waivers than those of its runs") {
   Planned planned{Service()};
-  planned.state.untested = planned.service.workload.untested;
+  planned.state.untested = first_untested(planned.service.workload, planned.scope, kSurveyVersion);
   CHECK(planned.claims(planned.state).check_untested() == kNoSentences);
   planned.state.waivers = {"starvation-ruled-out"};
   CHECK(planned.claims(planned.state).check_untested().size() == 1);

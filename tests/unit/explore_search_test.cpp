@@ -7,6 +7,7 @@
 #include <map>
 #include <numeric>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -127,6 +128,8 @@ struct MadeUpSystem {
       if (reached) out.suspects.push_back(i);
     }
     out.verdict = verdict(injected);
+    if (trial.purpose == Purpose::Survey && out.verdict == VerdictKind::Pass)
+      out.verdict = VerdictKind::Inconclusive;
     entry.verdict = chaos::judge::verdict_name(*out.verdict);
     out.finding.code = "paid-twice";
     return out;
@@ -189,6 +192,70 @@ TEST_CASE("an exploration passes when every cell has held, and not before") {
   CHECK(verdict_of(system.state) == VerdictKind::Pass);
 }
 
+TEST_CASE("with long holds a survey comes first, and holds no cell") {
+  MadeUpSystem system;
+  CHECK(system.search.next(60).value().purpose == Purpose::Cells);
+  system.workload.has_long_holds = true;
+  Search search(system.state, system.workload);
+  const Trial survey = search.next(60).value();
+  REQUIRE(survey.purpose == Purpose::Survey);
+  CHECK(trial_experiment(system.explored, system.state, survey, 600).value().sequence->survey);
+  const auto place = [&](const char* id) {
+    const auto found = std::ranges::find(survey.cells, cells_named(system.state, {id}).at(0));
+    REQUIRE(found != survey.cells.end());
+    return found - survey.cells.begin();
+  };
+  CHECK(place("node.pay.answer.before/lose") < place(kKill));
+  for (const std::size_t i : survey.cells)
+    CHECK(system.state.cells[i].result.fault != "hold-blocks");
+  CHECK(place(kKill) < place("node.pay.answer.before/connection-reset"));
+  CHECK(place("node.pay.answer.before/connection-reset") < place(kKillDatabase));
+  RunOutcome outcome = system.run(survey);
+  outcome.verdict = GENERATE(VerdictKind::Inconclusive, VerdictKind::Pass);  // the judge gives none
+  search.record(survey, outcome);
+  CHECK(system.with(CellStatus::NotRun).size() == system.state.cells.size());
+  while (const std::optional<Trial> trial = search.next(60)) {
+    REQUIRE(trial->purpose != Purpose::Survey);
+    search.record(*trial, system.run(*trial));
+  }
+  CHECK(verdict_of(system.state) == VerdictKind::Pass);
+}
+
+TEST_CASE("a survey that is cut short is continued, but not for ever") {
+  MadeUpSystem system;
+  system.workload.has_long_holds = true;
+  Search search(system.state, system.workload);
+  Ids tried;
+  for (Trial trial; (trial = search.next(60).value()).purpose == Purpose::Survey;) {
+    RunOutcome outcome = system.run(trial);
+    for (CellOutcome& cell : std::span(outcome.cells).subspan(1))
+      cell.injection = InjectionStatus::NotTried;
+    search.record(trial, outcome);
+    REQUIRE(tried.insert(system.state.cells[trial.cells.front()].result.id).second);
+  }
+  CHECK(tried.size() == 3);
+}
+
+TEST_CASE("the finding of a survey is repeated with few cells, in runs that can pass") {
+  MadeUpSystem system;
+  system.workload.has_long_holds = true;
+  Search search(system.state, system.workload);
+  const Trial survey = search.next(60).value();
+  system.verdict = [](const Ids& injected) {
+    return injected.size() > 8 ? VerdictKind::Fail : VerdictKind::Pass;
+  };
+  search.record(survey, system.run(survey));
+  REQUIRE(search.investigates());
+  while (search.investigates()) {
+    const Trial trial = search.next(60).value();
+    CHECK(trial.cells.size() <= 8);
+    CHECK_FALSE(
+        trial_experiment(system.explored, system.state, trial, 600).value().sequence->survey);
+    search.record(trial, system.run(trial));
+  }
+  CHECK(verdict_of(system.state) == VerdictKind::Fail);
+}
+
 TEST_CASE("an exploration plans nothing outside its scope") {
   MadeUpSystem system("    explore: {parts: [api], skip: [SIGSTOP, evict]}\n");
   system.explore();
@@ -207,6 +274,7 @@ TEST_CASE("the network is cut at the payment and where it is recorded, but not i
   const chaos::experiment::Experiment file = payout_file().value();
   const Ids cuts{"node.pay.request.before/inbound-partition", "node.pay.request.before/black-hole",
                  "node.pay.answer.before/connection-reset",
+                 "db.commit.request.before #2/connection-reset",
                  "db.commit.request.before #2/partition"};
   CHECK(cells_with(plan_of(file), {"partition", "black-hole", "reset", "-pod"}) == cuts);
   Ids all = cells_with(plan_of(file, 1), {""});

@@ -123,7 +123,7 @@ class ObservedRun {
 
   std::optional<OperationShape> shape;  // instead of that of payments
   std::string text = kFile;
-  std::uint64_t version = kFoldedVersion;
+  std::uint64_t version = kBrokenTransactionsVersion;
   std::int64_t now_us = 1'000'000;
   json marks = json::object();  // of the present period
 
@@ -408,6 +408,26 @@ TEST_CASE("reads and the statements of an open transaction are one crash state")
               "db.commit.answer.before", "node.listunspent.answer.before",
               "node.submit.answer.before"});
   CHECK(parse_observation(observation_json(*seen)).value() == *seen);
+}
+
+TEST_CASE("a transaction with several writes loses its last one, from version 4 on") {
+  ObservedRun run;
+  run.version = GENERATE(3U, 4U);
+  const auto seen = run.observe([&](int) {
+    run.exchange("db", "insert.alone", sql("uncommitted", true));
+    run.exchange("db", "commit", sql("commits", true));
+    for (const char* name : {"insert.orders", "insert.entries", "insert.jobs"})
+      run.exchange("db", name, sql("uncommitted", true));
+    run.exchange("db", "select.limits", sql("reads-in-transaction"));
+    run.exchange("db", "commit", sql("commits", true));
+    run.broadcast();
+  });
+  const auto is_lost_write = [](const Step& step) {
+    return step.kind == StepKind::Request && step.point.starts_with("db.insert") &&
+           !step.spared.loss;
+  };
+  CHECK(points_where(seen.value(), is_lost_write) ==
+        (run.version == 4 ? Lines{"db.insert.jobs.request.before"} : Lines{}));
 }
 
 TEST_CASE("a write to a file separates two crash states, although it is never synced") {

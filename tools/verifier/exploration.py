@@ -160,8 +160,8 @@ class Exploration:
             raise Unreadable(EXPLORATION + " is larger than 32 MiB")
         self.stated = stated = archive.json(EXPLORATION)
         if stated["format"] != "roulette-exploration" or integer(stated, "version") < 1:
-            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 3")
-        if stated["version"] > 3:
+            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 4")
+        if stated["version"] > 4:
             raise LaterRules("its explore.json is of a later release: use that release's verifier")
         self.runs, self.explored, self.allowed = stated["runs"], None, set()
         self.journals, self.logs, self.waivers = {}, {}, set()

@@ -76,8 +76,9 @@ class Claims {
   const explore::WorkloadCells workload_ = explore::workload_cells(explored_);
   const RequiredCells required_{exploration_, explored_, scope_, workload_};
   std::map<std::string, std::vector<std::string>> lacking_after_;  // by cell; none is empty
-  std::string untested_ = workload_.untested;                      // by the runs so far
-  std::vector<std::string> waivers_;                               // likewise
+  // These two by the runs so far.
+  std::string untested_ = explore::first_untested(workload_, scope_, exploration_.version);
+  std::vector<std::string> waivers_;
   Caveats caveats_;
 };
 

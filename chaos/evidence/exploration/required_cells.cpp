@@ -36,8 +36,8 @@ constexpr std::uint64_t kAllLengthsVersion = 3;    // older ones need only the l
 constexpr std::uint32_t kEnoughDelayMs = 25'000;
 
 // At least `explore.pause_ms`. A cut or a delay of a signer needs only half of `outage_ms`.
-// Down: see least_down_ms().
-enum class CellLength : std::uint8_t { Any, Pause, Cut, Delay, Down };
+// Down: see least_down_ms(). Outage: as a pause where has_outages(), else any.
+enum class CellLength : std::uint8_t { Any, Pause, Cut, Delay, Down, Outage };
 
 struct BuiltInCell {
   std::string_view kind;
@@ -77,12 +77,19 @@ constexpr BuiltInCell kBuiltInCells[] = {
     {"partition", Site::Cut, CellLength::Cut},
     {"inbound-partition", Site::EffectRequest, CellLength::Cut},
     {"black-hole", Site::EffectRequest, CellLength::Cut},
-    {"connection-reset", Site::EffectAnswer},
+    {"connection-reset", Site::EffectAnswer, CellLength::Outage},
+    {"connection-reset", Site::Cut, CellLength::Outage},
 };
+
+bool has_outages(const explore::WorkloadCells& workload, std::uint64_t version) {
+  return version >= explore::kSurveyVersion &&
+         workload.operation.effect == explore::Effect::LaterCall;
+}
 
 std::uint32_t least_length_ms(CellLength length, std::uint32_t pause_ms,
                               const explore::WorkloadCells& workload, std::uint64_t version) {
   if (length == CellLength::Pause) return pause_ms;
+  if (length == CellLength::Outage) return has_outages(workload, version) ? pause_ms : 0;
   if (length == CellLength::Any || version < kAllLengthsVersion) return 0;
   const std::uint32_t out =
       workload.quorum ? std::min(pause_ms, workload.quorum->outage_ms / 2) : pause_ms;
@@ -204,6 +211,9 @@ void RequiredCells::add_built_in(const RequiredSite& site, List& out) const {
     if (cell.site != site.site || !scope_.allows(kind)) continue;
     if (kind == kTerminate &&
         !needs_termination(site.site, sites_.place_of(site.steps.back()), version_))
+      continue;
+    if (cell.length == CellLength::Outage && site.site == Site::Cut &&
+        (site.victim.kind != TargetKind::Tap || !has_outages(workload_, version_)))
       continue;
     if (kind == kPowerLoss && explore::lists(observation_.not_intercepted, site.victim.name))
       continue;

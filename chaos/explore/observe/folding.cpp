@@ -179,6 +179,22 @@ void choose_losses(const SenderCalls& calls) {
   }
 }
 
+// The last write of each kind of transaction with several. The server then rolls the earlier ones
+// back, which a client that connects again and goes on does not notice.
+void break_transactions(const SenderCalls& calls) {
+  std::set<std::vector<std::string>> broken;
+  std::map<std::string, std::vector<const ObservedExchange*>> open;  // by tap
+  for (const ObservedExchange* call : calls) {
+    std::vector<const ObservedExchange*>& writes = open[call->first().via];
+    if (call->first().access == Access::Uncommitted) writes.push_back(call);
+    if (is_in_transaction(call->first().access)) continue;
+    std::vector<std::string> names;
+    for (const ObservedExchange* write : writes) names.push_back(call_name(write->first()));
+    if (names.size() > 1 && broken.insert(names).second) writes.back()->first().spared.loss = false;
+    writes.clear();
+  }
+}
+
 // What the sender has checked is oldest if it is paused at its last result before it acts. Within a
 // transaction, or between its syncs, it may hold a lock, so it is also paused before that began.
 void pause_before(const std::vector<ObservedExchange>& calls, std::size_t acting) {
@@ -220,7 +236,7 @@ void keep_dangerous_calls(const std::vector<ObservedExchange>& calls,
 }
 
 void fold_operation(std::vector<Step*> steps, const Observation& observation,
-                    const experiment::SystemPlan& system) {
+                    const experiment::SystemPlan& system, std::uint64_t version) {
   std::ranges::stable_sort(steps, {}, &Step::at_ms);
   for (Step* step : steps) step->spared = all_spared(KillSpared::SameState);
   const std::vector<ObservedExchange> calls = exchanges_of(steps);
@@ -233,6 +249,7 @@ void fold_operation(std::vector<Step*> steps, const Observation& observation,
     choose_kills(own, std::ranges::all_of(senders, is_observed));
     kill_after_file_writes(own);
     choose_losses(own);
+    if (version >= kBrokenTransactionsVersion) break_transactions(own);
   }
   keep_dangerous_calls(calls, mark_hand_overs(calls, observation.accepted_ms));
 }
@@ -258,7 +275,8 @@ void note_spared(const Observation& observation, const std::string& what, const 
 
 }  // namespace
 
-void fold_steps(Observation& observation, const experiment::SystemPlan& system) {
+void fold_steps(Observation& observation, const experiment::SystemPlan& system,
+                std::uint64_t version) {
   std::set<std::string> polled;
   std::set<const Step*> in_background;
   for (const Step& step : observation.background) {
@@ -273,7 +291,7 @@ void fold_steps(Observation& observation, const experiment::SystemPlan& system) 
   for (Step* step : fold_servers(observation))
     (in_background.contains(step) ? others : of_operations).push_back(step);
   fold_background(others);
-  fold_operation(std::move(of_operations), observation, system);
+  fold_operation(std::move(of_operations), observation, system, version);
 }
 
 // A run records no system calls, so where a sender keeps files of its own, a write may lie between

@@ -14,7 +14,8 @@
 namespace roulette::chaos::explore {
 
 // Sets Step::hand_over, `incidental` and `spared`.
-void fold_steps(Observation& observation, const experiment::SystemPlan& system);
+void fold_steps(Observation& observation, const experiment::SystemPlan& system,
+                std::uint64_t version);
 
 // Of the steps of read_recovery(): those that can be worth a second fault.
 [[nodiscard]] std::vector<Step> folded_recovery(std::vector<Step> recovery,

@@ -409,7 +409,7 @@ Result<Observation> read_observation(const std::string& run_dir,
     split_points(*recording);
   }
   Observation observation = Reader(*recording, shape.effect, folds).read();
-  if (folds) fold_steps(observation, plan);
+  if (folds) fold_steps(observation, plan, version);
   note_unknown_senders(observation);
   for (const experiment::PartPlan& part : plan.parts) {
     if (!part.is_started_by_run() && !part.target.is_container)  // the plan names those

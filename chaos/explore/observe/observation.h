@@ -20,6 +20,8 @@ namespace roulette::chaos::explore {
 
 // The first version of explore.json that keeps every step, follows the operation and folds.
 inline constexpr std::uint64_t kFoldedVersion = 3;
+// The first that loses a statement in the middle of a transaction.
+inline constexpr std::uint64_t kBrokenTransactionsVersion = 4;
 
 enum class StepKind : std::uint8_t { Request, Answer, BeforeCall, AfterCall };
 
@@ -141,7 +143,7 @@ struct OperationShape {
 [[nodiscard]] Result<Observation> read_observation(const std::string& run_dir,
                                                    const experiment::Experiment& experiment,
                                                    const OperationShape& shape,
-                                                   std::uint64_t version = kFoldedVersion);
+                                                   std::uint64_t version);
 
 // Of any run: the messages at taps from the restart of a fault's victim until a new operation has
 // succeeded after its return, each point once. `rule` is the fault's index in the file.

@@ -118,7 +118,7 @@ std::vector<record::CellResult> results_of(const Exploration& exploration) {
 }
 
 const char* purpose_name(Purpose purpose) {
-  constexpr std::array<const char*, 5> kNames{"observe", "cells", "repeat", "shrink", "close"};
+  constexpr std::array kNames{"observe", "cells", "repeat", "shrink", "close", "survey"};
   return kNames.at(static_cast<std::size_t>(purpose));
 }
 

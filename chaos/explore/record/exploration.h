@@ -21,11 +21,13 @@
 namespace roulette::chaos::explore {
 
 inline constexpr char kExplorationFile[] = "explore.json";
-inline constexpr std::uint64_t kExplorationVersion = 3;      // 1 had no network faults
+inline constexpr std::uint64_t kExplorationVersion = 4;      // 1 had no network faults
 inline constexpr std::uint64_t kSkippedKindsVersion = 3;     // the first with `skipped`, `untested`
 inline constexpr std::uint64_t kAccountedErrorsVersion = 3;  // see Search::record_error()
 // The first with a closing run, measured times, and findings that are grouped and have a rate.
 inline constexpr std::uint64_t kMeasuredVersion = 3;
+// The first with a survey, with outages, and whose `untested` names kinds that were not requested.
+inline constexpr std::uint64_t kSurveyVersion = 4;
 inline constexpr std::uint32_t kRepetitions = 3;  // of a finding's cells, for its rate
 inline constexpr std::size_t kMostCells = 5000;
 inline constexpr std::size_t kMostRuns = 10000;
@@ -47,9 +49,15 @@ struct Cell {
   std::uint32_t cost_ms = 0;  // an estimate
   std::uint32_t attempts = 0;
   std::uint32_t waited_ms = 0;  // after `took_ms`, until the next cell could begin
+  bool surveyed = false;        // it had its turn in a survey that did not fail
 };
 
-enum class Purpose : std::uint8_t { Observe, Cells, Repeat, Shrink, Close };
+// A survey tries many cells quickly. It can make a finding, but holds no cell (cell_order.h).
+enum class Purpose : std::uint8_t { Observe, Cells, Repeat, Shrink, Close, Survey };
+
+[[nodiscard]] inline bool tries_new_cells(Purpose purpose) {
+  return purpose == Purpose::Cells || purpose == Purpose::Survey;
+}
 
 [[nodiscard]] inline bool is_repetition(Purpose purpose) {
   return purpose == Purpose::Repeat || purpose == Purpose::Shrink;

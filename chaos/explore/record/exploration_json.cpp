@@ -147,6 +147,7 @@ void members(MaybeConst<Cell> auto& cell, std::uint64_t version, auto& member) {
   member("cost_ms", cell.cost_ms);
   member("attempts", cell.attempts);
   if (version >= kMeasuredVersion) member("waited_ms", cell.waited_ms);
+  if (version >= kSurveyVersion) member("surveyed", cell.surveyed);
 }
 
 void members(MaybeConst<TimeSpent> auto& spent, std::uint64_t /*version*/, auto& member) {
@@ -213,8 +214,8 @@ void members(MaybeConst<Exploration> auto& exploration, std::uint64_t version, a
 // The stored names of an enumeration, in the order of its values.
 std::vector<std::string> stored_names(Purpose /*tag*/) {
   return {purpose_name(Purpose::Observe), purpose_name(Purpose::Cells),
-          purpose_name(Purpose::Repeat), purpose_name(Purpose::Shrink),
-          purpose_name(Purpose::Close)};
+          purpose_name(Purpose::Repeat),  purpose_name(Purpose::Shrink),
+          purpose_name(Purpose::Close),   purpose_name(Purpose::Survey)};
 }
 
 std::vector<std::string> stored_names(record::CellStatus /*tag*/) {
@@ -416,7 +417,7 @@ Exploration load_exploration(const std::string& text) {
           std::string("must be ") + kExplorationFormat);
   const std::uint64_t version = unsigned_member(read, "version");
   require(version >= 1 && version <= kExplorationVersion, "version",
-          "must be 1 to 3; a newer release may have written the file");
+          "must be 1 to 4; a newer release may have written the file");
   const std::string stated = string_member(read, "verdict");
   for (const char* key : {"format", "version", "verdict"}) read.erase(key);
   Exploration out;

@@ -162,6 +162,10 @@ std::vector<std::string> time_uses_of(const Exploration& exploration) {
   for (const RunEntry& run : exploration.runs) {
     const TimeSpent& spent = run.spent;
     is_measured = is_measured || spent.cells_s() > 0;
+    if (run.purpose == Purpose::Survey) {
+      seconds["the survey"] += run.took_s;
+      continue;
+    }
     if (run.purpose != Purpose::Cells) {
       seconds[is_repetition(run.purpose) ? "repeating findings"
                                          : "the observing and the closing run"] += run.took_s;

@@ -45,6 +45,7 @@ namespace fs = std::filesystem;
 
 // Costs are estimates, so a run gets more cells than should fit. Its `duration_s` ends it.
 constexpr double kSpareCells = 2;
+constexpr double kSpareInSurvey = 1.5;   // of its time, for cells that take longer
 constexpr double kAmpleApprovalS = 220;  // beyond a run's overhead
 // In a row. Before there is a plan, an error is rarely one that passes.
 constexpr int kMostErrors = 3, kMostErrorsBeforePlan = 2;
@@ -151,7 +152,8 @@ Status ExploreStrategy::resume() {
   const ExplorationFinding* finding = finding_to_repeat(state_);
   if (finding == nullptr) return {};
   const auto run = std::ranges::find(state_.runs, finding->first_run, &RunEntry::folder);
-  trial_ = {Purpose::Cells, cells_named(state_, run->cells)};
+  trial_ = {run->purpose == Purpose::Survey ? Purpose::Survey : Purpose::Cells,
+            cells_named(state_, run->cells)};
   const fs::path run_dir = folder_.path / run->folder;
   const Result<judge::Verdict> verdict = judge::judge_folder(run_dir);
   const Result<RunOutcome> outcome = verdict ? outcome_of(run_dir, *verdict) : verdict.error();
@@ -173,7 +175,7 @@ double ExploreStrategy::least_load_s(const RunCosts& costs, const Trial& trial) 
   double out = 0;
   for (const std::size_t i : trial.cells) {
     out += costs.cell_s(state_.cells[i]);
-    if (trial.purpose == Purpose::Cells) break;
+    if (tries_new_cells(trial.purpose)) break;
   }
   return out;
 }
@@ -182,6 +184,12 @@ double ExploreStrategy::least_load_s(const RunCosts& costs, const Trial& trial) 
 double ExploreStrategy::load_s(const RunCosts& costs, const Trial& trial, double left_s) const {
   // A closing run that did not get to its last restart would be wasted.
   if (trial.purpose == Purpose::Close) return HUGE_VAL;
+  if (trial.purpose == Purpose::Survey) {
+    double all_s = 0;
+    for (const std::size_t i : trial.cells) all_s += costs.cell_s(state_.cells[i]);
+    return std::max(std::min(left_s - costs.overhead_s(), all_s * kSpareInSurvey),
+                    least_load_s(costs, trial) + costs.lead_s());
+  }
   double longest_s = 0;
   for (const std::size_t i : trial.cells)
     longest_s = std::max(longest_s, costs.cell_s(state_.cells[i]));
@@ -213,7 +221,7 @@ std::optional<Trial> ExploreStrategy::choose(const RunCosts& costs, double left_
       search_.next(std::min(kSpareCells * std::min(costs.run_s(), left_s - costs.overhead_s()),
                             in_flight_.share_of_cells_s(state_, costs)),
                    in_flight_.all());
-  if (trial && trial->purpose == Purpose::Cells && search_.investigates() && !options_.keep_going)
+  if (trial && tries_new_cells(trial->purpose) && search_.investigates() && !options_.keep_going)
     return std::nullopt;  // the call would have to wait for it
   if (!trial && has_observed) return end("every cell was tried");
   if (trial) {
@@ -237,6 +245,7 @@ std::string ExploreStrategy::heading(const Trial& trial) const {
                                                     : counted(trial.cells.size(), "cell");
   if (trial.purpose == Purpose::Repeat) return run + "repeating the finding: " + cells;
   if (trial.purpose == Purpose::Shrink) return run + "trying the finding with less: " + cells;
+  if (trial.purpose == Purpose::Survey) return run + "a quick survey of up to " + cells;
   const auto open = static_cast<std::size_t>(std::ranges::count_if(state_.cells, is_open));
   return run + (trial.cells.size() == 1 ? "" : "up to ") + cells +
          formatted(" (%zu of %zu left, about %s; %.1f of %g minutes used)", open,
@@ -352,8 +361,13 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
   if (!outcome) return outcome.error();
   entry.spent = outcome->spent;
   const bool passed = end.verdict.verdict == judge::VerdictKind::Pass;
+  const bool is_clean_survey = trial_.purpose == Purpose::Survey &&
+                               end.verdict.verdict == judge::VerdictKind::Inconclusive &&
+                               !outcome->has_lasting_doubt && !outcome->interrupted;
+  if (is_clean_survey)
+    entry.summary = "The survey found no violation. No cell counts as tested yet";
   std::cerr << "run " << trial_.run.value() + 1 << " ends in " << entry.verdict << ": "
-            << (passed ? entry.summary : outcome->summary) << std::endl;
+            << (passed || is_clean_survey ? entry.summary : outcome->summary) << std::endl;
   if (ends_with_other_build(end.run_dir) && end.verdict.verdict != judge::VerdictKind::Fail) {
     search_.record_unusable(state_.ending, trial_);
     return {};
@@ -368,7 +382,7 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
   if (end.verdict.verdict == judge::VerdictKind::Fail) return write_reproduction(entry.folder);
   if (trial_.purpose == Purpose::Observe)
     return outcome->interrupted ? Status{} : plan(end.run_dir);
-  if (!trial_.cells.empty())
+  if (!trial_.cells.empty() && trial_.purpose != Purpose::Survey)
     search_.add(plan_after_run(explored_, scope_, workload_, state_, folder_.path, entry));
   add_untapped_gaps(end.run_dir);
   return {};
@@ -384,7 +398,8 @@ void ExploreStrategy::add_untapped_gaps(const std::string& run_dir) {
 }
 
 Status ExploreStrategy::plan(const std::string& run_dir) {
-  Result<Observation> observation = read_observation(run_dir, explored_, workload_.operation);
+  Result<Observation> observation =
+      read_observation(run_dir, explored_, workload_.operation, state_.version);
   if (!observation) return observation.error();
   if (observation->operations == 0)
     return Error{ErrorKind::Preflight,
@@ -402,7 +417,7 @@ Status ExploreStrategy::plan(const std::string& run_dir) {
   for (const std::string& sentence : unwatched_servers(explored_))
     state_.not_planned.push_back(sentence);
   waive_untapped(explored_, scope_, state_.waivers);
-  state_.untested = workload_.untested;
+  state_.untested = first_untested(workload_, scope_, state_.version);
   std::cerr << "\n"
             << diagram_text(state_.observation) << "\n"
             << counted(state_.cells.size(), "cell")

@@ -40,6 +40,8 @@ class LoseMessage final : public HeldMessageFault {
 
 std::optional<explore::CellDraft> lose_cell(const explore::PlanContext& context,
                                             const explore::Situation& at) {
+  if (at.site == explore::Site::Request && at.place.step->access == record::Access::Uncommitted)
+    return explore::CellDraft{{at.aim}, explore::kOnceEach};  // it breaks a transaction
   if (at.first == nullptr) return explore::CellDraft{{at.aim}, explore::quick_danger(at.place) - 1};
   // A lookup that only a recovery makes, and that fails, must not be read as "nothing was done".
   if (at.site == explore::Site::Recovery &&

@@ -16,7 +16,8 @@ namespace {
 constexpr std::uint32_t kMostNetworkFaultMs = 600'000;
 constexpr std::uint32_t kMostNetworkDelayMs = 10'000;
 constexpr std::uint32_t kCutAtEffect = 982;  // the network fails at the irreversible step
-constexpr std::uint32_t kResetForMs = 200;   // long enough to meet the first reconnection
+constexpr std::uint32_t kOutageAtEffect = 999;
+constexpr std::uint32_t kResetForMs = 200;  // long enough to meet the first reconnection
 
 // Those that `explore` uses.
 constexpr char kPartition[] = "partition";
@@ -170,9 +171,17 @@ std::optional<explore::CellDraft> cut_cell(const explore::PlanContext& /*context
   return cut_for(at, at.length_ms);
 }
 
-std::optional<explore::CellDraft> reset_cell(const explore::PlanContext& /*context*/,
+// Where operations are queued, it is an outage: each attempt fails at once, until a limit on
+// attempts is used up.
+std::optional<explore::CellDraft> reset_cell(const explore::PlanContext& context,
                                              const explore::Situation& at) {
-  return cut_for(at, std::min(kResetForMs, at.length_ms));
+  const bool is_outage = context.workload.operation.effect == explore::Effect::LaterCall;
+  if (at.site == explore::Site::Cut) {
+    if (!is_outage || at.aim.target.kind != explore::TargetKind::Tap) return std::nullopt;
+    return cut_for(at, at.length_ms);
+  }
+  if (!is_outage) return cut_for(at, std::min(kResetForMs, at.length_ms));
+  return explore::CellDraft{cut_for(at, at.length_ms).rules, kOutageAtEffect};
 }
 
 bool has_taps(const experiment::SystemPlan& system) {
@@ -192,7 +201,7 @@ void add_network_cells(experiment::Registry& registry) {
   // The call is carried out, and stays unanswered.
   add_cells(registry, {kInboundPartition, {Site::EffectRequest}, cut_cell}, at_taps);
   add_cells(registry, {kBlackHole, {Site::EffectRequest}, cut_cell}, at_taps);
-  add_cells(registry, {kConnectionReset, {Site::EffectAnswer}, reset_cell}, at_taps);
+  add_cells(registry, {kConnectionReset, {Site::EffectAnswer, Site::Cut}, reset_cell}, at_taps);
 }
 
 }  // namespace

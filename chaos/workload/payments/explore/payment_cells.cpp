@@ -161,8 +161,10 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
   out.recognises_repeats = payout_plan(*system).payment.can_duplicate();
   out.effect_words = "broadcast a payment or to make a signature";
   out.untested = unchecked_words(payout_plan(*system));
+  out.untested_without["orphan"] = "lost blocks not tested";
   out.declines_by_design = payout_plan(*system).payment.success_percent.value_or(100) < 100;
   out.watch_s = time_after_cells_s(payout_plan(*system));
+  out.has_long_holds = payout_plan(*system).chain.hold_blocks_s > kDefaultHoldBlocksS;
   out.unfinished_doubts = {"never-answered",
                            "no-order",
                            "nothing-accepted",
