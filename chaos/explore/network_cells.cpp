@@ -16,7 +16,8 @@ class NetworkPlanner {
  public:
   NetworkPlanner(const PlanContext& context, const std::vector<FaultPlace>& places,
                  std::vector<std::string>& not_planned)
-      : scope_(context.scope),
+      : context_(context),
+        scope_(context.scope),
         workload_(context.workload),
         topology_(context.topology),
         places_(places),
@@ -50,7 +51,7 @@ class NetworkPlanner {
   // A cut that the scope does not allow is not missed.
   void note(const std::string& sentence) {
     const auto cuts = [this](const ExploredKind* kind) {
-      return std::ranges::count(kind->sites, Site::Cut) > 0 && scope_.allows(kind->name);
+      return scope_.allows(kind->name) && cuts_parts(context_, *kind);
     };
     if (std::ranges::any_of(explored_kinds(workload_), cuts)) not_planned_.push_back(sentence);
   }
@@ -147,6 +148,7 @@ class NetworkPlanner {
     note("partitions of host " + host + " at a message: it has several parts");
   }
 
+  const PlanContext& context_;
   const experiment::ExploreScope& scope_;
   const WorkloadCells& workload_;
   const Topology& topology_;
@@ -163,6 +165,17 @@ std::vector<Situation> network_situations(const PlanContext& context,
                                           const std::vector<FaultPlace>& places,
                                           std::vector<std::string>& not_planned) {
   return NetworkPlanner(context, places, not_planned).all();
+}
+
+bool cuts_parts(const PlanContext& context, const ExploredKind& kind) {
+  if (std::ranges::count(kind.sites, Site::Cut) == 0) return false;
+  const std::vector<ExploredPart>& parts = context.topology.parts;
+  return std::ranges::any_of(parts, [&](const ExploredPart& part) {
+    Situation at = situation_at({}, {TargetKind::Part, part.name});
+    at.site = Site::Cut;
+    at.aim.kind = kind.name;
+    return kind.cell(context, at).has_value();
+  });
 }
 
 }  // namespace roulette::chaos::explore

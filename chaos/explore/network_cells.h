@@ -16,4 +16,7 @@ namespace roulette::chaos::explore {
                                                         const std::vector<FaultPlace>& places,
                                                         std::vector<std::string>& not_planned);
 
+// Whether the kind can cut off a part, and not only a tap.
+[[nodiscard]] bool cuts_parts(const PlanContext& context, const ExploredKind& kind);
+
 }  // namespace roulette::chaos::explore

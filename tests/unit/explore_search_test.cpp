@@ -20,6 +20,8 @@
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/explore/closing.h"
+#include "chaos/explore/kind_table.h"
+#include "chaos/explore/network_cells.h"
 #include "chaos/explore/run_costs.h"
 #include "chaos/explore/search.h"
 #include "chaos/explore/trial_file.h"
@@ -281,6 +283,15 @@ TEST_CASE("the network is cut at the payment and where it is recorded, but not i
   CHECK(all.size() + cuts.size() == plan_of(file, 2).cells.size());
   all.insert(cuts.begin(), cuts.end());
   CHECK(all == cells_with(plan_of(file, 2), {""}));
+}
+
+TEST_CASE("an outage needs no means to cut off a part, and a partition does") {
+  const MadeUpSystem system;
+  const auto scope = chaos::experiment::explore_scope(system.explored).value();
+  const Topology topology = topology_of(system.explored, scope, system.workload);
+  const PlanContext context{scope, system.workload, topology, system.state.observation};
+  CHECK(cuts_parts(context, *find_kind(system.workload, "partition")));
+  CHECK_FALSE(cuts_parts(context, *find_kind(system.workload, "connection-reset")));
 }
 
 TEST_CASE("a kind that is tried only on request is named as not covered until it is requested") {

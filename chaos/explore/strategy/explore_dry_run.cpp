@@ -7,6 +7,7 @@
 #include "chaos/experiment/section_kind.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/kind_table.h"
+#include "chaos/explore/network_cells.h"
 #include "chaos/explore/strategy/explore_copies.h"
 #include "chaos/explore/topology.h"
 #include "chaos/explore/workload_cells.h"
@@ -23,10 +24,11 @@ experiment::SystemPlan with_explored_needs(const experiment::Experiment& explore
   experiment::SystemPlan out = experiment::with_part_signals(without_faults);
   const WorkloadCells workload = workload_cells(explored);
   const Topology topology = topology_of(explored, scope, workload);
+  const Observation nothing_seen;
   for (const ExploredKind* kind : explored_kinds(workload)) {
     if (!scope.allows(kind->name)) continue;
-    const bool cuts = std::ranges::count(kind->sites, Site::Cut) > 0;
-    out.cuts_taps = out.cuts_taps || cuts;
+    const bool cuts = cuts_parts({scope, workload, topology, nothing_seen}, *kind);
+    out.cuts_taps = out.cuts_taps || std::ranges::count(kind->sites, Site::Cut) > 0;
     for (experiment::PartPlan& part : out.parts) {
       if (!topology.takes_signals(part.name)) continue;
       const bool has_own_cut = part.is_remote() && !topology.is_dependency(part.name);
