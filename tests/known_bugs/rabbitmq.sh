@@ -37,6 +37,9 @@ export RABBITMQ_PLUGINS_EXPAND_DIR=$folder/plugins
 export RABBITMQ_SERVER_ERL_ARGS='+S 1:1 +SDcpu 1:1 +SDio 2 +sbwt none +sbwtdcpu none +sbwtdio none'
 # One step of the start bypasses the stub. This answers it, so that it calls no port mapper.
 export RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="-erl_epmd_port $3" ERL_EPMD_PORT=$3
+# The queues take no checkpoints or snapshots, so a power loss meets only their logs.
+RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS+=" -rabbit quorum_min_checkpoint_interval 100000000"
+RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS+=" -rabbit quorum_snapshot_interval 100000000"
 
 # RabbitMQ syncs a quorum queue's messages, but not all files that it needs to start again. On a
 # real machine those reach the disk soon after the start, so they are synced once the port is open.
