@@ -547,7 +547,9 @@ void SystemPayments::ask_complete(std::function<void(Result<bool>)> done) {
   has_settled_ = !customers_ || customers_->has_settled(look.over || look.open.empty());
   if (!look.gave_up.empty() && has_settled_) {
     const std::string why = payer_->why_no_state(look.open.front().id);
-    system_.trouble(look.gave_up + (why.empty() ? "" : "; `status` of the first failed: " + why));
+    system_.trouble(
+        look.gave_up +
+        (why.empty() ? "" : "; the `status` request for the first gave no state: " + why));
   }
   // The first round asks about every order: one without an answer may be open at the service.
   if (!look.over && ask_open(asked_all_ ? look.open : payer_->asked())) asked_all_ = true;
