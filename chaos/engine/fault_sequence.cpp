@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "chaos/experiment/system_faults.h"
+#include "chaos/experiment/part_plan.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/client_control.h"
 #include "chaos/fault/fault_kind.h"
@@ -316,8 +316,9 @@ FaultSequence::Parts FaultSequence::restarted_by_next_cell() const {
   for (std::size_t i = next_; i == next_ || is_second_fault(i); ++i) {
     if (!rule_of(i).fault->ends_victim()) continue;
     const auto known = victims_seen_.find(aim_of(schedule_.instances[i]));
-    const std::vector<std::string> possible =
-        experiment::parts_hit_by(rule_of(i), *experiment_.system);
+    std::vector<std::string> possible;
+    for (const auto* part : experiment::possible_victim_parts(*experiment_.system, rule_of(i)))
+      possible.push_back(part->name);
     for (const std::string& part : possible) {
       if (possible.size() == 1 || known == victims_seen_.end() || known->second.contains(part))
         out.insert(part);

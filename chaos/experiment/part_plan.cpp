@@ -86,18 +86,6 @@ std::optional<CallPoint> call_anchor_of(const FaultRule& rule) {
   return trigger == nullptr ? std::nullopt : parse_call_point(trigger->after);
 }
 
-std::vector<const PartPlan*> possible_victim_parts(const SystemPlan& system,
-                                                   const FaultRule& rule) {
-  const std::optional<CallPoint> point = call_point_of(rule);
-  const bool is_caller = point && rule.target.part == kSender;
-  std::vector<const PartPlan*> out;
-  for (const std::string& name :
-       is_caller ? std::vector{point->part} : parts_hit_by(rule, system)) {
-    if (const PartPlan* part = part_named(system, name)) out.push_back(part);
-  }
-  return out;
-}
-
 bool has_disposable_data(const PartPlan& part) {
   return part.is_started_by_run() && !part.is_remote() && part.data.disposable;
 }
@@ -162,6 +150,18 @@ void allow(PartPlan& part, const FaultRule& rule) {
 }
 
 }  // namespace
+
+std::vector<const PartPlan*> possible_victim_parts(const SystemPlan& system,
+                                                   const FaultRule& rule) {
+  const std::optional<CallPoint> point = call_point_of(rule);
+  const bool is_caller = point && rule.target.part == kSender;
+  std::vector<const PartPlan*> out;
+  for (const std::string& name :
+       is_caller ? std::vector{point->part} : parts_hit_by(rule, system)) {
+    if (const PartPlan* part = part_named(system, name)) out.push_back(part);
+  }
+  return out;
+}
 
 std::optional<HostPort> split_address(std::string_view address) {
   const AddressParts parts(address);

@@ -135,6 +135,9 @@ struct CallPoint {
 };
 // Nothing for any other text, which includes every point of a tap.
 [[nodiscard]] std::optional<CallPoint> parse_call_point(std::string_view text);
+// Like parts_hit_by(), but the sender at a system call can only be the part that makes it.
+[[nodiscard]] std::vector<const PartPlan*> possible_victim_parts(const SystemPlan& system,
+                                                                 const FaultRule& rule);
 
 // Why the parts cannot have this rule's disk fault or system-call point. Call it for a rule
 // whose target exists. The pointer starts at the rule ("/trigger/point").

@@ -294,6 +294,20 @@ TEST_CASE("sequence: a restart of another part waits while the service may plan 
   CHECK(run.killed.size() == 2);
 }
 
+TEST_CASE("sequence: the sender at a system call is known, so its restart need not wait") {
+  const bool at_call = GENERATE(false, true);
+  const std::string point = at_call ? "payout.fsync(journal).after" : kSend;
+  SequenceScene run(
+      {kKillPayout, "{target: sender, trigger: {point: '" + point + "'}, " + kRestart + "}"});
+  run.succeed();
+  run.seen.unreported = {run.sent.back()};
+  run.held = true;
+  run.recover("payout");
+  run.succeed();
+  run.wait(seconds(1));
+  CHECK(run.armed.has_value() == at_call);
+}
+
 TEST_CASE("sequence: a survey does not wait for what a restart has left, unless it seems lost") {
   SequenceScene run({kKillPayout, kKillDb, kKillPayout});
   run.experiment.sequence->survey = true;
