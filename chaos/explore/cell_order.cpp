@@ -17,7 +17,6 @@
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/run_costs.h"
 #include "chaos/explore/search.h"
-#include "common/base/strings.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -65,32 +64,60 @@ bool restarts(const WorkloadCells& workload, const Cell& cell) {
   return role == KindRole::Crash || role == KindRole::Stop;
 }
 
+bool retries_late(const WorkloadCells& workload, const Cell& cell) {
+  return std::ranges::any_of(cell.rules, [&workload](const CellRule& rule) {
+    const ExploredKind* kind = find_kind(workload, rule.kind);
+    return kind != nullptr && kind->role == KindRole::LateRetry;
+  });
+}
+
 // Before a restart, a sequence waits for the operations of other kinds of cells, which may take the
-// rest of a hold. So among cells that share a hold, those that restart the same part stay together.
-// A late retry repeats operations from around every earlier fault, and therefore comes last.
-// After a survey, the order of danger is not worth a long hold for each change of the victim.
-void arrange(const WorkloadCells& workload, const Exploration& exploration, CellList& batch) {
-  const bool follows_survey = std::ranges::any_of(exploration.cells, &Cell::surveyed);
-  const auto group = [&](std::size_t i) {
+// rest of a hold. So the restarts come early, and those of the same parts stay together, in the
+// order of their first cell. A late retry repeats operations from around every earlier fault, and
+// therefore comes last, also among the restarts of a part.
+void arrange_group(const WorkloadCells& workload, const Exploration& exploration,
+                   std::span<std::size_t> group) {
+  enum class Stage : std::uint8_t { Disk, Hold, Restart, Other, LateRetry };
+  std::map<std::vector<std::string>, std::size_t> turns;  // by the parts that are restarted
+  std::map<std::size_t, std::tuple<Stage, std::size_t, bool>> places;
+  for (const std::size_t i : group) {
     const Cell& cell = exploration.cells[i];
     const KindRole role = role_of(workload, cell);
-    const bool ends_part = restarts(workload, cell);
-    const int rank = cell.changes_disk             ? 0
-                     : role == KindRole::Hold      ? 1
-                     : ends_part                   ? 2
-                     : role == KindRole::LateRetry ? 4
-                                                   : 3;
-    const std::string victims = !ends_part ? ""
-                                : follows_survey
-                                    ? joined(likely_victims(exploration.observation, cell), " ")
-                                    : cell.result.victims;
-    return std::tuple(rank, ends_part && !follows_survey && cell.victim.kind != TargetKind::Sender,
-                      victims);
+    if (cell.changes_disk || restarts(workload, cell)) {
+      const auto turn =
+          turns.try_emplace(likely_victims(exploration.observation, cell), turns.size()).first;
+      places[i] = {cell.changes_disk ? Stage::Disk : Stage::Restart, turn->second,
+                   retries_late(workload, cell)};
+    } else {
+      std::get<Stage>(places[i]) = role == KindRole::Hold        ? Stage::Hold
+                                   : role == KindRole::LateRetry ? Stage::LateRetry
+                                                                 : Stage::Other;
+    }
+  }
+  std::ranges::stable_sort(group, {}, [&places](std::size_t i) { return places.at(i); });
+}
+
+// Each group costs a wait for each part that it restarts. The first run keeps to the order of
+// danger all the same. A later one has few groups: the cells that are expected to fit, and the
+// rest.
+void arrange(const WorkloadCells& workload, const Exploration& exploration, double expected_s,
+             CellList& batch) {
+  const auto is_held = [](const Cell& cell) {
+    return cell.result.status == record::CellStatus::Exercised;
   };
-  const std::size_t together = follows_survey ? kCellsTogetherAfterSurvey : kCellsInHold;
-  for (std::size_t from = 0; from < batch.size(); from += together) {
-    const std::size_t count = std::min(together, batch.size() - from);
-    std::ranges::stable_sort(std::span(batch).subspan(from, count), {}, group);
+  const bool follows_survey = std::ranges::any_of(exploration.cells, &Cell::surveyed);
+  const bool saves_waits =
+      workload.hold && (follows_survey || std::ranges::any_of(exploration.cells, is_held));
+  const std::size_t fewest = follows_survey ? kCellsTogetherAfterSurvey : kCellsInHold;
+  const RunCosts costs(exploration, workload);
+  for (std::span<std::size_t> rest = batch; !rest.empty();) {
+    std::size_t count = 0;
+    for (double cost_s = 0; count < rest.size(); ++count) {
+      cost_s += costs.cell_s(exploration.cells[rest[count]]);
+      if (count >= fewest && (!saves_waits || cost_s > expected_s)) break;
+    }
+    arrange_group(workload, exploration, rest.first(count));
+    rest = rest.subspan(count);
   }
 }
 
@@ -107,15 +134,11 @@ void arrange_survey(const WorkloadCells& workload, const std::vector<Cell>& cell
     Restart,
     LateRetry
   };
-  const auto retries_late = [&workload](const CellRule& rule) {
-    const ExploredKind* kind = find_kind(workload, rule.kind);
-    return kind != nullptr && kind->role == KindRole::LateRetry;
-  };
   const auto place = [&](std::size_t i) -> std::pair<Stage, std::uint32_t> {
     const Cell& cell = cells[i];
     if (cell.changes_disk) return {Stage::Disk, 0};
     if (is_slow(cell)) return {Stage::Slow, 0};
-    if (std::ranges::any_of(cell.rules, retries_late)) return {Stage::LateRetry, 0};
+    if (retries_late(workload, cell)) return {Stage::LateRetry, 0};
     if (!restarts(workload, cell))
       return {cell.danger >= kLikelyAtMessage ? Stage::Message : Stage::OtherMessage, 0};
     if (cell.danger >= kOnceEach) return {Stage::LikelyRestart, cell.danger};
@@ -132,10 +155,18 @@ std::string likeness_of(const WorkloadCells& workload, const Cell& cell) {
   return point ? out + " " + point->tap : out;
 }
 
+// It has missed its last fault, and a cell that may excuse it has not been tried yet.
+bool awaits_substitute(const Exploration& exploration, const Cell& cell) {
+  return cell.result.status == record::CellStatus::Unreachable &&
+         std::ranges::any_of(exploration.cells, [&cell](const Cell& other) {
+           return other.result.status == record::CellStatus::NotRun && end_alike(cell, other);
+         });
+}
+
 class CellQueue {
  public:
   // A run that fails holds none of its cells, so those that repeat a known cause wait until no
-  // other is left.
+  // other is left. So do those that may become unnecessary.
   CellQueue(const WorkloadCells& workload, const Exploration& exploration,
             const BatchLimits& limits) {
     const RunCosts costs(exploration, workload);
@@ -149,7 +180,9 @@ class CellQueue {
         ++like_it;
         continue;
       }
-      (repeats_known_cause(workload, exploration, cell) ? postponed : waiting_)
+      const bool waits =
+          repeats_known_cause(workload, exploration, cell) || awaits_substitute(exploration, cell);
+      (waits ? postponed : waiting_)
           .push_back({i, &cell, costs.cell_s(cell), limits.set_back.contains(i), tie, &like_it});
     }
     if (waiting_.empty()) waiting_ = std::move(postponed);
@@ -213,7 +246,7 @@ CellList next_batch(const WorkloadCells& workload, const Exploration& exploratio
   }
   if (queue.batch().empty()) queue.take([](const Cell&) { return true; }, limits.load_s);
   CellList out = queue.batch();
-  arrange(workload, exploration, out);
+  arrange(workload, exploration, limits.load_s / kSpareCells, out);
   return out;
 }
 

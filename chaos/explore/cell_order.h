@@ -11,6 +11,10 @@
 
 namespace roulette::chaos::explore {
 
+// Costs are estimates, so a run gets so many times the cells that should fit. Its `duration_s` ends
+// it.
+inline constexpr double kSpareCells = 2;
+
 struct BatchLimits {
   double load_s = 0;  // about how long the cells may take; the first is taken in any case
   std::size_t most_cells = 0;

@@ -362,7 +362,12 @@ void summarise(const WorkloadCells& workload, const judge::Verdict& verdict, Run
     if (out.stopped_by_rule || !out.has_lasting_doubt) out.summary = stop->why;
   }
   if (verdict.findings.fail.empty()) return;
-  const judge::Finding& first = verdict.findings.fail.front();
+  // Damage from an earlier run must not hide what this one has done.
+  const std::vector<judge::Finding>& violations = verdict.findings.fail;
+  const auto own = std::ranges::find_if(
+      violations, [&](const judge::Finding& one) { return !is_about_earlier_run(workload, one); });
+  out.only_harms_earlier = own == violations.end();
+  const judge::Finding& first = own == violations.end() ? violations.front() : *own;
   out.finding.invariant = first.invariant;
   out.finding.code = first.code;
   out.is_about_fault = first.arguments.contains("fault");
@@ -400,11 +405,25 @@ bool was_observed(const Observation& observation, judge::MissingWrite write) {
 
 }  // namespace
 
+bool is_about_earlier_run(const WorkloadCells& workload, const judge::Finding& finding) {
+  return finding.arguments.contains(workload.earlier_operation_argument);
+}
+
 Result<RunOutcome> read_outcome(const WorkloadCells& workload, const std::string& run_dir,
                                 const judge::Verdict& verdict,
                                 const std::vector<const Cell*>& cells) {
+  const judge::Reasons& reasons = verdict.findings;
+  const auto* against = reasons.fail.empty() ? &reasons.inconclusive : &reasons.fail;
+  Result<RunOutcome> out = read_cells(
+      workload, run_dir, verdict.verdict == judge::VerdictKind::Pass ? nullptr : against, cells);
+  if (out) summarise(workload, verdict, *out);
+  return out;
+}
+
+Result<RunOutcome> read_cells(const WorkloadCells& workload, const std::string& run_dir,
+                              const std::vector<judge::Finding>* findings,
+                              const std::vector<const Cell*>& cells) {
   RunOutcome out;
-  summarise(workload, verdict, out);
   out.cells.resize(cells.size());
   std::vector<std::size_t> owners;  // of each rule
   for (std::size_t i = 0; i < cells.size(); ++i) {
@@ -425,10 +444,7 @@ Result<RunOutcome> read_outcome(const WorkloadCells& workload, const std::string
       end_us = std::max(end_us, time_in(line, "t_us").value_or(0));
     });
   account.finish(end_us);
-  const judge::Reasons& reasons = verdict.findings;
-  if (read && verdict.verdict != judge::VerdictKind::Pass)
-    read = Blame(workload, run_dir, out, windows)
-               .weigh(reasons.fail.empty() ? reasons.inconclusive : reasons.fail);
+  if (read && findings != nullptr) read = Blame(workload, run_dir, out, windows).weigh(*findings);
   if (!read) return read.error();
   return out;
 }

@@ -35,6 +35,8 @@ struct RunOutcome {
   ExplorationFinding finding;                 // of a failure: its invariant, code, text and remedy
   std::vector<CellOutcome> cells;             // in the run's order
   std::vector<std::size_t> suspects;          // positions in `cells`, the likeliest first
+  CellList earlier_suspects;                  // of the exploration: see earlier_causes.h
+  bool only_harms_earlier = false;  // every violation is about an operation of an earlier run
   bool harm_without_fault = false;  // an operation went wrong that no fault was injected into
   bool held_its_message = false;    // the first suspect held a message of a harmed operation
   bool is_about_fault = false;      // `finding` names one of this run's faults
@@ -50,6 +52,15 @@ struct RunOutcome {
                                               const std::string& run_dir,
                                               const judge::Verdict& verdict,
                                               const std::vector<const Cell*>& cells);
+
+// The part of it that needs no verdict. The suspects are those for `findings`, unless that is null.
+[[nodiscard]] Result<RunOutcome> read_cells(const WorkloadCells& workload,
+                                            const std::string& run_dir,
+                                            const std::vector<judge::Finding>* findings,
+                                            const std::vector<const Cell*>& cells);
+
+[[nodiscard]] bool is_about_earlier_run(const WorkloadCells& workload,
+                                        const judge::Finding& finding);
 
 // Removes a remedy that tells the service to make a write that it was observed to make.
 void check_remedy(const Observation& observation, RunOutcome& outcome);

@@ -150,6 +150,10 @@ void Search::take_pass(const Trial& trial, const RunOutcome& outcome) {
       ++cell.attempts;
     }
   }
+  for (Cell& cell : exploration_.cells) {
+    const bool had_first_fault = !cell.result.victim_names.empty();
+    if (had_first_fault && is_excused(exploration_, cell)) cell.attempts = kMostAttempts;
+  }
 }
 
 // It decides no cell and uses no attempt. There are only a few, so the search still ends.
@@ -166,6 +170,8 @@ void Search::take_survey(const Trial& trial, const RunOutcome& outcome) {
 void Search::take_doubt(const Trial& trial, const RunOutcome& outcome) {
   bool explained = false;
   const auto set_aside = [&](std::size_t i, CellStatus status, const std::string& reason) {
+    // A repetition on another copy may have had the cell too.
+    if (exploration_.cells[trial.cells[i]].result.status == CellStatus::Failed) return;
     decide(trial.cells[i], status, reason.empty() ? outcome.summary : reason, outcome,
            outcome.cells[i]);
     ++exploration_.cells[trial.cells[i]].attempts;

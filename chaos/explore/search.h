@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <set>
 #include <span>
@@ -52,7 +53,9 @@ class Search {
     std::string first_run;                 // of its finding
     std::deque<CellList> candidates = {};  // to try next; without any, the rate is measured
     std::vector<CellList> tried = {};
-    CellList suspects = {};  // the cells that are marked for it
+    CellList suspects = {};                    // the cells that are marked for it
+    std::map<std::size_t, Cell> decided = {};  // the earlier state of suspects that had a result
+    bool tries_earlier_cells = false;          // see earlier_causes.h
   };
 
   void rule_out_pass(std::size_t run, const std::string& why);
@@ -73,6 +76,7 @@ class Search {
   [[nodiscard]] std::optional<std::size_t> hold_of_at_least(std::uint32_t for_ms);
   void drop_unused_hold();
   void take_repetition(const Trial& trial, const RunOutcome& outcome);
+  void clear_suspects(Investigation& investigation);
   void take_smaller_cause(const Trial& trial, const RunOutcome& outcome);
   [[nodiscard]] std::deque<CellList> smaller_causes(const CellList& failing,
                                                     const RunOutcome& outcome) const;

@@ -1,15 +1,17 @@
 // The half of Search that repeats, shrinks and groups findings. See search.h.
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "chaos/explore/causes.h"
+#include "chaos/explore/closing.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/search.h"
 
 namespace roulette::chaos::explore {
 namespace {
 
-constexpr std::size_t kSingleSuspects = 3;
+constexpr std::size_t kSingleSuspects = 3, kEarlierSuspects = 2;
 constexpr std::size_t kSuspectsOfSurvey = 8;  // all of its cells would take too long with holds
 constexpr std::size_t kMostRunsForFinding = 48;
 
@@ -65,9 +67,36 @@ std::deque<CellList> likely_lists(const Trial& trial, const std::vector<std::siz
   return out;
 }
 
+// The restarts do within one run what the start of the failed run did. The likeliest suspect comes
+// first, and the others after the best of that run's own cells. Cells that have failed before would
+// only show their own finding again. Returns whether it has added a list.
+bool add_earlier_suspects(const WorkloadCells& workload, const Exploration& exploration,
+                          const CellList& suspects, std::deque<CellList>& lists) {
+  const auto has_failed = [&exploration](std::size_t i) {
+    return exploration.cells[i].result.status == record::CellStatus::Failed;
+  };
+  if (suspects.empty() || std::ranges::any_of(suspects, has_failed)) return false;
+  std::vector<std::string> parts;
+  for (const Cell& cell : exploration.cells) {
+    if (cell.victim.kind == TargetKind::Part && !cell.rules.empty() && !cell.rules[0].trigger)
+      record::note_once(parts, cell.victim.name);
+  }
+  CellList restarts = closing_cells(workload, exploration, parts);
+  std::erase_if(restarts, has_failed);
+  for (std::size_t rank = 0; rank < std::min(suspects.size(), kEarlierSuspects); ++rank) {
+    CellList list{suspects[rank]};
+    std::ranges::remove_copy(restarts, std::back_inserter(list), suspects[rank]);
+    const auto place = static_cast<std::ptrdiff_t>(std::min(2 * rank, lists.size()));
+    lists.insert(lists.begin() + place, std::move(list));
+  }
+  return true;
+}
+
 // A failed run can leave damage that fails the next one, whatever its cells are. That violates no
-// invariant of the next run's own operations. A smaller cause must show the same violation.
-bool repeats(const ExplorationFinding& finding, const RunOutcome& outcome) {
+// invariant of the next run's own operations. Harm to earlier operations alone therefore counts
+// only in the second of two runs with the same cells. A smaller cause must show the same violation.
+bool repeats(const ExplorationFinding& finding, const RunOutcome& outcome, bool is_second_run) {
+  if (outcome.only_harms_earlier && !is_second_run) return false;
   return outcome.verdict == judge::VerdictKind::Fail &&
          (outcome.finding.code == finding.code ||
           (finding.repeated_run.empty() &&
@@ -126,13 +155,18 @@ Search::Investigation Search::suspect(const Trial& trial, const RunOutcome& outc
                   [&](std::size_t i) { return is_hold(exploration_.cells[trial.cells[i]]); });
   ExplorationFinding& finding = exploration_.findings.back();
   Investigation out{finding.first_run, likely_lists(trial, ranked, outcome.held_its_message)};
+  out.tries_earlier_cells =
+      add_earlier_suspects(workload_, exploration_, outcome.earlier_suspects, out.candidates);
   finding.cells.clear();
   if (!ranked.empty()) {
     const std::size_t cell = trial.cells[ranked.front()];
     out.suspects = {cell};
+    if (!is_open(exploration_.cells[cell])) out.decided.emplace(cell, exploration_.cells[cell]);
     finding.cells = {exploration_.cells[cell].result.id};
     decide(cell, record::CellStatus::Suspected, outcome.finding.text, outcome,
            outcome.cells[ranked.front()]);
+  } else if (out.tries_earlier_cells && !trial.cells.empty()) {
+    ++exploration_.cells[trial.cells.front()].attempts;  // as in clear_suspects()
   }
   CellList injected = injected_cells(trial, outcome);
   if (trial.purpose == Purpose::Survey) {
@@ -186,31 +220,49 @@ void Search::take_repetition(const Trial& trial, const RunOutcome& outcome) {
   Investigation& current = investigations_.front();
   const bool was_repeated = !finding_of(current).repeated_run.empty();
   const bool only_measures = current.candidates.empty();
+  const bool is_second_run = !current.tried.empty() && current.tried.back() == trial.cells;
   current.tried.push_back(trial.cells);
   if (outcome.verdict == judge::VerdictKind::Pass) take_pass(trial, outcome);
   if (!only_measures) current.candidates.pop_front();
-  if (!only_measures && repeats(finding_of(current), outcome))
-    take_smaller_cause(trial, outcome);
-  else if (!only_measures && !was_repeated && outcome.verdict == judge::VerdictKind::Fail &&
-           std::ranges::count(current.tried, trial.cells) == 1)
-    current.candidates.push_front(trial.cells);  // that damage may be over now
+  const bool has_repeated = !only_measures && repeats(finding_of(current), outcome, is_second_run);
+  if (has_repeated) take_smaller_cause(trial, outcome);
   const bool is_repeated = !finding_of(current).repeated_run.empty();
   std::erase_if(current.candidates, [&](const CellList& one) {
     return is_repeated && std::ranges::count(current.tried, one) > 0;
   });
+  // It may have failed for damage that is over now.
+  if (!only_measures && !has_repeated && outcome.verdict == judge::VerdictKind::Fail &&
+      (!was_repeated || outcome.only_harms_earlier) &&
+      std::ranges::count(current.tried, trial.cells) == 1)
+    current.candidates.push_front(trial.cells);
   if (current.tried.size() >= kMostRunsForFinding) current.candidates.clear();
-  // The first suspect may have been another cell than the one that has now failed.
-  const bool has_joined = is_repeated && !was_repeated && join_known_cause(current);
+  // The first suspect may have been another cell than the one that has now failed. Restarts that
+  // were only added must not join a cause.
+  const bool has_joined =
+      is_repeated && !was_repeated && !current.tries_earlier_cells && join_known_cause(current);
   if (!has_joined && (!current.candidates.empty() || lacks_rate(finding_of(current)))) return;
   investigations_.pop_front();
   drop_unused_hold();
 }
 
-// Earlier suspects have not been shown to do harm, and are tried again in their turn.
+// The suspects so far have not been shown to do harm, and are tried again in their turn. Where the
+// blame goes to cells that were decided already, that costs an attempt, or the search might not
+// end.
+void Search::clear_suspects(Investigation& investigation) {
+  for (const std::size_t i : investigation.suspects) {
+    if (const auto before = investigation.decided.extract(i)) {
+      exploration_.cells[i] = before.mapped();
+      continue;
+    }
+    decide(i, record::CellStatus::NotRun, "", {}, {});
+    if (investigation.tries_earlier_cells && finding_of(investigation).repeated_run.empty())
+      ++exploration_.cells[i].attempts;
+  }
+}
+
 void Search::take_smaller_cause(const Trial& trial, const RunOutcome& outcome) {
   Investigation& current = investigations_.front();
-  for (const std::size_t cell : current.suspects)
-    decide(cell, record::CellStatus::NotRun, "", {}, {});
+  clear_suspects(current);
   current.suspects = injected_cells(trial, outcome);
   ExplorationFinding& finding = finding_of(current);
   const ExplorationFinding before = std::exchange(finding, outcome.finding);
@@ -221,6 +273,8 @@ void Search::take_smaller_cause(const Trial& trial, const RunOutcome& outcome) {
   finding.also_cells = before.also_cells;
   for (std::size_t i = 0; i < trial.cells.size(); ++i) {
     if (!is_injected(outcome.cells[i])) continue;
+    if (const Cell& cell = exploration_.cells[trial.cells[i]]; !is_open(cell))
+      current.decided.emplace(trial.cells[i], cell);
     decide(trial.cells[i], record::CellStatus::Failed, finding.text, outcome, outcome.cells[i]);
     finding.cells.push_back(exploration_.cells[trial.cells[i]].result.id);
   }

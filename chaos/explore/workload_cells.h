@@ -91,6 +91,8 @@ struct WorkloadCells {
   // The arguments by which its findings name an operation and an effect of it. The records of taps
   // name the effect by the same key.
   std::string operation_argument, effect_argument;
+  // That by which they name an operation of the earlier run in their argument `run`. May be empty.
+  std::string earlier_operation_argument;
   std::vector<std::string> harmless_doubts;    // codes of its findings: see doubts.h
   std::vector<std::string> unfinished_doubts;  // those that are harmless in a stopped run only
   std::vector<std::string> summary_doubts;     // those that are as harmless as their causes

@@ -7,6 +7,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/explore/earlier_causes.h"
 #include "chaos/explore/search.h"
 #include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
@@ -124,6 +125,32 @@ TEST_CASE("a cell of two faults is proven only if both are") {
     CHECK(injection(change, proven) == expected);
     CHECK(injection(proven, change) == expected);
   }
+}
+
+TEST_CASE("a payment for an earlier run's order is blamed on the fault that acted on it there") {
+  std::vector<json> faults{kill_by(0), kill_by(1), kill_by(2)};
+  faults[1]["proof"]["txid"] = "aa";
+  RecordedRun run(faults);
+  const std::filesystem::path folder = run.folder.path() / "exploration";
+  std::filesystem::create_directories(folder / "runs");
+  std::filesystem::create_directory_symlink(run.folder.path(), folder / "runs/first");
+  Exploration state;
+  for (const char* id : {"unused", "a", "b", "c"}) {
+    state.cells.push_back(run.cell);
+    state.cells.back().result.id = id;
+  }
+  state.runs.emplace_back().folder = "runs/first";
+  state.runs.back().cells = {"a", "b", "c"};
+  WorkloadCells workload;
+  workload.operation_argument = "order";
+  workload.effect_argument = "txid";
+  workload.earlier_operation_argument = "earlier_order";
+  std::vector<chaos::judge::Finding>& violations = run.verdict.findings.fail;
+  violations.push_back(
+      {"earlier-order-paid", {{"earlier_order", "o"}, {"run", "first"}, {"txid", "aa"}}});
+  CHECK(earlier_causes(workload, state, folder, run.verdict).value() == CellList{2, 3, 1});
+  violations.push_back({"paid-twice", {{"order", "p"}}});
+  CHECK(earlier_causes(workload, state, folder, run.verdict).value().empty());
 }
 
 TEST_CASE("an explored run whose records are missing has no outcome") {

@@ -19,6 +19,7 @@
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/experiment/yaml_tree.h"
+#include "chaos/explore/causes.h"
 #include "chaos/explore/closing.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/network_cells.h"
@@ -466,6 +467,104 @@ TEST_CASE("a run that fails for the damage of an earlier one does not take the b
   CHECK(system.with(CellStatus::Failed) == causes);
 }
 
+TEST_CASE("damage that the next run's start reveals is blamed on its cause and a restart") {
+  const std::string cause = "node.pay.request.before/lose", restart = "(any time)/SIGKILL/bitcoin";
+  const std::string other_restart = "(any time)/SIGTERM/api";
+  MadeUpSystem system;
+  const Trial first{Purpose::Cells, cells_named(system.state, {cause, other_restart})};
+  system.search.record(first, system.run(first));
+  // Whether a restart within a run reveals it too, or the kill alone harms earlier orders.
+  enum class Harm : std::uint8_t { AtRestart, AtStartOnly, ByKill };
+  const Harm harm = GENERATE(Harm::AtRestart, Harm::AtStartOnly, Harm::ByKill);
+  if (harm == Harm::AtRestart) system.verdict = when_all({cause, restart}, VerdictKind::Fail);
+  bool is_damaged = harm != Harm::ByKill;
+  Trial trial{Purpose::Cells, cells_named(system.state, {kKill})};
+  do {
+    RunOutcome outcome = system.run(trial);
+    const std::vector<std::string>& ids = system.state.runs.back().cells;
+    const bool was_damaged =
+        std::exchange(is_damaged, harm != Harm::ByKill && outcome.verdict == VerdictKind::Pass &&
+                                      !is_damaged && lists(ids, cause));
+    if (outcome.verdict == VerdictKind::Fail) {
+      outcome.finding.invariant = "no-duplicate-payment";
+    } else if (was_damaged || (harm == Harm::ByKill && lists(ids, kKill))) {
+      outcome.verdict = VerdictKind::Fail;
+      system.state.runs.back().verdict = "fail";
+      outcome.finding.code = "earlier-order-paid";
+      outcome.only_harms_earlier = true;
+      outcome.earlier_suspects = {first.cells.front()};
+    }
+    system.search.record(trial, outcome);
+    trial = system.search.next(60).value();
+  } while (system.search.investigates());
+  REQUIRE(system.state.findings.size() == 1);
+  CHECK(system.with(CellStatus::Failed) == (harm == Harm::AtRestart ? Ids{cause, restart}
+                                            : harm == Harm::ByKill  ? Ids{kKill}
+                                                                    : Ids{}));
+  CHECK(system.with(CellStatus::Exercised).contains(other_restart));
+}
+
+TEST_CASE("harm to earlier orders is shrunk to its cause, and the search ends if it stays") {
+  const bool stays = GENERATE(false, true);
+  const Ids causes{kKill, "node.pay.request.before/lose"};
+  MadeUpSystem system;
+  const Trial first{Purpose::Cells, cells_named(system.state, {kLostCommit})};
+  system.search.record(first, system.run(first));
+  system.verdict = when_all(stays ? Ids{} : causes, VerdictKind::Fail);
+  while (const std::optional<Trial> trial = system.search.next(60)) {
+    REQUIRE(system.state.runs.size() < 10'000);
+    if (!stays && !system.state.findings.empty() && !system.search.investigates()) break;
+    RunOutcome outcome = system.run(*trial);
+    outcome.finding.code = "earlier-order-paid";
+    outcome.only_harms_earlier = outcome.verdict == VerdictKind::Fail;
+    if (outcome.only_harms_earlier) outcome.earlier_suspects = first.cells;
+    system.search.record(*trial, outcome);
+  }
+  CHECK(verdict_of(system.state) == VerdictKind::Fail);
+  if (!stays) CHECK(system.with(CellStatus::Failed) == causes);
+}
+
+TEST_CASE("what the repetitions of a finding leave behind does not repeat that finding anew") {
+  MadeUpSystem system;
+  system.verdict = when_all({kKill}, VerdictKind::Fail);
+  system.explore();
+  const Trial trial = system.search.next(60).value();
+  RunOutcome outcome = system.run(trial);
+  outcome.verdict = VerdictKind::Fail;
+  outcome.finding.code = "earlier-order-paid";
+  outcome.only_harms_earlier = true;
+  outcome.earlier_suspects = cells_named(system.state, {kKill});
+  system.search.record(trial, outcome);
+  REQUIRE(system.search.investigates());
+  while (system.search.investigates()) {
+    const Trial next = system.search.next(60).value();
+    CHECK(std::ranges::count(next.cells, outcome.earlier_suspects.front()) == 0);
+    system.search.record(next, system.run(next));
+  }
+}
+
+TEST_CASE("after the first run, the restarts of one part follow each other") {
+  MadeUpSystem system("    explore: {skip: [power-loss]}\n");
+  const auto changes_of_victim = [&] {
+    std::vector<std::vector<std::string>> victims;  // nothing for a cell that restarts none
+    const Trial trial = system.search.next(1e6).value();
+    for (const std::size_t i : trial.cells) {
+      const Cell& cell = system.state.cells[i];
+      const KindRole role = role_of(system.workload, cell);
+      victims.push_back(role == KindRole::Crash || role == KindRole::Stop
+                            ? likely_victims(system.state.observation, cell)
+                            : std::vector<std::string>{});
+    }
+    victims.erase(std::ranges::unique(victims).begin(), victims.end());
+    std::erase(victims, std::vector<std::string>{});
+    return victims.size();
+  };
+  CHECK(changes_of_victim() > 3);
+  const Trial first{Purpose::Cells, cells_named(system.state, {kLostCommit})};
+  system.search.record(first, system.run(first));
+  CHECK(changes_of_victim() == 3);
+}
+
 TEST_CASE("a finding that no single cell repeats is tried with a hold as long as that of its run") {
   MadeUpSystem system;
   const Trial trial = system.search.next(60).value();
@@ -515,6 +614,34 @@ TEST_CASE("a cell that is never reached, or makes its runs inconclusive, prevent
   CHECK(system.with(CellStatus::Unproven) == Ids{kKillDatabase});
   CHECK(system.with(CellStatus::Exercised).size() == system.state.cells.size() - 2);
   CHECK(verdict_of(system.state) == VerdictKind::Inconclusive);
+}
+
+TEST_CASE("a cell that missed a provoked call is not tried again once another has reached it") {
+  MadeUpSystem system;
+  Step bump = system.state.observation.steps.at(3);
+  bump.point = "node.bump.answer.before";
+  const auto scope = chaos::experiment::explore_scope(system.explored).value();
+  const auto add_cell_after = [&](const std::string& first) {
+    const Cell cell =
+        draft_provoked_faults(system.explored, scope, system.workload, system.state.observation,
+                              system.state.cells.at(cells_named(system.state, {first}).at(0)), bump)
+            .at(0);
+    system.search.add({{cell}, {}});
+    return cell.result.id;
+  };
+  const std::string missing = add_cell_after(kKill);
+  system.unreachable = {missing};
+  const Trial first{Purpose::Cells, cells_named(system.state, {missing})};
+  RunOutcome outcome = system.run(first);
+  const bool had_first_fault = GENERATE(false, true);
+  if (had_first_fault) outcome.cells[0].victim_names = {"api"};
+  system.search.record(first, outcome);
+  add_cell_after("node.pay.request.before/lose");
+  system.explore();
+  CHECK(std::ranges::count_if(system.state.runs, [&](const RunEntry& run) {
+          return lists(run.cells, missing);
+        }) == (had_first_fault ? 1 : 3));
+  CHECK(verdict_of(system.state) == VerdictKind::Pass);
 }
 
 TEST_CASE("a run costs one attempt of a cell that both missed its point and left a doubt") {

@@ -15,20 +15,6 @@ namespace roulette::chaos::explore {
 
 namespace {
 
-bool is_excused(const Exploration& exploration, const Cell& cell) {
-  const auto has_held = [&cell](const Cell& other) {
-    return other.result.status == record::CellStatus::Exercised && end_alike(cell, other);
-  };
-  if (exploration.version < kFoldedVersion ||
-      cell.result.status != record::CellStatus::Unreachable ||
-      std::ranges::none_of(exploration.cells, has_held))
-    return false;
-  const Observation& seen = exploration.observation;
-  const CellTrigger& trigger = *cell.rules.back().trigger;
-  const std::string& provoked = trigger.after.empty() ? trigger.point : trigger.after;
-  return !has_point(seen.steps, provoked) && !has_point(seen.background, provoked);
-}
-
 bool is_closed(const Exploration& exploration) {
   const std::vector<RunEntry>& runs = exploration.runs;
   if (exploration.version < kMeasuredVersion) return true;
@@ -47,6 +33,20 @@ bool end_alike(const Cell& one, const Cell& other) {
   const CellRule& its = other.rules.back();
   return last.during_recovery && its.during_recovery && last.trigger && last.kind == its.kind &&
          last.trigger == its.trigger;
+}
+
+bool is_excused(const Exploration& exploration, const Cell& cell) {
+  const auto has_held = [&cell](const Cell& other) {
+    return other.result.status == record::CellStatus::Exercised && end_alike(cell, other);
+  };
+  if (exploration.version < kFoldedVersion ||
+      cell.result.status != record::CellStatus::Unreachable ||
+      std::ranges::none_of(exploration.cells, has_held))
+    return false;
+  const Observation& seen = exploration.observation;
+  const CellTrigger& trigger = *cell.rules.back().trigger;
+  const std::string& provoked = trigger.after.empty() ? trigger.point : trigger.after;
+  return !has_point(seen.steps, provoked) && !has_point(seen.background, provoked);
 }
 
 bool is_last_of_copy(const Exploration& exploration, std::size_t run) {

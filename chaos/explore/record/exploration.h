@@ -145,6 +145,8 @@ struct Exploration {
 
 // Whether both end with the same second fault at the same pass.
 [[nodiscard]] bool end_alike(const Cell& one, const Cell& other);
+// It has missed a call that only a fault causes, and another cell that ends alike has held.
+[[nodiscard]] bool is_excused(const Exploration& exploration, const Cell& cell);
 
 // Whether no later run was made on its copy of the system.
 [[nodiscard]] bool is_last_of_copy(const Exploration& exploration, std::size_t run);

@@ -145,9 +145,12 @@ const ExplorationFinding* finding_to_repeat(const Exploration& exploration) {
   const auto is_repeat = [](const RunEntry& run) {
     return run.purpose == Purpose::Repeat && (run.verdict == "pass" || run.verdict == "fail");
   };
-  if (first == exploration.runs.end() || std::any_of(first, exploration.runs.end(), is_repeat))
-    return nullptr;
-  return &newest;
+  if (first == exploration.runs.end() || !newest.repeated_run.empty()) return nullptr;
+  const auto repeat = std::find_if(first, exploration.runs.end(), is_repeat);
+  if (repeat == exploration.runs.end()) return &newest;
+  // A failure that did not count needs a second run: see repeats() in search_findings.cpp.
+  const bool is_only = std::count_if(first, exploration.runs.end(), is_repeat) == 1;
+  return is_only && repeat->verdict == "fail" ? &newest : nullptr;
 }
 
 bool can_be_continued(const Exploration& exploration, ExploreOptions options) {

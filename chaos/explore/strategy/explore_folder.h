@@ -35,7 +35,8 @@ struct ExploreFolder {
 // By a later call with these options, but without --fresh and --observe.
 [[nodiscard]] bool can_be_continued(const Exploration& exploration, ExploreOptions options);
 [[nodiscard]] bool has_reproduction(const Exploration& exploration);
-// The newest finding, if no run has tried to repeat it yet. Null otherwise.
+// The newest finding, if no run has tried to repeat it yet, or one has and needs a second. Null
+// otherwise.
 [[nodiscard]] const ExplorationFinding* finding_to_repeat(const Exploration& exploration);
 
 }  // namespace roulette::chaos::explore

@@ -15,8 +15,10 @@
 #include "chaos/engine/strategy/copy_runner.h"
 #include "chaos/engine/strategy/planned.h"
 #include "chaos/engine/strategy/strategy.h"
+#include "chaos/explore/cell_order.h"
 #include "chaos/explore/cell_source.h"
 #include "chaos/explore/closing.h"
+#include "chaos/explore/earlier_causes.h"
 #include "chaos/explore/follow_ups.h"
 #include "chaos/explore/observe/diagram.h"
 #include "chaos/explore/programs.h"
@@ -43,8 +45,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Costs are estimates, so a run gets more cells than should fit. Its `duration_s` ends it.
-constexpr double kSpareCells = 2;
 constexpr double kSpareInSurvey = 1.5;   // of its time, for cells that take longer
 constexpr double kAmpleApprovalS = 220;  // beyond a run's overhead
 // In a row. Before there is a plan, an error is rarely one that passes.
@@ -305,6 +305,12 @@ Result<RunOutcome> ExploreStrategy::outcome_of(const std::string& run_dir,
   if (!outcome) return outcome;
   outcome->folder = "runs" / fs::path(run_dir).filename();
   check_remedy(state_.observation, *outcome);
+  Result<CellList> earlier = earlier_causes(workload_, state_, folder_.path, verdict);
+  if (earlier)
+    outcome->earlier_suspects = std::move(earlier).value();
+  else  // the finding stands without them
+    std::cerr << "warning: the cause was not sought in the earlier run: " << earlier.error().message
+              << std::endl;
   return outcome;
 }
 

@@ -185,6 +185,7 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
   out.hold = block_hold();
   out.operation_argument = "order";
   out.effect_argument = "txid";
+  out.earlier_operation_argument = "earlier_order";
   out.harmless_doubts = {
       "floor-paid",      "hold-missing",      "mined-during-hold",      "too-few-signatures",
       "watch-too-short", "perhaps-paid-late", "no-order-outside-faults"};
