@@ -195,8 +195,10 @@ void Search::take_doubt(const Trial& trial, const RunOutcome& outcome) {
   // A suspect whose later fault missed has lost this run's attempt already. It still becomes
   // unproven, because a mere miss can be excused.
   const std::size_t suspect = outcome.suspects.front();
-  if (outcome.cells.at(suspect).injection == InjectionStatus::NotReached)
-    --exploration_.cells[trial.cells[suspect]].attempts;
+  Cell& cell = exploration_.cells[trial.cells[suspect]];
+  if (outcome.cells.at(suspect).injection == InjectionStatus::NotReached &&
+      cell.result.status != CellStatus::Failed)
+    --cell.attempts;
   set_aside(suspect, CellStatus::Unproven, "");
   if (trial.cells.size() > 1) most_cells_ = std::max<std::size_t>(2, trial.cells.size() / 2);
 }

@@ -161,7 +161,10 @@ Search::Investigation Search::suspect(const Trial& trial, const RunOutcome& outc
   if (!ranked.empty()) {
     const std::size_t cell = trial.cells[ranked.front()];
     out.suspects = {cell};
-    if (!is_open(exploration_.cells[cell])) out.decided.emplace(cell, exploration_.cells[cell]);
+    // After resume(), it has been marked for this run already.
+    if (const Cell& was = exploration_.cells[cell];
+        !is_open(was) && was.result.run_folder != outcome.folder)
+      out.decided.emplace(cell, was);
     finding.cells = {exploration_.cells[cell].result.id};
     decide(cell, record::CellStatus::Suspected, outcome.finding.text, outcome,
            outcome.cells[ranked.front()]);

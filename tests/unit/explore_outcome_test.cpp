@@ -338,6 +338,23 @@ TEST_CASE("a failure that repeats does not violate a cell that its run never inj
   CHECK(cells.state.findings.at(0).cells == std::vector<std::string>{"a"});
 }
 
+TEST_CASE("a later call clears the first suspect if another cell repeats the finding") {
+  TwoCells cells;
+  const RunOutcome failed = cells.run(VerdictKind::Fail, kBothProven);
+  Search later(cells.state, {});
+  later.resume(cells.trial, failed);
+  for (const VerdictKind verdict : {VerdictKind::Pass, VerdictKind::Fail}) {
+    const Trial trial = later.next(60).value();
+    REQUIRE(trial.cells == CellList{verdict == VerdictKind::Pass ? 0U : 1U});
+    RunOutcome outcome;
+    outcome.folder = "runs/later";
+    outcome.verdict = verdict;
+    outcome.cells.emplace_back().injection = InjectionStatus::Proven;
+    later.record(trial, outcome);
+  }
+  CHECK(cells.statuses() == Statuses{CellStatus::NotRun, CellStatus::Failed});
+}
+
 TEST_CASE("a later call repeats the finding that an earlier one had no time for") {
   TwoCells cells;
   const RunOutcome failed = cells.run(VerdictKind::Fail, kBothProven);

@@ -199,8 +199,8 @@ double ExploreStrategy::load_s(const RunCosts& costs, const Trial& trial, double
 }
 
 // Nothing, with the reason in `ending` unless a run in progress may change it. A call makes at
-// least one run, and repeats a finding once, whatever its budget is, unless approved minutes are
-// the limit.
+// least one run, and the one or two that first repeat a finding, whatever its budget is, unless
+// approved minutes are the limit.
 std::optional<Trial> ExploreStrategy::choose(const RunCosts& costs, double left_s,
                                              double approved_s) {
   const auto end = [this](std::string why) {
