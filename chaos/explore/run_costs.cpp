@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "chaos/explore/closing.h"
 #include "chaos/explore/search.h"
@@ -19,6 +20,8 @@ constexpr double kRestInRun = 1.5;  // a run grows by this factor, rather than l
 // What only the judge can see should be found and repeated within five minutes.
 constexpr double kFirstResultsS = 270, kLastEarlyStartS = 240;
 constexpr std::uint32_t kDangerous = kOnceEach - kPerQuickStep;
+// Added to the decided cells, so that one early failure does not dominate the estimate.
+constexpr double kCellsAssumedToHold = 16;
 
 std::string column_key(const Cell& cell) {
   return cell.result.fault + " " + cell.result.victims;
@@ -28,6 +31,20 @@ int passes_in_a_row(const std::vector<RunEntry>& runs) {
   int out = 0;
   for (const RunEntry& run : runs) {
     if (run.purpose == Purpose::Cells) out = run.verdict == "pass" ? out + 1 : 0;
+  }
+  return out;
+}
+
+// The time spent on runs of cells that did not pass, and on repeating and shrinking findings. The
+// first such run is left out, because it may only have been interrupted. So are the repetitions of
+// a single finding, because later failures with its cause get none.
+double lost_s(const Exploration& exploration) {
+  double out = 0;
+  bool is_first = true;
+  for (const RunEntry& run : exploration.runs) {
+    if (is_repetition(run.purpose) && exploration.findings.size() > 1) out += run.took_s;
+    if (run.purpose == Purpose::Cells && run.verdict != "pass" && !std::exchange(is_first, false))
+      out += run.took_s;
   }
   return out;
 }
@@ -111,13 +128,17 @@ double RunCosts::run_s() const {
   return std::max(out, short_s);
 }
 
+// Each open cell is expected to lose as much time as a decided cell has lost on average.
 double RunCosts::left_s() const {
   const OpenCells open = open_cells();
   const double doubling_runs = std::ceil(std::log2(1 + open.cost_s / run_s()));
   const bool closes =
       open.cells > 0 ? exploration_.findings.empty() && exploration_.version >= kMeasuredVersion
                      : needs_closing_run(exploration_);
-  return open.cost_s + std::max(open.own_runs, doubling_runs) * overhead_s_ +
+  const double decided = static_cast<double>(exploration_.cells.size()) - open.cells;
+  const double lost_per_cell_s = lost_s(exploration_) / (decided + kCellsAssumedToHold);
+  return open.cost_s + open.cells * lost_per_cell_s +
+         std::max(open.own_runs, doubling_runs) * overhead_s_ +
          (closes ? lead_s_ + closing_s_ : 0);
 }
 

@@ -25,7 +25,7 @@ class RunCosts {
   [[nodiscard]] double overhead_s() const { return overhead_s_; }
   // For how long the next run should try cells.
   [[nodiscard]] double run_s() const;
-  // Until every open cell has been tried once, and the closing run is over.
+  // Until every open cell is decided, and the closing run is over.
   [[nodiscard]] double left_s() const;
 
  private:

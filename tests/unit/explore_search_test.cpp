@@ -880,6 +880,28 @@ TEST_CASE("runs grow while they pass, and estimates follow the measured times") 
   }
 }
 
+TEST_CASE("the estimate grows if runs keep failing or ending inconclusive") {
+  MadeUpSystem system;
+  const auto raises_estimate = [&system](Purpose purpose, const char* verdict) {
+    RunEntry& run = system.state.runs.emplace_back();
+    run.purpose = purpose;
+    run.verdict = verdict;
+    const double before_s = RunCosts(system.state, system.workload).left_s();
+    run.took_s = 600;
+    return RunCosts(system.state, system.workload).left_s() > before_s + 600;
+  };
+  CHECK_FALSE(raises_estimate(Purpose::Survey, "inconclusive"));
+  CHECK_FALSE(raises_estimate(Purpose::Cells, "inconclusive"));
+  CHECK_FALSE(raises_estimate(Purpose::Cells, "pass"));
+  CHECK(raises_estimate(Purpose::Cells, "inconclusive"));
+  CHECK(raises_estimate(Purpose::Cells, "fail"));
+  system.state.findings.emplace_back();
+  CHECK_FALSE(raises_estimate(Purpose::Repeat, "fail"));
+  system.state.findings.emplace_back();
+  CHECK(raises_estimate(Purpose::Repeat, "fail"));
+  CHECK(raises_estimate(Purpose::Shrink, "pass"));
+}
+
 TEST_CASE("a fault waits for its point as long as a slow service needs, and then for a lease") {
   MadeUpSystem system;
   system.state.observation.operation_ms = 60'000;
