@@ -23,7 +23,6 @@ namespace {
 using Names = std::vector<std::string>;
 
 constexpr std::uint32_t kRestartAfterMs = 100;
-constexpr std::size_t kMostRecoverySteps = 8;  // that get second faults, of one first fault
 
 Cell cell_of(const std::string& row, const CellTarget& victim, CellDraft draft) {
   Cell cell = labelled_cell(row, victim, std::move(draft.rules));
@@ -91,7 +90,6 @@ class Planner {
              (is_background && !is_usual(step));
     });
     std::ranges::stable_partition(recovery, std::not_fn(is_usual));
-    recovery.resize(std::min(recovery.size(), kMostRecoverySteps));
     // A relay passes a member's messages on to the others, and those must stay up.
     if (workload_.quorum && !first.result.victim_names.empty()) {
       CellRule& crash = first.rules.front();

@@ -511,6 +511,26 @@ TEST_CASE("a service that is ready at once is recovering until its next operatio
   CHECK(recovery[0].point == "node.find.answer.before");
 }
 
+TEST_CASE("a recovery with more points than are read prevents a pass") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  std::ofstream(run.folder / "runs/2/experiment.yaml") << kPayouts;
+  run.write("faults.ndjson",
+            {{"rule", 0}, {"restarted_us", seconds(100).us}, {"ready_us", seconds(101).us}});
+  Cell& first = planned.state.cells.at(cells_named(planned.state, {kKillAtPayment}).at(0));
+  first.result.status = chaos::record::CellStatus::Exercised;
+  first.result.run_folder = "runs/2";
+  const auto gaps = [&run] {
+    const CellPlan plan = run.follow_ups();
+    return std::ranges::count_if(plan.cells, [](const Cell& cell) { return cell.rules.empty(); });
+  };
+  for (std::size_t i = 1; i < kMostRecoveryPoints / 2; ++i)  // each call is two points
+    run.call(102, "node", ("get" + std::to_string(i)).c_str());
+  CHECK(gaps() == 0);
+  run.call(102, "node", "getlast");
+  CHECK(gaps() == 1);
+}
+
 TEST_CASE("a fee bump that only a fault provokes gets cells after that fault, once") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kHoldCell});
@@ -973,7 +993,7 @@ TEST_CASE("verify requires the second faults at each point of a recovery") {
   for (int i = 0; i < lookups; ++i)
     recovery.push_back(step_of("node.find" + std::to_string(i), StepKind::Answer));
   const CellPlan second = planned.service.second_faults(first, recovery);
-  REQUIRE(second.cells.size() == (lookups == 1 ? 3 : 16));
+  REQUIRE(second.cells.size() == (lookups == 1 ? 3 : 25));
   planned.add(second);
   const auto lacking = [&](const Exploration& exploration) {
     const chaos::evidence::RequiredCells required(exploration, planned.service.file, planned.scope,
@@ -984,6 +1004,12 @@ TEST_CASE("verify requires the second faults at each point of a recovery") {
   CHECK(lacking(planned.state).empty());
   for (const Cell& cell : second.cells)
     CHECK_FALSE(lacking(planned.without(cell.result.id)).empty());
+  if (lookups == 1) return;
+  Exploration at_eight_points = planned.state;
+  at_eight_points.cells.resize(planned.state.cells.size() - second.cells.size() + 16);
+  CHECK(lacking(at_eight_points).size() == 9);
+  at_eight_points.version = 3;
+  CHECK(lacking(at_eight_points) == kNoSentences);
 }
 
 TEST_CASE("verify notices the removal of any cell of a plug-in's kind, at each site") {
@@ -1081,6 +1107,7 @@ TEST_CASE("the second faults of one recovery do not count towards the eight of a
   for (std::size_t i = 0; i < lookups.size(); ++i)
     lookups[i] = step_of("node.find" + std::to_string(i), StepKind::Answer);
   planned.add(planned.service.second_faults(poll, lookups));
+  planned.state.version = 3;
   const chaos::evidence::RequiredCells required(planned.state, planned.service.file, planned.scope,
                                                 planned.service.workload);
   CHECK(required.lacking_in(lookups, poll).empty());

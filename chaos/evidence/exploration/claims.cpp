@@ -297,6 +297,9 @@ void Claims::check_held(const Cell& cell, const explore::RunEntry& entry, const 
   take_lacking(unlisted_cells(sources.after(cell, records.string()), exploration_.cells), out);
   if (!required_.needs_second_faults(cell)) return;
   auto recovery = explore::read_recovery(records.string(), cell.rule);
+  if (recovery && recovery->size() == explore::kMostRecoveryPoints &&
+      exploration_.version >= explore::kSurveyVersion)
+    withhold_pass("the recovery from cell " + cell.result.id + " has too many points to be read");
   if (recovery && exploration_.version >= explore::kFoldedVersion)
     *recovery = explore::folded_recovery(*recovery, exploration_.observation, explored_,
                                          workload_.operation);

@@ -31,7 +31,7 @@ constexpr char kTerminate[] = "SIGTERM";
 constexpr char kPowerLoss[] = "power-loss";
 constexpr char kLoseAnswer[] = "lose-answer";
 constexpr char kProbeHoldMs[] = "hold_ms";
-constexpr std::ptrdiff_t kEnoughSecondFaults = 8;  // points of one recovery
+constexpr std::ptrdiff_t kEnoughSecondFaults = 8;  // points of one recovery, before version 4
 constexpr std::uint64_t kAllLengthsVersion = 3;    // older ones need only the length of a pause
 constexpr std::uint32_t kEnoughDelayMs = 25'000;
 
@@ -397,7 +397,8 @@ Sentences RequiredCells::lacking_in(const std::vector<Step>& recovery, const Cel
   }
   // The points of another recovery from the same trigger do not count.
   const auto is_listed = [&listed](const Step& step) { return listed.contains(step.point); };
-  const bool has_enough = std::ranges::count_if(recovery, is_listed) >= kEnoughSecondFaults;
+  const bool has_enough = version_ < explore::kSurveyVersion &&
+                          std::ranges::count_if(recovery, is_listed) >= kEnoughSecondFaults;
   Sentences out;
   const auto require = [&](const std::string& kind, const std::string& point) {
     if (listed.contains(point) && listed.at(point).contains(kind)) return;

@@ -145,8 +145,11 @@ struct OperationShape {
                                                    const OperationShape& shape,
                                                    std::uint64_t version);
 
+inline constexpr std::size_t kMostRecoveryPoints = 150;
+
 // Of any run: the messages at taps from the restart of a fault's victim until a new operation has
-// succeeded after its return, each point once. `rule` is the fault's index in the file.
+// succeeded after its return, each point once. `rule` is the fault's index in the file. A result
+// with kMostRecoveryPoints steps may lack later ones.
 [[nodiscard]] Result<std::vector<Step>> read_recovery(const std::string& run_dir, std::size_t rule);
 
 }  // namespace roulette::chaos::explore

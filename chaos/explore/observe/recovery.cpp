@@ -15,8 +15,6 @@
 namespace roulette::chaos::explore {
 namespace {
 
-constexpr std::size_t kMostRecoveryPoints = 150;
-
 struct RecoveryWindow {
   std::int64_t from_us = std::numeric_limits<std::int64_t>::max();
   std::int64_t ready_us = 0, passed_us = 0;
