@@ -40,26 +40,31 @@ class SlowerSigners(unittest.TestCase):
                               env=self.environment)
 
     def held(self, tool, runs, baseline):
-        """(exit code, result, {line: result}) of a build against the baseline."""
+        """(exit code, result, line by line) of a build against the baseline."""
         done = self.call(tool, "run", EXPERIMENT, "--runs", self.folder / runs, "--baseline",
                          baseline)
         path = run_folder(self.folder / runs) / "baseline.json"
         self.assertTrue(path.exists(), done.stderr)
         told = json.loads(path.read_text())
         print(done.stderr[done.stderr.index("against the baseline"):])
-        return done.returncode, told["result"], {one["what"]: one["result"]
-                                                 for one in told["lines"]}
+        return done.returncode, told["result"], {one["what"]: one for one in told["lines"]}
 
     def same_build(self, baseline):
-        """Never worse. A machine that became more than twice as slow meanwhile looks like a slower
-        build, so that run is the next baseline: it would have to become so again and again."""
-        for attempt in ("same", "same again", "same at last"):
-            code, result, lines = self.held(TOOL, attempt, baseline)
-            if result != "worse":
-                self.assertEqual(code, {"holds": 0, "inconclusive": 2}[result], lines)
-                return
-            baseline = run_folder(self.folder / attempt)
-        self.fail(f"the same build is worse than itself: {lines}")
+        """A machine that became twice as slow looks like a slower build, so the result that is due
+        follows from the two runs' own verdicts. Too few payments are made for `holds`."""
+        code, result, lines = self.held(TOOL, "same", baseline)
+        line = lines.pop(LINE)
+        before, now = self.recovery_ms("good")["p50"], self.recovery_ms("same")["p50"]
+        self.assertEqual((line["baseline"], line["now"]), (before, now))
+        self.assertGreaterEqual(line["bound"], max(2 * before, before + 250))
+        self.assertEqual(line["result"] == "holds", now <= line["bound"], line)
+        self.assertNotIn("worse", [other["result"] for other in lines.values()], lines)
+        self.assertEqual((code, result),
+                         (1, "worse") if line["result"] == "worse" else (2, "inconclusive"), line)
+
+    def recovery_ms(self, runs):
+        verdict = json.loads((run_folder(self.folder / runs) / "verdict.json").read_text())
+        return verdict["recovery_ms"]["signer"]
 
     def slower_build(self, seconds):
         """The same programs, and a signer that starts later where it has been before."""
@@ -84,10 +89,9 @@ class SlowerSigners(unittest.TestCase):
 
         self.same_build(baseline)
 
-        longest_s = json.loads((good / "verdict.json").read_text())["recovery_ms"]["signer"]["max"]
-        slower = self.slower_build(4 * longest_s / 1000 + 1)
+        slower = self.slower_build(4 * self.recovery_ms("good")["max"] / 1000 + 1)
         code, result, lines = self.held(slower, "slower", baseline)
-        self.assertEqual((code, result, lines[LINE]), (1, "worse", "worse"), lines)
+        self.assertEqual((code, result, lines[LINE]["result"]), (1, "worse", "worse"), lines)
 
 
 if __name__ == "__main__":

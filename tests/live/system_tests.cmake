@@ -70,7 +70,7 @@ tool_test(NAME "doctored records of a run on somebody's own system do not pass" 
 # Such runs held against each other, and in a year of them.
 tool_test(NAME "a build that was made weaker or slower does not hold against its baseline"
   TIMEOUT 250 SLOW COMMAND programme_test.py Programme.test_baseline)
-tool_test(NAME "a cluster whose signers return later is worse than its baseline, the same one never"
+tool_test(NAME "a cluster is worse than its baseline only if its signers return later"
   TIMEOUT 200 SLOW COMMAND slower_signers_test.py SlowerSigners.test_baseline)
 tool_test(NAME "a failed run becomes a post-mortem and a finding of its year" TIMEOUT 200
   SLOW COMMAND programme_test.py Programme.test_year)

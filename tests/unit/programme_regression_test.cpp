@@ -231,6 +231,23 @@ TEST_CASE("a bundle is a baseline only when it is authentic") {
   CHECK(read_bundle(finished.folder + "/none.tar", "").error().kind == ErrorKind::Usage);
 }
 
+TEST_CASE("a run has the figures of its own bundle, and is not worse than it") {
+  const judge::test::Finished finished;
+  const auto now = read_run_folder(finished.folder);
+  REQUIRE(now.ok());
+  const auto bundle = make_bundle(finished.folder, judge::test::key_of("operator"));
+  REQUIRE(bundle.ok());
+  judge::test::put(finished.folder, "small.tar", bundle->archive);
+  const auto before = read_bundle(finished.folder + "/small.tar", "");
+  REQUIRE(before.ok());
+
+  const Regression found = against_baseline({*before}, {*now});
+  INFO(regression_table(found));
+  CHECK(found.holding() != Holding::Worse);
+  CHECK(line(found, "recovery of signer").now.has_value());
+  for (const RegressionLine& one : found.lines) CHECK(one.before == one.now);
+}
+
 TEST_CASE("a payout run has an outage for each fault that took something down") {
   const roulette::test::SystemRun run;
   const auto outages = [&run] {
