@@ -10,7 +10,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "live"))
 import ssh_hosts  # noqa: E402
 from host_runs import EXAMPLES, PYTHON, HostRuns  # noqa: E402
-from run_tool import TOOL  # noqa: E402
+from run_tool import TOOL, reasons_of  # noqa: E402
 
 KILL_AFTER_BROADCAST = {"target": {"part": "payout-a"}, "signal": "SIGKILL",
                         "trigger": {"point": "node-rpc.sendrawtransaction.answer.before"}}
@@ -106,7 +106,9 @@ class Signing(HostRuns):
             system=system,
             faults=[partition("c", 3000, 4000, **{"from": ["a", "b"], "do": "connection-reset"})],
             workload={"rate_per_s": 4, "duration_s": 9, "undisturbed_s": 1}))
-        self.assertIn("kept it from reaching a quorum", " ".join(verdict["reasons"]))
+        self.assertIn(("threshold-enforced", "signed-while-cut-off"),
+                      [(one.get("invariant"), cause["code"]) for one in reasons_of(verdict)
+                       for cause in one.get("causes", [])], verdict["reasons"])
         self.check_bundle("inconclusive")
 
 

@@ -297,12 +297,15 @@ class Verdicts(OnHosts):
 
 
 class Doubts(OnHosts):
-    def inconclusive(self, *texts):
+    def not_proven(self, code):
+        """(the verdict, what was seen of each fault, the arguments of the causes with this code)"""
         verdict, seen = self.finish()
         self.assertEqual(verdict["verdict"], "inconclusive", self.tool.errors())
-        for text in texts:
-            self.assertIn(text, " ".join(verdict["reasons"]))
-        return verdict, seen
+        causes = [cause["arguments"] for one in run_tool.reasons_of(verdict)
+                  if one["code"] == "fault-not-proven"
+                  for cause in one["causes"] if cause["code"] == code]
+        self.assertTrue(causes, verdict["reasons"])
+        return verdict, seen, causes
 
     def test_traffic_of_other_programs_proves_no_fault_and_no_distance(self):
         # Nobody knows the address of signer-3. Pings and ssh do not count either.
@@ -314,8 +317,11 @@ class Doubts(OnHosts):
         self.system.update(sites={"east": ["signer-1"], "west": ["signer-3"]}, round_trip_ms=10)
         self.hosts["a"].start([sys.executable, "-c", BEACON, self.victim.address, "/bin/true"])
         self.start_in_turn([fault("partition", for_ms=1000)])
-        _, (seen,) = self.inconclusive("no traffic of the system", "`round_trip_ms` had no effect")
+        verdict, (seen,), _ = self.not_proven("no-traffic-affected")
         self.assertEqual(seen["affected"], 0)
+        problems = [one["arguments"]["problem"] for one in run_tool.reasons_of(verdict)
+                    if one["code"] == "run-problem"]
+        self.assertIn("`round_trip_ms` had no effect", " ".join(problems), verdict["reasons"])
 
     def test_a_server_that_is_not_a_part_leaves_the_victim_connected(self):
         other = self.enterContext(ssh_hosts.Hosts(["other"]))["other"]
@@ -323,7 +329,8 @@ class Doubts(OnHosts):
         self.give_child("signer-3", TALKER, other.address)
         self.start_in_turn([fault("partition", for_ms=300, **{"from": ["a", "b"]}),
                             fault("partition", for_ms=300)])
-        verdict, seen = self.inconclusive(f"the connections from host c to {other.address}")
+        verdict, seen, (cause,) = self.not_proven("network-fault-failed")
+        self.assertIn(f"the connections from host c to {other.address}", cause["doubt"])
         self.assertEqual([("problem" in one, one["not_affected"]) for one in seen],
                          [(False, [other.address]), (True, [other.address])])
         self.assertIn("connections-not-affected", json.dumps(verdict["coverage"]))

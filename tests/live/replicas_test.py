@@ -10,7 +10,7 @@ import sys
 import unittest
 
 from ports import free_ports
-from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main, records, run_folder
+from run_tool import PATIENCE, ROOT, TOOL, fresh_runs, main, reasons_of, records, run_folder
 
 SERVICE = str(ROOT / "chaos/experiments/payout/payout_service.py")
 COOKIE = "node/regtest/.cookie"
@@ -109,7 +109,10 @@ class Replicas(unittest.TestCase):
         self.assertEqual(set(self.senders[:judged]), {"payout-1"})
         # The end of the load releases a message, whose sender may hang up before it is traced.
         self.assertIn(self.senders[judged:], ([], ["payout-1"], [""]))
-        self.assertRegex(" ".join(self.verdict["reasons"]), "from part payout-1.*`target: sender`")
+        (cause,), = [one["causes"] for one in reasons_of(self.verdict)
+                     if one["code"] == "fault-did-not-happen"]
+        self.assertEqual(cause["code"], "reason-recorded")
+        self.assertRegex(cause["arguments"]["why"], "from part payout-1.*`target: sender`")
 
     def test_named_replica(self):
         self.assertEqual(self.run_it("careless", [kill({"part": "payout-2"})]), "fail",

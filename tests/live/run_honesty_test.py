@@ -81,7 +81,9 @@ class Honesty(unittest.TestCase):
         self.assertEqual(code, 2, tool.errors())
         doubt = ("no failed invariant explains the alarm replicas-diverged: "
                  "the ledger replicas differ at log index 1")
-        self.assertIn(doubt, verdict_of(run)["reasons"])
+        self.assertIn(("run-problem", {"problem": doubt}),
+                      [(one["code"], one["arguments"])
+                       for one in run_tool.reasons_of(verdict_of(run))])
         self.assertIn(doubt, roulette("judge", run).stderr)
 
     def test_killed_tool(self):

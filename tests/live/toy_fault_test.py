@@ -31,6 +31,7 @@ class Stutter(StoreCase):
         self.assertEqual((verdict["verdict"], verdict["faults"]["proven"]), ("inconclusive", 0))
         doubt, = [one for one in reasons_of(verdict) if one["code"] == "fault-not-proven"]
         self.assertEqual([one["code"] for one in doubt["causes"]], ["stutter-incomplete"])
+        # The sentence comes from the plug-in's own wording table.
         self.assertIn("the records show %s pauses" % pauses, " ".join(verdict["reasons"]))
 
     def test_proven(self):
