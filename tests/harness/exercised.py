@@ -4,7 +4,8 @@
 
 A fault counts if a run of a passed test proved it, and a command if a passed test ran it to exit
 code 0 or 1, or started one that runs until it is stopped. The manual lists both; target kinds
-and workloads are listed here. Exit: 1 if something is missing although no live test was skipped.
+and workloads are listed here. IN_TOOLS_CHECK has the exceptions.
+Exit: 1 if something is missing although no live test was skipped.
 """
 import json
 import re
@@ -16,8 +17,16 @@ DOCS = Path(__file__).resolve().parents[2] / "docs"
 COMMAND_LOG = "commands.ndjson"  # see tests/live/command_log.py
 PREFIX = "exercised: "
 RUN_UNTIL_STOPPED = {"agent", "canary", "node", "serve", "tap serve", "up"}
-# These need a Kubernetes cluster, or the build with planted bugs.
-IN_TOOLS_CHECK = {"fault evict-pod", "fault delete-pod", "fault lose-node", "command mutants"}
+# What tools/test cannot run, and the part of tools/check that does. These need a container engine
+# with Compose, a Kubernetes cluster, or the build with planted bugs.
+IN_TOOLS_CHECK = {
+    "target compose": "compose",
+    "target pods": "kubernetes",
+    "fault evict-pod": "kubernetes",
+    "fault delete-pod": "kubernetes",
+    "fault lose-node": "kubernetes",
+    "command mutants": "mutants",
+}
 # Each of these counts if its test passed, because some run in namespaces that keep no records.
 SHOWN_BY = {
     "command setup": "installed without a checkout it runs an experiment, and leaves only the runs",

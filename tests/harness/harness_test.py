@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import runpy
 import subprocess
 import sys
 import tempfile
@@ -137,6 +138,16 @@ class Exercised(InFolder):
         self.assertEqual(self.check(*kinds, others), (1, "fault lag"))
         self.assertEqual(self.check(*kinds[:-1], others, lag), (1, "workload signing"))
         self.assertEqual(self.check(*kinds, others, ("live: b", "notrun", 1, "")), (0, "fault lag"))
+
+    def test_each_registered_target_has_a_test_or_a_part_of_tools_check(self):
+        root = HERE.parents[1]
+        registered = re.findall(r"targets::\w+::register_\w+",
+                                (root / "chaos/registry.cpp").read_text())
+        known = [name for name in (*exercised.SHOWN_BY, *exercised.IN_TOOLS_CHECK)
+                 if name.startswith("target ")]
+        self.assertEqual(len(known), len(registered), (known, registered))
+        parts = runpy.run_path(str(root / "tools/check"))["all_parts"](1)
+        self.assertLessEqual(set(exercised.IN_TOOLS_CHECK.values()), {one.name for one in parts})
 
 
 class Weights(InFolder):
