@@ -5,11 +5,11 @@ target_link_libraries(roulette_tap_conversations PUBLIC roulette_base)
 add_library(roulette_dkls_targets STATIC dkls_targets.cpp)
 target_link_libraries(roulette_dkls_targets PUBLIC roulette_dkls_parties)
 add_library(roulette_fuzz_targets STATIC tap_targets.cpp wire_targets.cpp text_targets.cpp
-  record_targets.cpp)
+  record_targets.cpp answer_targets.cpp)
 target_link_libraries(roulette_fuzz_targets PUBLIC roulette_wire roulette_signer_core
   roulette_ledger_core roulette_ledger_log roulette_chaos roulette_coordinator_api
   roulette_group_file roulette_clients_file roulette_tap_conversations roulette_runtime
-  roulette_dkls_targets)
+  roulette_dkls_targets roulette_soft_ecdsa)
 roulette_test(NAME test_fuzz TIER unit SOURCES fuzz_test.cpp LINK roulette_fuzz_targets)
 
 # In every build, test_fuzz runs the parsers of other programs' bytes under ASan and UBSan. They are
@@ -17,8 +17,22 @@ roulette_test(NAME test_fuzz TIER unit SOURCES fuzz_test.cpp LINK roulette_fuzz_
 if(NOT ROULETTE_SANITIZE)
   set(parsers
     chaos/evidence/ustar.cpp
+    chaos/base/attestation/dsse.cpp
+    chaos/base/attestation/key_file.cpp
+    chaos/base/attestation/operator_key.cpp
+    chaos/base/attestation/time_token.cpp
     chaos/base/files/file_reader.cpp
+    chaos/base/request/web_address.cpp
     chaos/base/scratch/json_line.cpp
+    chaos/base/signature/certificates.cpp
+    chaos/base/signature/containers.cpp
+    chaos/base/signature/ecdsa_form.cpp
+    chaos/base/signature/encodings.cpp
+    chaos/base/signature/key_forms.cpp
+    chaos/base/signature/public_key.cpp
+    chaos/base/signature/read_signature.cpp
+    chaos/base/signature/signature_json.cpp
+    chaos/base/text/secret_text.cpp
     chaos/tap/http2_protocol.cpp
     chaos/tap/http_errors.cpp
     chaos/tap/http_framer.cpp
@@ -36,16 +50,23 @@ if(NOT ROULETTE_SANITIZE)
     chaos/tap/tap_protocol.cpp
     chaos/tap/tls_protocol.cpp
     chaos/tap/websocket_protocol.cpp
+    chaos/targets/system/carry/name_rules.cpp
+    chaos/targets/system/process/engine_container.cpp
+    chaos/workload/client/response_error.cpp
+    chaos/workload/client/service_json.cpp
     common/base/base64.cpp
     common/base/bytes.cpp
+    common/base/saved_text.cpp
     common/base/utf8.cpp
     common/bitcoin/address.cpp
+    common/bitcoin/base58.cpp
     common/bitcoin/chain_facts.cpp
     common/bitcoin/payment_uri.cpp
     common/bitcoin/script.cpp
     common/bitcoin/transaction.cpp
     common/etcd/gateway_messages.cpp
     common/runtime/http_url.cpp
+    common/wire/ceremony_codec.cpp
     common/wire/codec.cpp
     common/wire/commands.cpp
     common/wire/idempotency_key.cpp

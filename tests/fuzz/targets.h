@@ -25,6 +25,7 @@ struct Target {
 [[nodiscard]] std::vector<Target> tap_targets();   // the protocols that a tap reads
 [[nodiscard]] std::vector<Target> dkls_targets();  // the messages of threshold ECDSA
 [[nodiscard]] std::vector<Target> record_targets();  // gzip, lines of JSON, small encodings
+[[nodiscard]] std::vector<Target> answer_targets();  // keys, signatures, time stamps, DNS, errors
 
 [[nodiscard]] inline std::vector<Target> all_targets() {
   std::vector<Target> all = wire_targets();
@@ -32,6 +33,7 @@ struct Target {
   for (Target& target : tap_targets()) all.push_back(std::move(target));
   for (Target& target : dkls_targets()) all.push_back(std::move(target));
   for (Target& target : record_targets()) all.push_back(std::move(target));
+  for (Target& target : answer_targets()) all.push_back(std::move(target));
   return all;
 }
 
