@@ -29,9 +29,16 @@ sanitizer_slice(asan
   "a tap cuts, delays and resets connections, loses no byte, and heals by itself"
   "both verifiers accept the bundle of an exploration, and refuse forged ones")
 
-# tsan_test(name program [file ...]): the tests of these files, or of all, in one process.
+sanitizer_slice(tsan
+  # The threads of a tap beside a remote part, of the reader of a test key, and of the lever's watch
+  "an agent resolves, watches and taps inside a container, and carries connections"
+  "a short file has steps, a key from a URL and a tap without an address"
+  "a lever pulled without a key during a run is logged, and rm does not release it")
+
+# tsan_test(name program [file | "test case" ...]): these tests, or all, in one process. The name of
+# a test case must have no comma.
 function(tsan_test name program)
-  list(TRANSFORM ARGN REPLACE "^.+$" "[#\\0_test]~[.]")  # a file's tag would add its hidden tests
+  list(TRANSFORM ARGN REPLACE "^[^ ]+$" "[#\\0_test]~[.]")  # a file's tag adds its hidden tests
   list(JOIN ARGN "," selection)
   launched_test(NAME "tsan: ${name}" TIMEOUT 180
     COMMAND $<TARGET_FILE:${program}> --warn NoAssertions --filenames-as-tags ${selection})
@@ -40,17 +47,25 @@ function(tsan_test name program)
   add_dependencies(tsan_slice ${program})
 endfunction()
 
-# The unit tests of code that has threads. Only these programs are built with ThreadSanitizer.
+# The C++ tests of code that has threads. Only these programs are built with ThreadSanitizer.
 if(ROULETTE_SANITIZE STREQUAL thread)
   add_custom_target(tsan_slice)
   add_dependencies(tsan_slice planted-errors roulette roulette-coordinator roulette-ledger
     roulette-signer)
   tsan_test(test_govern test_programme govern)
+  tsan_test(test_leader test_plan system_faults)
   tsan_test(test_power test_taps power_watch)
   tsan_test(test_process test_taps process_spawn system_tap_protocol)
   tsan_test(test_run test_run run_faults run_load run_machine_watch run_stop run_workload)
+  # Some of these raise SIGINT, fork or change the environment, so each has its own process.
+  foreach(file run_interruption run_own_delays undo_audit_log undo_controls undo_run_end
+      undo_targets)
+    tsan_test(test_${file} test_run ${file})
+  endforeach()
   tsan_test(test_scratch test_taps scratch)
   tsan_test(test_signer_token test_signer_token)
+  tsan_test(test_snapshot test_ledger_live
+    "a snapshot with a flipped bit in the store is named and never loaded")
   tsan_test(test_system test_system)
   tsan_test(test_watch test_run watch)
 endif()
