@@ -107,9 +107,9 @@ void Ceremony::refused(SignerId member, const dkg::Failure& failure, Effects& ou
   if (failure.kind != dkg::Failure::Kind::Unknown || !sums_ ||
       !investigating_.insert(member).second)
     return blame(failure, member, out);
-  auto told = dkg::Coordinator::investigate(first_, plan_.params);
-  if (const auto* none = std::get_if<dkg::Failure>(&told)) return blame(*none, std::nullopt, out);
-  ask(member, say::Investigation{std::get<std::vector<Bytes>>(told)[member.value()]}, out);
+  auto proofs = dkg::Coordinator::investigate(first_, plan_.params);
+  if (const auto* none = std::get_if<dkg::Failure>(&proofs)) return blame(*none, std::nullopt, out);
+  ask(member, say::Investigation{std::get<std::vector<Bytes>>(proofs)[member.value()]}, out);
 }
 
 // ---- a key ----

@@ -37,7 +37,7 @@ class Restoring {
         entropy_(entropy) {}
 
   Status run() {
-    if (const Status told = check_settings(); !told) return told;
+    if (const Status checked = check_settings(); !checked) return checked;
     auto found = find();
     if (!found) return found.error();
     const auto has_group = holds_group(*found->group);

@@ -55,16 +55,16 @@ struct Order {
   std::string message;
 };
 
-Result<Order> read_order(const json& told) {
+Result<Order> read_order(const json& request) {
   Order out;
   try {
-    for (const json& id : told.at("signers")) out.signers.emplace_back(id.get<std::uint16_t>());
-    for (const json& nonce : told.at("nonces")) {
+    for (const json& id : request.at("signers")) out.signers.emplace_back(id.get<std::uint16_t>());
+    for (const json& nonce : request.at("nonces")) {
       auto bytes = from_hex(nonce.get<std::string>());
       if (!bytes) return Error{ErrorKind::Corrupt, "a nonce is not in hex"};
       out.nonces.push_back(std::move(*bytes));
     }
-    out.message = told.at("message").get<std::string>();
+    out.message = request.at("message").get<std::string>();
   } catch (const json::exception& wrong) {
     return Error{ErrorKind::Corrupt, std::string("the signing request: ") + wrong.what()};
   }
@@ -84,8 +84,8 @@ Status vouch(const Settings& settings, int control, EntropySource& entropy) {
   if (!share) return share.error().with_context(settings.share.string());
   auto nonce = (*share)->make_nonce(entropy, **group, as_bytes("a run's records"));
   if (!nonce) return nonce.error();
-  if (const Status told = say(control, {{"nonce", to_hex(nonce->public_nonce())}}); !told)
-    return told;
+  if (const Status sent = say(control, {{"nonce", to_hex(nonce->public_nonce())}}); !sent)
+    return sent;
   const auto words = hear(control);
   if (!words) return words.error();
   const auto order = read_order(*words);

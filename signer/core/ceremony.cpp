@@ -140,10 +140,10 @@ struct CeremonyMember::State {
     send(say::Word{std::move(std::get<Bytes>(word))});
   }
 
-  void on(const say::Investigation& told) {
+  void on(const say::Investigation& investigation) {
     if (!participant) return;
     refuse(participant->doubts()
-               ? participant->investigate(told.message)
+               ? participant->investigate(investigation.message)
                : dkg::Failure{dkg::Failure::Kind::Unknown, "there is no failure to investigate"});
   }
 
@@ -250,7 +250,7 @@ void CeremonyMember::hear(std::uint32_t round, const wire::ceremony::ToMember& m
   if (round != s.round) return;
   s.out = &out;
   s.entropy = &entropy;
-  std::visit([&s](const auto& told) { s.on(told); }, message);
+  std::visit([&s](const auto& body) { s.on(body); }, message);
   s.out = nullptr;
   s.entropy = nullptr;
 }

@@ -23,17 +23,17 @@ Error refuse(const std::string& what) {
 }
 
 // What the journal says last of whose it is, and since which sharing.
-struct Standing {
+struct JournalOwner {
   Provisioned identity;
   std::optional<Hash32> group;  // where a record says it
 };
-std::optional<Standing> standing_of(std::span<const Record> journal) {
-  std::optional<Standing> out;
+std::optional<JournalOwner> owner_of(std::span<const Record> journal) {
+  std::optional<JournalOwner> out;
   for (const Record& record : journal) {
     if (const auto* first = std::get_if<Provisioned>(&record.body))
-      out = Standing{*first, std::nullopt};
+      out = JournalOwner{*first, std::nullopt};
     if (const auto* next = std::get_if<Reprovisioned>(&record.body))
-      out = Standing{next->now, next->group};
+      out = JournalOwner{next->now, next->group};
   }
   return out;
 }
@@ -59,14 +59,14 @@ Error unopened(const dkg::Failure& failure, ByteSpan recovery, const crypto::Key
 
 Status check_journal(const LostShare& lost, std::uint32_t epoch, const crypto::SigningGroup& group,
                      std::span<const Record> journal) {
-  const auto standing = standing_of(journal);
-  if (!standing)
+  const auto owner = owner_of(journal);
+  if (!owner)
     return refuse(
         "there is no journal, and without it the old share could sign a conflicting transaction. "
         "`roulette renew RUN_DIR --lost " +
         std::to_string(lost.signer.value()) +
         "` creates a new share; a signer that never served can repeat `ceremony` instead");
-  const Provisioned& own = standing->identity;
+  const Provisioned& own = owner->identity;
   if (own.signer != lost.signer || own.cluster_id != lost.cluster_id)
     return refuse("the journal belongs to " + ProcessName{Role::Signer, own.signer.value()}.text() +
                   " in " + own.cluster_id + ": restore this signer's own journal");
@@ -75,7 +75,7 @@ Status check_journal(const LostShare& lost, std::uint32_t epoch, const crypto::S
                   ", the recovery data to " + to_hex(group.threshold_key()) +
                   ": use the recovery data of the journal's key");
   const bool left = own.share_epoch > epoch ||
-                    (own.share_epoch == epoch && standing->group && *standing->group != group.id());
+                    (own.share_epoch == epoch && owner->group && *owner->group != group.id());
   if (!left) return {};
   return refuse(
       "the recovery data is from the earlier share epoch " + std::to_string(epoch) +

@@ -4,4 +4,4 @@ chaos_embed(kServiceSchema service.schema.json)
 chaos_module(UNIT compose agent_transport.cpp compose_file.cpp compose_model.cpp compose_plan.cpp
   compose_program.cpp container_facts.cpp description.cpp engine_api.cpp own_project.cpp plug_in.cpp
   project.cpp project_connection.cpp replacement.cpp service_control.cpp
-  inside/container_keeper.cpp inside/container_probes.cpp inside/kept_container.cpp)
+  inside/container_probes.cpp inside/container_supervisor.cpp inside/kept_container.cpp)

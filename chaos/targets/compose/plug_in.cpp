@@ -2,7 +2,7 @@
 #include "chaos/targets/compose/plug_in.h"
 
 #include "chaos/targets/compose/compose_file.h"
-#include "chaos/targets/compose/inside/container_keeper.h"
+#include "chaos/targets/compose/inside/container_supervisor.h"
 #include "chaos/targets/compose/own_project.h"
 #include "chaos/targets/compose/project.h"
 #include "chaos/targets/compose/project_connection.h"
@@ -17,7 +17,7 @@ void register_compose(experiment::Registry& registry) {
                experiment::StackKind{compose_stack, experiment_in_compose_file, left_projects});
   registry.add(kServiceKey, service_kind());
   registry.add(kServiceKey, PartRunner{service_control});
-  registry.add(kKeeperService, agent::ServiceKind{container_keeper});
+  registry.add(kComposeAgentService, agent::ServiceKind{container_supervisor});
 }
 
 }  // namespace roulette::chaos::targets::compose

@@ -10,7 +10,7 @@
 #include "chaos/targets/compose/agent_transport.h"
 #include "chaos/targets/compose/compose_model.h"
 #include "chaos/targets/compose/description.h"
-#include "chaos/targets/compose/inside/container_keeper.h"
+#include "chaos/targets/compose/inside/container_supervisor.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 #include "common/runtime/clock.h"
@@ -38,8 +38,9 @@ Result<std::vector<FoundNode>> nodes_in(agent::Link& link, const EngineApi& engi
   std::vector<FoundNode> out;
   for (const ContainerFacts& one : containers) {
     if (!one.runs()) continue;
-    const Result<json> reply = link.ask(
-        kKeeperService, "find_node", {{"id", one.id}, {"engine", engine.socket()}}, kFindNodeLimit);
+    const Result<json> reply =
+        link.ask(kComposeAgentService, "find_node", {{"id", one.id}, {"engine", engine.socket()}},
+                 kFindNodeLimit);
     if (!reply) return reply.error().with_context("container " + one.name);
     if (member_or_null(*reply, "found") == true) out.push_back({&one, *reply});
   }

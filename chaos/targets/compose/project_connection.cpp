@@ -15,7 +15,7 @@ namespace roulette::chaos::targets::compose {
 namespace {
 
 constexpr Duration kWatchLimit = seconds(20);
-constexpr Duration kKeeperCallLimit = seconds(3);  // blocks the loop: below a tap's lease
+constexpr Duration kAgentCallLimit = seconds(3);  // blocks the loop: below a tap's lease
 
 std::string agent_key(const ComposePlan& plan, const EngineApi& engine) {
   return json::array({kComposeKey, engine.socket(), plan.agent_image}).dump();
@@ -103,7 +103,7 @@ Status ProjectConnection::watch(ProjectContainer& container, bool is_node) {
   const ContainerFacts& facts = container.facts;
   link_->listen(facts.id, [this, &container](const json& event) { update(container, event); });
   const WatchedContainer watched{facts.id, engine().socket(), facts.stop_signal, is_node};
-  const Result<json> reply = link_->ask(kKeeperService, "watch", watched, kWatchLimit);
+  const Result<json> reply = link_->ask(kComposeAgentService, "watch", watched, kWatchLimit);
   if (!reply) return reply.error().with_context("container " + facts.name);
   return ask(container, plan_.is_own() ? "start" : "watch");
 }
@@ -153,7 +153,8 @@ std::vector<ProjectContainer*> ProjectConnection::containers_of(const ServicePla
 
 Status ProjectConnection::ask(ProjectContainer& container, const char* operation, json arguments) {
   arguments["id"] = container.facts.id;
-  const Result<json> reply = link_->ask(kKeeperService, operation, arguments, kKeeperCallLimit);
+  const Result<json> reply =
+      link_->ask(kComposeAgentService, operation, arguments, kAgentCallLimit);
   if (!reply) return reply.error().with_context("container " + container.facts.name);
   try {
     update(container, *reply);
@@ -165,10 +166,11 @@ Status ProjectConnection::ask(ProjectContainer& container, const char* operation
 
 void ProjectConnection::tell(ProjectContainer& container, const char* operation, json arguments) {
   arguments["id"] = container.facts.id;
-  link_->call(kKeeperService, operation, arguments, [this, &container](const Result<json>& reply) {
-    if (!reply && !link_->is_lost())
-      places_.trouble("container " + container.facts.name + ": " + reply.error().message);
-  });
+  link_->call(
+      kComposeAgentService, operation, arguments, [this, &container](const Result<json>& reply) {
+        if (!reply && !link_->is_lost())
+          places_.trouble("container " + container.facts.name + ": " + reply.error().message);
+      });
 }
 
 void ProjectConnection::close() {

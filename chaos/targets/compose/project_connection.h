@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/targets/compose/inside/container_keeper.h"
+#include "chaos/targets/compose/inside/container_supervisor.h"
 #include "chaos/targets/compose/project.h"
 #include "chaos/targets/system/places.h"
 
@@ -42,7 +42,8 @@ class ProjectConnection final : public PlaceConnection {
   [[nodiscard]] agent::Link* link() const { return link_.get(); }
   [[nodiscard]] std::vector<ProjectContainer*> containers_of(const ServicePlan& service);
   [[nodiscard]] const std::shared_ptr<const KnownNames>& names() const { return names_; }
-  // An operation of container_keeper.h. The first blocks; the second reports a failure as trouble.
+  // An operation of container_supervisor.h. The first blocks; the second reports a failure as
+  // trouble.
   [[nodiscard]] Status ask(ProjectContainer& container, const char* operation,
                            json arguments = json::object());
   void tell(ProjectContainer& container, const char* operation, json arguments = json::object());

@@ -116,12 +116,12 @@ void ServicePayer::ask_state(std::size_t endpoint, const Order& order, Answered 
                          } else if (paid_.contains(id) && is_not_found(*reply)) {
                            forgotten_.insert(id);
                          }
-                         const PaymentStatus told = reported.value_or(PaymentStatus::Open);
-                         if (told == PaymentStatus::Paid) {
+                         const PaymentStatus status = reported.value_or(PaymentStatus::Open);
+                         if (status == PaymentStatus::Paid) {
                            answer.outcome = workload::ReplyOutcome::Accepted;
                            paid_.insert(id);
                          }
-                         if (told == PaymentStatus::Failed) {
+                         if (status == PaymentStatus::Failed) {
                            answer.outcome = workload::ReplyOutcome::Refused;
                            failed_.insert(id);
                          }

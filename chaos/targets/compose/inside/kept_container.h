@@ -17,8 +17,8 @@
 
 #include "chaos/base/process/standby.h"
 #include "chaos/targets/compose/container_facts.h"
-#include "chaos/targets/compose/inside/container_keeper.h"
 #include "chaos/targets/compose/inside/container_probes.h"
+#include "chaos/targets/compose/inside/container_supervisor.h"
 #include "chaos/targets/system/process/restarter.h"
 
 namespace roulette::chaos::targets::compose {
@@ -35,7 +35,7 @@ class KeptContainer {
   KeptContainer(const KeptContainer&) = delete;
   KeptContainer& operator=(const KeptContainer&) = delete;
 
-  // An operation of container_keeper.h.
+  // An operation of container_supervisor.h.
   [[nodiscard]] Result<ContainerState> carry_out(const std::string& operation,
                                                  const json& arguments);
   // From now on it has its own image, is resumed, and is started whenever it is down.

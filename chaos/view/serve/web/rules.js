@@ -19,7 +19,7 @@ const PLAN_STATES = {
 };
 
 let rules = {governed: false};
-let told = "", shown = "";
+let announced = "", shown = "";
 
 const role = () => rules.you?.role ?? null;
 // Without rules whoever came in does all there is.
@@ -42,9 +42,9 @@ async function refresh() {
   const bar = JSON.stringify([rules.governed, rules.you, rules.lever, rules.defect, hasKey()]);
   const words = JSON.stringify(rules) + bar;
   if (bar !== shown) draw();  // else a reason that somebody is typing would be gone
-  if (words !== told) window.dispatchEvent(new Event("rules"));
+  if (words !== announced) window.dispatchEvent(new Event("rules"));
   shown = bar;
-  told = words;
+  announced = words;
 }
 
 // ---- on every page ----

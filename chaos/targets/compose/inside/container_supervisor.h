@@ -54,7 +54,7 @@ ROULETTE_JSON_MEMBERS(ContainerState, sequence, current, image, process, network
 //   hold_starts {id, on}          whether it is held when it has a new network
 //   release {id, network}
 //   reconnect {id, ports}         restarts it if it has, or has lost, a connection to such a port
-inline constexpr char kKeeperService[] = "compose";
-[[nodiscard]] std::unique_ptr<agent::Service> container_keeper(agent::Session& session);
+inline constexpr char kComposeAgentService[] = "compose";
+[[nodiscard]] std::unique_ptr<agent::Service> container_supervisor(agent::Session& session);
 
 }  // namespace roulette::chaos::targets::compose

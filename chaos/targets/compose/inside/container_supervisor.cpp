@@ -1,5 +1,5 @@
-// See container_keeper.h.
-#include "chaos/targets/compose/inside/container_keeper.h"
+// See container_supervisor.h.
+#include "chaos/targets/compose/inside/container_supervisor.h"
 
 #include <algorithm>
 #include <chrono>
@@ -28,10 +28,10 @@ Result<json> node_of_container(const json& arguments) {
               {"problem", node->problem}};
 }
 
-class ContainerKeeper final : public agent::Service {
+class ContainerSupervisor final : public agent::Service {
  public:
-  explicit ContainerKeeper(agent::Session& session) : session_(session) {}
-  ~ContainerKeeper() override {
+  explicit ContainerSupervisor(agent::Session& session) : session_(session) {}
+  ~ContainerSupervisor() override {
     bool had_taps = false;
     for (const auto& [id, container] : containers_) {
       container->restore();
@@ -44,8 +44,8 @@ class ContainerKeeper final : public agent::Service {
            std::chrono::steady_clock::now() < until)
       std::this_thread::sleep_for(kRestoreLook);
   }
-  ContainerKeeper(const ContainerKeeper&) = delete;
-  ContainerKeeper& operator=(const ContainerKeeper&) = delete;
+  ContainerSupervisor(const ContainerSupervisor&) = delete;
+  ContainerSupervisor& operator=(const ContainerSupervisor&) = delete;
 
   void handle(const std::string& operation, const json& arguments, const Reply& reply) override {
     if (operation == "find_node") return reply(node_of_container(arguments));
@@ -70,8 +70,8 @@ class ContainerKeeper final : public agent::Service {
 
 }  // namespace
 
-std::unique_ptr<agent::Service> container_keeper(agent::Session& session) {
-  return std::make_unique<ContainerKeeper>(session);
+std::unique_ptr<agent::Service> container_supervisor(agent::Session& session) {
+  return std::make_unique<ContainerSupervisor>(session);
 }
 
 }  // namespace roulette::chaos::targets::compose
