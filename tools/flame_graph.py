@@ -41,9 +41,9 @@ def draw(stacks: Mapping[tuple[str, ...], int], title: str) -> str:
         if width < LEAST:
             return
         top = height - (depth + 1) * ROW
-        told = html.escape(f"{name}, {100 * frame.count / root.count:.1f} %")
+        tooltip = html.escape(f"{name}, {100 * frame.count / root.count:.1f} %")
         shown = html.escape(name[:int(width / 7)]) if width > 30 else ""
-        out.append(f'<g><title>{told}</title><rect x="{left:.1f}" y="{top}" width="{width:.1f}" '
+        out.append(f'<g><title>{tooltip}</title><rect x="{left:.1f}" y="{top}" width="{width:.1f}" '
                    f'height="{ROW - 1}" fill="{COLOURS[len(name) % len(COLOURS)]}"/>'
                    f'<text x="{left + 2:.1f}" y="{top + 12}">{shown}</text></g>')
         for inner_name, inner in sorted(frame.inner.items()):

@@ -176,11 +176,11 @@ def token_calls(run: Run, signer: str, answer: str) -> Sorted[Tuple[int, int]]:
                    if record["answer"] == answer), first_of)
 
 
-def untold(run: Run, fault: Fault) -> str:
+def unlogged(run: Run, fault: Fault) -> str:
     """Whether the tool's own log tells the fault's moments at these times."""
     victim, proof = fault["victim"], fault["proof"]
 
-    def told(kind: str, at: int, fits: Callable[[Record], Any]) -> bool:
+    def has_event(kind: str, at: int, fits: Callable[[Record], Any]) -> bool:
         return any(event.get("name") == victim and fits(event)
                    for event in run.by_time(kind).between(at - NEAR_US, at + NEAR_US))
 
@@ -214,14 +214,14 @@ def untold(run: Run, fault: Fault) -> str:
             not logged("restarted", cast(int, fault["restarted_us"])):
         return "the tool's log has no restart at that time"
     code = proof["exit_code"] if proof.get("exit_code") is not None else -1
-    if proof.get("reaped_us") is not None and not told(
+    if proof.get("reaped_us") is not None and not has_event(
             "exited", cast(int, proof["reaped_us"]), lambda event: event["signal"] ==
             (proof.get("wtermsig") or 0) and event["code"] == code):
         return "the tool's log has no matching exit of its target at that time"
     if fault["signal"] in NETWORK_FAULTS and logged("ready", cast(int, fault["ready_us"])):
         return ""
     if fault.get("ready_us") is not None and \
-            not told("up", cast(int, fault["ready_us"]), lambda _: True):
+            not has_event("up", cast(int, fault["ready_us"]), lambda _: True):
         return "the tool's log has no recovery of its target at that time"
     return ""
 

@@ -33,16 +33,16 @@ def check_ending(system: OwnSystem, report: Report, verdict: Verdict) -> None:
 def check_counts(system: OwnSystem, report: Report, verdict: Verdict, operations: str,
                  due: List[int]) -> None:
     load, faults = verdict["load"], verdict["faults"]
-    told = [load[name] for name in ("requested", "acknowledged", "settled", "rejected",
-                                    "indeterminate")]
-    told += [faults["requested"], faults["fired"], faults["proven"]]
+    stated = [load[name] for name in ("requested", "acknowledged", "settled", "rejected",
+                                      "indeterminate")]
+    stated += [faults["requested"], faults["fired"], faults["proven"]]
     due = due + [len(system.faults), sum(fault["fired"] is True for fault in system.faults),
                  system.proven]
     points = collections.Counter(fault["point"] for fault in system.faults
                                  if not system.unproven(fault))
-    if told != due or faults["by_point"] != points:
+    if stated != due or faults["by_point"] != points:
         report.find("verdict.json: it counts %s and faults as %s, the records as %s" %
-                    (operations, told, due))
+                    (operations, stated, due))
 
 
 def check_result(system: OwnSystem, report: Report, verdict: Verdict,

@@ -49,7 +49,7 @@ class System(OwnSystem):
     keys: Table[str, Key]
     operations: Table[int, Operation]
     found: Set[Tuple[str, str]]
-    told: Table[str, Tuple[int, str]]  # order -> when its status was last heard, and which
+    last_status: Table[str, Tuple[int, str]]  # order -> when its status was last heard, and which
     arrived: Table[bytes, Tuple[int, int]]  # script -> the sum paid to it, and the last height
     holds: List[Tuple[int, int, int]]
     open: Spool[str]
@@ -66,7 +66,7 @@ class System(OwnSystem):
     def __init__(self, archive: Archive, rules: int = CURRENT_RULES) -> None:
         super().__init__(archive, rules)
         self.clients_sign, self.uses_keys = False, True
-        self.found, self.told, self.arrived = set(), Table(), Table()
+        self.found, self.last_status, self.arrived = set(), Table(), Table()
         self.height = self.blocks = 0
         self.paid = self.paid_after = self.refused = self.unresolved = 0
         self.paid_requested = Spool()  # when each paid order was first sent
@@ -227,8 +227,8 @@ class System(OwnSystem):
             self.ever_failed[key] = min(at, self.ever_failed.get(key, at))
         elif state == "paid":
             self.ever_paid[key] = min(at, self.ever_paid.get(key, at))
-        if at >= self.told.get(key, (0, ""))[0]:
-            self.told[key] = (at, state)
+        if at >= self.last_status.get(key, (0, ""))[0]:
+            self.last_status[key] = (at, state)
 
     # ---- the accounts, from rules 4 on ----
     def weigh_claim(self, name: str, found: Iterable[Tuple[bool, str]]) -> None:
@@ -345,16 +345,17 @@ class System(OwnSystem):
 
     def charged(self, key: Key) -> ChargedOrder:
         sent = [one for one in self.by_key()[key.key] if not one.not_sent]
-        outcomes, told = [self.outcome(one) for one in sent], self.told.get(key.key, (0, ""))[1]
+        outcomes = [self.outcome(one) for one in sent]
+        status = self.last_status.get(key.key, (0, ""))[1]
         first = (sent[0].invoked, sent[0].ended) if sent and outcomes[0] != "unknown" else None
         arrived = self.arrived.get(key.script, (0, 0))[0]
         if arrived:
             seen = self.node.arrivals.get(key.key) if self.node else None
             return ChargedOrder(key.key, key.amount, arrived,
-                                not self.told or told in ("paid", "failed"),
+                                not self.last_status or status in ("paid", "failed"),
                                 seen[1] if seen else self.end, first)
         return ChargedOrder(key.key, key.amount, 0,
-                            told == "failed" if told else set(outcomes) <= {"refused"},
+                            status == "failed" if status else set(outcomes) <= {"refused"},
                             self.ever_failed.get(key.key, 0) if "accepted" in outcomes else 0,
                             first)
 
@@ -466,32 +467,32 @@ class System(OwnSystem):
     def weigh(self, key: Key, arrivals: Optional[Tuple[int, int]]) -> None:
         answers = list(self.answers(key.key))
         refused = bool(answers) and all(no for _, _, no in answers)
-        told_at, told = self.told.get(key.key, (0, ""))
+        status_at, status = self.last_status.get(key.key, (0, ""))
         fee = self.terms["fee_from_amount_sat"]
         if key.amount <= 2 * fee:
             self.doubts.append("order %s is too small to distinguish one payment from "
                                "two" % key.key)
             return
         promised = min((at for _, at, _ in answers if at is not None),
-                       default=told_at if told == "paid" else None)
+                       default=status_at if status == "paid" else None)
         if self.rules >= CLAIM_RULES and promised is not None:
             promised = min(promised, self.ever_paid.get(key.key, promised))
         if arrivals:
-            self.weigh_paid(key, arrivals, answers, promised, told)
+            self.weigh_paid(key, arrivals, answers, promised, status)
         elif not answers:
             self.settle(key.key, None, False)
-        elif told == "failed" or refused and promised is None:
-            self.weigh_declined(key.key, told, refused)
+        elif status == "failed" or refused and promised is None:
+            self.weigh_declined(key.key, status, refused)
         elif promised is not None and self.is_lost(max(promised, self.last_return)):
             self.found.add(("lost", key.key))
         else:
             self.unresolved += 1
             self.doubts.append("order %s is not paid, and may still be" % key.key)
 
-    def weigh_declined(self, key: str, told: str, refused: bool) -> None:
+    def weigh_declined(self, key: str, status: str, refused: bool) -> None:
         self.refused += 1
-        self.open += [key] * (told == "open")
-        if told != "failed" or refused and key not in self.ever_paid:
+        self.open += [key] * (status == "open")
+        if status != "failed" or refused and key not in self.ever_paid:
             self.settle(key, min(one.ended for one in self.by_key()[key]
                                  if self.outcome(one) == "refused"), False)
         elif self.rules >= CLAIM_RULES and key in self.ever_paid and key not in self.taken_back():
@@ -520,7 +521,7 @@ class System(OwnSystem):
                                  not deadlines_of(self).is_in_doubt(since, self.end, overrun))
 
     def weigh_paid(self, key: Key, arrivals: Tuple[int, int], answers: List[Answer],
-                   promised: Optional[int], told: str) -> None:
+                   promised: Optional[int], status: str) -> None:
         refused, found = bool(answers) and all(no for _, _, no in answers), len(self.found)
         total, last_height = arrivals
         least = key.amount - self.terms["fee_from_amount_sat"]
@@ -532,12 +533,12 @@ class System(OwnSystem):
             self.found.add(("refused-and-paid", key.key))
         if key.key in self.ever_failed:
             self.found.add(("paid-but-told-failed", key.key))
-        if not refused and any(no for _, _, no in answers) and told != "paid" and \
+        if not refused and any(no for _, _, no in answers) and status != "paid" and \
                 all(at is None for _, at, _ in answers):
             self.doubts.append("order %s was paid, but its only response was a rejection" % key.key)
         if not answers:
             self.doubts.append("order %s was paid, and no request is recorded" % key.key)
-        if self.terms["status"] and told not in ("paid", "failed"):
+        if self.terms["status"] and status not in ("paid", "failed"):
             self.open.append(key.key)
         is_deep = self.height - last_height + 1 >= self.terms["confirmations"]
         if found == len(self.found) and (not self.weigh_time(key.key, promised) or is_deep):
@@ -548,7 +549,7 @@ class System(OwnSystem):
             self.doubts.append("order %s has too few confirmations" % key.key)
             return
         self.paid += 1
-        self.status_speaks |= self.told.get(key.key, (0, ""))[1] in ("paid", "failed")
+        self.status_speaks |= self.last_status.get(key.key, (0, ""))[1] in ("paid", "failed")
         self.paid_requested += sorted(one[0] for one in answers)[:1]
         self.paid_after += bool(answers) and min(one[0] for one in answers) > self.last_fault
 
@@ -591,9 +592,9 @@ def stated_violations(verdict: Verdict, rules: int) -> Set[Tuple[str, Any]]:
     stated = set()
     for invariant in verdict["invariants"]:
         for violation in invariant["violations"]:
-            told = re.match(r"([a-z-]+): (?:order (?=[^ ]+, ))?([^ ,]+)", violation)
-            if told and BROKEN.get(told.group(1)) == invariant["id"]:
-                stated.add(cast("Tuple[str, str]", told.groups()))
+            match = re.match(r"([a-z-]+): (?:order (?=[^ ]+, ))?([^ ,]+)", violation)
+            if match and BROKEN.get(match.group(1)) == invariant["id"]:
+                stated.add(cast("Tuple[str, str]", match.groups()))
     return stated
 
 

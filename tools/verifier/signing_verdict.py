@@ -48,10 +48,10 @@ def check_signer(archive: Archive, report: Report, verdict: Verdict) -> None:
         return report.find("verdict.json: it does not list the invariants of its workload")
     check_ending(signer, report, verdict)
     for name, outcome in signer.outcomes.items() if signer.whole else []:
-        told = (stated[name]["status"], stated[name]["checked"])
-        if told != (outcome.status, outcome.checked):
+        claimed = (stated[name]["status"], stated[name]["checked"])
+        if claimed != (outcome.status, outcome.checked):
             report.find("verdict.json: %s is %s with %s checked, but the records give %s with %d" %
-                        (name, *told, outcome.status, outcome.checked))
+                        (name, *claimed, outcome.status, outcome.checked))
     if signer.whole:
         check_signing_figures(signer, report, verdict)
         report.signed = signer.for_series()
