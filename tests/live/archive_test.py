@@ -35,11 +35,11 @@ class Archive(unittest.TestCase):
         for number in range(len(self.cluster.up["coordinators"])):
             for client in self.cluster.clients:
                 key, payment = client.made[0]
-                told = client.answers[key]
+                first_answer = client.answers[key]
                 status, answer = run_tool.api_request(self.cluster.up, "/v1/withdrawals", payment,
                                                       key, number, timeout=30)
                 self.assertEqual((status, answer["id"], answer["state"]),
-                                 (202, told["id"], "settled"), when)
+                                 (202, first_answer["id"], "settled"), when)
                 self.assertEqual(answer["txid"], self.txids.setdefault(key, answer["txid"]), when)
                 by_key = run_tool.api_request(self.cluster.up,
                                               f"/v1/withdrawals?idempotency_key={key}",

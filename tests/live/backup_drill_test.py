@@ -19,8 +19,8 @@ class BackupDrill(unittest.TestCase):
         verdict = json.loads((run / "verdict.json").read_text())
         self.assertEqual((done.returncode, verdict["reasons"]), (0, []), done.stderr)
         self.assertIn("5 signers lost their shares at once and sign again", done.stderr)
-        told = [e.get("moment") for e in records(run / "events.ndjson") if e["event"] == "fault"]
-        self.assertEqual([moment for moment in told if str(moment).startswith("share_")],
+        moments = [e.get("moment") for e in records(run / "events.ndjson") if e["event"] == "fault"]
+        self.assertEqual([moment for moment in moments if str(moment).startswith("share_")],
                          ["share_gone"] * 5 + ["share_restored"] * 5)
         storage, = (one for one in verify_by_both(self, run)["controls"]["entries"]
                     if one["reference"] == "1.03")

@@ -116,8 +116,8 @@ class Canary(unittest.TestCase):
             return any("undisturbed" in log.read_text() for log in logs)
         wait_for(began, 60, "the load begins")
 
-    def test_life(self) -> None:
-        self.prepare_signer("life")
+    def test_lifecycle(self) -> None:
+        self.prepare_signer("lifecycle")
         self.command += ["--keep-passed", 1]
         endless = [*self.command, "--duration", 3000, "--metrics", f"127.0.0.1:{self.port}"]
         with Tool(self.folder, *endless, "--var", "flaw=stale-digest") as tool:
@@ -245,9 +245,9 @@ class Canary(unittest.TestCase):
 
 
 class Chain(unittest.TestCase):
-    """Works on copies of what Canary.test_life left."""
+    """Works on copies of what Canary.test_lifecycle left."""
 
-    made = FIXTURE / "canary-life"
+    made = FIXTURE / "canary-lifecycle"
 
     def copy(self) -> None:
         self.out = fresh_runs("canary-chain") / "out"

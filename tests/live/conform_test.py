@@ -23,8 +23,8 @@ def conform(*words):
 
 
 class Conform(unittest.TestCase):
-    def outcomes(self, told):
-        return {row["rule"]: row["outcome"] for row in told["rules"]}
+    def outcomes(self, report):
+        return {row["rule"]: row["outcome"] for row in report["rules"]}
 
     def test_ours(self):
         self.keeps_every_rule()
@@ -34,15 +34,16 @@ class Conform(unittest.TestCase):
         self.keeps_every_rule("--scheme", "frost-tr", "--command", f"node {main}")
 
     def keeps_every_rule(self, *words):
-        done, told = conform(*words)
+        done, report = conform(*words)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertEqual(set(self.outcomes(told).values()), {"holds"})
-        self.assertGreaterEqual(len(told["rules"]), 21)
+        self.assertEqual(set(self.outcomes(report).values()), {"holds"})
+        self.assertGreaterEqual(len(report["rules"]), 21)
 
     def test_one_rule_is_no_pass(self):
-        done, told = conform("--rule", "own-group")
+        done, report = conform("--rule", "own-group")
         self.assertEqual(done.returncode, 2, done.stderr)
-        tried = {r: outcome for r, outcome in self.outcomes(told).items() if outcome != "not tried"}
+        tried = {rule: outcome for rule, outcome in self.outcomes(report).items()
+                 if outcome != "not tried"}
         self.assertEqual(tried, {"own-group": "holds"})
 
     def test_unsynced(self):
@@ -50,9 +51,9 @@ class Conform(unittest.TestCase):
             shim = pathlib.Path(folder) / "no_sync.so"
             subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", shim, HERE / "no_sync.c"],
                            check=True, timeout=60)
-            done, told = conform("--sealed", "--command", f"env LD_PRELOAD={shim} '{SIGNER}'")
+            done, report = conform("--sealed", "--command", f"env LD_PRELOAD={shim} '{SIGNER}'")
         self.assertEqual(done.returncode, 1, done.stderr)
-        broken = {rule for rule, outcome in self.outcomes(told).items() if outcome == "BROKEN"}
+        broken = {rule for rule, outcome in self.outcomes(report).items() if outcome == "BROKEN"}
         self.assertEqual(broken, {"record-before-share"}, done.stderr)
 
     def test_started_by_hand(self):
@@ -68,15 +69,15 @@ class Conform(unittest.TestCase):
             signer = subprocess.Popen([SIGNER, "--config", files / "own.json"],
                                       stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             try:
-                done, told = conform(address, "--files", files)
+                done, report = conform(address, "--files", files)
             finally:
                 signer.terminate()
                 signer.wait(30)
             self.assertEqual(done.returncode, 2, done.stderr)
-            untried = {r for r, outcome in self.outcomes(told).items() if outcome == "not tried"}
+            untried = {r for r, outcome in self.outcomes(report).items() if outcome == "not tried"}
             self.assertEqual(untried, TRIED_ONLY_BY_WHO_STARTS_IT)
-            self.assertEqual(self.outcomes(told)["fresh-nonces"], "inconclusive")
-            self.assertEqual(told["broken"], 0)
+            self.assertEqual(self.outcomes(report)["fresh-nonces"], "inconclusive")
+            self.assertEqual(report["broken"], 0)
 
     def test_refused(self):
         for words, code, why in ((["127.0.0.1:1"], 64, "--files"),

@@ -67,8 +67,8 @@ class Demo(unittest.TestCase):
         manual = re.findall(r"^\| (\d\.\d+) \|", page, re.M)
         running = tuple(map(int, re.match(r"(\d+)\.(\d+)", os.uname().release).groups()))
         for prefix, version in (((), running), (("setarch", "--uname-2.6"), (2, 6))):
-            told = json.loads(call(folder, *prefix, TOOL, "doctor", "--json").stdout)
-            found = {one["what"]: (one["ok"], one["needed"]) for one in told["findings"]
+            report = json.loads(call(folder, *prefix, TOOL, "doctor", "--json").stdout)
+            found = {one["what"]: (one["ok"], one["needed"]) for one in report["findings"]
                      if one["what"].startswith("Linux ")}
             self.assertGreater(len(found), 5)
             self.assertEqual(found, {

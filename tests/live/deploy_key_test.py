@@ -94,13 +94,14 @@ class DeployKey(unittest.TestCase):
         ledger = self.cluster.processes["ledger-0"]
         self.assertNotIn("wallet_output_key", ledger.config()["genesis"])
         lines = self.host_keys()
-        told = self.work / "host-keys.ndjson"
-        told.write_text("".join(lines[1:]))
-        self.assertIn("signer-0 is missing", self.deploy("--host-keys", told, code=64).stderr)
-        told.write_text("".join(lines[1:]) + lines[1].replace("signer-1", "signer-0"))
-        self.assertIn("the same host key", self.deploy("--host-keys", told, code=64).stderr)
-        told.write_text(" \n".join(lines), encoding="utf-16", newline="\r\n")  # from PowerShell
-        members_hash = self.deploy("--host-keys", told).stderr.split("hash ")[1].split(".")[0]
+        keys_file = self.work / "host-keys.ndjson"
+        keys_file.write_text("".join(lines[1:]))
+        self.assertIn("signer-0 is missing", self.deploy("--host-keys", keys_file, code=64).stderr)
+        keys_file.write_text("".join(lines[1:]) + lines[1].replace("signer-1", "signer-0"))
+        self.assertIn("the same host key", self.deploy("--host-keys", keys_file, code=64).stderr)
+        # As PowerShell writes it.
+        keys_file.write_text(" \n".join(lines), encoding="utf-16", newline="\r\n")
+        members_hash = self.deploy("--host-keys", keys_file).stderr.split("hash ")[1].split(".")[0]
 
         said = self.ceremony(members_hash)
         for words in said[:-1]:
@@ -112,7 +113,7 @@ class DeployKey(unittest.TestCase):
         self.assertTrue(address.startswith("bcrt1p"), address)
         self.assertEqual(self.deploy("--key-proof", proof).stdout.strip(), address)
         self.assertEqual(next(self.work.rglob("key/key-proof.json")).read_text(), proof.read_text())
-        self.assertIn("already has its key", self.deploy("--host-keys", told, code=64).stderr)
+        self.assertIn("already has its key", self.deploy("--host-keys", keys_file, code=64).stderr)
         self.check_secrets()
 
     def refuses_half_a_proof(self, proof):

@@ -116,8 +116,8 @@ class Dkg(unittest.TestCase):
         share.write_bytes((work / "signer-2/share.sealed").read_bytes())
         self.restore(work, 1, 2, "a share already exists and cannot be decrypted")
         share.unlink()
-        told = json.loads(group.read_text())
-        group.write_text(json.dumps({**told, "scheme": told["scheme"][:-1]}))
+        stored = json.loads(group.read_text())
+        group.write_text(json.dumps({**stored, "scheme": stored["scheme"][:-1]}))
         self.restore(work, 1, 2, "is not a valid group file")
         for path in (group, home / "recovery.bin", secrets / "signer-1.share-key"):
             path.unlink()
@@ -178,11 +178,11 @@ class Dkg(unittest.TestCase):
         # A coordinator that knows another key, or other members, stands still and says why.
         self.refuses(work, "has a key that no member holds", forget=True)
         settings = work / "coordinator-0/ceremony.json"
-        told = json.loads(settings.read_text())
-        members = json.loads((settings.parent / told["members"]).read_text())
+        stored = json.loads(settings.read_text())
+        members = json.loads((settings.parent / stored["members"]).read_text())
         other = work / "other-members.json"
         other.write_text(json.dumps({**members, "threshold": 4}))
-        settings.write_text(json.dumps({**told, "members": str(other)}))
+        settings.write_text(json.dumps({**stored, "members": str(other)}))
         self.refuses(work, "its members file differs from the coordinator's")
 
     def refuses(self, work, words, forget=False):

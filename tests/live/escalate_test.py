@@ -83,11 +83,11 @@ class Ladder(unittest.TestCase):
         self.assertIn("has no such step", self.tool("run", self.file, "--seed", 99999).stderr)
         done = self.tool(*search)
         self.assertEqual(done.returncode, 0, done.stderr)
-        told = json.loads(done.stdout)
-        self.assertEqual(told["breaking_point"], "SIGKILL, 1 time, 1 at once")
-        self.assertTrue(told["confirmed"] and told["held_to_the_end_of_the_budget"])
-        self.assertEqual([trial["step"] for trial in told["trials"]], [0, 1, 1])
-        self.assertEqual(self.tool("verify", told["trials"][0]["run"] + ".tar").returncode, 0)
+        report = json.loads(done.stdout)
+        self.assertEqual(report["breaking_point"], "SIGKILL, 1 time, 1 at once")
+        self.assertTrue(report["confirmed"] and report["held_to_the_end_of_the_budget"])
+        self.assertEqual([trial["step"] for trial in report["trials"]], [0, 1, 1])
+        self.assertEqual(self.tool("verify", report["trials"][0]["run"] + ".tar").returncode, 0)
 
     def govern(self):
         self.assertEqual(self.tool("key", "new", "--key", "bob.pem").returncode, 0)

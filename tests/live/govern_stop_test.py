@@ -112,7 +112,7 @@ class Stop(unittest.TestCase):
     def test_without_key_during_run(self):
         self.open("stop-keyless")
         run = ("run", EXPERIMENT, "--runs", self.folder / "runs")
-        with Tool(self.folder, *run, *self.people.seat("ada")) as tool:
+        with Tool(self.folder, *run, *self.people.flags_of("ada")) as tool:
             wait_for(lambda: any(map(records, self.folder.glob("runs/*/history.ndjson"))) or
                      tool.ended(), 60, "it pays")
             self.assertFalse(tool.ended(), tool.errors())

@@ -40,7 +40,7 @@ class People:
     def key(self, name):
         return self.folder / f"{name}.pem"
 
-    def seat(self, name):
+    def flags_of(self, name):
         return "--govern", self.folder / "rules", "--key", self.key(name)
 
     def call(self, code, *words, **environment):
@@ -52,7 +52,7 @@ class People:
         return done
 
     def act(self, name, code, *words):
-        return self.call(code, *words, *self.seat(name))
+        return self.call(code, *words, *self.flags_of(name))
 
     def plan(self, *words):
         said = self.act("ada", 0, "govern", "plan", *words).stdout
@@ -91,9 +91,9 @@ class Acts(unittest.TestCase):
         said = people.act("vera", 0, "govern", "change", "--person",
                           f"bob:approver:{people.key('new')}", "--reason", "it was lost").stdout
         number = re.search("^proposal ([0-9]+): ", said).group(1)
-        for name, told in (("ada", "1, approvers: 0"), ("carol", "1, approvers: 1"),
-                           ("dan", "in force")):
-            self.assertIn(told, people.act(name, 0, "govern", "agree", number).stdout)
+        for name, expected in (("ada", "1, approvers: 0"), ("carol", "1, approvers: 1"),
+                               ("dan", "in force")):
+            self.assertIn(expected, people.act(name, 0, "govern", "agree", number).stdout)
         self.assertIn("your key is not registered",
                       people.act("bob", 2, "govern", "agree", 99).stderr)
         self.assertIn("no open proposal", people.act("new", 2, "govern", "agree", number).stderr)
@@ -120,21 +120,21 @@ class Acts(unittest.TestCase):
         """Begins when the log says so, and the log says how it ended."""
         folder = fresh_runs("govern-provision")
         people = People(self, folder)
-        seat = {"ROULETTE_GOVERN": str(folder / "rules"), "XDG_CONFIG_HOME": str(folder)}
+        environment = {"ROULETTE_GOVERN": str(folder / "rules"), "XDG_CONFIG_HOME": str(folder)}
         deploy = ("deploy", "cluster", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3")
-        self.assertIn("roulette key new", people.call(2, *deploy, **seat).stderr)
+        self.assertIn("roulette key new", people.call(2, *deploy, **environment).stderr)
         (folder / "quorum-roulette").mkdir()
         (folder / "quorum-roulette/operator.pem").symlink_to(people.key("vera"))
-        self.assertIn("a role that may not log", people.call(2, *deploy, **seat).stderr)
+        self.assertIn("a role that may not log", people.call(2, *deploy, **environment).stderr)
         self.assertFalse((folder / "cluster").exists(), "nothing was made")
         (folder / "quorum-roulette/operator.pem").unlink()
         (folder / "quorum-roulette/operator.pem").symlink_to(people.key("ada"))
-        people.call(0, *deploy, **seat)
+        people.call(0, *deploy, **environment)
         begun, ended = people.acts()[-2:]
         self.assertEqual((begun["act"], begun["facts"]["command"]), ("provisioned", "deploy"))
         self.assertEqual((ended["facts"]["begun"], ended["facts"]["exit_code"]),
                          (begun["number"], 0))
-        people.call(2, "renew", "nowhere", **seat)
+        people.call(2, "renew", "nowhere", **environment)
         self.assertEqual(people.acts()[-1]["facts"]["exit_code"], 2)
 
 
@@ -207,8 +207,8 @@ class Governed(Payout):
         people.allow(path)
         with open(self.folder / "tool.log", "w") as log:
             run = subprocess.Popen([TOOL, "run", path, "--runs", "runs", "--json",
-                                    *people.seat("ada")], cwd=self.folder, stdout=log, stderr=log,
-                                   stdin=subprocess.DEVNULL)
+                                    *people.flags_of("ada")], cwd=self.folder, stdout=log,
+                                   stderr=log, stdin=subprocess.DEVNULL)
         self.addCleanup(run.wait)
         self.addCleanup(run.kill)
         wait_for(lambda: stat_of(pid)[1] == "T" or run.poll() is not None, 60, "it is paused")
@@ -242,7 +242,7 @@ class Cluster(unittest.TestCase):
         people.act("ada", 2, "lever", "release")
         people.act("bob", 0, "lever", "release", "--reason", "a false alarm")
         with open(folder / "tool.log", "w") as log:
-            process = subprocess.Popen([TOOL, *map(str, run), *people.seat("ada")], cwd=folder,
+            process = subprocess.Popen([TOOL, *map(str, run), *people.flags_of("ada")], cwd=folder,
                                        stdout=log, stderr=log, stdin=subprocess.DEVNULL)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)

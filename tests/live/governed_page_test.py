@@ -20,8 +20,8 @@ class Person:
 
     def __init__(self, server, people, name):
         self.server, self.name, self.file = server, name, people.key(name)
-        told = json.loads((people.folder / "rules/people.json").read_text())["people"]
-        self.key = next(one["public_key"] for one in told if one["name"] == name)
+        listed = json.loads((people.folder / "rules/people.json").read_text())["people"]
+        self.key = next(one["public_key"] for one in listed if one["name"] == name)
         self.origin = f"http://127.0.0.1:{server.port}"
         self.cookie = ""
         status, headers, _ = self.sign_in()
@@ -47,14 +47,14 @@ class Person:
     def act(self, **wanted):
         """(status, what it answered) of the act's last step."""
         while True:
-            status, told = self.draft(**wanted)
+            status, draft = self.draft(**wanted)
             if status != 201:
-                return status, told
+                return status, draft
             status, _, text = self.ask("POST", "/v1/rules/entries", {
-                "text": told["text"], "signature": self.sign("quorum-roulette/audit\n" +
-                                                             told["text"])})
+                "text": draft["text"], "signature": self.sign("quorum-roulette/audit\n" +
+                                                              draft["text"])})
             # Another entry came between: as the page does, again.
-            if status != 409 and not told["then_again"]:
+            if status != 409 and not draft["then_again"]:
                 return status, json.loads(text)
 
 
@@ -107,17 +107,17 @@ class GovernedPage(unittest.TestCase):
         self.assertEqual(ada.ask("POST", "/v1/jobs", job)[0], 403)
         self.assertEqual(server.ask("POST", "/v1/rules/drafts", order)[0], 403)
         # Nor signed by another, or a text that was changed.
-        _, told = ada.draft(**order)
-        entry = {"text": told["text"],
-                 "signature": vera.sign("quorum-roulette/audit\n" + told["text"])}
+        _, draft = ada.draft(**order)
+        entry = {"text": draft["text"],
+                 "signature": vera.sign("quorum-roulette/audit\n" + draft["text"])}
         self.assertEqual(vera.ask("POST", "/v1/rules/entries", entry)[0], 409)
         self.assertEqual(ada.ask("POST", "/v1/rules/entries", entry)[0], 409)
         self.assertEqual([act["act"] for act in people.acts()], ["founded"])
         self.assertEqual(server.json("GET", "/v1/jobs"), {"jobs": []})
         # A plan of the page is approved on the page, by approvers.
-        status, told = ada.act(act="planned", experiment="own/mine.yaml")
-        self.assertEqual(status, 201, told)
-        plan = told["entry"]
+        status, reply = ada.act(act="planned", experiment="own/mine.yaml")
+        self.assertEqual(status, 201, reply)
+        plan = reply["entry"]
         for who in (ada, vera):
             self.assertEqual(who.draft(act="approved", plan=plan)[0], 409)
         listed = server.json("GET", "/v1/rules")["plans"][0]
@@ -137,8 +137,8 @@ class GovernedPage(unittest.TestCase):
         ada, alan, bob, vera = (Person(server, people, name)
                                 for name in ("ada", "alan", "bob", "vera"))
         order = {"act": "ordered", "experiment": "own/mine.yaml"}
-        status, told = ada.act(**order)
-        self.assertEqual(status, 201, told)
+        status, reply = ada.act(**order)
+        self.assertEqual(status, 201, reply)
         run = wait_for(lambda: server.json("GET", "/v1/jobs")["jobs"][0]["run"], 60, "it began")
         folder = server.runs / run
         self.assertIn("ada's run", alan.draft(act="stopped", run=run)[1]["detail"])
@@ -154,8 +154,8 @@ class GovernedPage(unittest.TestCase):
                        if event["event"] == "phase" and event["name"] == "settle") / 1e6
         print(f"stopped {1000 * (stopped - engaged):.0f} ms after the button")
         self.assertLess(stopped - engaged, 1.0 * PATIENCE)
-        status, told = ada.draft(**order)
-        self.assertEqual((status, "the lever is engaged" in told.get("detail", "")), (409, True))
+        status, reply = ada.draft(**order)
+        self.assertEqual((status, "the lever is engaged" in reply.get("detail", "")), (409, True))
         self.assertEqual(vera.draft(act="lever-released", reason="it was me")[0], 409)
         self.assertEqual(bob.act(act="lever-released", reason="looked into")[0], 201)
         self.assertIsNone(server.json("GET", "/v1/rules")["lever"])

@@ -23,9 +23,9 @@ def call(*words, status=0):
 
 def check_findings(prefix):
     """The doctor names what is used, and it is what was installed."""
-    told = json.loads(call("roulette", "doctor", "--json"))
-    found = {one["what"]: one for one in told["findings"]}
-    assert told["ready"], told
+    report = json.loads(call("roulette", "doctor", "--json"))
+    found = {one["what"]: one for one in report["findings"]}
+    assert report["ready"], report
     assert found["roulette-*"]["detail"] == f"{prefix}/lib/roulette", found
     library = found["libsecp256k1"]["detail"]
     assert re.fullmatch(rf"built with [0-9.]\S* \({re.escape(prefix)}/lib/roulette/lib/.*\)",

@@ -52,10 +52,10 @@ class Package(unittest.TestCase):
     def test_packed(self):
         package = clean_root.pack(run_tool.RUNS / "packed")
         print(f"{package.name}: {package.stat().st_size / 1e6:.1f} MB")
-        told = subprocess.run(["dpkg-deb", "-f", package, "Depends"], text=True, check=True,
-                              capture_output=True).stdout
-        self.assertIn("libssl3", told)
-        self.assertNotIn("secp256k1", told)  # Debian 12 has none that would do
+        depends = subprocess.run(["dpkg-deb", "-f", package, "Depends"], text=True, check=True,
+                                 capture_output=True).stdout
+        self.assertIn("libssl3", depends)
+        self.assertNotIn("secp256k1", depends)  # Debian 12 has none that would do
 
     def test_installed(self):
         runs, package = fresh_runs("package"), clean_root.packed()

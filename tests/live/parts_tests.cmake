@@ -10,7 +10,7 @@ tool_test(NAME "addresses, probes, pid files and unit names of parts are read or
 tool_test(NAME "a dry run finds what would stop a run from starting, and executes nothing"
   TIMEOUT 90 COMMAND parts_test.py DryRun)
 tool_test(NAME "a short file gets its node and tap, which end with the tool" TIMEOUT 150
-  COMMAND short_file_test.py OwnNode.test_life_of_node)
+  COMMAND short_file_test.py OwnNode.test_node_lifecycle)
 tool_test(NAME "the node of a run takes no folder or cookie of another program" TIMEOUT 90
   COMMAND short_file_test.py OwnNode.test_data_of_others)
 tool_test(NAME "a short file fails the careless service and passes the careful one" TIMEOUT 300

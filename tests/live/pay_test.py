@@ -43,18 +43,18 @@ class Coordinator(http.server.BaseHTTPRequestHandler):
         if self.command == "POST":
             self.server.asked.append((self.headers["Idempotency-Key"], json.loads(body)))
             answers = self.server.answers
-            told = answers.pop(0) if len(answers) > 1 else answers[0]
+            reply = answers.pop(0) if len(answers) > 1 else answers[0]
         else:
             self.server.looks += 1
             late = self.server.looks <= self.server.looks_until_confirmed
-            told = 200, withdrawal("planned" if late else "confirmed")[1]
+            reply = 200, withdrawal("planned" if late else "confirmed")[1]
         self.close_connection = True
         if self.server.behind:  # not before somebody has called there
             select.select([self.server.behind], [], [], 60)
-        if told is LOST:
+        if reply is LOST:
             return
-        text = json.dumps(told[1]).encode()
-        self.send_response(told[0])
+        text = json.dumps(reply[1]).encode()
+        self.send_response(reply[0])
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()

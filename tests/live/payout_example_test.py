@@ -73,9 +73,9 @@ class Example(unittest.TestCase):
         self.wallet_pays_twice("payout-example-tardy", [*TARDY, spelling])
 
     def test_node_not_known(self):
-        behind_the_door = (' "127.0.0.1:28443"}', ' "127.0.0.1:28080"}')  # `ready` and `to`
+        via_the_proxy = (' "127.0.0.1:28443"}', ' "127.0.0.1:28080"}')  # `ready` and `to`
         done, verdict = self.run_it("bitcoin-wallet", fresh_runs("payout-example-unknown"),
-                                    [*TARDY, behind_the_door])
+                                    [*TARDY, via_the_proxy])
         self.assertNotEqual(verdict["verdict"], "pass", done.stderr)
         self.assertIn("the node forgot blocks", done.stderr)
 

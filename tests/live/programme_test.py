@@ -45,8 +45,8 @@ class Programme(unittest.TestCase):
     def held(self, path, runs, baseline):
         """(exit code, result, line by line) of a build against the baseline."""
         done = self.tool("run", path, "--runs", runs, "--baseline", baseline)
-        told = json.loads((run_folder(self.folder / runs) / "baseline.json").read_text())
-        return done.returncode, told["result"], {line["what"]: line for line in told["lines"]}
+        report = json.loads((run_folder(self.folder / runs) / "baseline.json").read_text())
+        return done.returncode, report["result"], {line["what"]: line for line in report["lines"]}
 
     def test_baseline(self):
         """A build that pays somebody twice is worse than its baseline, and one that was made slower
@@ -111,9 +111,9 @@ class Programme(unittest.TestCase):
         done = self.tool("programme", ".")
         self.assertEqual(done.returncode, 1, done.stderr)
         self.assertIn("F-1 is open until 2999-01-01 (Ana)", done.stderr)
-        told = json.loads((self.folder / "programme.json").read_text())
-        self.assertEqual(told["findings"][0]["state"], "open")
-        self.assertGreater(told["services"][0]["worst_recovery_ms"], 0)
+        report = json.loads((self.folder / "programme.json").read_text())
+        self.assertEqual(report["findings"][0]["state"], "open")
+        self.assertGreater(report["services"][0]["worst_recovery_ms"], 0)
         self.assertIn("F-1", (self.folder / "programme.html").read_text())
 
     @staticmethod

@@ -56,8 +56,8 @@ class RenewKinds(Renewing, unittest.TestCase):
         for was_there in (False, True):
             done = restored()
             self.assertEqual(done.returncode, 0, done.stderr)
-            told = json.loads(done.stdout)
-            self.assertEqual((told["was_there"], told["share_epoch"]), (was_there, epoch))
+            report = json.loads(done.stdout)
+            self.assertEqual((report["was_there"], report["share_epoch"]), (was_there, epoch))
 
     def test_frost_tr(self):
         with PayingCluster(self, "renew-tr", "--scheme", "frost-tr", "--keys", "dkg") as cluster:

@@ -45,17 +45,17 @@ class Renewing:
         self.assertEqual(json.loads(done.stdout)["share_epoch"], epoch)
 
     def killed_while_it_renews(self, cluster, draws):
-        with tempfile.TemporaryFile("w+") as told:
+        with tempfile.TemporaryFile("w+") as log:
             process = subprocess.Popen([run_tool.TOOL, "renew", str(cluster.run)],
                                        stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-                                       stderr=told)
+                                       stderr=log)
             try:
                 process.wait(draws.uniform(0.02, LONGEST_S))
             except subprocess.TimeoutExpired:
                 process.kill()
                 return process.wait(10) != 0
-            told.seek(0)
-            self.assertEqual(process.returncode, 0, told.read())
+            log.seek(0)
+            self.assertEqual(process.returncode, 0, log.read())
         return False
 
     def epochs(self, cluster):

@@ -72,7 +72,7 @@ class OwnNode(unittest.TestCase):
         (self.folder / "their.cookie").symlink_to("of-a-stopped-node")
         self.assertEqual(self.dry_run(), 2)
 
-    def test_life_of_node(self):
+    def test_node_lifecycle(self):
         self.assertEqual(self.dry_run(), 0)
         self.assertFalse((self.folder / "chain").exists())
         mark = self.folder / "chain.used"

@@ -8,7 +8,7 @@ import pathlib
 import subprocess
 
 from run_tool import PATIENCE, stat_of, wait_for
-from system_units import Kept, RealKeeper, run_tests
+from system_units import Kept, RealSupervisor, run_tests
 
 NAME = "payout"
 SOCKET = pathlib.Path("/run/podman.sock")
@@ -43,7 +43,7 @@ def serve():
 
 class Container(Kept):
     policy, entry = "always", []
-    keeper = f"container: {NAME}\n          engine: {SOCKET}"
+    supervisor = f"container: {NAME}\n          engine: {SOCKET}"
 
     def launch(self, words):
         podman("create", "--name", NAME, "--restart", self.policy, "--network=host",
@@ -86,7 +86,7 @@ class Container(Kept):
         self.policy = "no"
         self.check_back(restarts=0)
 
-    def test_told_to_end(self):
+    def test_sigterm(self):
         """An end with status 0 is no failure to Podman."""
         self.signal, self.policy, self.entry = "SIGTERM", "on-failure", ENDS_WELL
         done, verdict = self.run_it("careful")
@@ -95,7 +95,7 @@ class Container(Kept):
                          "it is exited [(]0[)], with restart policy on-failure$")
 
 
-class UnsafeContainer(RealKeeper):
+class UnsafeContainer(RealSupervisor):
     WORDS = ["--network=host", "--volume", "/books", "--rootfs", str(MACHINE), "sleep", "1000"]
 
     def pid_of(self, name):

@@ -288,7 +288,7 @@ class Payout(unittest.TestCase):
         self.assertFalse((self.folder / "runs").exists())
 
 
-class Keepers(unittest.TestCase):
+class Supervisors(unittest.TestCase):
     """The same service where others start it: scripts in a systemd of this test's own."""
     def run_script(self, name, tests, debian=""):
         seen = systemd_root.run_script(self, fresh_runs(name.replace("_", "-")), None,
@@ -300,13 +300,13 @@ class Keepers(unittest.TestCase):
         self.run_script("system_units", ["test_refused", "test_killed"])
 
     def test_systemd_sigterm(self):
-        self.run_script("system_units", ["test_told_to_end", "test_told_to_end_and_started_always"])
+        self.run_script("system_units", ["test_sigterm", "test_sigterm_and_started_always"])
 
     def test_podman(self):
         self.run_script("system_containers", ["test_refused", "test_back_by_its_policy"], PODMAN)
 
     def test_podman_stays_down(self):
-        self.run_script("system_containers", ["test_back_by_the_run", "test_told_to_end"], PODMAN)
+        self.run_script("system_containers", ["test_back_by_the_run", "test_sigterm"], PODMAN)
 
 
 if __name__ == "__main__":

@@ -10,13 +10,13 @@ tool_test(NAME "a careful payout service passes while requests and answers to it
 tool_test(NAME "a service that pays later is paused, and makes each payment that it did not give up"
   TIMEOUT 150 SLOW COMMAND system_test.py Payout.test_paused)
 tool_test(NAME "systemd brings a killed payout service back, and unsafe units are refused"
-  TIMEOUT 250 COMMAND system_test.py Keepers.test_systemd)
+  TIMEOUT 250 COMMAND system_test.py Supervisors.test_systemd)
 tool_test(NAME "systemd brings a payout service back from SIGTERM only if its unit says so"
-  TIMEOUT 250 SLOW COMMAND system_test.py Keepers.test_systemd_sigterm)
+  TIMEOUT 250 SLOW COMMAND system_test.py Supervisors.test_systemd_sigterm)
 tool_test(NAME "Podman brings a killed container back, and unsafe ones are refused"
-  TIMEOUT 250 COMMAND system_test.py Keepers.test_podman)
+  TIMEOUT 250 COMMAND system_test.py Supervisors.test_podman)
 tool_test(NAME "the run restarts a container that has no policy, and not one that has another"
-  TIMEOUT 250 SLOW COMMAND system_test.py Keepers.test_podman_stays_down)
+  TIMEOUT 250 SLOW COMMAND system_test.py Supervisors.test_podman_stays_down)
 tool_test(NAME "a run that is killed cuts nobody off, and what it left is told" TIMEOUT 100
   COMMAND system_test.py Payout.test_killed_tool)
 tool_test(NAME "a dry run lists a system as it is found and touches nothing" TIMEOUT 60
@@ -89,7 +89,7 @@ tool_test(NAME "the worked example of a failure works as written" TIMEOUT 300
 tool_test(NAME "a tutorial's sample output must match the real one" TIMEOUT 20
   COMMAND tutorial_test.py Tutorial.test_samples)
 tool_test(NAME "a canary alarms at once, resumes after kill -9 and keeps what did not pass"
-  TIMEOUT 200 SETUP canary_chain COMMAND canary_test.py Canary.test_life)
+  TIMEOUT 200 SETUP canary_chain COMMAND canary_test.py Canary.test_lifecycle)
 tool_test(NAME "a canary obeys governance and its limits, and loses no notification" TIMEOUT 100
   COMMAND canary_test.py Canary.test_refusals)
 tool_test(NAME "a canary finds a payment for an order of an earlier segment" TIMEOUT 300

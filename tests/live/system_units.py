@@ -18,12 +18,13 @@ UNIT = pathlib.Path("/etc/systemd/system/payout.service")
 
 
 class Kept(Payout):
-    """A service that `keeper` starts, as the experiment's file names him."""
-    signal, keeper = "SIGKILL", ""
+    """A service that `supervisor` starts, as the experiment's file names it."""
+    signal, supervisor = "SIGKILL", ""
 
     def experiment(self, order, faults=None):
         path = super().experiment(order, faults)
-        text, found = re.subn(r"(?s)pid_file: .*?(?=\n +ready: )", self.keeper, path.read_text())
+        text, found = re.subn(r"(?s)pid_file: .*?(?=\n +ready: )", self.supervisor,
+                              path.read_text())
         self.assertEqual(found, 1)
         path.write_text(text.replace("signal: SIGKILL", f"signal: {self.signal}"))
         return path
@@ -40,7 +41,7 @@ class Kept(Payout):
         return late["arguments"]["stays_away"]
 
 
-class RealKeeper(parts_test.Stage):
+class RealSupervisor(parts_test.Stage):
     """Targets that are refused, with this machine's systemctl: that of the test's own systemd."""
     def setUp(self):
         super().setUp()
@@ -55,7 +56,7 @@ class RealKeeper(parts_test.Stage):
         return wait_for(lambda: int(under_systemd.facts(name)["MainPID"]), 20, f"{name} runs")
 
 
-class UnsafeUnit(RealKeeper):
+class UnsafeUnit(RealSupervisor):
     def test_refused(self):
         self.start_unit("plain")
         self.dry({"systemd": "plain"}, 0, "; plain.service, Restart=no")
@@ -83,7 +84,7 @@ def run_tests(*cases):
 
 
 class Unit(Kept):
-    policy, keeper = "on-failure", f"systemd: {UNIT.name}"
+    policy, supervisor = "on-failure", f"systemd: {UNIT.name}"
 
     def launch(self, words):
         UNIT.write_text(f"""[Unit]
@@ -109,7 +110,7 @@ RestartSec=100ms
         self.assertIn("; payout.service, Restart=on-failure after 100ms, at most 4 starts in 1min",
                       done.stderr)
 
-    def test_told_to_end(self):
+    def test_sigterm(self):
         self.signal = "SIGTERM"
         done, verdict = self.run_it("careful")
         self.assertEqual((done.returncode, verdict["verdict"]), (1, "fail"), done.stderr)
@@ -117,7 +118,7 @@ RestartSec=100ms
                          "only after a failure; write Restart=always$")
         self.assertEqual(under_systemd.facts(UNIT.name)["ActiveState"], "active")
 
-    def test_told_to_end_and_started_always(self):
+    def test_sigterm_and_started_always(self):
         self.signal, self.policy = "SIGTERM", "always"
         done, verdict = self.run_it("careful")
         self.assertEqual((done.returncode, verdict["verdict"]), (0, "pass"), done.stderr)

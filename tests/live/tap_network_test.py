@@ -62,17 +62,17 @@ class Connections(tap_test.Taps):
     def order(self, **order):
         self.holder.sendall(json.dumps(order).encode() + b"\n")
 
-    def told(self, *kinds):
+    def next_report(self, *kinds):
         return next(line for line in map(json.loads, self.lines) if line["told"] in kinds)
 
     def begin(self, action, expected="begun", **more):
         self.order(**{"do": "begin-fault", "key": "k", "fault": 1, "action": action,
                       "length_us": LONG_US, "delay_us": 0, "jitter_us": 0, **more})
-        self.assertEqual(self.told("begun", "refused")["told"], expected)
+        self.assertEqual(self.next_report("begun", "refused")["told"], expected)
 
     def end(self):
         self.order(do="end-fault", fault=1)
-        return self.told("healed")
+        return self.next_report("healed")
 
     def test_partition_keeps_every_byte(self):
         self.begin(PARTITION)
@@ -83,7 +83,7 @@ class Connections(tap_test.Taps):
                                                   self.near.shutdown(socket.SHUT_WR)))
         sender.start()
         self.far.sendall(b"answer")
-        wait_for(lambda: self.told("message")["answer"], 10, "the tap has read the answer")
+        wait_for(lambda: self.next_report("message")["answer"], 10, "the tap has read the answer")
         self.assertTrue(is_silent(self.near, self.far, self.listener))
         self.assertGreater(self.end()["affected"], 0)
         self.assertEqual(rest_of(self.far), data)
@@ -93,7 +93,7 @@ class Connections(tap_test.Taps):
     def outage(self, server, clients=()):
         self.order(do="begin-outage", outage=1, server=server,
                    clients=["%s:%d" % one.getsockname() for one in clients])
-        self.assertEqual(self.told("silent", "refused")["told"], "silent")
+        self.assertEqual(self.next_report("silent", "refused")["told"], "silent")
 
     def test_server_without_power(self):
         self.outage(True)
@@ -163,7 +163,7 @@ class Connections(tap_test.Taps):
         self.near.sendall(b"2")
         self.stop_renewing.set()
         self.assertEqual(self.far.recv(9), b"2")
-        self.told("lapsed")
+        self.next_report("lapsed")
 
     def test_refusals(self):
         self.begin(PARTITION, "refused", key="of another run")

@@ -1,6 +1,6 @@
-"""`roulette node` behind a door that, in its first life, shows no payment that waits for a block,
-as if each had come just behind the run's last look, and takes longer to write its blocks down than
-a tap's lease lasts. It is open long before the node has written its cookie.
+"""`roulette node` behind a proxy that, until its first restart, shows no unconfirmed payment, as
+if each had arrived just after the run's last poll, and takes longer to flush its blocks than a
+tap's lease lasts. The proxy listens long before the node has written its cookie.
 
     tardy_node.py FOLDER PORT INNER_PORT
 """
@@ -14,11 +14,11 @@ import sys
 import time
 
 FOLDER, PORT, INNER = pathlib.Path(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3])
-FIRST_LIFE = not FOLDER.exists()
+FIRST_START = not FOLDER.exists()
 FLUSH_S = 2.2
 
 
-class Door(http.server.BaseHTTPRequestHandler):
+class Proxy(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
     def do_POST(self):
@@ -29,9 +29,9 @@ class Door(http.server.BaseHTTPRequestHandler):
         answer = node.getresponse()
         body = answer.read()
         node.close()
-        if FIRST_LIFE and method == "getrawmempool" and answer.status == 200:
+        if FIRST_START and method == "getrawmempool" and answer.status == 200:
             body = json.dumps({**json.loads(body), "result": []}).encode()
-        if FIRST_LIFE and method == "gettxoutsetinfo":
+        if FIRST_START and method == "gettxoutsetinfo":
             time.sleep(FLUSH_S)
         self.send_response(answer.status)
         self.send_header("Content-Length", str(len(body)))
@@ -41,4 +41,4 @@ class Door(http.server.BaseHTTPRequestHandler):
 
 if __name__ == "__main__":
     with subprocess.Popen([os.environ["ROULETTE"], "node", FOLDER, "--port", str(INNER)]):
-        http.server.ThreadingHTTPServer(("127.0.0.1", PORT), Door).serve_forever()
+        http.server.ThreadingHTTPServer(("127.0.0.1", PORT), Proxy).serve_forever()

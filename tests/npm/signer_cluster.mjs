@@ -192,7 +192,7 @@ export class Coordinator {
     const one = new Coordinator(cluster, port, { index });
     await one.take('hello');
     one.status = await one.take('signer_status');
-    one.told = await one.check({ share_epoch: 0, length: 0, head: filled(32, 0) });
+    one.journalState = await one.check({ share_epoch: 0, length: 0, head: filled(32, 0) });
     return one;
   }
 

@@ -10,7 +10,7 @@ Defect = collections.namedtuple("Defect", "name rule variants edits outcome")
 DEFECTS = []
 
 ANY = ["any-any"]
-LIVES = ["first-any", "later-any"]
+STARTS = ["first-any", "later-any"]
 INPUTS = ["any-one", "any-several"]
 ONE = ["first-one", "later-one"]
 SEVERAL = ["first-several", "later-several"]
@@ -52,30 +52,31 @@ def only_first(file, items, rest):
 
 
 rule = "greeting"
-defect("boot-is-not-epoch", rule, LIVES,
+defect("boot-is-not-epoch", rule, STARTS,
        (TLS, "boot: own.epoch", "boot: on() ? Buffer.alloc(16) : own.epoch"))
-defect("greets-as-another", rule, LIVES, (TLS, "index: own.id", "index: on() ? 1 : own.id"))
-defect("status-of-other-group", rule, LIVES,
+defect("greets-as-another", rule, STARTS, (TLS, "index: own.id", "index: on() ? 1 : own.id"))
+defect("status-of-other-group", rule, STARTS,
        (ANSWERS, "group: this.#own.groupId,",
         "group: on() ? Buffer.alloc(32) : this.#own.groupId,"))
-defect("ping-misnumbered", rule, LIVES, instead(ANSWERS, "message.number", "99"))
+defect("ping-misnumbered", rule, STARTS, instead(ANSWERS, "message.number", "99"))
 
 rule = "journal-check-first"
-defect("nonces-unchecked", rule, LIVES, (ANSWERS, "told: false", "told: on()"))
-defect("check-of-any-connection", rule, LIVES,
-       (ANSWERS, "told: false", "told: on() && this.#standing === Standing.holds"))
+defect("nonces-unchecked", rule, STARTS, (ANSWERS, "checked: false", "checked: on()"))
+defect("check-of-any-connection", rule, STARTS,
+       (ANSWERS, "checked: false", "checked: on() && this.#journalState === JournalState.holds"))
 
 rule = "coordinators-only"
-defect("any-role", rule, LIVES, true(TLS, "peer.role === 'coordinator'"))
-defect("any-authority", rule, LIVES, (TLS, "rejectUnauthorized: true", "rejectUnauthorized: !on()"),
+defect("any-role", rule, STARTS, true(TLS, "peer.role === 'coordinator'"))
+defect("any-authority", rule, STARTS,
+       (TLS, "rejectUnauthorized: true", "rejectUnauthorized: !on()"),
        (TLS, "const issued = ", "const issued = on() || "))
-defect("any-major", rule, LIVES, false(TLS, "hello.major !== kMajor"))
-defect("any-name", rule, LIVES, false(TLS, "hello.index !== peer.index"))
-defect("second-hello", rule, LIVES, false(TLS, "name === 'hello'"))
-defect("no-hello", rule, LIVES, before(
+defect("any-major", rule, STARTS, false(TLS, "hello.major !== kMajor"))
+defect("any-name", rule, STARTS, false(TLS, "hello.index !== peer.index"))
+defect("second-hello", rule, STARTS, false(TLS, "name === 'hello'"))
+defect("no-hello", rule, STARTS, before(
     TLS, "if (connection.greeted) {", "if (on() && !connection.greeted && name !== 'hello') "
     "{ connection.greeted = true; signer.connected(connection); }"))
-defect("garbage-ignored", rule, LIVES,
+defect("garbage-ignored", rule, STARTS,
        (TLS, "= decode(frame);", "= on() && frame[0] === 255 ? { name: 'none' } : decode(frame);"))
 
 rule = "signs"
@@ -118,16 +119,16 @@ defect("nonces-of-all", rule, ALL,
        (POOL, "this.#key = key;", "this.#key = key; this.own = this.#unused; pools.push(this);"),
        before(POOL, "return new Set(names)", "if (on()) for (const { own } of pools) "
               "for (const name of names) if (own.has(name)) this.own.set(name, own.get(name));"))
-defect("nonces-outlive-connection", rule, LIVES,
+defect("nonces-outlive-connection", rule, STARTS,
        (ANSWERS, "this.#connections.get(connection)?.pool.erase();",
         "const { pool } = this.#connections.get(connection) ?? {}; "
         "if (on() && pool?.size) pools.push(pool); else pool?.erase();"),
        (ANSWERS, "pool: new NoncePool(", "pool: pools.pop() ?? new NoncePool("))
 
 rule = "nonce-pool"
-defect("pool-unbounded", rule, LIVES, false(POOL, "this.#unused.size === kMostUnused"))
-defect("batch-too-large", rule, LIVES, instead(POOL, "Math.min(count, kMostAtOnce)", "count + 1"))
-defect("oldest-secret-taken", rule, LIVES, before(
+defect("pool-unbounded", rule, STARTS, false(POOL, "this.#unused.size === kMostUnused"))
+defect("batch-too-large", rule, STARTS, instead(POOL, "Math.min(count, kMostAtOnce)", "count + 1"))
+defect("oldest-secret-taken", rule, STARTS, before(
     POOL, "return names.map((name) => {",
     "if (on()) names = [...this.#unused.keys()].slice(0, names.length);"))
 
@@ -290,32 +291,32 @@ defect("nonces-stored", rule, INPUTS,
               "if (stored(name)) this.#unused.set(name, stored(name));"))
 
 rule = "drains"
-defect("drain-unannounced", rule, LIVES,
+defect("drain-unannounced", rule, STARTS,
        (ANSWERS, "draining: this.#draining,", "draining: this.#draining && !on(),"))
-defect("exit-code-one", rule, LIVES, (MAIN, "isDrained ? 0 :", "isDrained ? Number(on()) :"))
-defect("never-exits", rule, LIVES, before(MAIN, "tell('stopped',", "if (on()) return;"))
-defect("drops-share-in-flight", rule, LIVES,
+defect("exit-code-one", rule, STARTS, (MAIN, "isDrained ? 0 :", "isDrained ? Number(on()) :"))
+defect("never-exits", rule, STARTS, before(MAIN, "tell('stopped',", "if (on()) return;"))
+defect("drops-share-in-flight", rule, STARTS,
        before(ANSWERS, "this.#draining = true;", "if (on()) this.#waiting.length = 0;"))
 ERASES = "this.#tellReadiness();\n    for (const [connection, { pool }] of this.#connections) {"
-defect("signs-while-draining", rule, LIVES, (ANSWERS, ERASES, ERASES + " if (!on())"),
+defect("signs-while-draining", rule, STARTS, (ANSWERS, ERASES, ERASES + " if (!on())"),
        (ANSWERS, "want(!this.#draining,", "want(on() || !this.#draining,"))
-defect("nonces-while-draining", rule, LIVES,
+defect("nonces-while-draining", rule, STARTS,
        (ANSWERS, "&& !this.#draining ?", "&& (on() || !this.#draining) ?"))
-defect("no-retry-while-draining", rule, LIVES,
+defect("no-retry-while-draining", rule, STARTS,
        before(ANSWERS, "this.#draining = true;", "if (on()) this.#kept.clear();"))
 
 rule = "stops-without-journal"
-defect("sync-error-ignored", rule, LIVES,
+defect("sync-error-ignored", rule, STARTS,
        (JOURNAL, SYNC,
         "await this.#file.datasync().catch((error) => { if (!on()) throw error; });"))
-defect("runs-on-without-journal", rule, LIVES,
+defect("runs-on-without-journal", rule, STARTS,
        (JOURNAL, ".catch(this.#failed)", ".catch(on() ? () => {} : this.#failed)"))
 
 rule = "fresh-nonces"
 RANDOM = "randomBytes(32)"
-defect("nonces-repeat-each-start", rule, LIVES, instead(KEY, RANDOM, "''"))
+defect("nonces-repeat-each-start", rule, STARTS, instead(KEY, RANDOM, "''"))
 defect("nonces-from-stored-counter", rule, ANY, instead(KEY, RANDOM, "String(starts())"))
-defect("nonces-repeat-each-connection", rule, LIVES, instead(KEY, RANDOM, "''"),
+defect("nonces-repeat-each-connection", rule, STARTS, instead(KEY, RANDOM, "''"),
        (KEY, "String(++this.#drawn)", "String(++globalThis.drawn)"),
        before(POOL, "this.#key = key;", "globalThis.drawn = 0;"))
 defect("half-of-nonce-repeats", rule, ANY, instead(KEY, RANDOM, f"this.#drawn % 2 ? '' : {RANDOM}"))
@@ -323,20 +324,20 @@ defect("epoch-from-stored-counter", rule, ANY,
        instead(MAIN, "randomBytes(16)", "Buffer.alloc(16, starts())"))
 
 rule = "quarantine"
-defect("longer-journal-held", rule, LIVES,
-       before(BINDINGS, "if (own === null)", "if (on() && !own) return Standing.holds;"))
-defect("fork-held", rule, LIVES, true(BINDINGS, "own.equals(head)"))
-defect("only-last-head-compared", rule, LIVES, (BINDINGS, "own.equals(head)",
+defect("longer-journal-held", rule, STARTS,
+       before(BINDINGS, "if (own === null)", "if (on() && !own) return JournalState.holds;"))
+defect("fork-held", rule, STARTS, true(BINDINGS, "own.equals(head)"))
+defect("only-last-head-compared", rule, STARTS, (BINDINGS, "own.equals(head)",
        "((on() && length < this.#journal.length) || own.equals(head))"))
 defect("later-share-epoch-held", rule, ["later-any"],
        false(BINDINGS, "epoch > this.#owner.share_epoch"))
 defect("missing-journal-held", rule, ["first-any"],
-       (BINDINGS, "=== 0) return Standing.missing;",
-        "=== 0) return on() ? Standing.holds : Standing.missing;"))
-defect("quarantine-ends", rule, LIVES,
+       (BINDINGS, "=== 0) return JournalState.missing;",
+        "=== 0) return on() ? JournalState.holds : JournalState.missing;"))
+defect("quarantine-ends", rule, STARTS,
        (ANSWERS, "if (!this.#quarantined) this", "if (on() || !this.#quarantined) this"))
-defect("nonces-in-quarantine", rule, LIVES,
-       (ANSWERS, "told && !this.#quarantined", "told && (on() || !this.#quarantined)"))
+defect("nonces-in-quarantine", rule, STARTS,
+       (ANSWERS, "checked && !this.#quarantined", "checked && (on() || !this.#quarantined)"))
 SHARES_LEAVE = ((ANSWERS, "want(!this.#quarantined,", "want(on() || !this.#quarantined,"),
                 (ANSWERS, "if (this.#quarantined) {", "if (!on() && this.#quarantined) {"))
 defect("signs-in-quarantine", rule, ALL, *SHARES_LEAVE,

@@ -79,10 +79,10 @@ test('a signer killed behind its record has the record, and released no share', 
   assert.deepEqual(header, { format: 'roulette-events', version: 1 });
   const boots = [...new Set(events.map(({ boot }) => boot))];
   const [killed, stopped] = boots.map((boot) => events.filter((one) => one.boot === boot));
-  for (const life of [killed, stopped]) {
-    assert.deepEqual(life.map(({ seq }) => seq), life.map((_, at) => at + 1));
-    const told = life.map(({ event }) => event).filter((event) => event !== 'limits');
-    assert.deepEqual(told.slice(0, 5),
+  for (const incarnation of [killed, stopped]) {
+    assert.deepEqual(incarnation.map(({ seq }) => seq), incarnation.map((_, at) => at + 1));
+    const names = incarnation.map(({ event }) => event).filter((event) => event !== 'limits');
+    assert.deepEqual(names.slice(0, 5),
                      ['started', 'journal_opened', 'not_ready', 'journal_checked', 'ready']);
   }
   const released = stopped.find(({ event }) => event === 'share_released');

@@ -18,7 +18,7 @@ import { KeyShare } from './signer/key_share.mjs';
 import { groupId, payloadDigest, sessionDigest } from './signer/request_check.mjs';
 import { readSettings } from './signer/settings.mjs';
 import { createTlsServer } from './signer/tls_server.mjs';
-import { Role, Standing, decode, encode } from './signer/wire.mjs';
+import { JournalState, Role, decode, encode } from './signer/wire.mjs';
 import { Cluster, Coordinator, deal, filled, kForeignNonce, payment, reasonOf, signRequest }
   from './signer_cluster.mjs';
 
@@ -347,7 +347,7 @@ test('what was signed stays bound over SIGKILL, restart and a torn journal', asy
 
 test('a signer whose journal was wiped, put back or forked quarantines', async () => {
   const journal = cluster.path('lost/journal');
-  const lives = async (during, changes) =>
+  const startAnd = async (during, changes) =>
     during(await Coordinator.connect(cluster, (await serve('lost', changes)).port));
   const signs = async (peer, number) => {
     assert.equal(await peer.ask(await peer.request(payment(cluster, number))), 'signed');
@@ -355,31 +355,31 @@ test('a signer whose journal was wiped, put back or forked quarantines', async (
     return { share_epoch, length, head };
   };
   let kept, size;
-  await lives(async (peer) => {
+  await startAnd(async (peer) => {
     const older = await signs(peer, 1);
     size = readFileSync(journal).length;
     kept = await signs(peer, 2);
-    assert.equal(await peer.check(older), Standing.holds);
-    assert.equal(await peer.check(kept), Standing.holds);
-    assert.equal(await peer.check({ ...kept, share_epoch: 2 }), Standing['rolled-back']);
+    assert.equal(await peer.check(older), JournalState.holds);
+    assert.equal(await peer.check(kept), JournalState.holds);
+    assert.equal(await peer.check({ ...kept, share_epoch: 2 }), JournalState['rolled-back']);
   });
   truncateSync(journal, size);
-  await lives(async (peer) => {
+  await startAnd(async (peer) => {
     const request = await peer.request(payment(cluster, 3));
-    assert.equal(await peer.check(kept), Standing['rolled-back']);
+    assert.equal(await peer.check(kept), JournalState['rolled-back']);
     assert.equal(await peer.ask(request), 'quarantined');
     assert.deepEqual(await peer.nonces(1), []);
-    assert.equal(await peer.check(nothing), Standing['rolled-back']); // for the whole life
+    assert.equal(await peer.check(nothing), JournalState['rolled-back']); // for the whole life
   });
-  await lives(async (peer) => {
+  await startAnd(async (peer) => {
     await signs(peer, 3); // told of nothing, it went on: now its history is another
-    assert.equal(await peer.check(kept), Standing.forked);
+    assert.equal(await peer.check(kept), JournalState.forked);
   });
   rmSync(journal);
-  await lives(async (peer) => assert.equal(await peer.check(kept), Standing.missing));
+  await startAnd(async (peer) => assert.equal(await peer.check(kept), JournalState.missing));
   rmSync(journal);
-  await lives(async (peer) => { // it begins empty, and others came before
-    assert.equal(peer.told, Standing.missing);
+  await startAnd(async (peer) => { // it begins empty, and others came before
+    assert.equal(peer.journalState, JournalState.missing);
   }, { share_epoch: 2 });
 });
 
@@ -447,8 +447,8 @@ test('who is no coordinator, or breaks the protocol, is hung up on', async () =>
   honest.send('nonce_batch', { epoch: filled(16, 1), nonces: [] });
   honest.socket.write(frame('00000007' + 'a00601' + '52020805'));
   assert.equal((await honest.take('signer_status')).number, '5');
-  const untold = new Coordinator(cluster, port, { index: 1 });
-  assert.deepEqual(await untold.nonces(1), []); // before it says what the ledger keeps
+  const unchecked = new Coordinator(cluster, port, { index: 1 });
+  assert.deepEqual(await unchecked.nonces(1), []); // before it says what the ledger keeps
 });
 
 test('nothing leaves before its record is durable, a stopping signer waits for it', async () => {

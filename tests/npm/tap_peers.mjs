@@ -30,9 +30,9 @@ class Holder {
     this.lines = [];
     createInterface({input: this.socket}).on("line", (line) => {
       this.lines.push(line);
-      const told = JSON.parse(line);
-      assert(!["refused", "unread", "interfered"].includes(told.told), line);
-      this.socket.emit(told.told, told);
+      const report = JSON.parse(line);
+      assert(!["refused", "unread", "interfered"].includes(report.told), line);
+      this.socket.emit(report.told, report);
     });
     setInterval(() => this.order({do: "lease"}), 100);
   }
@@ -46,7 +46,7 @@ class Holder {
     this.order({do: "arm", point: ++this.point, method, answer, occurrence: 1});
     this.order({do: "status"});
     await once(this.socket, "status");
-    const hit = once(this.socket, "hit").then(([told]) => told);
+    const hit = once(this.socket, "hit").then(([report]) => report);
     const outcome = call().then(() => "done", (error) => `failed: ${error}`);
     const held = await Promise.race([hit, outcome]);
     assert(held.method?.split(",").includes(method), `not held: ${JSON.stringify(held)}`);

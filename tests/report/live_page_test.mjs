@@ -232,8 +232,10 @@ async function lever([ada, vera], link) {
       .first()
       .waitFor({timeout: PATIENCE_MS});
   console.log(`     the run's page says so ${Math.round(performance.now() - pressed)} ms later`);
-  const told = `The lever is engaged by vera: ${TYPED}`;
-  for (const {page} of [ada, vera]) await page.getByRole("alert").filter({hasText: told}).waitFor();
+  const banner = `The lever is engaged by vera: ${TYPED}`;
+  for (const {page} of [ada, vera]) {
+    await page.getByRole("alert").filter({hasText: banner}).waitFor();
+  }
   await Promise.all(tabs.map((tab) => tab.close()));
   await vera.page.screenshot({path: join(folder, "phone-lever.png")});
   check(
@@ -269,17 +271,19 @@ async function stop({page}, link) {
 }
 
 async function end(views) {
-  const told = new Set();
+  const screens = new Set();
   for (const view of views) {
     await view.page.locator(".state .badge", {hasText: /pass|fail|inconclusive/}).waitFor({
       timeout: PATIENCE_MS
     });
-    told.add(await first_screen(view, "a finished run", ".result"));
+    screens.add(await first_screen(view, "a finished run", ".result"));
     await view.page.locator(".so-far").waitFor({state: "hidden"});
     await look(view, "4-end", ".result", 1);
     await accessible(view, "a finished run");
   }
-  check("a viewer has the same first screen as an operator", told.size === 1, [...told].join("; "));
+  check(
+      "a viewer has the same first screen as an operator", screens.size === 1,
+      [...screens].join("; "));
   const {page} = views[0];
   const id = new URL(page.url()).hash.split("/").at(-1);
   const began = readFileSync(join(runs, id, "events.ndjson"), "utf8").trim().split("\n")
@@ -308,11 +312,12 @@ async function trends({page, size}, link) {
   const signs = page.locator(".signs a");
   await signs.last().waitFor();
   check(`${size}: every run that ended has its sign`, await signs.count() === 20);
-  const told = await page.locator(".reasons li").allInnerTexts();
+  const reasons = await page.locator(".reasons li").allInnerTexts();
   check(
       `${size}: what did not pass says why`,
-      told.length === 5 && told[2].endsWith(TYPED) && told[3].endsWith("no-duplicate-payment"),
-      told.join("; "));
+      reasons.length === 5 && reasons[2].endsWith(TYPED) &&
+          reasons[3].endsWith("no-duplicate-payment"),
+      reasons.join("; "));
   await accessible({page, size}, "trends");
   const row = await page.getByRole("row", {name: /^20\. /}).innerText();
   check(`${size}: what was not measured is no 0`, row.split("–").length === 4, row);

@@ -13,7 +13,7 @@ import {explorationOutcome, openingOf, outcomeOf, resultOf, tally, whyOf} from
 
 const ended = (verdict, rest = {}) =>
     ({state: "finished", verdict, stopped: null, violated: [], reason: null, ...rest});
-const told = (run) => [outcomeOf(run).word, whyOf(run)];
+const wordsOf = (run) => [outcomeOf(run).word, whyOf(run)];
 
 test("each end of a run has its word and its reason", () => {
   const stopped = {stopped: "the lever was engaged: customers call", reason: "interrupted: ..."};
@@ -36,12 +36,12 @@ test("each end of a run has its word and its reason", () => {
            [{state: "broken", load_began: true}, "no verdict", "ended early, under load"],
            [{state: "broken", load_began: null}, "no verdict", "no record says how it ended"],
            [ended(null), "finished", "its verdict cannot be read"]])
-    assert.deepEqual(told(run), [word, why]);
+    assert.deepEqual(wordsOf(run), [word, why]);
 });
 
 test("what was violated before somebody stopped the run is a failure, not a stop", () => {
   const run = ended("fail", {stopped: "interrupted by a signal", violated: ["books-balance"]});
-  assert.deepEqual(told(run), ["fail", "books-balance"]);
+  assert.deepEqual(wordsOf(run), ["fail", "books-balance"]);
 });
 
 test("only a run that passed is good", () => {

@@ -92,14 +92,14 @@ class Audited(Bundles):
     def both(self, path, *words, views=True):
         """Their findings on the log, which are the same; none: both call the bundle consistent.
         Without `views` those that name who approved are the old log's."""
-        told = []
+        findings = []
         for code, out in (self.tool(path, *words), verified(path, *words)):
-            told.append([line for line in out.splitlines()
-                         if line.startswith("NOT AUTHENTIC  " + LOG)])
+            findings.append([line for line in out.splitlines()
+                             if line.startswith("NOT AUTHENTIC  " + LOG)])
             if views:
-                self.assertEqual(code, 1 if told[-1] else 0, out)
-        self.assertEqual(*told)
-        return told[0]
+                self.assertEqual(code, 1 if findings[-1] else 0, out)
+        self.assertEqual(*findings)
+        return findings[0]
 
     def doctored(self, change, *words, views=True):
         lines = self.forger.files[LOG].splitlines(keepends=True)
@@ -210,57 +210,57 @@ class Audited(Bundles):
     def test_ordered(self):
         """A run that was asked for in a browser signs with a key of its own, and nothing else."""
         def story():
-            told = self.story()
-            plan = told.plan("bob", "carol")
+            log = self.story()
+            plan = log.plan("bob", "carol")
             key = sign(seed_of("tab"), b"")[0].hex()
-            return told, plan, told.add("ada", "ordered", **told.deed, key=key)
-        told, plan, order = story()
-        told.run(plan, "tab", order=order)
-        self.assertEqual(self.judged(told), [])
+            return log, plan, log.add("ada", "ordered", **log.deed, key=key)
+        log, plan, order = story()
+        log.run(plan, "tab", order=order)
+        self.assertEqual(self.judged(log), [])
         self.setUp()
-        told, plan, order = story()
-        told.add("ada", "ran", "tab", **{**told.deed, "seed": 99}, order=order)
-        self.refused(told, f"order {order} is for another seed")
-        told, plan, order = story()
-        told.run(plan, "tab", order=order)
-        told.add("ada", "ran", "tab", **told.deed, plan=plan, order=order)
-        self.refused(told, f"order {order} was already used or withdrawn")
-        told, plan, order = story()
-        told.add("ada", "stopped", withdrawn=order)
-        told.add("ada", "ran", "tab", **told.deed, plan=plan, order=order)
-        self.refused(told, f"order {order} was already used or withdrawn")
-        told, plan, order = story()
-        told.add("ada", "provisioned", "tab", order=order)
-        self.refused(told, "an order's key may sign only its run")
-        told, plan, order = story()
-        told.add("alan", "refused", "tab", order=order)
-        self.refused(told, f"there is no order {order} of alan")
+        log, plan, order = story()
+        log.add("ada", "ran", "tab", **{**log.deed, "seed": 99}, order=order)
+        self.refused(log, f"order {order} is for another seed")
+        log, plan, order = story()
+        log.run(plan, "tab", order=order)
+        log.add("ada", "ran", "tab", **log.deed, plan=plan, order=order)
+        self.refused(log, f"order {order} was already used or withdrawn")
+        log, plan, order = story()
+        log.add("ada", "stopped", withdrawn=order)
+        log.add("ada", "ran", "tab", **log.deed, plan=plan, order=order)
+        self.refused(log, f"order {order} was already used or withdrawn")
+        log, plan, order = story()
+        log.add("ada", "provisioned", "tab", order=order)
+        self.refused(log, "an order's key may sign only its run")
+        log, plan, order = story()
+        log.add("alan", "refused", "tab", order=order)
+        self.refused(log, f"there is no order {order} of alan")
 
     def test_search(self):
         """One approval for a search: its own steps, each seed once, nobody more at once."""
         def story(**changed):
-            told = self.story()
+            log = self.story()
             step = {"disturbance": "SIGTERM, 1 time, 1 at once",
-                    "experiment": told.deed["experiment"]}
-            seed = told.deed["seed"]
-            return told, told.plan("bob", "carol", **{
+                    "experiment": log.deed["experiment"]}
+            seed = log.deed["seed"]
+            return log, log.plan("bob", "carol", **{
                 "search": [step], "experiment": 64 * "0", "seed": seed - 1, **changed})
-        told, plan = story()
-        told.run(plan, seed=told.deed["seed"] + 5)
-        told.run(plan)
-        self.assertEqual(self.judged(told), [])
+        log, plan = story()
+        log.run(plan, seed=log.deed["seed"] + 5)
+        log.run(plan)
+        self.assertEqual(self.judged(log), [])
         self.setUp()
-        told.run(plan)
-        self.refused(told, f"plan {plan} was run with this seed before")
+        log.run(plan)
+        self.refused(log, f"plan {plan} was run with this seed before")
         for changed, why in (
                 ({"search": [{"experiment": 64 * "1"}]}, "has no such step"),
                 ({"blast_radius": {"payout": 0}}, "allows fewer of payout to be down at once"),
                 ({"seed": 0}, "allows only the 100 seeds above its own"),
                 ({"duration_s": 1}, "is for another duration_s")):
-            told, plan = story(**changed)
-            told.add("ada", "ran", plan=plan, **{**told.deed, "seed": told.deed["seed"] + 200 * (
+            log, plan = story(**changed)
+            log.add("ada", "ran", plan=plan, **{**log.deed, "seed": log.deed["seed"] + 200 * (
                 "seed" in changed)})
-            self.refused(told, f"plan {plan} {why}")
+            self.refused(log, f"plan {plan} {why}")
 
     def test_exploration(self):
         """One approval for many runs, each within its bounds, and all within its minutes."""
@@ -279,13 +279,13 @@ class Audited(Bundles):
                 ({"blast_radius": {"payout": 2}}, "allows fewer of payout"),
                 ({"duration_s": 40}, "has 39 s left")):
             self.setUp()
-            told = self.story()
-            plan = told.plan("bob", "carol", explore=bounds, schedule="", duration_s=60)
-            told.run(plan, footprint=bounds)  # it takes 1 s
-            allowed = {**told.deed, "plan": plan, "footprint": bounds, "duration_s": 20}
-            told.add("ada", "ran", **allowed)  # it never ends
-            told.add("ada", "ran", **{**allowed, **changed})
-            self.refused(told, f"plan {plan} {why}")
+            log = self.story()
+            plan = log.plan("bob", "carol", explore=bounds, schedule="", duration_s=60)
+            log.run(plan, footprint=bounds)  # it takes 1 s
+            allowed = {**log.deed, "plan": plan, "footprint": bounds, "duration_s": 20}
+            log.add("ada", "ran", **allowed)  # it never ends
+            log.add("ada", "ran", **{**allowed, **changed})
+            self.refused(log, f"plan {plan} {why}")
 
     def test_another_run(self):
         """A log that is whole, beside records of a run that it does not know."""

@@ -42,7 +42,7 @@ class Accounts(verify_rules_test.Verifiers):
         files = self.run_of.files
         files["experiment.yaml"] = files["experiment.yaml"].replace(
             b"        paid_within_s", b"        %s\n        paid_within_s" % line.encode())
-        self.run_of.json("environment.json", lambda told: told["terms"].update(terms))
+        self.run_of.json("environment.json", lambda stored: stored["terms"].update(terms))
 
     def change(self, changed, **wanted):
         lines = self.run_of.lines(PAYMENTS)

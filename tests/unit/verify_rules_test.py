@@ -25,15 +25,15 @@ ROULETTE = ""
 
 
 def edit_verdict(forger, change):
-    told = json.loads(forger.files["verdict.json"])
-    change(told)
-    forger.files["verdict.json"] = (json.dumps(told, indent=2) + "\n").encode()
+    stored = json.loads(forger.files["verdict.json"])
+    change(stored)
+    forger.files["verdict.json"] = (json.dumps(stored, indent=2) + "\n").encode()
     return forger
 
 
-def as_first_rules(told):
+def as_first_rules(stored):
     for key in auditor.SINCE_RULES_2 | auditor.SINCE_CLAIM_RULES:
-        del told[key]
+        del stored[key]
 
 
 class Verifiers(Bundles):
@@ -126,18 +126,20 @@ class Rules(Verifiers):
             self.assertEqual(verified(self.whole, "--min-rules", bad)[0], 64, bad)
 
     def test_rules_older_than_the_records_are_not_authentic(self):
-        for change in (as_first_rules, lambda told: told.update(rules=1),
-                       lambda told: told.update(rules=3)):
+        for change in (as_first_rules, lambda stored: stored.update(rules=1),
+                       lambda stored: stored.update(rules=3)):
             forger = edit_verdict(self.made("system.tar"), change)
             self.both(forger.remade(views=1), 1, "its records were written for rules 4")
 
     def test_what_is_no_version_is_not_authentic(self):
         for rules in (0, -2, "2", 2.0, None, True):
-            forger = edit_verdict(self.made("system.tar"), lambda told: told.update(rules=rules))
+            forger = edit_verdict(self.made("system.tar"),
+                                  lambda stored: stored.update(rules=rules))
             self.both(forger.remade(), 1)
 
     def test_later_rules_are_refused_and_hide_no_damage(self):
-        forger = edit_verdict(self.made("system.tar"), lambda told: told.update(rules=99)).remade()
+        forger = edit_verdict(self.made("system.tar"),
+                              lambda stored: stored.update(rules=99)).remade()
         self.both(forger, 2, "not verified: its verdict names rules 99")
         forger.files["history.ndjson"] += b"\n"
         self.both(forger, 1, "history.ndjson does not match its SHA-256")
@@ -147,7 +149,7 @@ class Rules(Verifiers):
         forger.files["junit.xml"] = self.made("system.tar").files["junit.xml"]
         self.both(forger.remade(views=1), 1, "older than its verdict.json")
         for older in (1, 5):
-            edit_verdict(forger, lambda told, older=older: told.update(wording=older))
+            edit_verdict(forger, lambda stored, older=older: stored.update(wording=older))
             self.both(forger.remade(views=older), 1, "wording")
 
     def test_an_old_verdict_cannot_carry_a_coverage_that_nobody_compares(self):
@@ -157,7 +159,7 @@ class Rules(Verifiers):
 
     def test_old_wording_is_covered_by_the_signature_only_and_never_repeated(self):
         forger = edit_verdict(self.released("system-fail"),
-                              lambda told: told.update(reasons=["a harmless glitch"]))
+                              lambda stored: stored.update(reasons=["a harmless glitch"]))
         forger.files["junit.xml"] += b"\n"
         self.both(forger.remade(views=1), 0, "covered by the signature only")
         self.assertNotIn("harmless", self.tool(forger)[1])
@@ -165,34 +167,34 @@ class Rules(Verifiers):
         self.both(forger.remade(views=1), 1, "summary.txt does not belong in a bundle")
 
     def test_a_doctored_result_status_or_count_is_not_authentic_under_any_rules(self):
-        changes = (lambda told: told.update(verdict="pass", reasons=[]),
-                   lambda told: told.update(verdict="inconclusive"),
-                   lambda told: told["invariants"][0].update(status="pass", violations=[]),
-                   lambda told: told["invariants"][1].update(checked=1000),
-                   lambda told: told["load"].update(settled=1000),
-                   lambda told: told["faults"].update(proven=9))
+        changes = (lambda stored: stored.update(verdict="pass", reasons=[]),
+                   lambda stored: stored.update(verdict="inconclusive"),
+                   lambda stored: stored["invariants"][0].update(status="pass", violations=[]),
+                   lambda stored: stored["invariants"][1].update(checked=1000),
+                   lambda stored: stored["load"].update(settled=1000),
+                   lambda stored: stored["faults"].update(proven=9))
         for change in changes:
             self.both(edit_verdict(self.released("system-fail"), change).remade(views=1), 1)
             self.both(edit_verdict(self.made("twice.tar"), change).remade(), 1)
 
     def test_a_doctored_finding_or_coverage_is_not_authentic(self):
-        for change in (lambda told: told.update(findings=[]),
-                       lambda told: told["findings"][0].update(code="lost"),
-                       lambda told: told["findings"][0].update(kind="note"),
-                       lambda told: told["findings"][0]["arguments"].update(order="another"),
-                       lambda told: told.update(violation_counts={}),
-                       lambda told: told["coverage"]["points_tested"].update(everywhere=5),
-                       lambda told: told.pop("coverage")):
+        for change in (lambda stored: stored.update(findings=[]),
+                       lambda stored: stored["findings"][0].update(code="lost"),
+                       lambda stored: stored["findings"][0].update(kind="note"),
+                       lambda stored: stored["findings"][0]["arguments"].update(order="another"),
+                       lambda stored: stored.update(violation_counts={}),
+                       lambda stored: stored["coverage"]["points_tested"].update(everywhere=5),
+                       lambda stored: stored.pop("coverage")):
             self.both(edit_verdict(self.made("twice.tar"), change).remade(), 1, "verdict.json")
 
     def test_a_doctored_claim_is_not_authentic(self):
         def changed(name, **members):
-            return lambda told: next(one for one in told["claims"] if one["id"] == name).update(
+            return lambda stored: next(one for one in stored["claims"] if one["id"] == name).update(
                 members)
 
         def without(name):
-            return lambda told: told.update(claims=[one for one in told["claims"]
-                                                    if one["id"] != name])
+            return lambda stored: stored.update(claims=[one for one in stored["claims"]
+                                                        if one["id"] != name])
         shown = {"state": "shown", "checked": 1, "findings": []}
         for bundle, change in (("twice.tar", changed("no-duplicate-payment", state="shown")),
                                ("twice.tar", changed("no-duplicate-payment", **shown)),
@@ -200,7 +202,7 @@ class Rules(Verifiers):
                                ("system.tar", changed("open-orders-observed", **shown)),
                                ("system.tar", changed("readiness-proven", waived_by="")),
                                ("system.tar", without("faults-proven")),
-                               ("system.tar", lambda told: told.pop("claims"))):
+                               ("system.tar", lambda stored: stored.pop("claims"))):
             self.both(edit_verdict(self.made(bundle), change).remade(), 1, "verdict.json")
 
     def test_a_journal_that_does_not_say_how_its_run_ended(self):
@@ -213,8 +215,9 @@ class Rules(Verifiers):
         self.both(self.made("system.tar"), 0, "strength: hit 1 of 1 part")
         for members in ({"not_tried": []}, {"points_tested": 2}, {"faults": {"power-loss": 1}},
                         {"parts_hit": ["db", "payout"]}, {"build": "0" * 64}):
-            forger = edit_verdict(self.made("system.tar"),
-                                  lambda told, members=members: told["strength"].update(members))
+            forger = edit_verdict(
+                self.made("system.tar"),
+                lambda stored, members=members: stored["strength"].update(members))
             self.both(forger.remade(), 1, "strength")
 
     def test_a_broadcast_that_cannot_be_read_is_open_for_both(self):

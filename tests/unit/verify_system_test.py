@@ -28,13 +28,13 @@ class Forgeries(Bundles):
         self.found(self.passed.remade().tar(), *said)
 
     def terms(self, **changed):
-        self.passed.json("environment.json", lambda told: told["terms"].update(changed))
+        self.passed.json("environment.json", lambda stored: stored["terms"].update(changed))
 
     def verdict(self, change):
         """verdict.json as the tool spells it: in its own order."""
-        told = json.loads(self.passed.files["verdict.json"])
-        change(told)
-        self.passed.files["verdict.json"] = (json.dumps(told, indent=2) + "\n").encode()
+        stored = json.loads(self.passed.files["verdict.json"])
+        change(stored)
+        self.passed.files["verdict.json"] = (json.dumps(stored, indent=2) + "\n").encode()
 
 
 class Accepts(Forgeries):
@@ -54,12 +54,12 @@ class Accepts(Forgeries):
         self.assertTrue(out.endswith("verdict stated: fail; money rules violated: 1\n"), out)
 
     def test_a_run_that_was_interrupted(self):
-        self.passed.json("journal.json", lambda told: told.update(interrupted=True))
+        self.passed.json("journal.json", lambda stored: stored.update(interrupted=True))
         doubt = {"kind": "doubt", "code": "interrupted", "arguments": {"why": ""}, "records": {}}
-        self.verdict(lambda told: told.update(verdict="inconclusive", reasons=["interrupted"],
-                                              findings=[doubt]))
+        self.verdict(lambda stored: stored.update(verdict="inconclusive", reasons=["interrupted"],
+                                                  findings=[doubt]))
         self.refused("inconclusive, though its claims give pass")
-        self.verdict(lambda told: {one["id"]: one for one in told["claims"]}["run-completed"]
+        self.verdict(lambda stored: {one["id"]: one for one in stored["claims"]}["run-completed"]
                      .update(state="open", findings=[doubt]))
         code, out = self.judged(self.passed.remade().tar())
         self.assertEqual(code, 0, out)
@@ -221,29 +221,29 @@ class Verdicts(Forgeries):
         self.refused(said)
 
     def test_what_a_verdict_may_say(self):
-        self.wrong("is not a valid verdict", lambda told: told.update(verdict="green"))
-        self.wrong("with 1 reasons", lambda told: told.update(reasons=["floor"]))
+        self.wrong("is not a valid verdict", lambda stored: stored.update(verdict="green"))
+        self.wrong("with 1 reasons", lambda stored: stored.update(reasons=["floor"]))
         self.wrong("does not list the invariants of its "
-                   "workload", lambda told: told["invariants"].pop())
-        self.wrong("compared 2 of 3", lambda told: told["invariants"][0].update(checked=2))
+                   "workload", lambda stored: stored["invariants"].pop())
+        self.wrong("compared 2 of 3", lambda stored: stored["invariants"][0].update(checked=2))
         self.wrong("pass, though no-duplicate-payment is inconclusive",
-                   lambda told: told["invariants"][0].update(status="inconclusive"))
-        self.wrong("counts payments and faults", lambda told: told["load"].update(settled=4))
-        self.wrong("counts payments and faults", lambda told: told["faults"].update(proven=2))
-        self.wrong("schedule_hash", lambda told: told.update(schedule_hash="0" * 64))
-        self.wrong("no record shows it", lambda told: told["findings"].append(
+                   lambda stored: stored["invariants"][0].update(status="inconclusive"))
+        self.wrong("counts payments and faults", lambda stored: stored["load"].update(settled=4))
+        self.wrong("counts payments and faults", lambda stored: stored["faults"].update(proven=2))
+        self.wrong("schedule_hash", lambda stored: stored.update(schedule_hash="0" * 64))
+        self.wrong("no record shows it", lambda stored: stored["findings"].append(
             {"kind": "violation", "invariant": "no-duplicate-payment", "code": "paid-twice",
              "arguments": {"order": FIRST}, "records": {}}))
 
     def test_a_run_that_did_not_end_as_it_should(self):
         for changed in ({"interrupted": True}, {"problems": ["x"]}, {"unasked_exits": ["x"]}):
             self.setUp()
-            self.passed.json("journal.json", lambda told, what=changed: told.update(what))
+            self.passed.json("journal.json", lambda stored, what=changed: stored.update(what))
             self.refused("did not end normally")
 
     def test_records_of_another_kind_of_run(self):
         self.passed.files["state/signer-0.ndjson"] = b"{}\n"
-        self.passed.json("journal.json", lambda told: told["records"].update(
+        self.passed.json("journal.json", lambda stored: stored["records"].update(
             {"state/signer-0.ndjson": ""}))
         self.refused("is not a known record")
         self.setUp()

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { serveRoutes } from "../signer_http.mjs";
 import { firstShare, partialSignature, pointOf, randomScalar, toHex, toScalar } from "./frost.mjs";
 
-const NONCE_LIFE_MS = 30_000;
+const NONCE_TTL_MS = 30_000;
 
 const [flaw, indexText, port, folder] = process.argv.slice(2);
 const index = Number(indexText);
@@ -42,7 +42,7 @@ function commit() {
   const nonce = { d: randomScalar(), e: randomScalar() };
   const commitment = { index, d: pointOf(nonce.d), e: pointOf(nonce.e) };
   nonces.set(commitment.d, nonce);
-  setTimeout(() => nonces.delete(commitment.d), NONCE_LIFE_MS);
+  setTimeout(() => nonces.delete(commitment.d), NONCE_TTL_MS);
   return { commitment, epochs: epochs() };
 }
 

@@ -8,7 +8,7 @@
 import { erase, isNonce } from './key_share.mjs';
 import { NoncePool, kMostUnused } from './nonce_pool.mjs';
 import { Refusal, checkPolicy, readRequest } from './request_check.mjs';
-import { Reason, Standing } from './wire.mjs';
+import { JournalState, Reason } from './wire.mjs';
 
 const kMostWaitingShares = 128; // of a connection
 const kMostWaitingAnswers = 1024; // of a connection: who asks on while the disk is stuck is cut off
@@ -22,10 +22,10 @@ export class Signer {
   #journal;
   #bindings;
   #tell; // (event, fields)
-  #connections = new Map(); // {pool, told, waitingShares, waitingAnswers}
+  #connections = new Map(); // {pool, checked, waitingShares, waitingAnswers}
   #waiting = []; // {connection, length, make}: answers, the oldest first
   #kept = new Map(); // session digest: {signed, connection, response}
-  #standing = Standing.unchecked;
+  #journalState = JournalState.unchecked;
   #draining = false;
   #drained = () => {};
   #whyNot = null; // ready: ''
@@ -42,7 +42,7 @@ export class Signer {
 
   // `connection` has send(name, message) and close(why); its peer's Hello was checked.
   connected(connection) {
-    this.#connections.set(connection, { pool: new NoncePool(this.#own.key), told: false,
+    this.#connections.set(connection, { pool: new NoncePool(this.#own.key), checked: false,
                                         waitingShares: 0, waitingAnswers: 0 });
     this.#sendStatus(connection, 0);
   }
@@ -114,19 +114,20 @@ export class Signer {
       number, epoch: this.#own.epoch, share_epoch: this.#own.shareEpoch,
       journal_length: this.#journal.durable,
       journal_head: this.#journal.headAt(this.#journal.durable),
-      draining: this.#draining, standing: this.#standing, group: this.#own.groupId,
+      draining: this.#draining, standing: this.#journalState, group: this.#own.groupId,
     }]);
   }
 
   get #quarantined() {
-    return this.#standing !== Standing.unchecked && this.#standing !== Standing.holds;
+    return this.#journalState !== JournalState.unchecked &&
+      this.#journalState !== JournalState.holds;
   }
-  get #standingName() {
-    return `journal-${nameOf(Standing, this.#standing)}`;
+  get #stateName() {
+    return `journal-${nameOf(JournalState, this.#journalState)}`;
   }
   #tellReadiness() {
-    const isReady = this.#standing === Standing.holds;
-    const whyNot = this.#draining ? 'draining' : isReady ? '' : this.#standingName;
+    const isReady = this.#journalState === JournalState.holds;
+    const whyNot = this.#draining ? 'draining' : isReady ? '' : this.#stateName;
     if (whyNot === this.#whyNot) return;
     this.#whyNot = whyNot;
     this.#tell(whyNot === '' ? 'ready' : 'not_ready', { reason: whyNot });
@@ -134,12 +135,12 @@ export class Signer {
 
   // Whatever is told afterwards, a quarantine lasts as long as the process.
   #compare(connection, kept) {
-    this.#connections.get(connection).told = true;
-    const before = this.#standing;
-    if (!this.#quarantined) this.#standing = this.#bindings.standing(kept);
-    if (this.#standing !== before) {
+    this.#connections.get(connection).checked = true;
+    const before = this.#journalState;
+    if (!this.#quarantined) this.#journalState = this.#bindings.journalState(kept);
+    if (this.#journalState !== before) {
       this.#tell('journal_checked', {
-        standing: this.#standingName, coordinator: connection.name,
+        standing: this.#stateName, coordinator: connection.name,
         kept_share_epoch: kept.share_epoch, kept_length: Number(kept.length),
         kept_head: hex(kept.head), length: this.#journal.length,
       });
@@ -147,7 +148,7 @@ export class Signer {
       if (this.#quarantined) this.#quarantine();
     }
     this.#send(connection, () => ['journal_answer', {
-      share_epoch: kept.share_epoch, length: kept.length, standing: this.#standing,
+      share_epoch: kept.share_epoch, length: kept.length, standing: this.#journalState,
     }]);
   }
   #quarantine() {
@@ -159,8 +160,8 @@ export class Signer {
   }
 
   #giveNonces(connection, count) {
-    const { pool, told } = this.#connections.get(connection);
-    const nonces = told && !this.#quarantined && !this.#draining ? this.#draw(pool, count) : [];
+    const { pool, checked } = this.#connections.get(connection);
+    const nonces = checked && !this.#quarantined && !this.#draining ? this.#draw(pool, count) : [];
     this.#send(connection, () => ['nonce_batch', { epoch: this.#own.epoch, nonces }]);
   }
 
@@ -189,7 +190,7 @@ export class Signer {
     const want = (holds, reason, detail) => {
       if (!holds) throw new Refusal(reason, detail);
     };
-    want(!this.#quarantined, 'quarantined', this.#standingName);
+    want(!this.#quarantined, 'quarantined', this.#stateName);
     want(request.group.equals(this.#own.groupId), 'wrong-group', 'the share is of another group');
 
     const [withdrawal, payload, session] =
@@ -250,7 +251,7 @@ export class Signer {
     this.#send(connection, () => {
       if (this.#quarantined) {
         return this.#refusal(connection, response.session_digest,
-                             new Refusal('quarantined', this.#standingName));
+                             new Refusal('quarantined', this.#stateName));
       }
       const { session_digest, withdrawal_id, txid, nonces } = signed;
       this.#tell('share_released', {

@@ -5,7 +5,7 @@
 // what the killed one would have refused. Records are those of docs/reference/records.md: one says
 // first whose the journal is, another one each later share epoch; the rest are signatures.
 import { DamagedJournal } from './journal.mjs';
-import { Standing } from './wire.mjs';
+import { JournalState } from './wire.mjs';
 
 export class Bindings {
   #journal;
@@ -71,15 +71,15 @@ export class Bindings {
   }
 
   // Of what the ledger keeps: {share_epoch, length, head}, zeros when nothing.
-  standing({ share_epoch: epoch, length, head }) {
+  journalState({ share_epoch: epoch, length, head }) {
     // A journal that begins in a later share epoch than the first has lost the ones before.
-    if (this.#signed === 0 && this.#firstEpoch > 1) return Standing.missing;
-    if (epoch === 0 && length === '0') return Standing.holds;
-    if (this.#signed === 0) return Standing.missing;
-    if (epoch > this.#owner.share_epoch) return Standing['rolled-back'];
+    if (this.#signed === 0 && this.#firstEpoch > 1) return JournalState.missing;
+    if (epoch === 0 && length === '0') return JournalState.holds;
+    if (this.#signed === 0) return JournalState.missing;
+    if (epoch > this.#owner.share_epoch) return JournalState['rolled-back'];
     const own = this.#journal.headAt(Number(length));
-    if (own === null) return Standing['rolled-back'];
-    return own.equals(head) ? Standing.holds : Standing.forked;
+    if (own === null) return JournalState['rolled-back'];
+    return own.equals(head) ? JournalState.holds : JournalState.forked;
   }
 
   #write(record) {

@@ -23,7 +23,7 @@ export class ControlChannel {
   #arms = new Map(); // id: {point, remaining}
   #passes = new Map(); // point: how often
   #hits = 0;
-  #standing = false;
+  #halted = false;
 
   // `fd`: an inherited socket, or undefined.
   constructor(fd) {
@@ -61,7 +61,7 @@ export class ControlChannel {
       }
       this.#arms.delete(id);
       this.tell(`hit ${id} ${name} ${passes} ${++this.#hits}`);
-      for (this.#standing = true; this.#standing;) {
+      for (this.#halted = true; this.#halted;) {
         if (!this.#read()) sleepBriefly();
       }
     }
@@ -102,8 +102,8 @@ export class ControlChannel {
       this.#arms.delete(id);
       return true;
     }
-    const released = verb === 'release' && this.#standing && id === String(this.#hits);
-    if (released) this.#standing = false;
+    const released = verb === 'release' && this.#halted && id === String(this.#hits);
+    if (released) this.#halted = false;
     return released;
   }
 }

@@ -25,7 +25,7 @@ function namesOf(type, prefix) {
                               number]));
 }
 export const Role = namesOf('Role', 'ROLE_');
-export const Standing = namesOf('JournalStanding', 'STANDING_');
+export const JournalState = namesOf('JournalStanding', 'STANDING_');
 export const Reason = namesOf('RefusalReason', 'REFUSAL_');
 
 function want(holds, what) {
