@@ -196,6 +196,15 @@ PLANTS = [
      {"tests/unit/planted.cpp": cpp("TEST_CASE(", '    "one; two") {}')}),
     ("file-name", "common/base/string_utils.h", {"common/base/string_utils.h": GUARDED}),
     ("file-name", "chaos/engine/process_manager.cpp", {"chaos/engine/process_manager.cpp": cpp()}),
+    *[("private-word", path, {path: line + "\n"}) for path, line in (
+        ("signer/core/planted.cpp", "struct Standing {"),
+        ("signer/app/planted.cpp", "Status check(const json& told) {"),
+        ("chaos/targets/planted.h", "class ContainerKeeper final : public Service {"),
+        ("chaos/engine/planted.cpp", "constexpr std::optional<int> kFirstBlow = 1;"),
+        ("chaos/view/serve/web/planted.js", "let frontDoor = null;"),
+        ("tests/live/planted.py", "FIRST_LIFE = True"),
+        ("tests/live/planted.py", "def seat(name): pass"),
+        ("tools/planted", "#!/usr/bin/env python3\nprint(lambda told: 1)"))],
     ("cmake-glob", "signer/planted.cmake",
      {"signer/planted.cmake": cmake("file(GLOB sources *.cpp)")}),
     ("cmake-warnings", "signer/planted.cmake",
@@ -221,6 +230,8 @@ INNOCENT = {
     "signer/core/innocent.h": HEADER + "#pragma once\n#include <map>\n#include <string.h>\n"
                               '#include "common/wire/messages.h"\n// never throws std::shuffle\n',
     "signer/core/innocent.cpp": cpp('#include "signer/core/innocent.h"',
+                                    "State lifetime(const Blow action) { return note.life; }",
+                                    'const char* kText = "it was told, once";',
                                     "/* <chrono> in words only: std::random_device */"),
     "chaos/experiment/innocent.cpp": cpp('#include "common/runtime/kill_point_table.h"',
                                          '#include "common/json/json.h"',
@@ -240,6 +251,8 @@ INNOCENT = {
         "target_link_libraries(innocent_plan PUBLIC roulette_kill_point_table)",
         "add_library(innocent_core STATIC ../../signer/core/innocent.cpp)",
         "target_link_libraries(innocent_core PUBLIC roulette_base)"),
+    "tests/unit/innocent.mjs": cpp("const {standing} = one, text = 'let told = 1';"),
+    "tests/unit/innocent.py": '"""Nobody is told."""\noutstanding = dict(told=print.told)\n',
     "tools/innocent.sh": "# Planted.\nset -euo pipefail\nmktemp -d name.XXXXXXXX\n",
     "docs/innocent.md": "runs/<id>/work/ is deleted; " + "a" * 120 + "\n",
 }
