@@ -1,6 +1,6 @@
 """Settled withdrawals leave the books of a cluster that pays, and their keys are answered as ever.
 
-Invariant: what a key is answered with is compared with what its client was told when it paid, and
+Invariant: what a key is answered with is compared with what its client received when it paid, and
 what was paid with the nodes' chains, after kills and after every replica's folder is gone.
 """
 import json

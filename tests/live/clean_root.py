@@ -44,7 +44,7 @@ fi
 
 
 def pack(folder, build=None):
-    """The Debian package of a build, that which is tested unless told, in `folder`."""
+    """The Debian package of a build, by default the one under test, in `folder`."""
     build = build or pathlib.Path(run_tool.TOOL).resolve().parents[1]
     shutil.rmtree(folder, ignore_errors=True)
     done = subprocess.run(["cpack", "--config", build / "CPackConfig.cmake", "-B", folder],

@@ -1,5 +1,5 @@
 """A payout service is struck under a governance folder's rules: who may begin that, who stops it,
-and what an auditor is told.
+and what an auditor sees.
 
 Invariant: each person acts by the command line and a key of his own; what the tool did is read from
 the service, from the run's records and from the audit log.

@@ -1,5 +1,5 @@
 """A payout service, its slower build, and the careless one: held against a baseline, put into a
-year, and told as a post-mortem.
+year, and written up as a post-mortem.
 
 Invariant: nothing here depends on the speed of the machine: the slower build waits for longer than
 any objective, and whether a build holds against itself is a matter of tests/unit.
@@ -88,7 +88,7 @@ class Programme(unittest.TestCase):
         good.write_text(text)
 
     def test_year(self):
-        """A careless service fails, is told as a post-mortem, and stands on the year's page until a
+        """A careless service fails, gets a post-mortem, and appears on the year's page until a
         later run with the same faults passes."""
         self.assertEqual(self.tool("key", "new").returncode, 0)
         done = self.tool("run", self.experiment("careless"), "--runs", "failed")

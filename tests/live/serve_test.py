@@ -157,7 +157,7 @@ class Serve(unittest.TestCase):
             again = [message for message in server.watch(run) if message["read"]["whole"]][-1]
             for name in ("phases", "totals", "absences", "processes"):
                 self.assertEqual(again[name], last[name], f"{name}: live, and read after its end")
-            # The next one began by itself; one that is told to end writes its records first.
+            # The next one began by itself; one that is stopped writes its records first.
 
             def next_run():
                 jobs = server.json("GET", "/v1/jobs")["jobs"]

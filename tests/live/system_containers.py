@@ -1,4 +1,4 @@
-"""Somebody's payout service in a container of a real Podman, killed and told to end by experiments:
+"""Somebody's payout service in a container of a real Podman, killed and terminated by experiments:
 a script for the systemd of systemd_root.py, started by system_test.py.
 
 Invariant: the container is Podman's; the tool strikes its process from outside, sees who brings it

@@ -1,4 +1,4 @@
-"""Somebody's payout service as a unit, killed and told to end by experiments: a script for the
+"""Somebody's payout service as a unit, killed and terminated by experiments: a script for the
 systemd of systemd_root.py, started by system_test.py.
 
 Invariant: the unit is systemd's; the tool only strikes its process and sees who brings it back.

@@ -1,5 +1,5 @@
-"""Units of the product, asked and told by `systemctl`: for scripts that run under the systemd of
-systemd_root.py.
+"""Units of the product, queried and controlled by `systemctl`: for scripts that run under the
+systemd of systemd_root.py.
 """
 import json
 import os

@@ -2,7 +2,7 @@
 
 Invariant: a defect is text replacements that must each match exactly once, so a change of the
 signer cannot silently turn one into nothing. In the new text, `on()` is true where the defect's
-variant applies: in the signer's first life or a later one, for a request of one input or several.
+variant applies: in the signer's first start or a later one, for a request of one input or several.
 """
 import collections
 

@@ -1,5 +1,5 @@
-// The signer that was written from docs/cluster/protocol.md, as an experiment runs it: told when it
-// serves, stopped and killed where the experiment wants it, and judged by its records.
+// The signer that was written from docs/cluster/protocol.md, as an experiment runs it: it reports
+// when it serves, is stopped and killed where the experiment wants, and is judged by its records.
 //
 // Invariant: a wait ends with the line or the process that it is for, never by the clock. That the
 // records satisfy the judge is for tests/live/guest_signer_test.py.

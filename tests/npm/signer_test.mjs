@@ -369,10 +369,10 @@ test('a signer whose journal was wiped, put back or forked quarantines', async (
     assert.equal(await peer.check(kept), JournalState['rolled-back']);
     assert.equal(await peer.ask(request), 'quarantined');
     assert.deepEqual(await peer.nonces(1), []);
-    assert.equal(await peer.check(nothing), JournalState['rolled-back']); // for the whole life
+    assert.equal(await peer.check(nothing), JournalState['rolled-back']); // until it restarts
   });
   await startAnd(async (peer) => {
-    await signs(peer, 3); // told of nothing, it went on: now its history is another
+    await signs(peer, 3); // given no head, it went on: now its history is another
     assert.equal(await peer.check(kept), JournalState.forked);
   });
   rmSync(journal);

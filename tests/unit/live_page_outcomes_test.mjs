@@ -1,6 +1,6 @@
 // What the live page says of runs that ended, by its own functions and without a browser.
 //
-// Invariant tested: a run that did not pass is never told as one that did, and says why in a few
+// Invariant tested: a run that did not pass is never shown as one that did, and says why in a few
 // words; what it did not measure is a gap in a line.
 import assert from "node:assert/strict";
 import {test} from "node:test";

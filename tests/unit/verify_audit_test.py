@@ -23,7 +23,7 @@ LOG = "audit.ndjson"
 
 
 class Story:
-    """A log told anew, each entry signed as it must be: only the rules can refuse it."""
+    """A rewritten log, each entry signed as it must be: only the rules can refuse it."""
 
     def __init__(self, log):
         self.lines = [log.splitlines()[0]]

@@ -3,8 +3,8 @@
 //
 // Invariant: every answer waits until all records that stood in the journal when it was made are
 // durable, so none reveals what a power loss could take back; answers keep their order. A nonce
-// leaves its pool after the record that names it was written down. Whoever judges a run is told of
-// an answer before it leaves (docs/reference/records.md). Deliberately knows no socket.
+// leaves its pool after the record that names it was written down. An answer is logged for the
+// judge before it leaves (docs/reference/records.md). Deliberately knows no socket.
 import { erase, isNonce } from './key_share.mjs';
 import { NoncePool, kMostUnused } from './nonce_pool.mjs';
 import { Refusal, checkPolicy, readRequest } from './request_check.mjs';
@@ -133,7 +133,7 @@ export class Signer {
     this.#tell(whyNot === '' ? 'ready' : 'not_ready', { reason: whyNot });
   }
 
-  // Whatever is told afterwards, a quarantine lasts as long as the process.
+  // Whatever later checks say, a quarantine lasts as long as the process.
   #compare(connection, kept) {
     this.#connections.get(connection).checked = true;
     const before = this.#journalState;

@@ -1,4 +1,4 @@
-// The channel to the experiment that runs this signer (docs/reference/records.md): it is told when
+// The channel to the experiment that runs this signer (docs/reference/records.md): it learns when
 // the signer serves, and may have the process stand still around an effect, to kill it there.
 //
 // Invariant: between a `hit` and its `release` nothing of this program runs but the reading of this

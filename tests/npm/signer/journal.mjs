@@ -4,7 +4,7 @@
 //     head = SHA-256("roulette/journal" || previous head || encode(record)), from 32 zero bytes on
 //
 // Invariant: `durable` counts only what fdatasync has confirmed. A write or sync that fails, and a
-// file that somebody else wrote to, ends the writing for ever (`failed` is told once): nothing goes
+// file that somebody else wrote to, ends the writing for ever (`failed` runs once): nothing goes
 // on from memory. A last line without its end was never durable and is cut off; any other damage is
 // refused with its line. Deliberately does not know what records mean.
 import { constants, promises as fs } from 'node:fs';
