@@ -1,4 +1,4 @@
-// `roulette serve`: the live page, until it is told to stop.
+// `roulette serve`: serves the live page in the foreground.
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>

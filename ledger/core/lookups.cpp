@@ -97,8 +97,8 @@ void Machine::page_missing(const Hash32& name) {
   std::erase_if(lookups, [&name](const Lookup& l) { return l.page == name; });
 }
 
-// Once a life, and only where the log says otherwise: of replicas that were told different things
-// the last one to start is heard. A log that never spoke of an archive has none, and it stays one
+// Once per start, and only where the log says otherwise: of replicas with different settings, the
+// last one to start wins. A log that never spoke of an archive has none, and it stays one
 // that earlier versions read.
 void Machine::propose_archive() {
   if (archive_proposed || !config.archive || !caught_up || !state.genesis()) return;

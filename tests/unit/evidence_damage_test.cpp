@@ -199,7 +199,7 @@ void make_fit(const std::string& folder, const std::string& damaged,
   if (damaged != kIdentityFile) sign();
 }
 
-// A judge that did not survive its records is told like one that believed them.
+// A judge that did not survive its records is reported like one that believed them.
 bool passes(const std::string& folder) {
   try {
     const auto verdict = judge::judge_folder(folder);
@@ -234,7 +234,7 @@ class Folder {
     for (const std::string& name : {file, std::string("journal.json"), std::string(kIdentityFile)})
       if (whole_.contains(name)) put(path_, name, whole_.at(name));
   }
-  // How many of some damages passed, each told, once everything was made to fit around it.
+  // How many of some damages passed, each reported, once everything was made to fit around it.
   [[nodiscard]] std::size_t passed(const std::string& name,
                                    const std::function<void()>& sign) const {
     const std::uint64_t seed = wanted("ROULETTE_SEED", kSeed);

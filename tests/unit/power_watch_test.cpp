@@ -60,7 +60,7 @@ int made(const std::filesystem::path& file, int flags = 0) {
   return fd;
 }
 
-// One life: `work` done by a process under the filter, which then stands still until it is killed.
+// One incarnation: `work` done by a process under the filter, which then waits until it is killed.
 void live(PowerWatch& watch, const std::function<void()>& work) {
   int ends[2];
   REQUIRE(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == 0);

@@ -29,8 +29,8 @@ constexpr Duration kFaultTimeout = seconds(20);
 const Victim kPayout{"payout", "payout"}, kBooks{"payout", "books"};
 const Victim kTap{"node-rpc", "node-rpc"};
 
-// Two parts of somebody's system and a tap that its messages pass. What becomes of them is told in
-// the loop's next turn.
+// Two parts of somebody's system and a tap that its messages pass. What becomes of them is reported
+// in the loop's next turn.
 class System final : public Victims, public Points, public Senders {
  public:
   explicit System(runtime::EventLoop& loop) : loop_(loop) {}

@@ -300,7 +300,7 @@ Result<std::vector<HeldProcess>> signal_tree(HeldProcess root, int signal) {
     const Status signalled = held.signal(signal);
     if (first && !signalled && !held.gone()) first = signalled;
   }
-  // Nobody stays stopped, whatever became of the blow.
+  // Nobody stays stopped, whatever became of the signal.
   for (const HeldProcess& held : *tree) {
     if (signal != SIGKILL) static_cast<void>(held.signal(SIGCONT));
   }

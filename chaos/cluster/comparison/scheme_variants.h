@@ -18,7 +18,7 @@ namespace roulette::chaos::cluster {
 //             their point; a named victim's number counts likewise. A role without processes has
 //             no victim: the fault is left out, and `notes` says so.
 //   blast radius  the file's, or what the variant can spare if that is more, at most all of a role:
-//             the same blows are struck, and a role that cannot bear them is the result.
+//             the same faults are injected, and a role that does not survive them is the result.
 //   expect    `refusal` where the schedule takes more signers for good than the variant can spare.
 //   floor     `settled` as in the file where the variant can spare at least what the file's own
 //             cluster can, else 1; `kills` at most what is left of the faults.

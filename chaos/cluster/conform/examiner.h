@@ -135,7 +135,7 @@ class Examiner {
   std::set<Bytes> nonce_points_;
   std::set<Hash32> answered_sessions_;
   std::set<BootId> epochs_;
-  bool epoch_known_ = false;  // of the present life
+  bool epoch_known_ = false;  // of the current incarnation
 };
 
 }  // namespace roulette::chaos::cluster::conform

@@ -187,7 +187,7 @@ void stops_once(Examiner& exam, InputShape shape) {
               "it keeps running although it cannot write its journal");
 }
 
-// `kept` makes the journal check from the heads of this life's payments, the oldest first.
+// `kept` makes the journal check from the heads of the payments since the start, oldest first.
 using KeptHead = std::function<wire::JournalCheck(const std::vector<wire::JournalCheck>&)>;
 
 void quarantined_by(Examiner& exam, const std::string& what, JournalStanding expected,

@@ -1,4 +1,4 @@
-// The rules that show in a signer's answers. Each is tried in its first life and after a restart;
+// The rules that show in a signer's answers. Each is tried before and after a restart;
 // those that take a shape are tried with every shape. Their texts are in signer_rules.cpp.
 #pragma once
 

@@ -1,4 +1,4 @@
-// What clients ask for, when, and what they must be told: see lying_clients.h.
+// What clients ask for, when, and which answer they must get: see lying_clients.h.
 //
 // Invariant: a lie moves no money: its keys are its own, and what reaches the books is rejected
 // there. `answer` is the problem that a coordinator at work has to give; one that stops, lacks

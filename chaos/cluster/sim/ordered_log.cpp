@@ -258,7 +258,7 @@ void OrderedLog::replace_state(std::uint64_t index) {
       ledger::make_manifest(genesis_.cluster_id, index, wrong.digest(), chunks));
 }
 
-// ---- what the judge is told ----
+// ---- records for the judge ----
 
 void OrderedLog::replay(std::map<std::uint64_t, Hash32>& digests) const {
   ledger::State fresh(&scheme_);

@@ -1,4 +1,4 @@
-// Whom forgeries are told, and when: see world_forgers.h.
+// Who receives forgeries, and when: see world_forgers.h.
 #include "chaos/cluster/sim/world_forgers.h"
 
 #include <algorithm>

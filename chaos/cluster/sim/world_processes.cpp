@@ -233,7 +233,7 @@ void Processes::die(SimProcess& process, Duration down) {
   if (!process.retired) agenda_.after(down, [this, &process] { boot(process); });
 }
 
-// ---- blows ----
+// ---- fault injection ----
 
 bool Processes::inject(ProcessName victim, Blow action, Duration down) {
   SimProcess* found = process_table_.find(victim);

@@ -142,7 +142,7 @@ Status ClusterVictims::start(ProcessName name) {
 
 Status ClusterVictims::resume(const targets::Victim& victim) {
   const int sent = supervisor_.send_signal(process_of(victim), SIGCONT);
-  if (sent == 0 || sent == -ESRCH) return {};  // it ended meanwhile, which is told
+  if (sent == 0 || sent == -ESRCH) return {};  // it ended meanwhile, which is reported
   return Error{ErrorKind::Io, "SIGCONT could not be sent: " + std::to_string(sent)};
 }
 

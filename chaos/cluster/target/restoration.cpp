@@ -80,7 +80,7 @@ void Restoration::carry_out() {
     if (const Status started = hooks_.start(name); !started) return failed(started);
     const std::string line = "started " + name.text() + "\n";
     order_.reset();
-    // One that is gone has no use for it, and its end is told.
+    // One that is gone has no use for it, and its exit is reported.
     (void)::send(child_->control(), line.data(), line.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
     return;
   }

@@ -141,7 +141,7 @@ Result<Experiment> disturbed(const Experiment& experiment, const Disturbance& di
   extension["seed"] = experiment.seed;
   extension["workload"]["duration_s"] = experiment.workload.duration_s;
   extension["faults"] = faults_of(experiment, budget->group, disturbance);
-  // Each blow must have been struck, or a step would hold that nobody tried.
+  // Each fault must have been injected, or a step would hold that nobody tried.
   extension["floor"] = {{"settled", 1}, {"kills", disturbance.injections * disturbance.victims}};
   document["title"] = experiment.title + " (" + describe(disturbance) + ")";
   return experiment::parse_experiment(experiment::json_document(document), experiment.path);

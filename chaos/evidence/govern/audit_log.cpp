@@ -118,7 +118,7 @@ class LogReader {
     }
     check_place(*line);
     check_signature(*line);
-    // What a missing entry allowed is not told as a finding of its own.
+    // What a missing entry allowed is not reported as a finding of its own.
     if (out_.findings.empty())
       if (const Status allowed = out_.state.take(line->entry); !allowed)
         find(named(line->entry) + " is against the rules: " + allowed.error().message);

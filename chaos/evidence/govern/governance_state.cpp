@@ -18,7 +18,7 @@ Error refused(const std::string& why) {
   return Error{ErrorKind::Refused, why};
 }
 
-// What a run does, in the order in which a difference is told: a changed file changes more.
+// What a run does, in the order in which a difference is reported: a changed file changes more.
 constexpr std::pair<const char*, const char*> kDeed[] = {
     {"kind", "kind of system"},
     {"experiment", "experiment file (SHA-256)"},

@@ -82,7 +82,7 @@ std::string next_step(const explore::Exploration& exploration) {
          " Then explore again.";
 }
 
-// A finding is told by the plain summary of the run that showed it, and by its first cause.
+// A finding is described by the plain summary of the run that showed it, and by its first cause.
 std::string what_happened(const explore::Exploration& exploration) {
   std::string tally = explore::summary_of(exploration) + ".";
   if (exploration.findings.empty()) return tally;

@@ -104,7 +104,7 @@ void Console::operate(const Found& found, const HttpRequest& request,
                       const HttpResponder& respond) {
   if (rules_ && found.operation != ApiOperation::PullLever) {
     const auto key = access_->key_of(request);
-    static_cast<void>(rules_->look());  // a damaged log is told by /v1/rules, and writes nothing
+    static_cast<void>(rules_->look());  // /v1/rules reports a damaged log, which writes nothing
     const evidence::govern::Person* who = rules_->person(key);
     if (key && who == nullptr)
       return respond(problem(401, "not-signed-in", "You no longer have a role",

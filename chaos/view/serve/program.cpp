@@ -57,7 +57,7 @@ void Program::reap() {
   const int code = info.si_code == CLD_EXITED ? info.si_status : 128 + info.si_status;
   limit_.cancel();
   ::close(std::exchange(pidfd_, -1));
-  // Not from inside the watch: who is told may destroy this.
+  // Not from inside the watch: the callback may destroy this.
   loop_.post([ended = std::move(ended_), code] { ended(code); });
   watch_.reset();
 }

@@ -171,7 +171,7 @@ void Work::finish(std::function<void()> finished) {
   short_.clear();
   if (!run_) return loop_.post(std::move(finished));
   finished_ = std::move(finished);
-  (void)stop(running_);  // unless it was told already: a second SIGINT ends it at once
+  (void)stop(running_);  // unless already signalled: a second SIGINT ends it at once
 }
 
 Json Work::as_json() const {
