@@ -45,9 +45,9 @@ class SlowerSigners(unittest.TestCase):
                          baseline)
         path = run_folder(self.folder / runs) / "baseline.json"
         self.assertTrue(path.exists(), done.stderr)
-        told = json.loads(path.read_text())
+        report = json.loads(path.read_text())
         print(done.stderr[done.stderr.index("against the baseline"):])
-        return done.returncode, told["result"], {one["what"]: one for one in told["lines"]}
+        return done.returncode, report["result"], {one["what"]: one for one in report["lines"]}
 
     def same_build(self, baseline):
         """A machine that became twice as slow looks like a slower build, so the result that is due
