@@ -11,6 +11,7 @@
 
 #include "chaos/base/signature/containers.h"
 #include "chaos/base/signature/ecdsa_form.h"
+#include "chaos/base/signature/key_forms.h"
 #include "chaos/base/signature/read_signature.h"
 #include "chaos/base/signature/signature_json.h"
 #include "chaos/base/signature/test_digest.h"
@@ -184,6 +185,11 @@ TEST_CASE("an ECDSA key is read as HSMs, key services and wallets print it") {
   with_secret["d"] = base64url_of(v.s);
   for (const std::string& text : {"0440" + v.point, "0441" + v.point + "00", with_secret.dump()})
     CHECK_FALSE(VerifyingKey::parse(v.scheme, text).ok());
+}
+
+TEST_CASE("a JWK coordinate that is not base64 is not read as zero") {
+  for (const json& x : {json("not base64!"), json(""), json(7)})
+    CHECK(wrapped_key_readings(json{{"kty", "OKP"}, {"x", x}}.dump()).empty());
 }
 
 TEST_CASE("a key is read from a certificate, base58, an xpub and a Taproot address") {

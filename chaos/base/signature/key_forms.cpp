@@ -75,9 +75,9 @@ std::optional<Bytes> key_of_jwk(const json& jwk) {
   for (const char* name : {"x", "y"}) {
     if (!jwk.contains(name)) continue;
     // Some libraries write a coordinate as a number: without leading zeros, or with one more.
-    const auto coordinate =
-        as_32_bytes(from_any_base64(string_member(jwk, name)).value_or(Bytes{}));
-    if (!coordinate) return std::nullopt;
+    const Bytes number = from_any_base64(string_member(jwk, name)).value_or(Bytes{});
+    const auto coordinate = as_32_bytes(number);
+    if (number.empty() || !coordinate) return std::nullopt;
     out.insert(out.end(), coordinate->begin(), coordinate->end());
   }
   return out;
