@@ -4314,7 +4314,7 @@ def token_calls(run: Run, signer: str, answer: str) -> Sorted[Tuple[int, int]]:
                    if record["answer"] == answer), first_of)
 
 
-def unlogged(run: Run, fault: Fault) -> str:
+def untold(run: Run, fault: Fault) -> str:
     """Whether the tool's own log tells the fault's moments at these times."""
     victim, proof = fault["victim"], fault["proof"]
 
@@ -4459,7 +4459,7 @@ def check_faults(run, report, verdict):
             why = "it did not fire"
         else:
             fired += 1
-            why = proof_defect(fault) or unlogged(run, fault) or unrestored(run, fault)
+            why = proof_defect(fault) or untold(run, fault) or unrestored(run, fault)
         proven += not why
         if why and verdict["verdict"] == "pass":
             report.find("%s: fault %d (%s to %s): %s, yet verdict.json says pass" %

@@ -1,5 +1,5 @@
 """Checks that each fault in the built-in cluster has a proof."""
-from .fault_proofs import NETWORK_FAULTS, TOKEN_ANSWERS, last_used_share, network_unproven, unlogged
+from .fault_proofs import NETWORK_FAULTS, TOKEN_ANSWERS, last_used_share, network_unproven, untold
 
 
 def proof_defect(fault):
@@ -56,7 +56,7 @@ def check_faults(run, report, verdict):
             why = "it did not fire"
         else:
             fired += 1
-            why = proof_defect(fault) or unlogged(run, fault) or unrestored(run, fault)
+            why = proof_defect(fault) or untold(run, fault) or unrestored(run, fault)
         proven += not why
         if why and verdict["verdict"] == "pass":
             report.find("%s: fault %d (%s to %s): %s, yet verdict.json says pass" %

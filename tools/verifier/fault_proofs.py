@@ -176,7 +176,7 @@ def token_calls(run: Run, signer: str, answer: str) -> Sorted[Tuple[int, int]]:
                    if record["answer"] == answer), first_of)
 
 
-def unlogged(run: Run, fault: Fault) -> str:
+def untold(run: Run, fault: Fault) -> str:
     """Whether the tool's own log tells the fault's moments at these times."""
     victim, proof = fault["victim"], fault["proof"]
 
