@@ -112,10 +112,10 @@ class FollowUps {
       Result<std::vector<Step>> recovery = read_recovery(folder_ / run.folder, first.rule);
       if (!recovery) return recovery.error();
       if (recovery->size() == kMostRecoveryPoints)
-        out_.cells.push_back(gap_cell(
-            "the end of the recovery from " + first.result.id,
-            formatted("only its first %zu points are read. Test later ones with a `sequence`",
-                      kMostRecoveryPoints)));
+        out_.cells.push_back(
+            gap_cell("the end of the recovery from " + first.result.id,
+                     formatted("only its first %zu points are read, so later ones are untested",
+                               kMostRecoveryPoints)));
       if (exploration_.version >= kFoldedVersion)
         *recovery = folded_recovery(*recovery, observation, explored_, workload_.operation);
       for (Cell& cell :

@@ -138,8 +138,7 @@ double RunCosts::left_s() const {
   const double decided = static_cast<double>(exploration_.cells.size()) - open.cells;
   const double lost_per_cell_s = lost_s(exploration_) / (decided + kCellsAssumedToHold);
   return open.cost_s + open.cells * lost_per_cell_s +
-         std::max(open.own_runs, doubling_runs) * overhead_s_ +
-         (closes ? lead_s_ + closing_s_ : 0);
+         std::max(open.own_runs, doubling_runs) * overhead_s_ + (closes ? lead_s_ + closing_s_ : 0);
 }
 
 }  // namespace roulette::chaos::explore

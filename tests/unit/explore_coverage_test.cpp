@@ -531,6 +531,20 @@ TEST_CASE("a recovery with more points than are read prevents a pass") {
   CHECK(gaps() == 1);
 }
 
+TEST_CASE("verify withholds the pass if a recovery has more points than are read") {
+  Planned planned{Service()};
+  const Cell first = cell_of(planned.service.plan(), kKillAtPayment);
+  const auto objections = [&](std::size_t points) {
+    chaos::evidence::Claims claims = planned.claims(planned.state);
+    claims.take_recovery(first, std::vector<Step>(points, step_of("node.find", StepKind::Request)));
+    return claims.caveats().against_pass.size();
+  };
+  CHECK(objections(kMostRecoveryPoints - 1) == 0);
+  CHECK(objections(kMostRecoveryPoints) == 1);
+  planned.state.version = 3;
+  CHECK(objections(kMostRecoveryPoints) == 0);
+}
+
 TEST_CASE("a fee bump that only a fault provokes gets cells after that fault, once") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kHoldCell});

@@ -231,7 +231,16 @@ void Claims::weigh_errors(const std::vector<LoggedTrial>& logged) {
 }
 
 void Claims::take_recovery(const Cell& first, const std::vector<explore::Step>& recovery) {
-  if (Sentences lacking = required_.lacking_in(recovery, first); !lacking.empty())
+  constexpr std::size_t kMostOlderPoints = 150;
+  std::vector<explore::Step> steps = recovery;
+  if (exploration_.version < explore::kSurveyVersion)
+    steps.resize(std::min(steps.size(), kMostOlderPoints));
+  if (steps.size() == explore::kMostRecoveryPoints)
+    withhold_pass("the recovery from cell " + first.result.id + " has too many points to be read");
+  if (exploration_.version >= explore::kFoldedVersion)
+    steps =
+        explore::folded_recovery(steps, exploration_.observation, explored_, workload_.operation);
+  if (Sentences lacking = required_.lacking_in(steps, first); !lacking.empty())
     lacking_after_[first.result.id] = std::move(lacking);
 }
 
@@ -296,14 +305,7 @@ void Claims::check_held(const Cell& cell, const explore::RunEntry& entry, const 
   const explore::SourcedCells sources(explored_, scope_, workload_, exploration_.observation);
   take_lacking(unlisted_cells(sources.after(cell, records.string()), exploration_.cells), out);
   if (!required_.needs_second_faults(cell)) return;
-  auto recovery = explore::read_recovery(records.string(), cell.rule);
-  if (recovery && recovery->size() == explore::kMostRecoveryPoints &&
-      exploration_.version >= explore::kSurveyVersion)
-    withhold_pass("the recovery from cell " + cell.result.id + " has too many points to be read");
-  if (recovery && exploration_.version >= explore::kFoldedVersion)
-    *recovery = explore::folded_recovery(*recovery, exploration_.observation, explored_,
-                                         workload_.operation);
-  if (recovery)
+  if (const auto recovery = explore::read_recovery(records.string(), cell.rule))
     take_recovery(cell, *recovery);
   else
     out.push_back("the recovery from cell " + cell.result.id + " cannot be read");

@@ -145,7 +145,7 @@ struct OperationShape {
                                                    const OperationShape& shape,
                                                    std::uint64_t version);
 
-inline constexpr std::size_t kMostRecoveryPoints = 150;
+inline constexpr std::size_t kMostRecoveryPoints = 1000;
 
 // Of any run: the messages at taps from the restart of a fault's victim until a new operation has
 // succeeded after its return, each point once. `rule` is the fault's index in the file. A result
