@@ -35,9 +35,9 @@ int passes_in_a_row(const std::vector<RunEntry>& runs) {
   return out;
 }
 
-// The time spent on runs of cells that did not pass, and on repeating and shrinking findings. The
-// first such run is left out, because it may only have been interrupted. So are the repetitions of
-// a single finding, because later failures with its cause get none.
+// The time spent on runs of cells that did not pass, except the first, which may only have been
+// interrupted. The time spent on repeating and shrinking counts once there are two findings: later
+// failures with the first one's cause get no repetitions.
 double lost_s(const Exploration& exploration) {
   double out = 0;
   bool is_first = true;
