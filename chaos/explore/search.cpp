@@ -14,6 +14,7 @@ using judge::VerdictKind;
 using record::CellStatus;
 
 constexpr std::size_t kMostCellsInRun = 300;
+constexpr std::size_t kMostPlannedCells = kMostCells - 500;  // the rest is room for gaps
 
 constexpr char kNoVerdictReason[] =
     "this run has no verdict, so it may have failed: explore again with --fresh";
@@ -42,9 +43,16 @@ Search::Search(Exploration& exploration, WorkloadCells workload, std::vector<std
 
 void Search::add(const CellPlan& plan) {
   std::vector<Cell>& cells = exploration_.cells;
-  for (const Cell& cell : plan.cells) {
-    const auto same = [&](const Cell& known) { return known.result.id == cell.result.id; };
-    if (std::ranges::any_of(cells, same)) continue;
+  const auto is_known = [&cells](const Cell& cell) {
+    return std::ranges::any_of(
+        cells, [&cell](const Cell& known) { return known.result.id == cell.result.id; });
+  };
+  const Cell overflow =
+      gap_cell("further cells", "the plan is too large. Narrow it with `explore`");
+  for (const Cell& planned : plan.cells) {
+    const bool fits = planned.rules.empty() || cells.size() < kMostPlannedCells;
+    const Cell& cell = fits ? planned : overflow;
+    if (is_known(planned) || (!fits && is_known(overflow))) continue;
     cells.push_back(cell);
     if (std::ranges::count(exploration_.rows, cell.result.point) == 0)
       exploration_.rows.push_back(cell.result.point);

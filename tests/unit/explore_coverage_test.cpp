@@ -545,6 +545,22 @@ TEST_CASE("verify withholds the pass if a recovery has more points than are read
   CHECK(objections(kMostRecoveryPoints) == 0);
 }
 
+TEST_CASE("verify reads 150 points of a recovery before version 4, and more since") {
+  Planned planned{Service()};
+  const Cell first = cell_of(planned.service.plan(), kKillAtPayment);
+  const auto is_required_at = [&](std::size_t position) {
+    std::vector<Step> recovery(position - 1, step_of("node.other", StepKind::Request));
+    recovery.push_back(step_of("node.resend", StepKind::Answer));
+    chaos::evidence::Claims claims = planned.claims(planned.state);
+    claims.take_recovery(first, recovery);
+    return !claims.check_recoveries().empty();
+  };
+  CHECK(is_required_at(151));
+  planned.state.version = 3;
+  CHECK(is_required_at(150));
+  CHECK_FALSE(is_required_at(151));
+}
+
 TEST_CASE("a fee bump that only a fault provokes gets cells after that fault, once") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kHoldCell});

@@ -880,6 +880,20 @@ TEST_CASE("runs grow while they pass, and estimates follow the measured times") 
   }
 }
 
+TEST_CASE("a plan that outgrows the record ends with one gap") {
+  MadeUpSystem system;
+  std::vector<Cell>& cells = system.state.cells;
+  CellPlan more{std::vector<Cell>(3, cells.front()), {}};
+  for (std::size_t i = 0; i < more.cells.size(); ++i) more.cells[i].result.id = std::to_string(i);
+  cells.resize(4499, Cell(cells.front()));
+  system.search.add(more);
+  REQUIRE(cells.size() == 4501);
+  CHECK(cells[4499].result.id == "0");
+  CHECK(cells.back().rules.empty());
+  system.search.add({{gap_cell("a doubt", "")}, {}});
+  CHECK(cells.size() == 4502);
+}
+
 TEST_CASE("the estimate grows if runs keep failing or ending inconclusive") {
   MadeUpSystem system;
   const auto raises_estimate = [&system](Purpose purpose, const char* verdict) {

@@ -231,7 +231,7 @@ void Claims::weigh_errors(const std::vector<LoggedTrial>& logged) {
 }
 
 void Claims::take_recovery(const Cell& first, const std::vector<explore::Step>& recovery) {
-  constexpr std::size_t kMostOlderPoints = 150;
+  constexpr std::size_t kMostOlderPoints = 150;  // what planners before version 4 read
   std::vector<explore::Step> steps = recovery;
   if (exploration_.version < explore::kSurveyVersion)
     steps.resize(std::min(steps.size(), kMostOlderPoints));
