@@ -50,7 +50,7 @@ void Search::add(const CellPlan& plan) {
   const Cell overflow =
       gap_cell("further cells", "the plan is too large. Narrow it with `explore`");
   for (const Cell& planned : plan.cells) {
-    const bool fits = planned.rules.empty() || cells.size() < kMostPlannedCells;
+    const bool fits = cells.size() < (planned.rules.empty() ? kMostCells - 1 : kMostPlannedCells);
     const Cell& cell = fits ? planned : overflow;
     if (is_known(planned) || (!fits && is_known(overflow))) continue;
     cells.push_back(cell);

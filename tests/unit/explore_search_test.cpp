@@ -892,6 +892,8 @@ TEST_CASE("a plan that outgrows the record ends with one gap") {
   CHECK(cells.back().rules.empty());
   system.search.add({{gap_cell("a doubt", "")}, {}});
   CHECK(cells.size() == 4502);
+  for (int i = 0; i < 600; ++i) system.search.add({{gap_cell(std::to_string(i), "")}, {}});
+  CHECK(cells.size() == kMostCells - 1);
 }
 
 TEST_CASE("the estimate grows if runs keep failing or ending inconclusive") {
