@@ -41,7 +41,9 @@ class NodeFallback(unittest.TestCase):
                 if e.get("event") == "node_chosen"]
 
     def wait_chosen(self, change, what):
-        run_tool.wait_for(lambda: change in self.chosen(), 20, what)
+        """After the last change that was waited for: a slow start makes changes of its own."""
+        run_tool.wait_for(lambda: change in self.chosen()[self.passed:], 20, what)
+        self.passed = self.chosen().index(change, self.passed) + 1
 
     def wait_held_by_fallback(self, key):
         run_tool.wait_for(
@@ -58,6 +60,9 @@ class NodeFallback(unittest.TestCase):
         return next(w.removeprefix("-bind=") for w in self.flags(name) if w.startswith("-bind="))
 
     def lags(self):
+        run_tool.wait_for(lambda: all(to == "node" for _, to, _ in self.chosen()[-1:]), 20,
+                          "the primary is chosen")
+        self.passed = len(self.chosen())
         self.primary.call("setnetworkactive", False)
         before = self.primary.call("getblockcount")
         self.mine(self.fallback, 2)
