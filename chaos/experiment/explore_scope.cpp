@@ -107,6 +107,8 @@ std::optional<PlanDefect> read_scope(const json& object, const Experiment& exper
   for (const TapPlan& tap : system.taps) taps.push_back(tap.name);
   if (auto defect = names_defect(object, "procedure_taps", taps)) return defect;
   read_key(object, "procedure_taps", out.procedure_taps);
+  if (auto defect = names_defect(object, "standby_taps", taps)) return defect;
+  read_key(object, "standby_taps", out.standby_taps);
   read_key(object, "copy", out.copied);
   out.copied.insert(out.copied.end(), terms.copied_folders.begin(), terms.copied_folders.end());
   for (const PartPlan& part : system.parts) {

@@ -30,6 +30,7 @@ struct ExploreScope {
   std::vector<std::string> copied = {};    // folders, of which each copy of the system has its own
   std::vector<std::string> untapped = {};  // connections that need no tap: "worker:443"
   std::vector<std::string> procedure_taps = {};  // whose servers no operation uses
+  std::vector<std::string> standby_taps = {};    // that operations use only after a failover
 
   [[nodiscard]] bool hits(const std::string& part) const;
   [[nodiscard]] bool allows(const std::string& kind) const;

@@ -12,6 +12,7 @@
 #include "chaos/experiment/system_faults.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/fault_kind.h"
+#include "chaos/record/exploration_tags.h"
 #include "common/base/strings.h"
 #include "common/base/whole_number.h"
 #include "common/json/json.h"
@@ -285,8 +286,10 @@ SystemPlan with_part_signals(const Experiment& experiment) {
   for (PartPlan& part : out.parts) {
     part.signals = {false, false, false};
     part.data.experiment_file = experiment.path;
-    part.needs.observed = out.observed && part.is_started_by_run() && !part.is_remote() &&
-                          !out.workload->is_witness(part);
+    const bool can_be_watched =
+        part.is_started_by_run() && !part.is_remote() && !out.workload->is_witness(part);
+    part.needs.observed = can_be_watched && out.observed;
+    part.needs.explored = can_be_watched && out.sequence && record::is_explored(experiment.tags);
     part.needs.taps = std::ranges::count(out.taps, part.name, &TapPlan::beside) > 0;
     part.needs.resolves = std::ranges::count(out.via, part.name) > 0;
     part.needs.network =

@@ -59,6 +59,7 @@ struct PartNeeds {
   bool power_loss = false, wipe = false, rollback = false;  // to its data directory
   bool file_points = false, send_points = false;            // at its system calls
   bool observed = false;  // its system calls are recorded, if they can be intercepted
+  bool explored = false;  // so are its syncs and renames after a restart
   bool eviction = false, deletion = false;  // of one of its pods
   bool network = false, node_loss = false;  // rules in its network namespace, or its node's
   bool taps = false;                        // beside it
@@ -70,6 +71,7 @@ struct PartNeeds {
   [[nodiscard]] bool intercepts_calls() const {
     return power_loss || file_points || send_points || !redirects.empty();
   }
+  [[nodiscard]] bool watches_calls() const { return intercepts_calls() || observed || explored; }
 };
 
 // `data:` of a part: the only directory that a disk fault may change.

@@ -75,6 +75,7 @@ class FollowUps {
     if (read && exploration_.version >= kFoldedVersion) read = add_lessons(run);
     if (!read)
       out_.cells.push_back(gap_cell("what follows from " + run.folder, read.error().message));
+    if (!scope_.standby_taps.empty()) add_idle_taps();
     return std::move(out_);
   }
 
@@ -92,7 +93,7 @@ class FollowUps {
     }
   }
 
-  // The first plan has left them to the procedures.
+  // The first plan has left them to the procedures and the failovers.
   void add_idle_taps() {
     std::vector<Cell> all = exploration_.cells;
     all.insert(all.end(), out_.cells.begin(), out_.cells.end());

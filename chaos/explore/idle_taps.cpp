@@ -6,6 +6,7 @@
 
 #include "chaos/experiment/part_plan.h"
 #include "chaos/explore/cell_source.h"
+#include "chaos/explore/search.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -29,8 +30,13 @@ bool has_fault_at_tap(const Cell& cell, const std::string& tap) {
 std::string why_idle(const ExploredTap& tap, bool has_procedure) {
   const std::string to_tap = " at " + tap.address + ", or remove the tap from the file";
   if (tap.is_for_procedures) return "no procedure has a fault there. Point your procedure" + to_tap;
-  if (!has_procedure) return "no message passed it. Point your service" + to_tap;
-  return "no operation passed it. Point your service" + to_tap +
+  if (tap.is_standby)
+    return "no fault led a write or an operation there. Raise `explore.pause_ms` above the time "
+           "that a failover needs, point your service" +
+           to_tap;
+  const std::string if_standby = ". If it is a standby's, list it under `explore.standby_taps`";
+  if (!has_procedure) return "no message passed it. Point your service" + to_tap + if_standby;
+  return "no operation passed it. Point your service" + to_tap + if_standby +
          ". If only a procedure uses its server, list it under `explore.procedure_taps`";
 }
 
@@ -44,9 +50,14 @@ std::vector<ExploredTap> idle_taps(const Topology& topology, const Observation& 
     const auto is_tried_in_procedure = [&tap](const Cell& cell) {
       return begins_with_procedure(cell) && has_fault_at_tap(cell, tap.name);
     };
+    const auto may_try_failover = [&tap](const Cell& cell) {
+      return is_open(cell) || (has_fault_in_recovery(cell.rules) && !begins_with_procedure(cell) &&
+                               has_fault_at_tap(cell, tap.name));
+    };
     return std::ranges::count(observation.steps, tap.name, &Step::via) > 0 ||
            std::ranges::count(observation.background, tap.name, &Step::via) > 0 ||
            has_rare_point(observation, tap.name) ||
+           (tap.is_standby && std::ranges::any_of(cells, may_try_failover)) ||
            (tap.is_for_procedures &&
             (is_undecided || std::ranges::any_of(cells, is_tried_in_procedure)));
   });

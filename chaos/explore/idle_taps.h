@@ -1,9 +1,10 @@
 // The taps that no message passed in the observing run. The service may bypass such a tap, so it
-// prevents a pass. A procedure's traffic does not rule that out: only the user knows it.
+// prevents a pass. The traffic of a procedure or a failover does not rule that out: only the user
+// knows it.
 //
-// Invariant: an exploration passes with such a tap only if `explore.procedure_taps` lists it, and a
-// fault has held at one of its messages during a procedure. `verify` asks idle_taps() too, so it
-// must not name more for stored ones.
+// Invariant: an exploration passes with such a tap only if `explore.procedure_taps` or
+// `explore.standby_taps` lists it, and a fault has held at one of its messages, during a procedure
+// or after another fault. `verify` asks idle_taps() too, so it must not name more for stored ones.
 #pragma once
 
 #include <vector>
@@ -13,7 +14,8 @@
 namespace roulette::chaos::explore {
 
 // A listed tap is left out if one of `cells` has a fault there during a procedure, and while a
-// procedure has yet to be observed: its cell prevents a pass until then.
+// procedure has yet to be observed: its cell prevents a pass until then. Likewise, a standby's is
+// left out if a cell has a second fault there, and while any cell is open.
 [[nodiscard]] std::vector<ExploredTap> idle_taps(const Topology& topology,
                                                  const Observation& observation,
                                                  const std::vector<Cell>& cells);

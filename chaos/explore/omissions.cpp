@@ -102,6 +102,8 @@ void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& p
   note("faults at the connections ", context.scope.untapped, ": listed under `explore.untapped`");
   note("faults of operations that bypass the taps ", context.scope.procedure_taps,
        ": listed under `explore.procedure_taps`");
+  note("pauses, delays and outages at the taps ", context.scope.standby_taps,
+       ": listed under `explore.standby_taps`");
   note("faults of the kinds ", context.scope.skipped, ": listed under `explore.skip`");
   note("faults of the kinds ", context.scope.unrequested, ": not listed under `explore.also`");
   note("faults of the kinds ", context.scope.unapproved, ": the approval does not name them");

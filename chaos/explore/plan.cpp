@@ -46,6 +46,17 @@ bool is_paused_at(const FaultPlace& place) {
   return is_wait(*place.step) && !place.background && !place.step->spared.pause;
 }
 
+// Another replica may be the sender or the leader next time, and then this part would not recover.
+void aim_restarts_at(const std::string& part, Cell& cell) {
+  for (CellRule& rule : cell.rules) {
+    if (!rule.recover || !rule.target.name.empty()) continue;
+    rule.target = {TargetKind::Part, part};
+    rule.among.clear();
+    rule.other_instance = rule.trigger.has_value();
+    if (&rule == &cell.rules.front()) cell.victim = rule.target;
+  }
+}
+
 class Planner {
  public:
   Planner(const experiment::Experiment& explored, const experiment::ExploreScope& scope,
@@ -69,7 +80,9 @@ class Planner {
     note_omissions(context_, places, out_);
     const CellPlan sourced =
         SourcedCells(explored_, context_.scope, workload_, observation_).first();
-    for (Cell& gap : idle_tap_gaps(topology_, observation_, sourced.cells))
+    std::vector<Cell> all = sourced.cells;
+    all.insert(all.end(), out_.cells.begin(), out_.cells.end());
+    for (Cell& gap : idle_tap_gaps(topology_, observation_, all))
       out_.cells.push_back(std::move(gap));
     if (explored_.system->leader && topology_.leaders.empty())
       out_.not_planned.emplace_back(
@@ -109,8 +122,10 @@ class Planner {
     return {checked_cells(explored_, workload_, observation_, std::move(out_.cells)), {}};
   }
 
-  // A member of a quorum is not killed, because the first fault may have used up the spare ones.
-  std::vector<Cell> provoked_faults(const Cell& first, const Step& step) {
+  // A member of a quorum is killed only in its own recovery, because the first fault may have used
+  // up the spare ones.
+  std::vector<Cell> provoked_faults(Cell first, const Step& step) {
+    if (!is_message(step)) aim_restarts_at(step.via, first);
     const FaultPlace place{first.result.point, &step};
     const auto offer_after_first = [&](Site site, Situation at) {
       at.victim = first.victim;
@@ -121,11 +136,12 @@ class Planner {
       return topology_.takes_signals(part);
     };
     const std::optional<Situation> sender = party_at(place, TargetKind::Sender, step.senders);
-    if (sender && changes_state(step.access) && !workload_.quorum &&
+    if (sender && changes_state(step.access) && !(workload_.quorum && is_message(step)) &&
         std::ranges::all_of(step.senders, can_be_hit))
       offer_after_first(Site::ProvokedSender, *sender);
-    offer_after_first(is_wait(step) ? Site::ProvokedAnswer : Site::ProvokedRequest,
-                      message_at(place));
+    if (is_message(step))
+      offer_after_first(is_wait(step) ? Site::ProvokedAnswer : Site::ProvokedRequest,
+                        message_at(place));
     for (Cell& cell : out_.cells) {
       cell.changes_disk = first.changes_disk;
       if (step.irreversible) cell.danger = kAtEffect - kPerQuickStep;

@@ -4,8 +4,10 @@
 #include <set>
 #include <utility>
 
+#include "chaos/experiment/explore_scope.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/kind_table.h"
+#include "chaos/explore/observe/recovery_calls.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -28,12 +30,17 @@ std::set<std::size_t> kills_of_senders(const WorkloadCells& workload,
 Result<RunLessons> read_lessons(const experiment::Experiment& explored,
                                 const WorkloadCells& workload, const Exploration& exploration,
                                 const RunEntry& run, const std::string& run_dir) {
-  std::set<std::string> own_taps;
-  for (const auto& [tap, key] : workload.own_taps) own_taps.insert(tap);
+  const Result<experiment::ExploreScope> scope = experiment::explore_scope(explored);
+  if (!scope) return scope.error();
+  TapUses taps{{}, {scope->standby_taps.begin(), scope->standby_taps.end()}};
+  for (const auto& [tap, key] : workload.own_taps) taps.own.insert(tap);
   Result<std::vector<ProvokedStep>> provoked = read_provoked(
-      run_dir, *explored.system, exploration.observation, workload.operation, own_taps);
+      run_dir, *explored.system, exploration.observation, workload.operation, taps);
   if (!provoked) return provoked.error();
   RunLessons out{std::move(provoked).value()};
+  const auto calls = read_recovery_calls(run_dir, exploration.observation);
+  if (!calls) return calls.error();
+  out.provoked.insert(out.provoked.end(), calls->begin(), calls->end());
   const std::set<std::size_t> kills = kills_of_senders(workload, exploration, run);
   if (run.verdict != "pass" || !workload.effect_times || kills.empty()) return out;
   const Result<EffectTimes> effects = workload.effect_times(run_dir);

@@ -31,6 +31,7 @@ struct ExploredTap {
   std::string name;
   std::string address;             // that its clients connect to
   bool is_for_procedures = false;  // `explore.procedure_taps` lists it
+  bool is_standby = false;         // `explore.standby_taps` does
 };
 
 struct Topology {

@@ -39,7 +39,7 @@ using TakeRecord = std::function<void(Fields&, const std::string& record, std::i
 void read_counted_file(const std::string& run_dir, const record::RecordFile& file,
                        RunRecords& records, const TakeRecord& take);
 void read_taps(const std::string& run_dir, RunRecords& records);
-// state/parts.ndjson, which only runs with disk faults, system-call points or a death have.
+// state/parts.ndjson, which a run has only if it has a line.
 void read_part_records(const std::string& run_dir, RunRecords& records);
 // Faults, events, taps and parts: all that a run has besides its workload's own records.
 void read_common_records(const std::string& run_dir, RunRecords& records, Events& events);

@@ -39,6 +39,12 @@ void TapMessage::fields(FieldVisitor& field) {
 void PartLine::fields(FieldVisitor& field) {
   field("part", &part);
   if (kind == kDied) return;
+  if (follows_restart()) {
+    field("point", &point);
+    field("subject", &subject, kUnchecked);
+    field("at_us", &at_us);
+    return;
+  }
   if (kind != kCopied) field("fault_id", &fault_id);
   if (kind == kCall) {
     field("point", &point);

@@ -17,7 +17,7 @@ namespace roulette::chaos::record {
 class FieldVisitor;
 
 inline constexpr RecordFile kTapsRecord{"state/taps.ndjson", "roulette-taps"};
-// Only with disk faults or system-call points.
+// Only if it has a line.
 inline constexpr RecordFile kPartsRecord{"state/parts.ndjson", "roulette-parts"};
 // Only with `observe: true`. It is for chaos/explore/observe; no judge reads it.
 inline constexpr RecordFile kObservedRecord{"state/observed.ndjson", "roulette-observed"};
@@ -64,17 +64,24 @@ struct TapMessage {
   void fields(FieldVisitor& field);  // `at_us` is the time of the line's head
 };
 
-// A line of kPartsRecord: a system call that was held, a change to a part's data, or the first end
-// of a part that no fault has caused.
+// A line of kPartsRecord: a system call that was held, a change to a part's data, the first end of
+// a part that no fault has caused, or in an exploration a sync or rename after a restart.
 struct PartLine {
   static constexpr std::string_view kCall = "call", kCopied = "copied", kWiped = "wiped",
-                                    kRolledBack = "rolled-back", kDied = "died";
+                                    kRolledBack = "rolled-back", kDied = "died",
+                                    kRestartCall = "restart-call", kRestartLimit = "restart-limit";
   std::string_view kind = {};  // of the line's head; it decides which fields there are
   std::string_view part = {};  // the only field of kDied
   std::uint64_t fault_id = 0;  // not of kCopied
   std::string_view point = {}, subject = {};  // of kCall, like `sequence`
   std::int64_t sequence = 0;
   std::uint64_t files = 0, bytes = 0;  // not of kCall
+  // Of kRestartCall and kRestartLimit, whose other fields are `point` ("fsync") and `subject`.
+  std::int64_t at_us = 0;
+
+  [[nodiscard]] bool follows_restart() const {
+    return kind == kRestartCall || kind == kRestartLimit;
+  }
   void fields(FieldVisitor& field);
 };
 

@@ -306,6 +306,25 @@ struct FollowedRun {
                                   {"answer", answer},
                                   {"access", access}});
   }
+  // The fault of this rule had the part down for a second, and an operation passed two later.
+  void restart(std::int64_t rule, const char* part, std::int64_t at_s) const {
+    write("faults.ndjson", {{"rule", rule},
+                            {"fired", true},
+                            {"victim", part},
+                            {"proof", {{"sent_us", seconds(at_s - 1).us}}},
+                            {"restarted_us", seconds(at_s).us},
+                            {"ready_us", seconds(at_s + 1).us},
+                            {"passed_us", seconds(at_s + 2).us}});
+  }
+  void file_call(std::int64_t at_s, const char* part, const char* call, const char* path,
+                 const char* kind = "restart-call") const {
+    write("state/parts.ndjson", {{"record", kind},
+                                 {"t_us", seconds(999).us},
+                                 {"at_us", seconds(at_s).us},
+                                 {"part", part},
+                                 {"point", call},
+                                 {"subject", path}});
+  }
   [[nodiscard]] CellPlan follow_ups() const {
     return plan_after_run(planned.service.file, planned.scope, planned.service.workload,
                           planned.state, folder.path(), planned.state.runs.back());
@@ -604,6 +623,80 @@ TEST_CASE("a call that a rolling restart provokes is tried after the stop that p
       run.follow_ups(), "node.pay.request.before/SIGTERM+lose/third/node.reshare.answer.before");
   CHECK(cell.rules.size() == 2);
   CHECK(label_defect(cell).empty());
+}
+
+TEST_CASE("a rename that only a recovery makes gets a second kill of that part on each side") {
+  Planned planned{Service(GENERATE(as<const char*>{}, kPayouts, kSigners))};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  run.file_call(104, "api", "rename", "/data/log.1");  // after its recovery
+  CHECK(ids_in(run.follow_ups()) == kNoSentences);
+  run.file_call(101, "api", "rename", "/data/journal-0017.old");
+  const CellPlan plan = run.follow_ups();
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(journal-*.old).";
+  REQUIRE(ids_in(plan) == Sentences{id + "before", id + "after"});
+  CHECK(rules_of(plan, id + "after").at(0).at("target") == "api");
+  CHECK(label_defect(plan.cells.front()).empty());
+  CHECK(run.false_claims().size() == 2);
+  Search(planned.state, planned.service.workload).add(plan);
+  CHECK(ids_in(run.follow_ups()) == kNoSentences);
+  CHECK(run.false_claims() == kNoSentences);
+}
+
+TEST_CASE("a sync gets a second kill once two recoveries have made it") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  run.restart(0, "api", 101);
+  run.restart(1, "api", 201);
+  run.file_call(102, "api", "fsync", "/data/index");
+  CHECK(ids_in(run.follow_ups()) == kNoSentences);
+  run.file_call(202, "api", "fsync", "/data/index");
+  CHECK(ids_in(run.follow_ups()) ==
+        Sentences{"node.pay.answer.before/SIGKILL twice/api/api.fsync(index).before"});
+}
+
+TEST_CASE("a recovery's usual system calls, and those of a database, get no second kill") {
+  Service service;
+  service.seen.steps.emplace_back(sync_of("api")).point = "api.rename(*.json).before";
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment, "db.insert.answer.before/SIGKILL/receiver"});
+  run.restart(0, "api", 101);
+  run.restart(1, "store", 201);
+  run.file_call(101, "api", "rename", "/data/state.json");
+  run.file_call(201, "store", "rename", "/data/control");
+  run.file_call(201, "store", "fsync", "/data/table", "restart-limit");
+  CHECK(ids_in(run.follow_ups()) == kNoSentences);
+  CHECK(run.false_claims() == kNoSentences);
+}
+
+TEST_CASE("a recovery with more system calls than are recorded prevents a pass") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  run.file_call(101, "api", "fsync", "/data/last", "restart-limit");
+  CHECK(std::ranges::any_of(run.follow_ups().cells, prevents_a_pass));
+  CHECK(run.false_claims().size() == 1);
+}
+
+TEST_CASE("a standby's tap gets cells after a failover, and prevents a pass without one") {
+  std::string text = kPayouts + std::string("    explore: {standby_taps: [spare]}\n");
+  text.insert(text.find("        db:"),
+              "        spare: {listen: \"127.0.0.1:7\", to: \"127.0.0.1:6\"}\n");
+  Planned planned{Service(text.c_str())};
+  REQUIRE(std::ranges::none_of(planned.state.cells, prevents_a_pass));
+  CHECK(planned.claims(planned.state).check_cells() ==
+        Sentences{"something that a pass needs is left out: no message passed the tap spare"});
+  const FollowedRun run(planned, {kKillAtPayment});
+  CHECK(ids_in(run.follow_ups()) == Sentences{"(missing)/tap spare"});
+  run.call(101, "spare", "update", "writes");
+  const CellPlan plan = run.follow_ups();
+  CHECK(ids_in(plan) ==
+        Sentences{"node.pay.answer.before/SIGKILL twice/sender/spare.update.answer.before",
+                  "node.pay.answer.before/SIGKILL+lose/sender/spare.update.answer.before"});
+  CHECK(run.false_claims().size() == 2);
+  planned.add(plan);
+  CHECK(ids_in(run.follow_ups()) == kNoSentences);
+  CHECK(run.false_claims() == kNoSentences);
 }
 
 TEST_CASE("a provoked write within a transaction is tried at its commit") {

@@ -27,5 +27,6 @@ roulette_test(NAME test_taps TIER unit
     system_tap_protocol_test.cpp system_program_test.cpp system_rpc_test.cpp system_sender_test.cpp
     scratch_test.cpp power_watch_test.cpp process_digest_test.cpp tap_errors_test.cpp
     tap_mysql_test.cpp sync_gate_test.cpp socket_diag_test.cpp proc_files_test.cpp
+    restart_calls_test.cpp
   LINK roulette_tap_conversations roulette_chaos ZLIB::ZLIB)
 target_compile_definitions(test_taps PRIVATE ROULETTE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

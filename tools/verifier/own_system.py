@@ -21,7 +21,7 @@ from .record_fields import GETS, integer, text
 from .record_types import Fault, Record, Terms
 from .scratch import Groups, Sorted, Spool, Table, as_key, first_of, remembered
 
-PARTS_RECORD = "state/parts.ndjson"  # only with disk faults, system-call points or a death
+PARTS_RECORD = "state/parts.ndjson"  # only if it has a line
 OBSERVED_RECORD = "state/observed.ndjson"  # only with `observe: true`, which slows the parts down
 CALL_POINT = re.compile(r"[a-z][a-z0-9-]*\.(fsync|rename|send)(\(.+\))?\.(before|after)\Z")
 FOREVER = math.inf
@@ -128,6 +128,8 @@ class OwnSystem(Run):
     def load_parts(self) -> None:
         present = PARTS_RECORD in self.archive.files
         for where, record in self.ended(PARTS_RECORD, "roulette-parts") if present else []:
+            if record["record"] in ("restart-call", "restart-limit"):
+                continue  # an exploration plans from these
             if record["record"] not in ("call", "copied", "wiped", "rolled-back", "died"):
                 raise Unreadable(where + ": not a valid record of a part")
             text(record, "part")

@@ -248,6 +248,11 @@ std::optional<NamedCall> name_call(const SystemCall& call, Callers& callers) {
   return std::nullopt;
 }
 
+bool syncs_or_renames(const SystemCall& call) {
+  const int number = call.data().nr;
+  return number == SYS_sync || number == SYS_syncfs || is_sync(number) || is_rename(number);
+}
+
 bool writes_file(const SystemCall& call, Callers& callers) {
   const int number = call.data().nr;
   const int written = written_descriptor(call.data());

@@ -38,6 +38,8 @@ struct NamedCall {
 // Nothing for other calls, such as a write to a file, a pipe or a socketpair(2).
 [[nodiscard]] std::optional<NamedCall> name_call(const SystemCall& call, Callers& callers);
 
+[[nodiscard]] bool syncs_or_renames(const SystemCall& call);
+
 // Whether it changes the content of a regular file, other than the standard output or error.
 [[nodiscard]] bool writes_file(const SystemCall& call, Callers& callers);
 

@@ -366,12 +366,13 @@ bool RequiredSites::hits_sender_of_effect(const explore::CellRule& rule) const {
 }
 
 std::vector<Site> RequiredSites::at_provoked(const Step& step) const {
-  std::vector<Site> out{is_wait(step) ? Site::ProvokedAnswer : Site::ProvokedRequest};
+  std::vector<Site> out;
+  if (is_message(step)) out.push_back(is_wait(step) ? Site::ProvokedAnswer : Site::ProvokedRequest);
   const auto takes_signals = [this](const std::string& part) {
     return topology_.takes_signals(part);
   };
-  if (changes_state(step.access) && !workload_.quorum && !step.senders.empty() &&
-      std::ranges::all_of(step.senders, takes_signals))
+  if (changes_state(step.access) && !(workload_.quorum && is_message(step)) &&
+      !step.senders.empty() && std::ranges::all_of(step.senders, takes_signals))
     out.push_back(Site::ProvokedSender);
   return out;
 }

@@ -41,8 +41,8 @@ bool is_of_activity(const std::vector<record::FaultLine>& faults, const TapMessa
 class ProvokedReader {
  public:
   ProvokedReader(const experiment::SystemPlan& system, const Observation& observation,
-                 const OperationShape& shape, const std::set<std::string>& own_taps)
-      : system_(system), shape_(shape), own_taps_(own_taps) {
+                 const OperationShape& shape, const TapUses& taps)
+      : system_(system), shape_(shape), own_taps_(taps.own) {
     for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
       for (const Step& step : *steps) {
         known_.insert(call_name(step));
@@ -50,6 +50,9 @@ class ProvokedReader {
           senders_[step.via].insert(step.senders.begin(), step.senders.end());
       }
     }
+    std::set<std::string> all_senders;
+    for (const auto& [tap, parts] : senders_) all_senders.insert(parts.begin(), parts.end());
+    for (const std::string& tap : taps.standby) senders_.try_emplace(tap, all_senders);
     for (const std::string& point : observation.of_status) {
       if (const auto asked = experiment::parse_tap_point(point))
         known_.insert(asked->tap + "." + asked->method);
@@ -147,10 +150,10 @@ Result<std::vector<ProvokedStep>> read_provoked(const std::string& run_dir,
                                                 const experiment::SystemPlan& system,
                                                 const Observation& observation,
                                                 const OperationShape& shape,
-                                                const std::set<std::string>& own_taps) {
+                                                const TapUses& taps) {
   const Result<std::vector<record::FaultLine>> faults = read_injected_faults(run_dir);
   if (!faults) return faults.error();
-  ProvokedReader reader(system, observation, shape, own_taps);
+  ProvokedReader reader(system, observation, shape, taps);
   const Status read =
       for_each_line(run_dir + "/" + record::kTapsRecord.path, [&](record::FieldReader& line) {
         const auto head = line.read<record::StateLineHead>();

@@ -21,10 +21,14 @@ struct ProvokedStep {
   std::set<std::size_t> rules;  // the indexes of the faults that it followed
 };
 
-// `own_taps`: those that the run's own calls pass.
+struct TapUses {
+  std::set<std::string> own;      // the run's own calls pass them
+  std::set<std::string> standby;  // any part that has used another tap may fail over to them
+};
+
 [[nodiscard]] Result<std::vector<ProvokedStep>> read_provoked(
     const std::string& run_dir, const experiment::SystemPlan& system,
     const Observation& observation, const OperationShape& shape,
-    const std::set<std::string>& own_taps);
+    const TapUses& taps);
 
 }  // namespace roulette::chaos::explore

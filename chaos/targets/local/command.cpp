@@ -38,9 +38,7 @@ class CommandControl final : public PausableProcessControl,
  public:
   explicit CommandControl(const PartContext& context)
       : PausableProcessControl(context, new_lineage()),
-        watch_(plan_.needs.intercepts_calls() || plan_.needs.observed
-                   ? std::make_unique<CallWatch>(plan_)
-                   : nullptr) {}
+        watch_(plan_.needs.watches_calls() ? std::make_unique<CallWatch>(plan_) : nullptr) {}
   CallWatch* call_watch() override { return watch_.get(); }
   bool has_exited() const override { return exited_.has_value(); }
 

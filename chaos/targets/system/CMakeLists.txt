@@ -1,8 +1,8 @@
 # A user's own system as the system under test. process/ has what the kinds of local process share.
 chaos_module(call_watch.cpp connect_redirect.cpp data_copy.cpp data_directory.cpp destination.cpp
   leader.cpp left_parts.cpp off_loop.cpp part.cpp part_control.cpp part_deaths.cpp part_disk.cpp
-  part_software.cpp part_victims.cpp places.cpp point_recorder.cpp readiness.cpp sender.cpp
-  software_record.cpp start_checks.cpp start_steps.cpp system_check.cpp system_points.cpp
+  part_software.cpp part_victims.cpp places.cpp point_recorder.cpp readiness.cpp restart_calls.cpp
+  sender.cpp software_record.cpp start_checks.cpp start_steps.cpp system_check.cpp system_points.cpp
   system_subject.cpp tap_faults.cpp tap_outages.cpp tap_points.cpp beside/named_server.cpp
   beside/older_connections.cpp beside/redirect.cpp beside/remote_sender.cpp beside/socket_owner.cpp
   beside/tap_group.cpp beside/tap_service.cpp beside/untapped_watch.cpp carry/carried_dials.cpp

@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 
 #include "chaos/targets/system/data_directory.h"
+#include "common/runtime/clock.h"
 
 namespace roulette::chaos::targets {
 namespace {
@@ -124,19 +125,14 @@ Result<pid_t> CallWatch::start(std::vector<std::string> words, const std::string
                          .journaled = true,
                          .counts_folder = true});
   }
+  restart_calls_.note_start();
   const Result<Spawned> child =
       start_watched(std::move(words), log, lineage, watched_calls(), death_signal);
   if (!child) return child.error();
   power::CallListener::Handler follow;
   if (power_) follow = [this](power::SystemCall& call) { return power_->answer(call); };
-  auto listener = std::make_unique<power::CallListener>(child->listener,
-                                                        [this, follow](power::SystemCall& call) {
-                                                          if (call.data().nr == SYS_connect)
-                                                            return redirect_.answer(call);
-                                                          if (follow && needs_.file_points)
-                                                            power_->expect(call);
-                                                          return traps_.answer(call, follow);
-                                                        });
+  auto listener = std::make_unique<power::CallListener>(
+      child->listener, [this, follow](power::SystemCall& call) { return answer(call, follow); });
   auto standby = Standby::start({listener->fd()}, [&listener] { listener->pass_calls_through(); });
   if (!standby) {
     kill_and_reap(child->pid);
@@ -144,6 +140,17 @@ Result<pid_t> CallWatch::start(std::vector<std::string> words, const std::string
   }
   incarnations_.push_back({std::move(listener), std::move(standby).value()});
   return child->pid;
+}
+
+power::CallAnswer CallWatch::answer(power::SystemCall& call,
+                                    const power::CallListener::Handler& follow) {
+  if (call.data().nr == SYS_connect) return redirect_.answer(call);
+  if (needs_.explored && power::syncs_or_renames(call)) {
+    if (const auto named = power::name_call(call, callers_))
+      restart_calls_.note(*named, runtime::monotonic_us());
+  }
+  if (follow && needs_.file_points) power_->expect(call);
+  return traps_.answer(call, follow);
 }
 
 void CallWatch::forget_ended(int wait_ms) {

@@ -16,6 +16,7 @@
 #include "chaos/base/process/start_apart.h"
 #include "chaos/experiment/part_plan.h"
 #include "chaos/targets/system/connect_redirect.h"
+#include "chaos/targets/system/restart_calls.h"
 
 namespace roulette::chaos::targets {
 
@@ -32,6 +33,8 @@ class CallWatch {
   [[nodiscard]] Result<pid_t> start(std::vector<std::string> words, const std::string& log,
                                     Lineage lineage, int death_signal = 0);
   [[nodiscard]] power::CallTraps& traps() { return traps_; }
+  // Of a part that is explored.
+  [[nodiscard]] std::vector<RestartCall> take_restart_calls() { return restart_calls_.take(); }
 
   // A part that is only observed runs without interception where that is not possible.
   // Empty: its calls are intercepted.
@@ -52,12 +55,16 @@ class CallWatch {
     std::unique_ptr<Standby> standby;
   };
   [[nodiscard]] power::WatchedCalls watched_calls() const;
+  [[nodiscard]] power::CallAnswer answer(power::SystemCall& call,
+                                         const power::CallListener::Handler& follow);
   void forget_ended(int wait_ms);
 
   experiment::PartNeeds needs_;
   std::string data_dir_, why_unwatched_;
   bool started_ = false;
   power::CallTraps traps_;
+  power::Callers callers_;
+  RestartCalls restart_calls_;
   ConnectRedirect redirect_{needs_.redirects};
   std::unique_ptr<power::PowerWatch> power_;      // from the first start on
   std::vector<WatchedIncarnation> incarnations_;  // of which a process may still run

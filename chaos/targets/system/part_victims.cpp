@@ -23,6 +23,16 @@ constexpr Duration kWaitAfterLoss = seconds(3);
 constexpr Duration kRollBackLimit = seconds(3600);  // each container has a shorter one
 constexpr Duration kLastProbeInterval = milliseconds(100);
 
+void record_restart_calls(SystemState& system, const std::string& part, CallWatch& watch) {
+  using record::PartLine;
+  for (const RestartCall& one : watch.take_restart_calls())
+    system.record({.kind = one.is_beyond_limit ? PartLine::kRestartLimit : PartLine::kRestartCall,
+                   .part = part,
+                   .point = one.call,
+                   .subject = one.path,
+                   .at_us = one.at_us});
+}
+
 // A restart breaks the connections of a part's clients, so they come after it.
 void list_after_servers(const experiment::SystemPlan& plan, const std::string& part,
                         std::set<std::string>& visited, std::vector<std::string>& order) {
@@ -569,6 +579,7 @@ void PartVictims::end_all() {
     const Status ended = member.part.end(kPartEndLimit);
     member.has_survivors = !ended;
     system_.check(ended);
+    if (CallWatch* watch = member.part.call_watch()) record_restart_calls(system_, name, *watch);
   }
   if (auto records = std::exchange(system_.part_records, std::nullopt))
     system_.check(records->end(system_.loop.now().us));

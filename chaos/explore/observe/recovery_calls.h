@@ -1,0 +1,19 @@
+// The syncs and renames that a part made only while it recovered: from its restart until an
+// operation had succeeded again. A crash there can damage what the first crash left intact.
+//
+// Invariant: such a call is left out only if its part only answers, or if it is a sync that fewer
+// than two recoveries of the run made. `verify` reads them again, so this is part of the format.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "chaos/explore/observe/provoked.h"
+
+namespace roulette::chaos::explore {
+
+// An error if a recovery made more calls than the run has recorded.
+[[nodiscard]] Result<std::vector<ProvokedStep>> read_recovery_calls(const std::string& run_dir,
+                                                                    const Observation& observation);
+
+}  // namespace roulette::chaos::explore

@@ -1,0 +1,42 @@
+// The syncs and renames that a part makes after a restart, from which an exploration learns the
+// system calls of its recovery (chaos/explore/observe/recovery_calls.h).
+//
+// Invariants: of each process it keeps the first call on each kind of file. Their number is
+// bounded, and a process that reached the bound says so. Thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <mutex>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "chaos/base/power/named_call.h"
+
+namespace roulette::chaos::targets {
+
+inline constexpr std::size_t kMostRestartCalls = 1000;  // of one process
+
+struct RestartCall {
+  std::string call, path;  // of a rename, the new name
+  std::int64_t at_us = 0;
+  bool is_beyond_limit = false;  // the later calls of its process are left out
+};
+
+class RestartCalls {
+ public:
+  // Before each start of the part. The calls of its first process are not kept.
+  void note_start();
+  // A sync or a rename, before it is made.
+  void note(const power::NamedCall& call, std::int64_t at_us);
+  [[nodiscard]] std::vector<RestartCall> take();
+
+ private:
+  std::mutex mutex_;  // of everything below
+  std::size_t starts_ = 0;
+  std::set<std::string> seen_;  // since the last start
+  std::vector<RestartCall> calls_;
+};
+
+}  // namespace roulette::chaos::targets

@@ -1,0 +1,37 @@
+// What a run of an exploration keeps of a part's syncs and renames.
+#include "chaos/targets/system/restart_calls.h"
+
+#include <string>
+
+#include <catch2/catch.hpp>
+
+namespace roulette::chaos::targets {
+
+TEST_CASE("each restarted process has its first call on each kind of file kept") {
+  RestartCalls calls;
+  std::int64_t now_us = 0;
+  for (int start = 0; start < 3; ++start) {
+    calls.note_start();
+    for (const char* path : {"/d/order-17", "/d/order-18"}) calls.note({"fsync", {path}}, ++now_us);
+    calls.note({"rename", {"/d/new", "/d/order-17"}}, ++now_us);
+  }
+  std::string kept;
+  for (const RestartCall& one : calls.take())
+    kept += std::to_string(one.at_us) + " " + one.call + " " + one.path + ";";
+  CHECK(kept ==
+        "4 fsync /d/order-17;6 rename /d/order-17;7 fsync /d/order-17;9 rename /d/order-17;");
+}
+
+TEST_CASE("a process with too many kinds of file says so once") {
+  RestartCalls calls;
+  calls.note_start();
+  calls.note_start();
+  for (std::size_t i = 1; i <= kMostRestartCalls + 5; ++i)
+    calls.note({"fsync", {std::string(i, 'a')}}, 0);
+  const std::vector<RestartCall> kept = calls.take();
+  REQUIRE(kept.size() == kMostRestartCalls + 1);
+  CHECK(kept.back().is_beyond_limit);
+  CHECK_FALSE(kept.at(kMostRestartCalls - 1).is_beyond_limit);
+}
+
+}  // namespace roulette::chaos::targets
