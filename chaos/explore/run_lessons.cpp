@@ -25,6 +25,16 @@ std::set<std::size_t> kills_of_senders(const WorkloadCells& workload,
   return out;
 }
 
+Result<std::uint32_t> lease_of_run(const WorkloadCells& workload, const Exploration& exploration,
+                                   const std::set<std::size_t>& kills, const std::string& run_dir) {
+  if (workload.quorum && exploration.version >= kOutageLeaseVersion)
+    return read_outage_ms(run_dir, kills, workload.quorum->has_spare, exploration.observation);
+  if (!workload.effect_times) return 0U;
+  const Result<EffectTimes> effects = workload.effect_times(run_dir);
+  if (!effects) return effects.error();
+  return read_lease_ms(run_dir, kills, *effects, exploration.observation);
+}
+
 }  // namespace
 
 Result<RunLessons> read_lessons(const experiment::Experiment& explored,
@@ -42,11 +52,8 @@ Result<RunLessons> read_lessons(const experiment::Experiment& explored,
   if (!calls) return calls.error();
   out.provoked.insert(out.provoked.end(), calls->begin(), calls->end());
   const std::set<std::size_t> kills = kills_of_senders(workload, exploration, run);
-  if (run.verdict != "pass" || !workload.effect_times || kills.empty()) return out;
-  const Result<EffectTimes> effects = workload.effect_times(run_dir);
-  if (!effects) return effects.error();
-  const Result<std::uint32_t> lease_ms =
-      read_lease_ms(run_dir, kills, *effects, exploration.observation);
+  if (run.verdict != "pass" || kills.empty()) return out;
+  const Result<std::uint32_t> lease_ms = lease_of_run(workload, exploration, kills, run_dir);
   if (!lease_ms) return lease_ms.error();
   out.lease_ms = *lease_ms;
   return out;

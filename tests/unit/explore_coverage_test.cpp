@@ -699,6 +699,26 @@ TEST_CASE("a standby's tap gets cells after a failover, and prevents a pass with
   CHECK(run.false_claims() == kNoSentences);
 }
 
+TEST_CASE("a kill that stops all signing for longer than the pauses makes them longer") {
+  Planned planned{Service(kSigners)};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const std::int64_t signed_s = GENERATE(103, 115);
+  for (const auto& [op, asked_s, at_s, outcome] :
+       {std::tuple<int, int, std::int64_t, const char*>{1, 99, 101, "accepted"},
+        {2, 101, 102, "unknown"},
+        {3, 102, signed_s, "accepted"}}) {
+    run.write("history.ndjson", {{"type", "invoke"}, {"op", op}, {"t_us", seconds(asked_s).us}});
+    run.write("history.ndjson",
+              {{"type", "answer"}, {"op", op}, {"t_us", seconds(at_s).us}, {"told", outcome}});
+  }
+  const CellPlan plan = run.follow_ups();
+  CHECK(plan.cells.empty() == (signed_s == 103));
+  for (const Cell& cell : plan.cells) CHECK(duration_ms(cell.rules.front()) == 20'000);
+  CHECK(run.false_claims().empty() == (signed_s == 103));
+  planned.state.version = 3;
+  CHECK(run.false_claims() == kNoSentences);
+}
+
 TEST_CASE("a provoked write within a transaction is tried at its commit") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kHoldCell});

@@ -43,6 +43,27 @@ std::int64_t stalled_until_us(const TimedOperation& stalled, const record::Fault
   return until_us;
 }
 
+// In the order of their responses.
+Result<std::vector<TimedOperation>> accepted_requests(const std::string& run_dir) {
+  std::map<std::uint64_t, std::int64_t> requested_us;  // by op
+  std::vector<TimedOperation> out;
+  const Status read = for_each_line(run_dir + "/history.ndjson", [&](record::FieldReader& line) {
+    const std::string_view type = record::history_type(line);
+    if (type != record::InvokeLine::kType && type != record::AnswerLine::kType) return;
+    const auto end = line.read<record::RequestEnd>();
+    if (type == record::InvokeLine::kType)
+      requested_us[end.op] = end.t_us;
+    else if (line.read<record::AnswerLine>().outcome == "accepted")
+      out.push_back({requested_us[end.op], end.t_us});
+  });
+  if (!read) return read.error();
+  return out;
+}
+
+std::uint32_t whole_ms(std::int64_t us) {
+  return static_cast<std::uint32_t>(std::min<std::int64_t>(us / 1000, INT32_MAX));
+}
+
 }  // namespace
 
 Result<std::uint32_t> read_lease_ms(const std::string& run_dir, const std::set<std::size_t>& kills,
@@ -68,7 +89,29 @@ Result<std::uint32_t> read_lease_ms(const std::string& run_dir, const std::set<s
         lease_us = std::max(lease_us, until_us - kill.sent_us);
     }
   }
-  return static_cast<std::uint32_t>(std::min<std::int64_t>(lease_us / 1000, INT32_MAX));
+  return whole_ms(lease_us);
+}
+
+Result<std::uint32_t> read_outage_ms(const std::string& run_dir, const std::set<std::size_t>& kills,
+                                     bool has_spare, const Observation& observation) {
+  const Result<std::vector<record::FaultLine>> faults = read_injected_faults(run_dir);
+  if (!faults) return faults.error();
+  const Result<std::vector<TimedOperation>> accepted = accepted_requests(run_dir);
+  if (!accepted) return accepted.error();
+  const std::int64_t usual_us = usual_effect_us(observation) + kRestartSlackUs;
+  std::int64_t lease_us = 0;
+  for (auto kill = faults->begin(); kill != faults->end(); ++kill) {
+    if (!kills.contains(kill->rule) || !kill->ready_us) continue;
+    const auto next = std::ranges::find_if(*accepted, [&kill](const TimedOperation& one) {
+      return one.requested_us > kill->sent_us;
+    });
+    if (next == accepted->end()) continue;
+    std::int64_t until_us = next->effect_us;
+    if (kill + 1 != faults->end()) until_us = std::min(until_us, (kill + 1)->sent_us);
+    if (until_us > (has_spare ? kill->sent_us : *kill->ready_us) + usual_us)
+      lease_us = std::max(lease_us, until_us - kill->sent_us);
+  }
+  return whole_ms(lease_us);
 }
 
 }  // namespace roulette::chaos::explore

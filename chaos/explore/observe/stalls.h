@@ -1,5 +1,5 @@
 // Learns a lease from a run: an operation that a kill met, and that stayed stalled although the
-// part was back, waited for a lease or a redelivery.
+// part was back, waited for a lease or a redelivery. So did a quorum that signed nothing.
 //
 // Invariant: time in which another fault may have held the operation up counts only if a later
 // operation took effect meanwhile.
@@ -24,5 +24,14 @@ using EffectTimes = std::map<std::string, std::int64_t>;
                                                   const std::set<std::size_t>& kills,
                                                   const EffectTimes& effects,
                                                   const Observation& observation);
+
+// The first version of explore.json that learns a lease from read_outage_ms().
+inline constexpr std::uint64_t kOutageLeaseVersion = 4;
+
+// For operations that take effect with their response: the longest time from one of these kills
+// until a later request was accepted. Without a spare member, only beyond the victim's return.
+[[nodiscard]] Result<std::uint32_t> read_outage_ms(const std::string& run_dir,
+                                                   const std::set<std::size_t>& kills,
+                                                   bool has_spare, const Observation& observation);
 
 }  // namespace roulette::chaos::explore
