@@ -53,6 +53,9 @@ struct RequiredKind {
   bool follows_kill = false;
   // From version 3 on: for how long that kill's victim stays down, or the `hold_ms` of its probes.
   std::uint32_t least_down_ms = 0, least_hold_ms = 0;
+  // With `follows_kill`: only at the answer to the last such call, if the sender can be kept down.
+  bool precedes_restart = false;
+  bool is_needed = true;  // false: this file needs no cell of the kind, whatever is planned
 };
 
 struct WorkloadCells {
@@ -89,7 +92,7 @@ struct WorkloadCells {
   // Of a run that passed. Unset: no lease is learnt from a stalled operation.
   std::function<Result<EffectTimes>(const std::string& run_dir)> effect_times;
   // The arguments by which its findings name an operation and an effect of it. The records of taps
-  // name the effect by the same key.
+  // name the effect in TapMessage::txid.
   std::string operation_argument, effect_argument;
   // That by which they name an operation of the earlier run in their argument `run`. May be empty.
   std::string earlier_operation_argument;

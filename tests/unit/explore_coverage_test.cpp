@@ -207,6 +207,17 @@ struct Planned {
   Exploration state;
 };
 
+// What `verify` misses of this kind in an exploration without any cell.
+Sentences required_of(const Service& service, const std::string& kind) {
+  const auto scope = chaos::experiment::explore_scope(service.file).value();
+  Exploration state;
+  state.observation = service.seen;
+  Sentences out =
+      chaos::evidence::RequiredCells(state, service.file, scope, service.workload).lacking();
+  std::erase_if(out, [&](const std::string& one) { return one.find(kind) == std::string::npos; });
+  return out;
+}
+
 // A plug-in's kind, made of faults that the file allows at its site.
 std::optional<CellDraft> plug_in_cell(const PlanContext& /*context*/, const Situation& at) {
   CellRule rule = at.aim;
@@ -1205,6 +1216,81 @@ TEST_CASE("verify requires the second fault of a plug-in's kind") {
       plan_second_faults(service.file, scope, service.workload, service.seen, first, recovery)
           .cells;
   CHECK(required.lacking_in(recovery, first).empty());
+}
+
+TEST_CASE("verify does not ask the planner for the cells of a built-in kind") {
+  const std::string file = GENERATE(from_range(explored_files()));
+  Service service(file.c_str());
+  chaos::experiment::ExploreScope scope = chaos::experiment::explore_scope(service.file).value();
+  scope.kinds.clear();
+  Sentences asked;
+  std::vector<ExploredKind> copies;
+  for (const ExploredKind* kind : explored_kinds(service.workload)) {
+    scope.kinds.push_back(kind->name);
+    copies.push_back(*kind);
+    copies.back().cell = [&asked](const PlanContext&, const Situation& at) {
+      asked.push_back(at.aim.kind);
+      return std::optional<CellDraft>();
+    };
+  }
+  service.workload.kinds = copies;
+  if (GENERATE(false, true)) scope.parts = {"api"};  // no probe is possible then
+  Exploration state;
+  state.observation = service.seen;
+  const chaos::evidence::RequiredCells required(state, service.file, scope, service.workload);
+  CHECK_FALSE(required.lacking().empty());
+  CHECK(asked == kNoSentences);
+}
+
+TEST_CASE("verify requires an overtaking at the effect and before a hand-over") {
+  Service service;
+  service.seen.steps.at(2).hand_over = service.seen.steps.at(3).hand_over = true;
+  CHECK(required_of(service, "overtake") ==
+        Sentences{"no cell has overtake for db at db.claim.request.before",
+                  "no cell has overtake for node at node.pay.request.before",
+                  "no cell has overtake for node at node.pay.answer.before"});
+  service.seen.steps.at(2).incidental = true;
+  CHECK(required_of(service, "overtake").size() == 2);
+}
+
+TEST_CASE("verify requires errors at effects, hand-overs and commits, if the tap can give them") {
+  Service service;
+  std::vector<Step>& steps = service.seen.steps;
+  CHECK(required_of(service, "error-answer") == kNoSentences);
+  for (Step& step : steps) step.errors = {"unavailable"};
+  steps.at(2).hand_over = steps.at(3).hand_over = true;
+  steps.at(4).errors = {"unavailable", "rejection"};
+  steps.at(6).errors = {"abort"};
+  CHECK(required_of(service, "error-answer") ==
+        Sentences{"no cell has error-answer for db at db.claim.request.before",
+                  "no cell has error-answer for node at node.pay.request.before",
+                  "no cell has error-answer for node at node.pay.answer.before",
+                  "no cell has error-answer for db at db.update.request.before"});
+  CHECK(required_of(service, "reject-broadcast") ==
+        Sentences{"no cell has reject-broadcast for node at node.pay.request.before"});
+  steps.at(6).incidental = true;
+  CHECK(required_of(service, "error-answer").size() == 3);
+  steps.at(2).irreversible = true;
+  CHECK(required_of(service, "reject-broadcast") == kNoSentences);
+}
+
+TEST_CASE("verify requires a confirmation only after the last broadcast") {
+  Service service;
+  service.seen.steps.at(2).irreversible = service.seen.steps.at(3).irreversible = true;
+  const std::string stop = "SIGKILL for the sender at node.pay.answer.before";
+  CHECK(required_of(service, "confirm") == Sentences{"no cell has " + stop + ", and then confirm"});
+}
+
+TEST_CASE("verify requires a rolling restart of two or more parts that send") {
+  Service service;
+  CHECK(required_of(service, "rolling-restart") == kNoSentences);  // `store` only answers
+  service.seen.background = {step_of("node.find", StepKind::Request)};
+  service.seen.background.front().senders = {"store"};
+  const Sentences from_store{"no cell has rolling-restart for store"};
+  CHECK(required_of(service, "rolling-restart") == from_store);
+  CHECK(required_of(Service(kSigners), "rolling-restart") == from_store);
+  const std::string skipping = kSigners + std::string("    explore: {skip: [SIGTERM]}\n");
+  CHECK(required_of(Service(skipping.c_str()), "rolling-restart") == kNoSentences);
 }
 
 TEST_CASE("a poll with the trigger of the effect does not stand for the effect's cells") {

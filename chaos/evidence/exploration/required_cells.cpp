@@ -30,6 +30,7 @@ constexpr char kKill[] = "SIGKILL";
 constexpr char kTerminate[] = "SIGTERM";
 constexpr char kPowerLoss[] = "power-loss";
 constexpr char kLoseAnswer[] = "lose-answer";
+constexpr char kErrorAnswer[] = "error-answer";
 constexpr char kProbeHoldMs[] = "hold_ms";
 constexpr std::ptrdiff_t kEnoughSecondFaults = 8;  // points of one recovery, before version 4
 constexpr std::uint64_t kAllLengthsVersion = 3;    // older ones need only the length of a pause
@@ -43,6 +44,7 @@ struct BuiltInCell {
   std::string_view kind;
   Site site = Site::Workload;
   CellLength length = CellLength::Any;
+  bool (RequiredSites::*is_needed)(const RequiredSite&) const = nullptr;  // null: at each such site
 };
 
 constexpr BuiltInCell kBuiltInCells[] = {
@@ -79,6 +81,12 @@ constexpr BuiltInCell kBuiltInCells[] = {
     {"black-hole", Site::EffectRequest, CellLength::Cut},
     {"connection-reset", Site::EffectAnswer, CellLength::Outage},
     {"connection-reset", Site::Cut, CellLength::Outage},
+    {kErrorAnswer, Site::Change, CellLength::Any, &RequiredSites::needs_error},
+    {kErrorAnswer, Site::Answer, CellLength::Any, &RequiredSites::needs_error},
+    {kErrorAnswer, Site::ProvokedRequest, CellLength::Any, &RequiredSites::needs_provoked_error},
+    {"reject-broadcast", Site::Change, CellLength::Any, &RequiredSites::needs_rejection},
+    {"overtake", Site::Change, CellLength::Any, &RequiredSites::needs_overtaking},
+    {"overtake", Site::Answer, CellLength::Any, &RequiredSites::needs_overtaking},
 };
 
 bool has_outages(const explore::WorkloadCells& workload, std::uint64_t version) {
@@ -170,6 +178,7 @@ RequiredCells::RequiredCells(const explore::Exploration& exploration,
   if (workload.required) workload_kinds_ = workload.required(scope, topology_);
   for (const explore::ExploredKind* kind : explore::explored_kinds(workload)) {
     const bool is_fixed =
+        kind->name == explore::kRollingRestart ||
         std::ranges::count(kBuiltInCells, std::string_view(kind->name), &BuiltInCell::kind) > 0 ||
         std::ranges::count(workload_kinds_, kind->name, &explore::RequiredKind::kind) > 0;
     if (!is_fixed && scope.allows(kind->name)) other_kinds_.push_back(kind);
@@ -209,6 +218,7 @@ void RequiredCells::add_built_in(const RequiredSite& site, List& out) const {
   for (const BuiltInCell& cell : kBuiltInCells) {
     const std::string kind(cell.kind);
     if (cell.site != site.site || !scope_.allows(kind)) continue;
+    if (cell.is_needed != nullptr && !(sites_.*cell.is_needed)(site)) continue;
     if (kind == kTerminate &&
         !needs_termination(site.site, sites_.place_of(site.steps.back()), version_))
       continue;
@@ -224,9 +234,17 @@ void RequiredCells::add_built_in(const RequiredSite& site, List& out) const {
   }
 }
 
+void RequiredCells::add_rolling_restart(const RequiredSite& site, List& out) const {
+  if (site.site != Site::Workload || !scope_.allows(explore::kRollingRestart) ||
+      !scope_.allows(kTerminate))
+    return;
+  if (const std::string first = sites_.first_of_rolling_restart(); !first.empty())
+    out.push_back({explore::kRollingRestart, {TargetKind::Part, first}});
+}
+
 void RequiredCells::add_of_workload(const RequiredSite& site, List& out) const {
   for (const explore::RequiredKind& own : workload_kinds_) {
-    if (!scope_.allows(own.kind)) continue;
+    if (!own.is_needed || !scope_.allows(own.kind)) continue;
     const bool has_lengths = version_ >= kAllLengthsVersion;
     const std::uint32_t own_ms =
         least_own_length_ms(own.kind, scope_.pause_ms, workload_, version_);
@@ -235,13 +253,14 @@ void RequiredCells::add_of_workload(const RequiredSite& site, List& out) const {
                      .victim = own.victim,
                      .least_ms = std::max(own_ms, least_down_ms(own.victim, nullptr)),
                      .least_hold_ms = has_lengths ? own.least_hold_ms : 0});
-    if (own.follows_kill && site.site == Site::AfterEffect && scope_.allows(kKill))
+    if (own.follows_kill && site.site == Site::AfterEffect && scope_.allows(kKill) &&
+        (!own.precedes_restart || sites_.can_keep_down_after_effect(*site.steps.back())))
       out.push_back(
           {kKill, site.victim, site.steps, has_lengths ? own.least_down_ms : 0, own.kind, own_ms});
   }
 }
 
-// The rules that the other kinds have in this situation.
+// The rules that the kinds of plug-ins have in this situation.
 std::vector<explore::CellRules> RequiredCells::other_cells(explore::Situation at) const {
   const explore::PlanContext context{scope_, workload_, topology_, observation_};
   at.length_ms = scope_.pause_ms;
@@ -271,6 +290,7 @@ RequiredCells::List RequiredCells::at_sites(const RequiredSites::List& sites) co
   for (const RequiredSite& site : sites) {
     add_built_in(site, out);
     add_of_workload(site, out);
+    add_rolling_restart(site, out);
     add_of_other_kinds(site, out);
   }
   return out;

@@ -1,8 +1,9 @@
 // The cells that every explore.json of version 1 to 4 must list at its sites (required_sites.h).
 //
 // A cell is recognised by its rules alone: its position, `danger` and labels are never read here,
-// and a planner may add any other cells. The built-in kinds need the cells of a fixed table. Any
-// other kind, such as a plug-in's, is asked whether it has a cell at each of its sites.
+// and a planner may add any other cells. The built-in kinds need the cells of a fixed table, and a
+// workload's kinds those of WorkloadCells::required. Only a plug-in's kind that neither names is
+// asked whether it has a cell at each of its sites.
 //
 // Invariant: the table is part of the format. It has every cell that the first planners of these
 // versions made, so none can be removed unnoticed. To require more would refuse stored
@@ -60,6 +61,7 @@ class RequiredCells {
   [[nodiscard]] std::vector<std::string> kinds_at_provoked(const explore::Step& step) const;
   [[nodiscard]] List at_sites(const RequiredSites::List& sites) const;
   void add_built_in(const RequiredSite& site, List& out) const;
+  void add_rolling_restart(const RequiredSite& site, List& out) const;
   void add_of_workload(const RequiredSite& site, List& out) const;
   void add_of_other_kinds(const RequiredSite& site, List& out) const;
   [[nodiscard]] std::vector<explore::CellRules> other_cells(explore::Situation at) const;

@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "chaos/experiment/part_plan.h"
 #include "chaos/explore/record/cell_labels.h"
+#include "chaos/record/tap_error.h"
 
 namespace roulette::chaos::evidence {
 namespace {
@@ -39,6 +41,19 @@ std::set<std::string> servers_of(const explore::Observation& observation) {
     for (const std::string& sender : step.senders) out.erase(sender);
   }
   return out;
+}
+
+// Such as a database. Unlike servers_of(), it counts what a part sends in the background too.
+bool is_only_called(const explore::Observation& observation, const std::string& part) {
+  bool is_called = false;
+  for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
+    for (const Step& step : *steps) {
+      if (!is_message(step) || step.client) continue;
+      if (lists(step.senders, part)) return false;
+      is_called = is_called || lists(step.receivers, part);
+    }
+  }
+  return is_called;
 }
 
 RequiredSite site_anywhere(Site site, const CellTarget& victim, const Step* usual = nullptr) {
@@ -108,10 +123,11 @@ void RequiredSites::find_older_points() {
 void RequiredSites::find_effects() {
   for (const std::vector<Step>* steps : {&observation_.steps, &observation_.background}) {
     for (const Step& step : *steps) {
-      if (step.irreversible) effects_.push_back(&step);
+      if (step.irreversible) irreversible_.push_back(&step);
     }
-    if (!effects_.empty()) break;
+    if (!irreversible_.empty()) break;
   }
+  effects_ = irreversible_;
   if (!effects_.empty() && workload_.operation.effect == explore::Effect::Response)
     effects_.erase(effects_.begin(), effects_.end() - 1);
 }
@@ -354,6 +370,71 @@ RequiredSites::List RequiredSites::all() const {
   add(of_network());
   add(of_workload());
   return out;
+}
+
+// ---- the kinds that only some sites need ----
+
+// At an effect, at a request that hands an operation over, and at a commit that is not a poll.
+bool RequiredSites::needs_error(const RequiredSite& site) const {
+  const Step& step = *site.steps.back();
+  const explore::FaultPlace place = place_of(&step);
+  if (step.client || place.background) return false;
+  const bool commits = record::lists_error(step.errors, record::TapError::Abort);
+  if (!commits && !record::lists_error(step.errors, record::TapError::Unavailable)) return false;
+  return place.is_effect || (place.is_hand_over && site.site == Site::Change) ||
+         (commits && !place.polled);
+}
+
+// A provoked step has no `errors`, so those of the usual irreversible request at its tap count.
+bool RequiredSites::needs_provoked_error(const RequiredSite& site) const {
+  const Step& step = *site.steps.back();
+  return step.irreversible && std::ranges::any_of(irreversible_, [&step](const Step* usual) {
+           return usual->via == step.via && usual->kind == StepKind::Request &&
+                  record::lists_error(usual->errors, record::TapError::Unavailable);
+         });
+}
+
+// After an earlier irreversible step, the node may have the transaction already.
+bool RequiredSites::needs_rejection(const RequiredSite& site) const {
+  const Step& step = *site.steps.back();
+  const explore::FaultPlace place = place_of(&step);
+  const auto first = std::ranges::find(observation_.steps, true, &Step::irreversible);
+  return place.is_effect && !step.client && !place.background &&
+         record::lists_error(step.errors, record::TapError::Rejection) &&
+         (first == observation_.steps.end() || *first == step);
+}
+
+bool RequiredSites::needs_overtaking(const RequiredSite& site) const {
+  const explore::FaultPlace place = place_of(site.steps.back());
+  const bool hands_over = place.is_hand_over && site.site == Site::Change && !place.polled;
+  return place.is_effect || (hands_over && !effects_.empty());
+}
+
+// The answer to the last irreversible call, or to one that only some operations make.
+bool RequiredSites::can_keep_down_after_effect(const Step& step) const {
+  const auto stays_down = [&step](const explore::ExploredPart& part) {
+    return part.takes_signals() && !part.is_supervised && lists(step.senders, part.name);
+  };
+  return step.kind == StepKind::Answer && std::ranges::count(irreversible_, &step) > 0 &&
+         (step.some_operations || &step == irreversible_.back()) &&
+         std::ranges::any_of(topology_.parts, stays_down);
+}
+
+// The receivers of the first irreversible step come after the other parts, and its senders last.
+std::string RequiredSites::first_of_rolling_restart() const {
+  Names parts;
+  for (const explore::ExploredPart& part : topology_.parts) {
+    const bool is_deployed = workload_.quorum
+                                 ? lists(workload_.quorum->members, part.name)
+                                 : !part.is_dependency && !is_only_called(observation_, part.name);
+    if (is_deployed && part.takes_signals()) parts.push_back(part.name);
+  }
+  if (parts.size() < 2) return "";
+  if (irreversible_.empty()) return parts.front();
+  const Step& effect = *irreversible_.front();
+  return *std::ranges::min_element(parts, {}, [&effect](const std::string& part) {
+    return std::pair(lists(effect.senders, part), lists(effect.receivers, part));
+  });
 }
 
 // ---- second faults ----

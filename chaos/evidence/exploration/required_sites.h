@@ -46,6 +46,16 @@ class RequiredSites {
   [[nodiscard]] explore::FaultPlace place_of(const explore::Step* step) const;
   [[nodiscard]] bool can_be_hit(const std::vector<std::string>& parts) const;
 
+  // Whether this site of a message needs a cell of a kind that only some messages get.
+  [[nodiscard]] bool needs_error(const RequiredSite& site) const;
+  [[nodiscard]] bool needs_provoked_error(const RequiredSite& site) const;
+  [[nodiscard]] bool needs_rejection(const RequiredSite& site) const;
+  [[nodiscard]] bool needs_overtaking(const RequiredSite& site) const;
+  // Whether an operation has been carried out at this step, and the run can keep its sender down.
+  [[nodiscard]] bool can_keep_down_after_effect(const explore::Step& step) const;
+  // The part with which a rolling restart begins. Empty if none is required.
+  [[nodiscard]] std::string first_of_rolling_restart() const;
+
   // Whether the rule hits the sender of an effect, so that the recovery needs second faults.
   [[nodiscard]] bool hits_sender_of_effect(const explore::CellRule& rule) const;
   // Whether this step of such a recovery is a site.
@@ -75,7 +85,8 @@ class RequiredSites {
   const explore::WorkloadCells& workload_;
   const bool is_folded_;
   std::vector<Point> points_;
-  std::vector<const explore::Step*> effects_;
+  std::vector<const explore::Step*> irreversible_;
+  std::vector<const explore::Step*> effects_;  // of those
 };
 
 }  // namespace roulette::chaos::evidence

@@ -9,6 +9,7 @@
 #include "chaos/base/text/words.h"
 #include "chaos/record/system_files.h"
 #include "chaos/workload/payments/chain_faults.h"
+#include "chaos/workload/payments/customers/customer_plan.h"
 #include "chaos/workload/payments/customers/overdraw.h"
 #include "chaos/workload/payments/explore/broadcasts.h"
 #include "chaos/workload/payments/explore/payment_follower.h"
@@ -41,16 +42,22 @@ std::string unchecked_words(const PayoutPlan& plan) {
   return out.empty() ? "" : "not checked: " + joined(out, ", ");
 }
 
-// ---- the faults of the chain ----
+// ---- the faults of the chain and of customers ----
 
 // Stored explorations were verified against this list, so it does not follow the kinds.
-std::vector<explore::RequiredKind> required_chain_kinds(const experiment::ExploreScope& scope,
-                                                        const explore::Topology& /*topology*/) {
+std::vector<explore::RequiredKind> required_payment_kinds(const experiment::ExploreScope& scope,
+                                                          bool creates_customers) {
   const explore::RequiredKind after_kill{
       .kind = "evict",
       .follows_kill = true,
       .least_down_ms = std::min(kLeastEvictionMs, scope.pause_ms)};
-  return {{"hold-blocks"}, {"evict"}, after_kill, {"reorganise"}, {"lag"}, {"orphan"}};
+  const explore::RequiredKind confirm{
+      .kind = "confirm", .follows_kill = true, .precedes_restart = true};
+  const explore::RequiredKind overdraw{.kind = kOverdrawFault,
+                                       .victim = {explore::TargetKind::Workload, kCustomersTarget},
+                                       .is_needed = creates_customers};
+  return {{"hold-blocks"}, {"evict"},  after_kill, {"reorganise"},
+          {"lag"},         {"orphan"}, confirm,    overdraw};
 }
 
 explore::WorkloadHold block_hold() {
@@ -152,9 +159,9 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
     return payment_follower(run, loop, *system, watches_mempool);
   };
   out.kinds = chain_kinds(payout_plan(*system).chain.confirmations);
-  if (const auto& customers = payout_plan(*system).payment.customers;
-      customers && customers->can_create)
-    out.kinds.push_back(overdraw_cells());
+  const auto& customers = payout_plan(*system).payment.customers;
+  const bool creates_customers = customers && customers->can_create;
+  if (creates_customers) out.kinds.push_back(overdraw_cells());
   for (const experiment::PartPlan& part : system->parts) {
     if (is_the_node(*system, part)) out.dependencies.push_back(part.name);
   }
@@ -189,7 +196,10 @@ explore::WorkloadCells payment_cells(const experiment::Experiment& explored) {
   out.harmless_doubts = {
       "floor-paid",      "hold-missing",      "mined-during-hold",      "too-few-signatures",
       "watch-too-short", "perhaps-paid-late", "no-order-outside-faults"};
-  out.required = required_chain_kinds;
+  out.required = [creates_customers](const experiment::ExploreScope& scope,
+                                     const explore::Topology& /*topology*/) {
+    return required_payment_kinds(scope, creates_customers);
+  };
   return out;
 }
 

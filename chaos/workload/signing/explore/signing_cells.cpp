@@ -118,7 +118,12 @@ std::vector<explore::RequiredKind> required_probes(const SigningPlan& plan,
   std::vector<explore::RequiredKind> out;
   if (can_probe_threshold(quorum, topology))
     out.push_back({.kind = kThresholdProbe, .least_hold_ms = threshold_hold_ms(plan, scope)});
-  if (!can_probe_rejoin(quorum, scope, topology)) return out;
+  else
+    out.push_back({.kind = kThresholdProbe, .is_needed = false});
+  if (!can_probe_rejoin(quorum, scope, topology)) {
+    out.push_back({.kind = kRejoinProbe, .is_needed = false});
+    return out;
+  }
   for (const std::string& member : quorum.parts)
     out.push_back({kRejoinProbe, {explore::TargetKind::Part, member}});
   return out;
