@@ -7,12 +7,12 @@
 #include <set>
 #include <tuple>
 
-#include "chaos/base/files/record_file.h"
 #include "chaos/explore/doubts.h"
 #include "chaos/judge/wording.h"
+#include "chaos/record/fault_line.h"
 #include "chaos/record/history_lines.h"
 #include "chaos/record/system_files.h"
-#include "common/json/json.h"
+#include "chaos/record/tolerant_reader.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -23,24 +23,17 @@ constexpr std::int64_t kRelatedUs = 1'500'000;
 constexpr std::size_t kSuspectsByProof = 2;
 
 // The judge has read the same file, so a line that is not a record is already among its reasons.
-Status each_record(const std::string& path,
-                   const std::function<void(const json&, std::uint32_t line)>& take) {
-  files::RecordStream file(path);
-  if (!file) return Error{ErrorKind::Preflight, path + " cannot be read"};
-  std::uint32_t number = 0;
-  for (std::string line; std::getline(file, line);) {
-    ++number;
-    const json record = json::parse(line, nullptr, false);
-    if (record.is_object()) take(record, number);
-  }
-  if (file.bad()) return Error{ErrorKind::Preflight, path + " cannot be read to its end"};
+Status each_record(const std::string& run_dir, const record::RecordFile& file,
+                   const std::function<void(record::FieldReader&)>& take) {
+  const std::string path = run_dir + "/" + file.path;
+  const record::LinesRead read = record::read_each_line(path, [&](record::FieldReader& line) {
+    if (line.raw().kind == scratch::JsonValue::Kind::Object) take(line);
+  });
+  if (read == record::LinesRead::NotOpened)
+    return Error{ErrorKind::Preflight, path + " cannot be read"};
+  if (read == record::LinesRead::Damaged)
+    return Error{ErrorKind::Preflight, path + " cannot be read to its end"};
   return {};
-}
-
-std::optional<std::int64_t> time_in(const json& record, const char* key) {
-  const auto found = record.find(key);
-  if (found == record.end() || !found->is_number_integer()) return std::nullopt;
-  return found->get<std::int64_t>();
 }
 
 // When a cell's first fault was injected, and when its last one was over.
@@ -53,39 +46,40 @@ struct Window {
   std::set<std::string> held;            // the harmed operations that those belong to
 };
 
-void collect_texts(const json& value, std::set<std::string>& out) {
-  if (value.is_string()) out.insert(value.get<std::string>());
-  if (!value.is_structured()) return;
-  for (auto item = value.begin(); item != value.end(); ++item) {
-    if (value.is_object()) out.insert(item.key());
-    collect_texts(*item, out);
+void collect_texts(const record::Seen& seen, std::set<std::string>& out) {
+  for (const auto& [name, number] : seen.numbers) out.insert(name);
+  for (const auto& [name, text] : seen.texts) {
+    out.insert(name);
+    out.insert(text);
+  }
+  for (const auto& [name, list] : seen.lists) {
+    out.insert(name);
+    out.insert(list.begin(), list.end());
   }
 }
 
-void take_fault(const json& line, CellOutcome& cell, Window& window) {
+void take_fault(const record::FaultLine& line, CellOutcome& cell, Window& window) {
   const bool is_first = window.fault_ids.empty();
-  const auto id = line.value("fault_id", std::uint64_t{0});
-  window.fault_ids.insert(id);
-  InjectionStatus injection =
-      line.value("proven", false) ? InjectionStatus::Proven : InjectionStatus::NotProven;
-  if (line.value("fired", false)) {
-    const std::int64_t sent_us = time_in(line.value("proof", json()), "sent_us").value_or(0);
-    window.from_us = std::min(window.from_us, sent_us);
-    window.to_us = std::max(window.to_us, time_in(line, "ready_us").value_or(sent_us));
-    collect_texts(line.value("proof", json()), window.named);
-    if (const auto since_us = time_in(line.value("hit", json()), "reached_us"))
-      window.held_since_us.insert(*since_us);
-    cell.victim_names.push_back(line.value("victim", ""));
+  window.fault_ids.insert(line.fault_id);
+  InjectionStatus injection = line.proven ? InjectionStatus::Proven : InjectionStatus::NotProven;
+  if (line.fired) {
+    window.from_us = std::min(window.from_us, line.sent_us);
+    window.to_us = std::max(window.to_us, line.ready_us.value_or(line.sent_us));
+    collect_texts(line.seen, window.named);
+    if (line.reached_us) window.held_since_us.insert(*line.reached_us);
+    cell.victim_names.push_back(line.victim);
   } else {
     injection =
-        line.value("had_turn", true) ? InjectionStatus::NotReached : InjectionStatus::NotTried;
+        line.had_turn.value_or(true) ? InjectionStatus::NotReached : InjectionStatus::NotTried;
   }
-  if (is_first) cell.fault_id = id;
-  if (const auto due = time_in(line, "due_us"), passed = time_in(line, "passed_us"); due && passed)
-    cell.took_ms = std::max(cell.took_ms, static_cast<double>(*passed - *due) / 1000);
+  if (is_first) cell.fault_id = line.fault_id;
+  if (line.due_us && line.passed_us) {
+    const double took_ms = static_cast<double>(*line.passed_us - *line.due_us) / 1000;
+    cell.took_ms = std::max(cell.took_ms, took_ms);
+  }
   if (!is_first && cell.injection != InjectionStatus::Proven) return;
   cell.injection = injection;
-  cell.reason = injection == InjectionStatus::Proven ? "" : line.value("why_not", "");
+  cell.reason = injection == InjectionStatus::Proven ? "" : line.why_not;
 }
 
 // Gives each moment of a sequence to one use. Faults may overlap, and then the first has it.
@@ -94,18 +88,16 @@ class TimeAccount {
   explicit TimeAccount(TimeSpent& spent) : spent_(spent) {}
 
   // In the order of the run's faults.
-  void take(const json& line, CellOutcome& cell) {
-    const std::optional<std::int64_t> due_us = time_in(line, "due_us");
-    if (!due_us) return;
-    if (last_ == nullptr) now_us_ = *due_us;
-    if (last_ != &cell) begin_cell(*due_us, cell);
-    was_injected_ = line.value("fired", false);
+  void take(const record::FaultLine& line, CellOutcome& cell) {
+    if (!line.due_us) return;
+    if (last_ == nullptr) now_us_ = *line.due_us;
+    if (last_ != &cell) begin_cell(*line.due_us, cell);
+    was_injected_ = line.fired;
     if (!was_injected_) return;
-    spend(spent_.points_s, time_in(line.value("proof", json()), "sent_us"));
-    const std::optional<std::int64_t> restarted_us = time_in(line, "restarted_us");
-    spend(spent_.faults_s, restarted_us);
-    spend(restarted_us ? spent_.restarts_s : spent_.faults_s, time_in(line, "ready_us"));
-    passed_us_ = time_in(line, "passed_us");
+    spend(spent_.points_s, line.sent_us);
+    spend(spent_.faults_s, line.restarted_us);
+    spend(line.restarted_us ? spent_.restarts_s : spent_.faults_s, line.ready_us);
+    passed_us_ = line.passed_us;
   }
 
   // `end_us`: of the client's history.
@@ -254,33 +246,34 @@ class Blame {
     if (slowest) suspect(*slowest);
   }
 
+  // Each line is read as an `invoke`. A `key` line has its key and time, and an answer its `op`.
   Status read_history() {
-    std::map<std::int64_t, std::string> requested;  // the key of each request
-    return each_record(run_dir_ + "/history.ndjson", [&](const json& record, auto line) {
-      const std::int64_t at_us = time_in(record, "t_us").value_or(0);
-      const std::optional<std::int64_t> request = time_in(record, "op");
-      if (request && record.contains("key")) requested[*request] = record.value("key", "");
-      if (lines_.contains(line)) {
-        const std::string name = "line " + std::to_string(line);
+    std::map<std::uint64_t, std::string> requested;  // the key of each request; the first is 1
+    return each_record(run_dir_, record::kHistoryRecord, [&](record::FieldReader& line) {
+      const auto request = line.read<record::InvokeLine>();
+      const std::int64_t at_us = request.t_us;
+      const std::string key(request.key);
+      if (request.op != 0 && !key.empty()) requested[request.op] = key;
+      if (lines_.contains(line.at().line)) {
+        const std::string name = "line " + std::to_string(line.at().line);
         activities_[name] = {at_us, at_us, at_us};
-        lines_of_[request ? requested[*request] : record.value("key", "")] = name;
+        lines_of_[request.op != 0 ? requested[request.op] : key] = name;
       }
-      if (record.value("type", "") == record::KeyLine::kType)
-        keys_[at_us] = record.value("key", "");
-      const auto found = activities_.find(record.value("key", ""));
-      const std::string intent = record.value("intent", "");
-      if (found == activities_.end() || intent == "poll" || intent == "resolve") return;
+      if (record::history_type(line) == record::KeyLine::kType) keys_[at_us] = key;
+      const auto found = activities_.find(key);
+      if (found == activities_.end() || request.intent == "poll" || request.intent == "resolve")
+        return;
       found->second.from_us = std::min(found->second.from_us, at_us);
       found->second.last_us = std::max(found->second.last_us, at_us);
     });
   }
 
   // The harmed operations that a message belongs to: by its effect, or as its tap followed it.
-  [[nodiscard]] std::vector<std::string> operations_of(const json& message) const {
-    const auto effect = effects_.find(message.value(workload_.effect_argument, ""));
+  [[nodiscard]] std::vector<std::string> operations_of(const record::TapMessage& message) const {
+    const auto effect = effects_.find(message.txid);
     if (effect != effects_.end()) return effect->second;
-    auto key = keys_.upper_bound(time_in(message, "operation_us").value_or(-1));
-    if (key == keys_.begin()) return {};
+    auto key = keys_.upper_bound(message.operation_us);
+    if (message.operation_us == 0 || key == keys_.begin()) return {};
     const std::string& name = (--key)->second;
     if (lines_of_.contains(name)) return {lines_of_.at(name)};
     if (activities_.contains(name)) return {name};
@@ -289,10 +282,11 @@ class Blame {
 
   Status read_messages() {
     std::set<std::string> seen;  // effects
-    return each_record(run_dir_ + "/" + record::kTapsRecord.path, [&](const json& message, auto) {
-      const std::int64_t at_us = time_in(message, "t_us").value_or(0);
-      const std::string effect = message.value(workload_.effect_argument, "");
-      const bool is_new_effect = effects_.contains(effect) && seen.insert(effect).second;
+    return each_record(run_dir_, record::kTapsRecord, [&](record::FieldReader& line) {
+      const std::int64_t at_us = line.read<record::StateLineHead>().t_us;
+      const auto message = line.read<record::TapMessage>();
+      const bool is_new_effect =
+          effects_.contains(message.txid) && seen.insert(message.txid).second;
       for (const std::string& operation : operations_of(message)) {
         for (Window& window : windows_) {
           if (window.held_since_us.contains(at_us)) window.held.insert(operation);
@@ -432,16 +426,19 @@ Result<RunOutcome> read_cells(const WorkloadCells& workload, const std::string& 
   }
   std::vector<Window> windows(cells.size());
   TimeAccount account(out.spent);
-  Status read = each_record(run_dir + "/faults.ndjson", [&](const json& line, std::uint32_t) {
-    const std::size_t rule = line.value("rule", owners.size());
-    if (rule >= owners.size()) return;
-    take_fault(line, out.cells[owners[rule]], windows[owners[rule]]);
-    account.take(line, out.cells[owners[rule]]);
+  Status read = each_record(run_dir, record::kFaultsRecord, [&](record::FieldReader& line) {
+    record::FaultLine fault;
+    fault.rule = owners.size();  // the header has no rule
+    fault.fields(line);
+    if (fault.rule >= owners.size()) return;
+    const std::size_t owner = owners[fault.rule];
+    take_fault(fault, out.cells[owner], windows[owner]);
+    account.take(fault, out.cells[owner]);
   });
   std::int64_t end_us = 0;
   if (read)
-    read = each_record(run_dir + "/history.ndjson", [&end_us](const json& line, std::uint32_t) {
-      end_us = std::max(end_us, time_in(line, "t_us").value_or(0));
+    read = each_record(run_dir, record::kHistoryRecord, [&end_us](record::FieldReader& line) {
+      end_us = std::max(end_us, record::history_time_us(line));
     });
   account.finish(end_us);
   if (read && findings != nullptr) read = Blame(workload, run_dir, out, windows).weigh(*findings);

@@ -129,7 +129,7 @@ TEST_CASE("a cell of two faults is proven only if both are") {
 
 TEST_CASE("a payment for an earlier run's order is blamed on the fault that acted on it there") {
   std::vector<json> faults{kill_by(0), kill_by(1), kill_by(2)};
-  faults[1]["proof"]["txid"] = "aa";
+  faults[1]["proof"]["seen"]["txid"] = "aa";
   RecordedRun run(faults);
   const std::filesystem::path folder = run.folder.path() / "exploration";
   std::filesystem::create_directories(folder / "runs");
@@ -176,7 +176,7 @@ TEST_CASE("an explored run counts as interrupted only if its verdict says so") {
 TEST_CASE("the first suspect is the cell whose fault, part or order a finding names") {
   std::vector<json> faults{kill_by(0, "api", 1), kill_by(1, "api", 5), kill_by(2, "store", 9),
                            kill_by(3, "api", 2)};
-  faults[0]["proof"]["keys"] = json::array({"order-1"});
+  faults[0]["proof"]["seen"]["keys"] = json::array({"order-1"});
   const auto first_suspect = [&](const chaos::judge::Finding& finding) {
     RecordedRun run(faults);
     run.verdict.findings.inconclusive = {finding};
@@ -194,7 +194,7 @@ TEST_CASE("the first suspect is the cell whose fault, part or order a finding na
 TEST_CASE("the first suspect is the fault that held the order's own message, not the nearest") {
   std::vector<json> faults{kill_by(0), kill_by(1), kill_by(2)};
   faults[1]["hit"] = {{"reached_us", 19'900'000}};
-  faults[2]["proof"]["keys"] = json::array({"a"});
+  faults[2]["proof"]["seen"]["keys"] = json::array({"a"});
   RecordedRun run(faults);
   run.write("history.ndjson", {{{"type", "key"}, {"key", "a"}, {"t_us", 9'900'000}},
                                {{"type", "key"}, {"key", "b"}, {"t_us", 19'000'000}}});
