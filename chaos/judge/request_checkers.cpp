@@ -14,6 +14,7 @@
 #include "chaos/judge/record_reader.h"
 #include "chaos/judge/success_rate.h"
 #include "chaos/judge/time_search.h"
+#include "chaos/record/history_lines.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::judge {
@@ -31,7 +32,7 @@ class RequestReader final : public ClientReader {
   void take_key(Fields& /*fields*/, const std::string& /*key*/) override {}
 
   void take_request(Fields& fields, const ClientRequest& sent) override {
-    RecordedRequest out{sent, fields.text_or_empty("purpose").empty(), {}};
+    RecordedRequest out{sent, fields.read<record::RequestPurpose>().purpose.empty(), {}};
     out.values.resize(records_.fields.size());
     for (std::size_t i = 0; i < payload_fields_; ++i)
       out.values[i] = fields.text_or_empty(records_.fields[i].c_str());
@@ -46,7 +47,9 @@ class RequestReader final : public ClientReader {
     RecordedRequest& out = records_.requests[number];
     if (!out.accepted() && out.outcome != "refused" && out.outcome != "unknown")
       fields.fail("field 'told' is not accepted, refused or unknown");
-    if (fields.integer("t_us") < out.invoked_us) fields.fail("the answer precedes its request");
+    record::RequestEnd end;
+    fields.read_only(end, end.t_us);
+    if (end.t_us < out.invoked_us) fields.fail("the answer precedes its request");
     for (std::size_t i = payload_fields_; i < records_.fields.size(); ++i)
       out.values[i] = fields.text_or_empty(records_.fields[i].c_str());
   }

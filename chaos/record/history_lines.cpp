@@ -46,6 +46,10 @@ void InvokeLine::fields(FieldVisitor& field) {
   field("attempt", &attempt, kUnchecked);
 }
 
+void RequestPurpose::fields(FieldVisitor& field) {
+  field("purpose", &purpose, kIfSet);
+}
+
 void RequestEnd::fields(FieldVisitor& field) {
   field("op", &op);
   field("t_us", &t_us);

@@ -39,6 +39,12 @@ struct InvokeLine {
   void fields(FieldVisitor& field);
 };
 
+// Part of the payload of an operation that the workload sends itself, apart from the load.
+struct RequestPurpose {
+  std::string_view purpose = {};  // empty for the load
+  void fields(FieldVisitor& field);
+};
+
 // The first part of an `answer` or a `no_answer`.
 struct RequestEnd {
   std::uint64_t op = 0;

@@ -6,6 +6,8 @@
 #include <list>
 #include <tuple>
 
+#include "chaos/record/event_lines.h"
+#include "chaos/record/tolerant_reader.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::cluster {
@@ -17,6 +19,7 @@ struct LogCursor {
   std::size_t line = 0;
   std::int64_t t_us = 0;
   std::string event = {};  // empty at the end of the file
+  record::LineParser parser = {};
 
   Status advance() {
     while (std::getline(file, event)) {
@@ -24,10 +27,11 @@ struct LogCursor {
       const auto parsed = json::parse(event, nullptr, false);
       if (!parsed.is_object()) return damaged(":" + std::to_string(line) + ": not a JSON object");
       if (parsed.contains("format")) continue;
-      if (parsed.value("process", "") != source.process)
+      const auto prefix = parser.parse(event).read<record::EventPrefix>();
+      if (prefix.process != source.process)
         return damaged(" has a line that was not written by " + source.process);
-      t_us = parsed.value("t_us", std::int64_t{0});
-      event = parsed.dump();
+      t_us = prefix.t_us;
+      event = parsed.dump();  // with sorted keys
       return {};
     }
     event.clear();

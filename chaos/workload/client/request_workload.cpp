@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "chaos/judge/success_rate.h"
+#include "chaos/record/flat_fields.h"
+#include "chaos/record/history_lines.h"
 #include "chaos/targets/system/system_subject.h"
 #include "chaos/workload/client/service_client.h"
 
@@ -102,7 +104,8 @@ std::string RequestWorkload::quote(const std::string& text) const {
 }
 
 void RequestWorkload::send_extra(const char* purpose, RecordFields payload, Answered done) {
-  payload["purpose"] = purpose;
+  for (const auto& [name, value] : record::flatten(record::RequestPurpose{purpose}))
+    payload[name] = value;
   extra_->send_once(extras_sent_++ % endpoints_.size(), {"", std::move(payload)}, std::move(done));
 }
 

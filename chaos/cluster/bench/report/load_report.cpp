@@ -2,12 +2,14 @@
 // generator can go. See report.h.
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 
 #include "chaos/cluster/bench/mock_signer.h"
 #include "chaos/cluster/bench/report/report.h"
 #include "chaos/engine/strategy/one_run.h"
 #include "chaos/judge/run_journal.h"
+#include "chaos/record/history_lines.h"
+#include "chaos/record/run_files.h"
+#include "chaos/record/tolerant_reader.h"
 
 namespace roulette::chaos::cluster::bench {
 namespace {
@@ -21,14 +23,15 @@ struct LoadMetrics {
   std::uint64_t late = 0, skipped = 0;  // turns of the generator, as it reported them
 };
 
-void count_turns(const std::string& run_dir, LoadMetrics& out) {
-  std::ifstream history(run_dir + "/history.ndjson");
-  for (std::string line; std::getline(history, line);) {
-    if (line.find("\"turns\"") == std::string::npos) continue;
-    const json record = json::parse(line);
-    (record.at("type") == "skipped" ? out.skipped : out.late) +=
-        record.at("turns").get<std::uint64_t>();
-  }
+Status count_turns(const std::string& run_dir, LoadMetrics& out) {
+  const std::string path = run_dir + "/" + record::kHistoryRecord.path;
+  const record::LinesRead read = record::read_each_line(path, [&out](record::FieldReader& line) {
+    const std::string_view type = record::history_type(line);
+    if (type == record::SkippedLine::kType) out.skipped += line.read<record::SkippedLine>().turns;
+    if (type == record::LateTurnsLine::kType) out.late += line.read<record::LateTurnsLine>().turns;
+  });
+  if (read != record::LinesRead::All) return Error{ErrorKind::Io, path + " cannot be read"};
+  return {};
 }
 
 Result<LoadMetrics> run_against(MockSigner& mock, double rate_per_s, const BenchOptions& options) {
@@ -48,7 +51,7 @@ Result<LoadMetrics> run_against(MockSigner& mock, double rate_per_s, const Bench
   LoadMetrics out{judged->verdict};
   judge::Details details = judged->details();
   for (const double ms : details.outages["signing"].ms) out.outage_ms = std::max(out.outage_ms, ms);
-  count_turns(end->run_dir, out);
+  if (const Status read = count_turns(end->run_dir, out); !read) return read.error();
   std::error_code failed;
   std::filesystem::remove_all(end->run_dir, failed);
   if (failed) return Error{ErrorKind::Io, end->run_dir + " could not be removed"};
