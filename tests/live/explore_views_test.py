@@ -96,7 +96,12 @@ class ExploreViews(unittest.TestCase):
             self.assertEqual((page["state"], page["verdict"], page["findings"][0]["run"]),
                              ("finished", "fail", RUN))
             self.assertEqual(page["rows"][0]["squares"],
-                             [{"column": "SIGKILL sender", "status": "violated", "cells": [0]}])
+                             [{"column": "SIGKILL sender", "status": "violated",
+                               "status_id": "failed", "cells": [0]}])
+            self.assertEqual(page["cells"][0]["status_id"], "failed")
+            self.assertEqual([row["status_id"] for row in page["legend"]],
+                             ["exercised", "not-run", "unreachable", "unproven", "suspected",
+                              "failed"])
             self.assertIn(b"Kill &lt;payout&gt;", server.ask("GET", f"{path}/report")[2])
             self.assertEqual(server.ask("GET", path, Accept="*/*")[0], 401)
             server.json("GET", "/v1/explorations/unpacked", status=404)

@@ -63,6 +63,7 @@ Json rows_json(const std::vector<explore::GridRow>& rows) {
     for (const explore::Square& square : row.squares)
       squares.push_back({{"column", square.column},
                          {"status", status_row(square.status).word},
+                         {"status_id", status_row(square.status).name},
                          {"cells", square.cells}});
     out.push_back({{"point", row.point}, {"squares", std::move(squares)}});
   }
@@ -90,6 +91,7 @@ Json legend_json(const Exploration& exploration) {
   Json out = Json::array();
   for (const record::CellStatusRow& row : record::cell_statuses())
     out.push_back({{"status", row.word},
+                   {"status_id", row.name},
                    {"meaning", explore::meaning_of(row.status)},
                    {"cells", count_cells(cells, row.status)}});
   return out;
@@ -162,6 +164,7 @@ Json exploration_page(const ListedExploration& listed) {
     out["cells"].push_back({{"id", cell.result.id},
                             {"sentence", cell.sentence},
                             {"status", status_row(cell.result.status).word},
+                            {"status_id", status_row(cell.result.status).name},
                             {"reason", cell.result.reason},
                             {"run", run_id(cell.result.run_folder)}});
   out["runs"] = explored_runs_json(exploration, is_live);

@@ -9,13 +9,14 @@ import {span} from "./moment.js";
 import {explorationOutcome, openingOf} from "./outcomes.js";
 import {maySee} from "./rules.js";
 
+// By `status_id`. A `status` is the text that the page shows.
 const LOOKS = {
-  "held": {level: "good", sign: "✓"},
-  "not tried": {level: "idle", sign: "–"},
-  "not reached": {level: "care", sign: "○"},
-  "not proven": {level: "care", sign: "?"},
-  "not repeated": {level: "bad", sign: "!"},
-  "violated": {level: "bad", sign: "✕"}
+  "exercised": {level: "good", sign: "✓"},
+  "not-run": {level: "idle", sign: "–"},
+  "unreachable": {level: "care", sign: "○"},
+  "unproven": {level: "care", sign: "?"},
+  "suspected": {level: "bad", sign: "!"},
+  "failed": {level: "bad", sign: "✕"}
 };
 
 // A first screen with a verdict says itself what a cell is.
@@ -29,7 +30,7 @@ const runLink = (id, words) => id ? element("a", {href: runAddress(id)}, words) 
 
 function progressOf({state, cells = []}) {
   if (state !== "live" || cells.length === 0) return null;
-  const value = cells.filter(({status}) => status !== "not tried").length;
+  const value = cells.filter(({status_id}) => status_id !== "not-run").length;
   return element("progress", {value, max: cells.length, "aria-label": "Faults tried"});
 }
 
@@ -60,8 +61,8 @@ function findingCard({name, text, cause, faults, remedy, command, run}, index) {
 }
 
 function showCells(heading, cells) {
-  const lines = cells.map(({sentence, status, reason, run}) => element(
-      "p", {}, element("span", {class: `badge ${LOOKS[status].level}`}, status), " ",
+  const lines = cells.map(({sentence, status, status_id, reason, run}) => element(
+      "p", {}, element("span", {class: `badge ${LOOKS[status_id].level}`}, status), " ",
       prose(sentence), element("br"), element("span", {class: "quiet"}, prose(reason)), " ",
       runLink(run, "Open its run")));
   const dialog = element(
@@ -76,7 +77,7 @@ function showCells(heading, cells) {
 
 function squareButton({cells}, point, square) {
   if (square === undefined) return null;
-  const {level, sign} = LOOKS[square.status], place = `${point}, ${square.column}`;
+  const {level, sign} = LOOKS[square.status_id], place = `${point}, ${square.column}`;
   const label = `${place}: ${square.status}`;
   return button(sign, () => showCells(place, square.cells.map((i) => cells[i])),
                 {class: `square ${level}`, title: label, "aria-label": label});
@@ -101,8 +102,8 @@ function gridElements(exploration) {
   const squares = (items) =>
       element("ul", {class: "squares"}, items.map((item) => element("li", {}, item)));
   const legend = exploration.legend.filter(({cells}) => cells > 0).map(
-      ({status, meaning, cells}) => [
-        element("span", {class: `square ${LOOKS[status].level}`}, LOOKS[status].sign),
+      ({status, status_id, meaning, cells}) => [
+        element("span", {class: `square ${LOOKS[status_id].level}`}, LOOKS[status_id].sign),
         element("span", {}, element("b", {}, `${cells} ${status}`), `: ${meaning}`)
       ]);
   return [
