@@ -475,6 +475,8 @@ Sentences RequiredCells::not_covered() const {
   note("faults of ", spared, "not listed under `explore.parts`");
   note("faults of operations that bypass the taps ", scope_.procedure_taps,
        "listed under `explore.procedure_taps`");
+  note("pauses, delays and outages at the taps ", scope_.standby_taps,
+       "listed under `explore.standby_taps`");
   note("faults of the kinds ", scope_.skipped, "listed under `explore.skip`");
   note("faults of the kinds ", scope_.unrequested, "not listed under `explore.also`");
   note("faults of the kinds ", scope_.unapproved, "the approval does not name them");
