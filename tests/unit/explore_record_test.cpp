@@ -223,8 +223,30 @@ TEST_CASE("a finding is caused by its cell alone only if each of three runs has 
   CHECK_THAT(cause(), !Contains("Caused by") && Contains("1 of 3"));
   exploration.runs[4].verdict = exploration.runs[5].verdict = "inconclusive";
   CHECK_THAT(cause(), !Contains("Caused by") && Contains("1 of 1"));
+  CHECK_THAT(cause(), Catch::EndsWith(" (2 more runs ended inconclusive):"));
+  exploration.version = 3;
+  CHECK(cause() == "So far it has failed in 1 of 1 run of this cell alone:");
   exploration.version = 2;
   CHECK(cause() == "Caused by this cell alone:");
+}
+
+TEST_CASE("a finding that was not repeated says how often its suspect was run again") {
+  Exploration exploration = with_a_finding();
+  exploration.findings[0].repeated_run.clear();
+  const auto cause = [&exploration] { return cause_of(exploration, exploration.findings[0]); };
+  const std::string without_rate = "It was seen once, and has not been repeated. Suspected:";
+  exploration.runs.back().verdict = "error";
+  CHECK(cause() == without_rate);
+  exploration.runs.back().verdict = "inconclusive";
+  CHECK_THAT(cause(), Contains("and 1 run of this cell alone ended inconclusive"));
+  exploration.runs.push_back(exploration.runs.back());
+  exploration.runs.back().folder = "runs/e";
+  exploration.runs.back().verdict = "pass";
+  CHECK_THAT(cause(), Contains("0 of 1 run of this cell alone (1 more run ended inconclusive)."));
+  exploration.runs.back().verdict = "fail";
+  CHECK_THAT(cause(), Contains("0 of 1 run") && Contains("1 run failed for an unclear cause"));
+  exploration.version = 3;
+  CHECK(cause() == without_rate);
 }
 
 TEST_CASE("an exploration of an earlier version needs no closing run, and keeps its keys") {

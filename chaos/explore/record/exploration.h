@@ -28,6 +28,8 @@ inline constexpr std::uint64_t kAccountedErrorsVersion = 3;  // see Search::reco
 inline constexpr std::uint64_t kMeasuredVersion = 3;
 // The first with a survey, with outages, and whose `untested` names kinds that were not requested.
 inline constexpr std::uint64_t kSurveyVersion = 4;
+// The first whose result counts every repetition, and names all that was left out.
+inline constexpr std::uint64_t kFullResultVersion = 4;
 inline constexpr std::uint32_t kRepetitions = 3;  // of a finding's cells, for its rate
 inline constexpr std::size_t kMostCells = 5000;
 inline constexpr std::size_t kMostRuns = 10000;

@@ -62,15 +62,43 @@ bool lacks_only_closing_run(const Exploration& exploration) {
          exploration.version >= kMeasuredVersion;
 }
 
+std::string repeated_cells_words(const ExplorationFinding& finding) {
+  return finding.cells.size() == 1 ? "this cell alone" : "these cells together";
+}
+
+std::string inconclusive_runs_words(const RepetitionRate& rate) {
+  if (rate.inconclusive == 0) return "";
+  return " (" + counted(rate.inconclusive, "more run") + " ended inconclusive)";
+}
+
 // "It failed in 2 of 3 runs of this cell alone..."
-std::string measured_cause(const ExplorationFinding& finding, const RepetitionRate& rate) {
-  const std::string cells = finding.cells.size() == 1 ? "this cell alone" : "these cells together";
+std::string measured_cause(const Exploration& exploration, const ExplorationFinding& finding) {
+  const RepetitionRate rate = rate_of(exploration, finding);
+  const std::string cells = repeated_cells_words(finding);
   const std::string share = std::to_string(rate.failed) + " of " + counted(rate.runs, "run");
+  const std::string more =
+      exploration.version >= kFullResultVersion ? inconclusive_runs_words(rate) : "";
   if (rate.failed < rate.runs)
-    return "It failed in " + share + " of " + cells +
+    return "It failed in " + share + " of " + cells + more +
            ", so it also depends on timing or on earlier runs:";
-  if (rate.runs < kRepetitions) return "So far it has failed in " + share + " of " + cells + ":";
-  return "Caused by " + cells + ", in " + share + ":";
+  if (rate.runs < kRepetitions)
+    return "So far it has failed in " + share + " of " + cells + more + ":";
+  return "Caused by " + cells + ", in " + share + more + ":";
+}
+
+// A run of the suspects that failed did not count as a repetition: it may have met earlier damage.
+std::string unrepeated_cause(const Exploration& exploration, const ExplorationFinding& finding) {
+  const RepetitionRate rate = rate_of(exploration, finding);
+  const std::string cells = repeated_cells_words(finding);
+  if (exploration.version < kFullResultVersion || rate.runs + rate.inconclusive == 0)
+    return "It was seen once, and has not been repeated. Suspected:";
+  if (rate.runs == 0)
+    return "It was seen once, and " + counted(rate.inconclusive, "run") + " of " + cells +
+           " ended inconclusive. Suspected:";
+  const std::string failed =
+      rate.failed == 0 ? "" : " " + counted(rate.failed, "run") + " failed for an unclear cause.";
+  return "It was seen once, and was repeated in 0 of " + counted(rate.runs, "run") + " of " +
+         cells + inconclusive_runs_words(rate) + "." + failed + " Suspected:";
 }
 
 }  // namespace
@@ -249,10 +277,8 @@ std::string cause_of(const Exploration& exploration, const ExplorationFinding& f
   if (finding.cells.empty() && first != exploration.runs.end() && first->purpose == Purpose::Close)
     return "It showed after the closing restart, so an earlier cell may have left the damage.";
   if (finding.cells.empty()) return "It happened without any fault.";
-  if (finding.repeated_run.empty())
-    return "It was seen once, and has not been repeated. Suspected:";
-  if (exploration.version >= kMeasuredVersion)
-    return measured_cause(finding, rate_of(exploration, finding));
+  if (finding.repeated_run.empty()) return unrepeated_cause(exploration, finding);
+  if (exploration.version >= kMeasuredVersion) return measured_cause(exploration, finding);
   return finding.cells.size() == 1 ? "Caused by this cell alone:"
                                    : "Caused by these cells together:";
 }
