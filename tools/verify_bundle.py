@@ -9114,6 +9114,7 @@ MOST_EXPLORATION_BYTES = 32 << 20
 MOST_COPIES = 16
 BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
 FOLDED_VERSION = MEASURED_VERSION = 3
+FULL_RESULT_VERSION = 4
 # The claims that a run can waive for a reason outside the explored file.
 REPEATED_WAIVERS = {"all-earlier-runs-compared", "only-planned-exits", "starvation-ruled-out"}
 # They follow from the plan and the file, so only `roulette verify` can tell whether they are due.
@@ -9315,6 +9316,16 @@ class Exploration:
                 self.waivers | ({RESTART_WAIVER, TAP_WAIVER} & set(self.stated["waivers"]))):
             self.find("`waivers` are not those of its runs")
 
+    def unobserved(self) -> str:
+        """The points that the observation could not offer to the plan."""
+        if self.stated["version"] < FULL_RESULT_VERSION:
+            return ""
+        parts = self.stated["observation"].get("not_intercepted")
+        rare = len(self.stated["observation"].get("rare", []))
+        return ("; system calls and power loss of %s not tested" % ", ".join(parts) if parts
+                else "") + ("; %d rare point%s not tested" % (rare, "" if rare == 1 else "s")
+                            if rare else "")
+
     def strength(self) -> str:
         """The kinds of its held cells, whose faults check_bundle() has seen proven."""
         kinds = sorted({str(rule[key]) for cell in self.cells.values() if cell["status"] == "held"
@@ -9329,7 +9340,7 @@ class Exploration:
             waived += "; ONLY ON COPIES, where a write outside the copied folders fails unnoticed"
         return "faults: " + (", ".join(kinds) or "none") + (
             "; %d kinds of fault SKIPPED: %s" % (len(skipped), ", ".join(skipped)) if skipped
-            else "") + waived + ("; " + untested if untested else "")
+            else "") + waived + self.unobserved() + ("; " + untested if untested else "")
 
     def check_names(self) -> None:
         archive, report = self.archive, self.report

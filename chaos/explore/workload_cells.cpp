@@ -3,28 +3,53 @@
 
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/system_plan.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos::explore {
+namespace {
+
+void append_untested(std::string& untested, const std::string& words) {
+  if (!words.empty()) untested += (untested.empty() ? "" : "; ") + words;
+}
+
+// Only a part that the run starts itself can be traced.
+std::string untraced_parts_words(const experiment::SystemPlan& system,
+                                 const std::vector<std::string>& dependencies) {
+  std::vector<std::string> names;
+  for (const experiment::PartPlan& part : system.parts) {
+    if (!part.is_started_by_run() && !lists(dependencies, part.name)) names.push_back(part.name);
+  }
+  return names.empty() ? "" : "system calls of " + joined(names, ", ") + " not tested";
+}
+
+}  // namespace
 
 std::string first_untested(const WorkloadCells& workload, const experiment::ExploreScope& scope,
                            std::uint64_t version) {
   std::string out = workload.untested;
   for (const auto& [kind, words] : workload.untested_without) {
-    if (version >= kSurveyVersion && lists(scope.unrequested, kind))
-      out += (out.empty() ? "" : "; ") + words;
+    if (version >= kSurveyVersion && lists(scope.unrequested, kind)) append_untested(out, words);
   }
+  if (version >= kFullResultVersion) append_untested(out, workload.untraced);
   return out;
 }
 
 void update_untested(const WorkloadCells& workload, const Cell& held, const judge::Verdict& verdict,
                      std::string& untested) {
-  if (workload.untested_after) untested = workload.untested_after(held, verdict).value_or(untested);
+  if (!workload.untested_after) return;
+  const std::optional<std::string> rest = workload.untested_after(held, verdict);
+  if (!rest) return;
+  const bool names_untraced = untested.ends_with(workload.untraced);  // older versions do not
+  untested = *rest;
+  if (names_untraced) append_untested(untested, workload.untraced);
 }
 
 WorkloadCells workload_cells(const experiment::Experiment& explored) {
   const auto* explorer =
       experiment::registry().find<WorkloadExplorer>(explored.system->workload->key);
-  return explorer != nullptr ? explorer->cells(explored) : WorkloadCells{};
+  WorkloadCells out = explorer != nullptr ? explorer->cells(explored) : WorkloadCells{};
+  out.untraced = untraced_parts_words(*explored.system, out.dependencies);
+  return out;
 }
 
 }  // namespace roulette::chaos::explore

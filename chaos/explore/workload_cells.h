@@ -83,6 +83,8 @@ struct WorkloadCells {
   // What takes its place once this cell has held in the run with this verdict. Nothing for a cell
   // that has no part in it. May be unset.
   std::function<std::optional<std::string>(const Cell&, const judge::Verdict&)> untested_after;
+  // What follows all of that: "system calls of db not tested". workload_cells() sets it.
+  std::string untraced;
 
   // ---- the runs
   bool declines_by_design = false;  // the observation then sends another operation instead

@@ -269,6 +269,25 @@ TEST_CASE("the summary of an exploration repeats what a run waived outside its f
              Catch::EndsWith(": all-earlier-runs-compared, starvation-ruled-out"));
 }
 
+TEST_CASE("a summary without a violation names what was left out or could not be observed") {
+  Exploration exploration = all_cells_held();
+  const bool is_complete = GENERATE(true, false);
+  if (!is_complete) exploration.cells[1].result.status = CellStatus::NotRun;
+  exploration.skipped = {"lag"};
+  exploration.unapproved = {"SIGSTOP"};
+  exploration.spared_parts = {"db"};
+  exploration.observation.not_intercepted = {"api"};
+  exploration.observation.rare = {"db.fsync.before", "db.fsync.after"};
+  exploration.untested = "lost blocks not tested";
+  CHECK_THAT(summary_of(exploration),
+             Catch::EndsWith("; 1 kind of fault SKIPPED: lag; kinds of fault NOT APPROVED: SIGSTOP"
+                             "; parts NOT HIT: db; system calls and power loss of api not tested"
+                             "; 2 rare points not tested; lost blocks not tested"));
+  exploration.version = 3;
+  CHECK_THAT(summary_of(exploration),
+             Catch::EndsWith(is_complete ? "NOT HIT: db; lost blocks not tested" : "1 not tried"));
+}
+
 TEST_CASE("a run's copy is one that --copies can make") {
   Exploration exploration = all_cells_held();
   for (const std::uint32_t copy : {0U, 1U, 16U, 17U}) {

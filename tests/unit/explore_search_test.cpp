@@ -880,6 +880,24 @@ TEST_CASE("runs grow while they pass, and estimates follow the measured times") 
   }
 }
 
+TEST_CASE("a pass names the parts without a command, whatever else its runs have tested") {
+  CHECK(workload_cells(payout_file().value()).untraced.empty());
+  WorkloadCells workload = workload_cells(payout_file("", pod_parts(true)).value());
+  const std::string words = "system calls of api, store not tested";
+  workload.untested_after = [](const Cell& /*held*/, const chaos::judge::Verdict& /*verdict*/) {
+    return std::optional<std::string>("the rest");
+  };
+  const chaos::experiment::ExploreScope scope =
+      chaos::experiment::explore_scope(payout_file().value()).value();
+  std::string untested = first_untested(workload, scope, kFullResultVersion);
+  std::string older = first_untested(workload, scope, 3);
+  CHECK_THAT(untested, Catch::EndsWith("; " + words));
+  for (std::string* text : {&untested, &older})
+    update_untested(workload, Cell(), chaos::judge::Verdict(), *text);
+  CHECK(untested == "the rest; " + words);
+  CHECK(older == "the rest");
+}
+
 TEST_CASE("a plan that outgrows the record ends with one gap") {
   MadeUpSystem system;
   std::vector<Cell>& cells = system.state.cells;

@@ -56,6 +56,17 @@ std::string copy_words(const Exploration& exploration) {
   return "; ONLY ON COPIES, where a write outside the copied folders fails unnoticed";
 }
 
+// The points that the observation could not offer to the plan.
+std::string unobserved_words(const Exploration& exploration) {
+  if (exploration.version < kFullResultVersion) return "";
+  const Observation& seen = exploration.observation;
+  std::string out;
+  if (!seen.not_intercepted.empty())
+    out += "; system calls and power loss of " + joined(seen.not_intercepted, ", ") + " not tested";
+  if (!seen.rare.empty()) out += "; " + counted(seen.rare.size(), "rare point") + " not tested";
+  return out;
+}
+
 bool lacks_only_closing_run(const Exploration& exploration) {
   return !exploration.cells.empty() &&
          count_cells(results_of(exploration), CellStatus::Exercised) == exploration.cells.size() &&
@@ -142,13 +153,14 @@ std::string summary_of(const Exploration& exploration) {
   const judge::VerdictKind verdict = verdict_of(exploration);
   const std::string tally =
       exploration.cells.empty() ? "no cell was planned" : tally_of(exploration);
-  if (verdict == judge::VerdictKind::Pass)
-    return "No violation was found: " + tally + skipped_words(exploration.skipped) +
-           untested_words(exploration);
+  const std::string left_out = skipped_words(exploration.skipped) + untested_words(exploration);
+  if (verdict == judge::VerdictKind::Pass) return "No violation was found: " + tally + left_out;
   if (verdict == judge::VerdictKind::Inconclusive)
     return "No violation was found, but the exploration is incomplete: " + tally +
            (lacks_only_closing_run(exploration) ? ", and no closing run has passed" : "") +
-           waiver_words(exploration) + copy_words(exploration);
+           (exploration.version >= kFullResultVersion
+                ? left_out
+                : waiver_words(exploration) + copy_words(exploration));
   const std::vector<ExplorationFinding>& findings = exploration.findings;
   if (findings.empty())
     return "A run failed, and its cause has not been isolated: " + tally + copy_words(exploration);
@@ -169,7 +181,7 @@ std::string untested_words(const Exploration& exploration) {
     out += "; kinds of fault NOT APPROVED: " + joined(exploration.unapproved, ", ");
   if (!exploration.spared_parts.empty())
     out += "; parts NOT HIT: " + joined(exploration.spared_parts, ", ");
-  out += waiver_words(exploration) + copy_words(exploration);
+  out += waiver_words(exploration) + copy_words(exploration) + unobserved_words(exploration);
   return exploration.untested.empty() ? out : out + "; " + exploration.untested;
 }
 
