@@ -197,7 +197,7 @@ bool Search::join_known_cause(const Investigation& investigation) {
   return true;
 }
 
-// Adds the cell if the plan has only a shorter hold. Nothing if it has none at all.
+// Adds the cell if the plan has only a shorter hold. Nothing if it has none at all, or is full.
 std::optional<std::size_t> Search::hold_of_at_least(std::uint32_t for_ms) {
   std::vector<Cell>& cells = exploration_.cells;
   const auto planned =
@@ -207,6 +207,7 @@ std::optional<std::size_t> Search::hold_of_at_least(std::uint32_t for_ms) {
   for (std::size_t i = 0; i < cells.size(); ++i) {
     if (is_hold(cells[i]) && cells[i].cost_ms >= for_ms) return i;
   }
+  if (cells.size() >= kMostCells - 1) return std::nullopt;
   cells.push_back(longer_hold(*workload_.hold, *planned, for_ms));
   return cells.size() - 1;
 }

@@ -580,6 +580,18 @@ TEST_CASE("a finding that no single cell repeats is tried with a hold as long as
         R"([{"do":"hold-blocks","for_ms":40000,"target":"chain"}])");
 }
 
+TEST_CASE("a plan that fills the record gets no longer hold") {
+  MadeUpSystem system;
+  const Trial trial = system.search.next(60).value();
+  RunOutcome outcome = system.run(trial);
+  outcome.verdict = VerdictKind::Fail;
+  outcome.harm_without_fault = true;
+  outcome.held_ms = 90'000;
+  system.state.cells.resize(kMostCells - 1, gap_cell("a doubt", ""));
+  system.search.record(trial, outcome);
+  CHECK(system.state.cells.size() == kMostCells - 1);
+}
+
 TEST_CASE("a cell is violated although the run stopped before its second fault") {
   MadeUpSystem system;
   system.verdict = [](const Ids&) { return VerdictKind::Fail; };
