@@ -907,6 +907,14 @@ TEST_CASE("a payout service may decline an observed order only if its file allow
   CHECK(declines_with("99"));
 }
 
+TEST_CASE("a threshold probe that was not requested is listed once as not covered") {
+  const auto names_probe = [](const std::string& sentence) {
+    return sentence.find("threshold-enforced") != std::string::npos;
+  };
+  const CellPlan plan = Service(kSigners).plan();
+  CHECK(std::ranges::count_if(plan.not_planned, names_probe) == 1);
+}
+
 TEST_CASE("the threshold is probed with dead and with silent peers, or said to be untested") {
   using chaos::judge::Claim;
   const std::string radius = "    blast_radius: {signers: 2}\n";

@@ -98,6 +98,7 @@ std::optional<std::string> untested_after_probe(const explore::Cell& held,
   return threshold_untested(verdict.claims);
 }
 
+// A probe that the scope leaves out is listed with the other such kinds (explore/omissions.cpp).
 std::vector<std::string> probes_not_planned(const experiment::QuorumPlan& quorum,
                                             const PlanContext& context) {
   const auto is_in_scope = [&](const std::string& part) { return context.scope.hits(part); };
@@ -105,10 +106,7 @@ std::vector<std::string> probes_not_planned(const experiment::QuorumPlan& quorum
     return {"probes: `explore.parts` does not list every member"};
   if (!can_probe(quorum, context.topology))
     return {"probes: members in pods need `kubernetes.agent`"};
-  if (quorum.threshold == 1 || context.scope.allows(kThresholdProbe)) return {};
-  return {
-      "whether too few members can sign: this goes beyond the blast radius; allow it with "
-      "`explore: {also: [threshold-enforced]}`"};
+  return {};
 }
 
 std::vector<explore::RequiredKind> required_probes(const SigningPlan& plan,
