@@ -45,6 +45,19 @@ bool is_like_cell_of(const WorkloadCells& workload, const Exploration& explorati
 
 }  // namespace
 
+void suspect_earlier_fault(const judge::ViolationTimeline& timeline, RunOutcome& outcome) {
+  if (!timeline.earlier_rule) return;
+  std::size_t owner = 0;
+  for (std::size_t i = 0; i < outcome.cells.size(); ++i) {
+    if (outcome.cells[i].rule <= *timeline.earlier_rule) owner = i;
+  }
+  std::vector<std::size_t>& suspects = outcome.suspects;
+  const auto found = std::ranges::find(suspects, owner);
+  if (found == suspects.end() || found == suspects.begin()) return;
+  std::rotate(suspects.begin(), found, found + 1);
+  outcome.held_its_message = false;
+}
+
 std::vector<std::string> likely_victims(const Observation& observation, const Cell& cell) {
   const CellRule& rule = cell.rules.front();
   if (!rule.target.name.empty()) return {rule.target.name};

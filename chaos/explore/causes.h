@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/explore/outcome.h"
 #include "chaos/explore/workload_cells.h"
 
 namespace roulette::chaos::explore {
@@ -21,6 +22,9 @@ namespace roulette::chaos::explore {
 [[nodiscard]] std::optional<std::size_t> known_cause_of(const WorkloadCells& workload,
                                                         const Exploration& exploration,
                                                         const ExplorationFinding& finding);
+
+// Makes the cell with the timeline's `earlier_rule` the first suspect, if it is a suspect at all.
+void suspect_earlier_fault(const judge::ViolationTimeline& timeline, RunOutcome& outcome);
 
 // Those of its first fault: the one that it has hit, or those that it may hit.
 [[nodiscard]] std::vector<std::string> likely_victims(const Observation& observation,

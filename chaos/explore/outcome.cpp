@@ -7,6 +7,7 @@
 #include <set>
 #include <tuple>
 
+#include "chaos/explore/causes.h"
 #include "chaos/explore/doubts.h"
 #include "chaos/judge/wording.h"
 #include "chaos/record/fault_line.h"
@@ -374,6 +375,7 @@ void summarise(const WorkloadCells& workload, const judge::Verdict& verdict, Run
   out.finding.mechanism = verdict.stories.front().mechanism;
   out.finding.decisive_step = verdict.stories.front().decisive_step;
   out.missing_write = verdict.stories.front().missing_write;
+  suspect_earlier_fault(verdict.stories.front(), out);
 }
 
 bool is_stored_write(const Step& step) {

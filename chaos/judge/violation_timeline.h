@@ -32,6 +32,8 @@ struct ViolationTimeline {
   std::string mechanism = {};
   std::string decisive_step = {};  // as a sentence; may be empty
   MissingWrite missing_write = MissingWrite::None;
+  // The rule of the fault that did the damage, if a later fault only revealed it.
+  std::optional<std::uint64_t> earlier_rule = {};
 };
 
 }  // namespace roulette::chaos::judge

@@ -1,5 +1,6 @@
 // What an exploration reads from the records of one run, and what a run that did not pass, or did
 // not prove a cell, means for its cells.
+#include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -125,6 +126,17 @@ TEST_CASE("a cell of two faults is proven only if both are") {
     CHECK(injection(change, proven) == expected);
     CHECK(injection(proven, change) == expected);
   }
+}
+
+TEST_CASE("a fault that did the damage is suspected before the one that revealed it") {
+  RecordedRun run({kill_by(0), kill_by(1), kill_by(2)});
+  run.verdict.verdict = VerdictKind::Fail;
+  run.verdict.findings.fail.push_back(chaos::judge::Finding("member-did-not-rejoin"));
+  run.verdict.stories.emplace_back().rule = "member-did-not-rejoin";
+  const std::vector<std::size_t> latest_first{2, 1, 0}, damage_first{1, 2, 0};
+  CHECK(run.outcome(3).value().suspects == latest_first);
+  run.verdict.stories.front().earlier_rule = std::uint64_t{1};
+  CHECK(run.outcome(3).value().suspects == damage_first);
 }
 
 TEST_CASE("a payment for an earlier run's order is blamed on the fault that acted on it there") {

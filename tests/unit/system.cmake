@@ -17,7 +17,7 @@ roulette_test(NAME test_workloads TIER unit
     system_orders_test.cpp system_coins_test.cpp system_series_test.cpp request_load_test.cpp
     system_paid_property_test.cpp system_answer_hold_test.cpp signing_heartbeat_test.cpp
     signing_rounds_test.cpp signing_key_source_test.cpp real_messages_test.cpp
-    system_listed_chain_test.cpp system_customers_test.cpp
+    system_listed_chain_test.cpp system_customers_test.cpp signing_cause_test.cpp
   LINK roulette_test_runs)
 
 # The protocols of taps; and chaos/base: processes, power loss and scratch memory.

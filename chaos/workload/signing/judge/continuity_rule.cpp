@@ -66,7 +66,8 @@ void report_outage(SigningJudgement& judged, judge::Findings& findings, const Si
       findings,
       {found, "signing",
        "no signature for " + std::to_string(length_us / 1000) + " ms although a quorum was up",
-       requests_around(history, outage), judge::Interval{last_fault_us, part.to}});
+       requests_around(history, outage), judge::Interval{last_fault_us, part.to},
+       outage_cause(history, part.from)});
 }
 
 // Returns the longest outage that counts.

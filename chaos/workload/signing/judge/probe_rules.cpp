@@ -69,9 +69,11 @@ bool blame(SigningJudgement& judged, judge::Findings& findings, Stretch& stretch
   const judge::Interval waited = waited_in(judged, stretch.time);
   const std::int64_t waited_us = waited.from < waited.to ? judged.tool_time.counted_us(waited) : 0;
   std::vector<std::string> suspects;
+  std::vector<const judge::FaultRecord*> unproven;
   std::int64_t since_us = judge::kForever;
   for (const judge::FaultRecord* fault : returned) {
     if (judged.rejoined_us.contains(fault)) continue;
+    unproven.push_back(fault);
     if (std::ranges::count(suspects, history.part_of(fault->victim)) == 0)
       suspects.push_back(history.part_of(fault->victim));
     since_us = std::min(since_us, fault->sent_us);
@@ -91,7 +93,8 @@ bool blame(SigningJudgement& judged, judge::Findings& findings, Stretch& stretch
                    joined(suspects, ", "),
                    "ready again, but no signature when it was needed",
                    first.requests,
-                   {since_us, stretch.time.to - 1}});
+                   {since_us, stretch.time.to - 1},
+                   rejoin_cause(unproven)});
   for (const ProbeRun& probe : fired_probes(history, "member-rejoins")) {
     if (probe.time.contains(stretch.time.from, stretch.time.to))
       stretch.down.insert(suspects.begin(), suspects.end());

@@ -98,6 +98,9 @@ judge::ViolationTimeline timeline_of(const SigningHistory& history,
                                incident.title,
                                {},
                                judge::remedy_of(incident.finding)};
+  out.mechanism = incident.cause.mechanism;
+  out.decisive_step = incident.cause.decisive_step;
+  out.earlier_rule = incident.cause.earlier_rule;
   for (std::size_t i = 0; i < incident.requests.size(); ++i) {
     if (i + 1 < kMostRequestsShown || i + 1 == incident.requests.size())
       add_request(history, history.requests[incident.requests[i]], out.steps);

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "chaos/workload/signing/judge/quorum_timeline.h"
+#include "chaos/workload/signing/judge/signing_cause.h"
 #include "chaos/workload/signing/judge/signing_records.h"
 #include "chaos/workload/signing/judge/tool_time.h"
 
@@ -26,6 +27,7 @@ struct SigningViolation {
   std::string subject, title;
   std::vector<std::size_t> requests;  // indexes into SigningHistory::requests
   judge::Interval faults;             // those that lasted into this time belong to it
+  SigningCause cause = {};
 };
 
 // A time in which digests were requested, and none of them or of any later one was signed. An
