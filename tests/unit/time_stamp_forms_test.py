@@ -137,6 +137,17 @@ class Forms(Bundles):
             file.write_text(text)
             self.verify(file, 64)
 
+    def test_a_certificate_with_a_damaged_begin_line_is_refused_by_its_line(self):
+        self.year.bundle("good", "--tsa-url", self.url)
+        root, file = self.authority.root.read_text(), self.here / "saved"
+        for begin in ("----BEGIN CERTIFICATE-----", "-----BEGIN CERTIFICAT-----",
+                      "-----BEGIN CERTIFICATE----", ""):
+            file.write_text(root + root.replace("-----BEGIN CERTIFICATE-----", begin))
+            done = self.year.tool("verify", "good.tar", "--tsa", file)
+            self.assertEqual(done.returncode, 64, done.stdout)
+            self.assertIn(f"ends in line {2 * len(root.splitlines())} has no valid BEGIN line",
+                          " ".join((done.stdout + (done.stderr or "")).split()))
+
     def test_only_a_stamp_that_names_a_time_stamping_certificate_is_trusted(self):
         self.authority.flags = []
         self.year.bundle("good", "--tsa-url", self.url)

@@ -1,7 +1,9 @@
 // See certificates.h.
 #include "chaos/base/signature/certificates.h"
 
+#include <algorithm>
 #include <memory>
+#include <string_view>
 
 #include <openssl/cms.h>
 #include <openssl/err.h>
@@ -55,9 +57,27 @@ std::string certificates_in_der(ByteSpan der, bool with_settings = false) {
   return out;
 }
 
-bool holds_certificates(const PemBlock& block) {
-  return block.label.ends_with("CERTIFICATE") || block.label == "PKCS7" || block.label == "CMS" ||
-         block.label == "PKCS #7 SIGNED DATA";
+bool holds_certificates(std::string_view label) {
+  return label.ends_with("CERTIFICATE") || label == "PKCS7" || label == "CMS" ||
+         label == "PKCS #7 SIGNED DATA";
+}
+
+// pem_blocks() takes a block with a damaged BEGIN line for a comment, or for another kind of block.
+Status check_begin_lines(std::string_view text) {
+  constexpr std::string_view kEndMark = "-----END ";
+  std::size_t from = 0;
+  for (std::size_t at = 0; (at = text.find(kEndMark, from)) != std::string_view::npos;) {
+    const std::string_view block = text.substr(from, at - from);
+    from = at + kEndMark.size();
+    const std::string_view label = text.substr(from, text.find_first_of("-\r\n", from) - from);
+    if (!holds_certificates(label)) continue;
+    if (block.find("-----BEGIN " + std::string(label) + "-----") != std::string_view::npos)
+      continue;
+    const auto line = std::ranges::count(text.substr(0, at), '\n') + 1;
+    return Error{ErrorKind::Usage, "the certificate that ends in line " + std::to_string(line) +
+                                       " has no valid BEGIN line: get the file again"};
+  }
+  return {};
 }
 
 }  // namespace
@@ -66,10 +86,11 @@ Result<std::string> certificates_as_pem(ByteSpan content) {
   std::string out = certificates_in_der(content);
   if (!out.empty()) return out;
   const std::string text = text_of_file(content);
+  if (const Status begun = check_begin_lines(text); !begun) return begun.error();
   std::size_t number = 0;
   for (const PemBlock& block : pem_blocks(text)) {
     ++number;
-    if (!holds_certificates(block)) continue;
+    if (!holds_certificates(block.label)) continue;
     const std::string some =
         certificates_in_der(block.content.value_or(Bytes{}), block.label.starts_with("TRUSTED"));
     if (some.empty())
