@@ -20,7 +20,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "live"))
 from time_authority import TimeStampAuthority  # noqa: E402
 
 ROULETTE = ""
-HASH_NUMBERS = {"sha256": 1, "sha384": 2, "sha512": 3, "sha224": 4}
+HASH_NUMBERS = {"sha256": 1, "sha384": 2, "sha512": 3, "sha224": 4, "sha3_256": 8}
 
 
 def der(tag, *parts):
@@ -77,11 +77,11 @@ class Forms(Bundles):
         done = self.year.tool("verify", "good.tar", "--tsa", certificate)
         self.assertEqual(done.returncode, code, done.stdout)
 
-    def stamp_by_hand(self, algorithm="sha256", saved=lambda token: token, code=0):
+    def stamp_by_hand(self, algorithm="sha256", saved=lambda token: token, code=0, named=None):
         with tarfile.open(self.here / "good.tar") as bundle:
             envelope = next(bundle.extractfile(one).read() for one in bundle
                             if one.name.endswith("/statement.dsse.json"))
-        token = self.authority.token(hashlib.new(algorithm, envelope).digest(), algorithm)
+        token = self.authority.token(hashlib.new(algorithm, envelope).digest(), named or algorithm)
         (self.here / "stamp").write_bytes(saved(token))
         self.year.bundle("good", "--time-stamp", "stamp", code=code)
 
@@ -109,6 +109,10 @@ class Forms(Bundles):
         for saved in (lambda token: b"", lambda token: token[:-1], lambda token: REJECTED,
                       lambda token: der(0x30, GRANTED, token) + b"\0"):
             self.stamp_by_hand(saved=saved, code=64)
+
+    def test_a_stamp_counts_only_for_the_hash_function_that_it_names(self):
+        self.stamp_by_hand("sha256", named="sha3_256", code=64)
+        self.stamp_by_hand("sha256", named="sha512", code=64)
 
     def test_each_way_of_saving_a_certificate_names_the_authority(self):
         self.year.bundle("good", "--tsa-url", self.url)

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <ctime>
+#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -179,8 +180,8 @@ Status check_own_signature(CMS_ContentInfo* token) {
   return wrong("its signature does not match its certificate");
 }
 
-// `digests`: of the subject, with each hash function that counts.
-Result<TimeStamp> check_response(std::string_view response, const std::vector<Bytes>& digests,
+// `digests`: of the subject, by the NID of each hash function that counts.
+Result<TimeStamp> check_response(std::string_view response, const std::map<int, Bytes>& digests,
                                  std::string_view authority, const std::string& subject) {
   if (const auto refusal = time_stamp_refusal(response)) return wrong(*refusal);
   ByteSpan rest = as_bytes(response);
@@ -191,13 +192,15 @@ Result<TimeStamp> check_response(std::string_view response, const std::vector<By
   std::tm parts{};
   if (ASN1_TIME_to_tm(time, &parts) != 1) return wrong("its time is not valid");
   const std::time_t issued = ::timegm(&parts);
-  const ByteSpan stamped =
-      asn1_bytes(TS_MSG_IMPRINT_get_msg(TS_TST_INFO_get_msg_imprint(facts.get())));
-  const auto digest = std::ranges::find(digests, stamped.size(), &Bytes::size);
+  TS_MSG_IMPRINT* const imprint = TS_TST_INFO_get_msg_imprint(facts.get());
+  const ByteSpan stamped = asn1_bytes(TS_MSG_IMPRINT_get_msg(imprint));
+  const ASN1_OBJECT* algorithm = nullptr;
+  X509_ALGOR_get0(&algorithm, nullptr, nullptr, TS_MSG_IMPRINT_get_algo(imprint));
+  const auto digest = digests.find(OBJ_obj2nid(algorithm));
   const std::string mismatch = "not a time stamp of " + subject;
   if (stamped.empty() || digest == digests.end())
     return wrong(mismatch + ": its hash function is not supported; request it with SHA-256");
-  if (!std::ranges::equal(*digest, stamped)) return wrong(mismatch);
+  if (!std::ranges::equal(digest->second, stamped)) return wrong(mismatch);
   if (const Status valid = check_own_signature(token.get()); !valid) return valid.error();
   const std::string why = authority.empty() ? "" : why_not_trusted(token.get(), authority, issued);
   if (!why.empty()) return wrong(mismatch + " by the trusted authority: " + why);
@@ -253,14 +256,16 @@ std::optional<std::string> time_stamp_refusal(std::string_view response) {
 
 Result<TimeStamp> check_time_token(std::string_view token, const Hash32& digest,
                                    std::string_view authority, const std::string& subject) {
-  return check_response(token, {Bytes(digest.begin(), digest.end())}, authority, subject);
+  std::map<int, Bytes> digests;
+  digests[NID_sha256] = Bytes(digest.begin(), digest.end());
+  return check_response(token, digests, authority, subject);
 }
 
 Result<TimeStamp> check_time_stamp(std::string_view token, std::string_view envelope,
                                    std::string_view authority) {
-  std::vector<Bytes> digests;
+  std::map<int, Bytes> digests;
   for (const EVP_MD* method : {EVP_sha256(), EVP_sha384(), EVP_sha512()})
-    digests.push_back(digest_with(method, as_bytes(envelope)));
+    digests[EVP_MD_type(method)] = digest_with(method, as_bytes(envelope));
   return check_response(token, digests, authority, "this envelope");
 }
 
