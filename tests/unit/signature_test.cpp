@@ -11,6 +11,7 @@
 
 #include "chaos/base/signature/containers.h"
 #include "chaos/base/signature/ecdsa_form.h"
+#include "chaos/base/signature/encodings.h"
 #include "chaos/base/signature/key_forms.h"
 #include "chaos/base/signature/read_signature.h"
 #include "chaos/base/signature/signature_json.h"
@@ -340,4 +341,12 @@ TEST_CASE("a recovery id is found in each of its places and spellings") {
     CHECK_FALSE((fits_nonce_point(even, true) || fits_nonce_point(even + 1, false)));
   }
   CHECK_FALSE(fits_nonce_point(4, false));
+}
+
+TEST_CASE("a list of decimal bytes is read with white space around and within it") {
+  const Bytes expected{4, 161};
+  for (const char* text : {"[4, 161]", " [4 161]", "[4, -95]\n", "\t[\r\n  4,\r\n  161\r\n] "}) {
+    CAPTURE(text);
+    CHECK(std::ranges::count(uncommon_byte_readings(text), expected) == 1);
+  }
 }

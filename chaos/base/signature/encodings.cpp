@@ -40,6 +40,9 @@ std::optional<Bytes> from_separated_hex(std::string text) {
 
 // "[4, 161]" of Rust and Python, "[4 161]" of Go, and "[4, -95]" of Java.
 std::optional<Bytes> from_decimal_list(std::string text) {
+  for (const char separator : {'\t', '\r', '\n'}) std::ranges::replace(text, separator, ' ');
+  text.erase(0, text.find_first_not_of(' '));
+  text.erase(text.find_last_not_of(' ') + 1);
   if (!text.starts_with('[') || !text.ends_with(']')) return std::nullopt;
   std::ranges::replace(text, ',', ' ');
   Bytes out;
