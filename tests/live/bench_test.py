@@ -60,6 +60,23 @@ class Bench(unittest.TestCase):
                 self.assertEqual(row["bytes"] > 2 * 371364, scheme == "dkls")
         self.assertEqual([f.name for f in runs.iterdir()], ["bench.json"])
 
+    def test_load(self):
+        runs = fresh_runs("bench-load")
+        done = roulette("bench", "load", "--json", "--clients", "1", "--seconds", 2,
+                        "--runs", runs, timeout=170)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        report = json.loads(done.stdout)
+        self.assertEqual({"steps", "signing", "service"} & report.keys(), set())
+        load = report["load"]
+        self.assertEqual(set(load["stall"]), {"outage", "p99"})
+        for metric in load["stall"].values():
+            self.assertEqual(set(metric), {"measured_ms", "true_ms", "error_percent"})
+        self.assertGreater(load["cluster_peak_per_second"], 0)
+        self.assertEqual([row["times_peak"] for row in load["rates"]], [5, 10])
+        for row in load["rates"]:
+            self.assertGreater(row["signed_per_second"], 0)
+        self.assertEqual(list(runs.iterdir()), [])
+
     def test_service(self):
         runs = fresh_runs("bench-service")
         done = roulette("bench", "service", "--json", "--clients", "1", "--signers", "5",

@@ -136,6 +136,8 @@ tool_test(NAME "bench measures every scheme's steps and signers and leaves nothi
   COMMAND bench_test.py Bench.test_bench)
 tool_test(NAME "bench pays with whole clusters and counts what their records hold" TIMEOUT 240
   SLOW COMMAND bench_test.py Bench.test_service)
+tool_test(NAME "bench measures a stall and two rates of the load generator" TIMEOUT 180
+  SLOW COMMAND bench_test.py Bench.test_load)
 tool_test(NAME "a profile names what a withdrawal costs each role, and its steps" TIMEOUT 120
   SLOW COMMAND bench_test.py Bench.test_profile)
 tool_test(NAME "a profile names what an idle cluster costs" TIMEOUT 120
