@@ -726,7 +726,7 @@ TEST_CASE("a kill that stops all signing for longer than the pauses makes them l
   CHECK(plan.cells.empty() == (signed_s == 103));
   for (const Cell& cell : plan.cells) CHECK(duration_ms(cell.rules.front()) == 20'000);
   CHECK(run.false_claims().empty() == (signed_s == 103));
-  planned.state.version = 3;
+  planned.state.version = 4;
   CHECK(run.false_claims() == kNoSentences);
 }
 

@@ -1,4 +1,4 @@
-// The cells that every explore.json of version 1 to 4 must list at its sites (required_sites.h).
+// The cells that every explore.json of version 1 to 5 must list at its sites (required_sites.h).
 //
 // A cell is recognised by its rules alone: its position, `danger` and labels are never read here,
 // and a planner may add any other cells. The built-in kinds need the cells of a fixed table, and a

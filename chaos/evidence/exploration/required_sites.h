@@ -1,4 +1,4 @@
-// Where every explore.json of version 1 to 4 must have cells, whichever planner wrote it.
+// Where every explore.json of version 1 to 5 must have cells, whichever planner wrote it.
 // required_cells.h says of which kinds they are.
 //
 // The sites follow from the observation and the explored file. Each observed point has some, unless

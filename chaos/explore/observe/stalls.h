@@ -26,7 +26,7 @@ using EffectTimes = std::map<std::string, std::int64_t>;
                                                   const Observation& observation);
 
 // The first version of explore.json that learns a lease from read_outage_ms().
-inline constexpr std::uint64_t kOutageLeaseVersion = 4;
+inline constexpr std::uint64_t kOutageLeaseVersion = 5;
 
 // For operations that take effect with their response: the longest time from one of these kills
 // until a later request was accepted. Without a spare member, only beyond the victim's return.

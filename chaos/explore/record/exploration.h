@@ -21,7 +21,7 @@
 namespace roulette::chaos::explore {
 
 inline constexpr char kExplorationFile[] = "explore.json";
-inline constexpr std::uint64_t kExplorationVersion = 4;      // 1 had no network faults
+inline constexpr std::uint64_t kExplorationVersion = 5;      // 1 had no network faults
 inline constexpr std::uint64_t kSkippedKindsVersion = 3;     // the first with `skipped`, `untested`
 inline constexpr std::uint64_t kAccountedErrorsVersion = 3;  // see Search::record_error()
 // The first with a closing run, measured times, and findings that are grouped and have a rate.
@@ -29,7 +29,7 @@ inline constexpr std::uint64_t kMeasuredVersion = 3;
 // The first with a survey, with outages, and whose `untested` names kinds that were not requested.
 inline constexpr std::uint64_t kSurveyVersion = 4;
 // The first whose result counts every repetition, and names all that was left out.
-inline constexpr std::uint64_t kFullResultVersion = 4;
+inline constexpr std::uint64_t kFullResultVersion = 5;
 inline constexpr std::uint32_t kRepetitions = 3;  // of a finding's cells, for its rate
 inline constexpr std::size_t kMostCells = 5000;
 inline constexpr std::size_t kMostRuns = 10000;
