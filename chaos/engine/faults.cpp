@@ -17,6 +17,7 @@
 #include "chaos/fault/operation_control.h"
 #include "chaos/record/event_lines.h"
 #include "chaos/record/run_files.h"
+#include "chaos/targets/victim_capabilities.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::engine {
@@ -163,9 +164,14 @@ struct FaultEngine::State {
       if (instance.plan.recover.how != targets::RecoverHow::RolledBack) continue;
       for (const targets::Victim& victim : instance.plan.victims) {
         if (kept.insert(victim).second)
-          report("keep_records_failed", victim, victims.keep_records(victim));
+          report("keep_records_failed", victim, keep_records_of(victim));
       }
     }
+  }
+
+  [[nodiscard]] Status keep_records_of(const targets::Victim& victim) {
+    if (auto* data = victims.as<targets::TakesRecords>()) return data->keep_records(victim);
+    return Error{ErrorKind::Refused, "the records of " + victim.name + " are not ours to keep"};
   }
 
   void schedule(Instance& instance, Instant at) {
@@ -214,8 +220,10 @@ struct FaultEngine::State {
     if (waits_for_turn(instance) || waits_for_rollout(instance))
       return schedule(instance, loop.now() + kDeferral);
     const std::string& late = instance.late_target;
-    if (instance.timed() && (late == experiment::kLeader || late == experiment::kFollower))
-      return victims.with_leader([this, &instance] { inject_or_defer(instance); });
+    if (instance.timed() && (late == experiment::kLeader || late == experiment::kFollower)) {
+      if (auto* finder = victims.as<targets::FindsLeader>())
+        return finder->with_leader([this, &instance] { inject_or_defer(instance); });
+    }
     if (instance.timed()) return inject_or_defer(instance);
     instance.phase = Phase::Armed;
     instance.why_not = "the point was not passed often enough before the load ended";
@@ -361,7 +369,7 @@ struct FaultEngine::State {
   bool aim(Instance& instance, const std::optional<targets::Victim>& by) {
     const std::string& late = instance.late_target;
     if (!late.empty()) {
-      const Result<targets::Victim> found = late == experiment::kLeader ? victims.leader()
+      const Result<targets::Victim> found = late == experiment::kLeader ? current_leader()
                                             : late == experiment::kFollower
                                                 ? follower(*rule_of(instance))
                                                 : party_to_message(late);
@@ -393,8 +401,9 @@ struct FaultEngine::State {
       return false;
     }
     if (const auto removal = instance.plan.fault->removal) {
+      auto* pods = victims.as<targets::RemovesPods>();
       for (const targets::Victim& victim : instance.plan.victims) {
-        instance.why_not = victims.removal_obstacle(victim, *removal);
+        instance.why_not = pods == nullptr ? "" : pods->removal_obstacle(victim, *removal);
         if (instance.why_not.empty()) continue;
         if (!late.empty()) instance.plan.victims = {{late, late}};
         return false;
@@ -403,9 +412,14 @@ struct FaultEngine::State {
     return true;
   }
 
+  [[nodiscard]] Result<targets::Victim> current_leader() const {
+    if (auto* finder = victims.as<targets::FindsLeader>()) return finder->leader();
+    return Error{ErrorKind::Refused, "this system has no leader"};
+  }
+
   // The first part of `among` that does not lead. The file lists at least two.
   [[nodiscard]] Result<targets::Victim> follower(const experiment::FaultRule& rule) const {
-    const Result<targets::Victim> leader = victims.leader();
+    const Result<targets::Victim> leader = current_leader();
     if (!leader) return leader.error();
     const std::vector<std::string>& parts = rule.target.parts;
     const std::string& part = parts.at(parts.front() == leader->name ? 1 : 0);
@@ -557,8 +571,9 @@ struct FaultEngine::State {
       return false;
     }
     const targets::Victim& victim = instance.plan.victims.front();
-    if (!instance.plan.fault->watches_writes ||
-        !victims.has_outrun_power_loss(victim, *hit.reached))
+    auto* supply = victims.as<targets::CutsPower>();
+    if (!instance.plan.fault->watches_writes || supply == nullptr ||
+        !supply->has_outrun_power_loss(victim, *hit.reached))
       return true;
     instance.why_not = victim.name + " had synced since its point before the run could hold it";
     return false;

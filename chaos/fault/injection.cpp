@@ -5,6 +5,8 @@
 #include <cstring>
 #include <utility>
 
+#include "chaos/targets/victim_capabilities.h"
+
 namespace roulette::chaos::fault {
 
 void Injection::sent(int result) {
@@ -32,7 +34,10 @@ void Injection::record_end(const targets::End& end) {
 
 void Injection::take_records() {
   if (!targets::takes_records(recover.how)) return;
-  const Status taken = victims.take_records(victim, recover.how, fault_id);
+  Status taken =
+      Error{ErrorKind::Refused, "the records of " + victim.name + " are not ours to take"};
+  if (auto* data = victims.as<targets::TakesRecords>())
+    taken = data->take_records(victim, recover.how, fault_id);
   report("take_records_failed", taken);
   records_taken = taken.ok();
   if (!taken) doubt("its records were not taken: " + taken.error().message);
@@ -58,18 +63,27 @@ bool Injection::take_effect() {
     give_up("the run ended before it could begin");
     return false;
   }
-  sent(victims.begin_workload_fault());
+  sent(begin_workload_fault());
   return !over;
 }
 
 void Injection::finish() {
-  victims.end_workload_fault();
+  end_workload_fault();
   recovered("ready");
 }
 
 void Injection::give_up(std::string why) {
   doubt(std::move(why));
   over = true;
+}
+
+int Injection::begin_workload_fault() {
+  auto* tracker = victims.as<targets::TracksWorkloadFaults>();
+  return tracker == nullptr ? 0 : tracker->begin_workload_fault();
+}
+
+void Injection::end_workload_fault() {
+  if (auto* tracker = victims.as<targets::TracksWorkloadFaults>()) tracker->end_workload_fault();
 }
 
 }  // namespace roulette::chaos::fault

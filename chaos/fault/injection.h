@@ -10,6 +10,7 @@
 #include "chaos/fault/fault_facts.h"
 #include "chaos/fault/workload_targets.h"
 #include "chaos/targets/points.h"
+#include "chaos/targets/recovery.h"
 #include "chaos/targets/victims.h"
 
 namespace roulette::chaos::experiment {
@@ -57,6 +58,9 @@ class Injection {
   void finish();
   // Instead of both: it could not be injected.
   void give_up(std::string why);
+  // For a fault that records its steps itself: see targets::TracksWorkloadFaults.
+  [[nodiscard]] int begin_workload_fault();
+  void end_workload_fault();
 
   WorkloadTargets targets;
   targets::Victims& victims;

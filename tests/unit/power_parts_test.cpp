@@ -111,7 +111,7 @@ class Rig final : FaultObserver, VictimWatcher, PointWatcher {
     wait_for([this] { return hits > 0; });
   }
 
-  Victims& victims() { return subject->victims(); }
+  PartVictims& victims() { return dynamic_cast<PartVictims&>(subject->victims()); }
   [[nodiscard]] bool has(const std::string& name) const { return fs::exists(folder / name); }
   [[nodiscard]] std::string read(const std::string& name) const {
     std::ifstream in(folder / name);
@@ -335,7 +335,7 @@ put('log', ' after'); put('../syncs', ''); sync('log')
   rig.go();
   rig.wait_for([&] { return rig.has("synced"); });
   const Instant point = rig.loop.now();
-  const auto held = dynamic_cast<PartVictims&>(rig.victims()).hold_syncs({1, "", 1, "a", true});
+  const auto held = rig.victims().hold_syncs({1, "", 1, "a", true});
   std::ofstream(rig.folder / "at-point") << "";
   rig.wait_for([&] { return rig.has("syncs"); });
   CHECK_FALSE(rig.loop.run_until([&] { return rig.has("done-a"); }, milliseconds(300)));

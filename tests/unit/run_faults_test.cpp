@@ -14,6 +14,7 @@
 #include "chaos/fault/network_control.h"
 #include "chaos/fault/operation_control.h"
 #include "chaos/targets/senders.h"
+#include "chaos/targets/victim_capabilities.h"
 #include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/signing/signing_plan.h"
 #include "common/json/json.h"
@@ -31,7 +32,12 @@ const Victim kTap{"node-rpc", "node-rpc"};
 
 // Two parts of somebody's system and a tap that its messages pass. What becomes of them is reported
 // in the loop's next turn.
-class System final : public Victims, public Points, public Senders {
+class System final : public Victims,
+                     public FindsLeader,
+                     public CutsPower,
+                     public TakesRecords,
+                     public Points,
+                     public Senders {
  public:
   explicit System(runtime::EventLoop& loop) : loop_(loop) {}
   chaos::engine::FaultEngine* engine = nullptr;
@@ -75,8 +81,12 @@ class System final : public Victims, public Points, public Senders {
     loop_.post([this, victim] { engine->went_on(victim); });
     return {};
   }
-  Status take_records(const Victim& victim, RecoverHow how, std::uint32_t fault_id) override {
-    if (how != RecoverHow::Restored) return Victims::take_records(victim, how, fault_id);
+  Status keep_records(const Victim& victim) override {
+    return Error{ErrorKind::Refused, "the records of " + victim.name + " are not ours to keep"};
+  }
+  Status take_records(const Victim& victim, RecoverHow how, std::uint32_t /*fault_id*/) override {
+    if (how != RecoverHow::Restored)
+      return Error{ErrorKind::Refused, "the records of " + victim.name + " are not ours to take"};
     done.push_back("take the share of " + victim.name);
     return {};
   }

@@ -13,10 +13,12 @@
 #include <vector>
 
 #include "chaos/cluster/plan/cluster_plan.h"
+#include "chaos/cluster/target/fails_tokens.h"
 #include "chaos/engine/run.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/injection.h"
 #include "chaos/fault/network_control.h"
+#include "chaos/targets/victim_capabilities.h"
 #include "chaos/workload/payments/chain_control.h"
 #include "common/json/json.h"
 #include "tests/unit/runtime_fixture.h"
@@ -91,7 +93,13 @@ class SilentWorkload final : public Workload, Generator, Client, ChainControl {
   std::vector<std::string> endpoints_{"service"};
 };
 
-class OnePart final : public Subject, Victims, Points, NetworkControl {
+class OnePart final : public Subject,
+                      public Victims,
+                      public CutsPower,
+                      public RemovesPods,
+                      public chaos::cluster::FailsTokens,
+                      Points,
+                      NetworkControl {
  public:
   // `late_report`: it sees that the part has stopped only while it is being finished.
   OnePart(runtime::EventLoop& loop, Steps& steps, bool late_report)
@@ -137,6 +145,10 @@ class OnePart final : public Subject, Victims, Points, NetworkControl {
   }
   int fail_token(const Victim& /*victim*/, const std::string& /*fault*/,
                  const std::string& /*control*/) override {
+    return 0;
+  }
+  std::int64_t token_calls(const Victim& /*victim*/, const std::string& /*answer*/,
+                           Instant /*from*/, Instant /*to*/) const override {
     return 0;
   }
   Status bring_back(const Victim& /*victim*/) override { return step("restart"); }

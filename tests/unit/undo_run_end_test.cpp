@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "chaos/cluster/plan/cluster_plan.h"
+#include "chaos/cluster/target/fails_tokens.h"
 #include "chaos/engine/run.h"
 #include "chaos/fault/fault_kind.h"
 #include "chaos/fault/network_control.h"
@@ -89,7 +90,11 @@ class IdleWorkload final : public Workload, Generator, Client {
   std::vector<std::string> endpoints_{"service"};
 };
 
-class ModelSubject final : public Subject, Victims, Points, chaos::fault::NetworkControl {
+class ModelSubject final : public Subject,
+                           public Victims,
+                           public chaos::cluster::FailsTokens,
+                           Points,
+                           chaos::fault::NetworkControl {
  public:
   ModelSubject(runtime::EventLoop& loop, Scene& scene) : loop_(loop), scene_(scene) {}
 

@@ -3,8 +3,10 @@
 #include "chaos/cluster/faults/token_failure.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
+#include "chaos/cluster/target/fails_tokens.h"
 #include "chaos/fault/kinds/registration.h"
 
 namespace roulette::chaos::cluster {
@@ -43,9 +45,11 @@ class TokenFailure final : public fault::FaultKind {
   void inject(Injection& run) const override {
     // Recorded first: calls may meet the fault while the tool still logs that the victim is down.
     run.sent(0);
-    if (const int result = run.victims.fail_token(run.victim, name, failure_.control); result != 0)
+    auto* tokens = run.victims.as<FailsTokens>();
+    if (tokens == nullptr) return run.failed(-EOPNOTSUPP);
+    if (const int result = tokens->fail_token(run.victim, name, failure_.control); result != 0)
       return run.failed(result);
-    run.when_recovery_is_due([this, &run] { heal(run); });
+    run.when_recovery_is_due([this, &run, tokens] { heal(run, *tokens); });
   }
 
   // By contract (docs/cluster/configuration.md), a signer exits so when its module exceeds
@@ -81,15 +85,17 @@ class TokenFailure final : public fault::FaultKind {
 
  private:
   [[nodiscard]] std::int64_t calls_met(const Injection& run, Instant until) const {
-    return run.victims.token_calls(run.victim, failure_.answer, {run.facts.sent_us}, until);
+    const auto* tokens = run.victims.as<FailsTokens>();
+    if (tokens == nullptr) return 0;
+    return tokens->token_calls(run.victim, failure_.answer, {run.facts.sent_us}, until);
   }
 
   // The token returns between `token_back_us` and the event `token_back`, however long the tool is
   // held up here. The judge takes the fault as unproven if the two are far apart.
-  void heal(Injection& run) const {
+  void heal(Injection& run, FailsTokens& tokens) const {
     const Instant still_away = run.now();
     run.facts.token_back_us = still_away.us;
-    run.report("token_return_failed", run.victims.restore_token(run.victim));
+    run.report("token_return_failed", tokens.restore_token(run.victim));
     run.log("token_back");
     run.facts.token_calls = calls_met(run, still_away);
     if (run.facts.token_calls == 0) run.doubt("no call of the token met the fault");

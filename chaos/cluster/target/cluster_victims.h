@@ -9,15 +9,21 @@
 #include <vector>
 
 #include "chaos/cluster/target/cluster.h"
+#include "chaos/cluster/target/fails_tokens.h"
 #include "chaos/cluster/target/key_backup.h"
 #include "chaos/cluster/target/restoration.h"
 #include "chaos/cluster/target/supervisor.h"
 #include "chaos/targets/points.h"
+#include "chaos/targets/victim_capabilities.h"
 #include "chaos/targets/victims.h"
 
 namespace roulette::chaos::cluster {
 
-class ClusterVictims final : public targets::Victims, public targets::Points {
+class ClusterVictims final : public targets::Victims,
+                             public targets::CutsPower,
+                             public targets::TakesRecords,
+                             public FailsTokens,
+                             public targets::Points {
  public:
   ClusterVictims(runtime::EventLoop& loop, runtime::EventLog& log, Supervisor& supervisor,
                  Cluster& cluster);

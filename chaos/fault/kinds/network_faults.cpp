@@ -37,7 +37,7 @@ void record_healing(Injection& run, const NetworkEvidence& evidence) {
   seen.texts["method"] = evidence.method;
   if (!evidence.problem.empty()) seen.texts["problem"] = evidence.problem;
   seen.lists["peers"] = run.peers;
-  run.victims.end_workload_fault();
+  run.end_workload_fault();
   for (Injection* one : run.together) {
     one->facts.seen = seen;
     one->recovered("ready");
@@ -94,7 +94,7 @@ class NetworkFaultKind final : public FaultKind {
   [[nodiscard]] Status begin(Injection& run) const {
     if (run.targets.network == nullptr)
       return Error{ErrorKind::Refused, "this run does not control the network"};
-    if (run.victims.begin_workload_fault() != 0)
+    if (run.begin_workload_fault() != 0)
       return Error{ErrorKind::Refused,
                    "it was due before a first operation had verifiably succeeded"};
     const FaultParameters& given = run.facts.parameters;
@@ -107,7 +107,7 @@ class NetworkFaultKind final : public FaultKind {
                        .jitter = parameter(given, kJitterMs)};
     for (const Injection* one : run.together) fault.victims.push_back(one->victim.name);
     Status begun = run.targets.network->begin(fault);
-    if (!begun) run.victims.end_workload_fault();
+    if (!begun) run.end_workload_fault();
     return begun;
   }
 };

@@ -1,10 +1,12 @@
 // Kubernetes evicts or deletes a pod. Both are graceful stops: the containers get SIGTERM first.
 #include <algorithm>
+#include <cerrno>
 #include <string>
 
 #include "chaos/experiment/system_plan.h"
 #include "chaos/fault/kinds/built_in.h"
 #include "chaos/fault/kinds/registration.h"
+#include "chaos/targets/victim_capabilities.h"
 
 namespace roulette::chaos::fault {
 namespace {
@@ -25,7 +27,8 @@ class RemovePod final : public FaultKind {
                    .removal = how}) {}
 
   void inject(Injection& run) const override {
-    run.sent(run.victims.remove_pod(run.victim, removal.value()));
+    auto* pods = run.victims.as<targets::RemovesPods>();
+    run.sent(pods == nullptr ? -EOPNOTSUPP : pods->remove_pod(run.victim, removal.value()));
   }
 
   [[nodiscard]] std::optional<ProofDefect> defect(const FaultFacts& facts,

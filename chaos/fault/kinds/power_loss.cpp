@@ -1,9 +1,11 @@
 // A power loss: SIGKILL, and what the victim had written but not synced is gone (power/).
 #include <algorithm>
+#include <cerrno>
 
 #include "chaos/experiment/part_plan.h"
 #include "chaos/fault/kinds/built_in.h"
 #include "chaos/fault/kinds/registration.h"
+#include "chaos/targets/victim_capabilities.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::fault {
@@ -46,11 +48,15 @@ class LosePower final : public FaultKind {
 
   void armed(const FaultParameters& given, targets::Victims& victims,
              const targets::Victim& victim) const override {
-    if (const auto ms = given.find(kStallSyncsMs); ms != given.end())
-      victims.stall_syncs(victim, milliseconds(ms->second));
+    auto* supply = victims.as<targets::CutsPower>();
+    if (const auto ms = given.find(kStallSyncsMs); ms != given.end() && supply != nullptr)
+      supply->stall_syncs(victim, milliseconds(ms->second));
   }
 
-  void inject(Injection& run) const override { run.sent(run.victims.cut_power(run.victim)); }
+  void inject(Injection& run) const override {
+    auto* supply = run.victims.as<targets::CutsPower>();
+    run.sent(supply == nullptr ? -EOPNOTSUPP : supply->cut_power(run.victim));
+  }
 
   [[nodiscard]] std::optional<ProofDefect> defect(const FaultFacts& facts,
                                                   const ProofTerms& terms) const override {

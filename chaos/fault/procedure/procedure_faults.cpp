@@ -31,8 +31,8 @@ constexpr char kSeenKilledUs[] = "killed_us";
 // The workload holds blocks and watches as after any fault, but not for the whole procedure, which
 // may itself wait for a block.
 int mark_disturbance(Injection& run) {
-  const int allowed = run.victims.begin_workload_fault();
-  if (allowed == 0) run.victims.end_workload_fault();
+  const int allowed = run.begin_workload_fault();
+  if (allowed == 0) run.end_workload_fault();
   return allowed;
 }
 

@@ -25,7 +25,7 @@ inline constexpr char kTargetKey[] = "procedure";
 // In FaultFacts::seen.
 inline constexpr char kSeenCommand[] = "command";
 inline constexpr char kSeenOutput[] = "output";      // of the last program that failed
-inline constexpr char kSeenSoftware[] = "software";  // after an upgrade: see Victims::identify()
+inline constexpr char kSeenSoftware[] = "software";  // see SwitchesBuilds::identify()
 // In place of `command` and `software`: the digests that the part's containers ran.
 inline constexpr char kSeenImagesBefore[] = "images_before", kSeenImagesAfter[] = "images_after";
 

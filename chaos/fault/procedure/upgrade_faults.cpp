@@ -10,31 +10,38 @@
 #include "chaos/fault/kinds/registration.h"
 #include "chaos/fault/procedure/entries.h"
 #include "chaos/fault/procedure/procedure_plan.h"
+#include "chaos/targets/victim_capabilities.h"
 
 namespace roulette::chaos::fault::procedure {
 namespace {
 
 constexpr Duration kImageLook = milliseconds(200);
 
+std::set<std::string> victim_images(const Injection& run) {
+  const auto* switcher = run.victims.as<targets::SwitchesImages>();
+  return switcher == nullptr ? std::set<std::string>{} : switcher->images(run.victim);
+}
+
 // A new image that never becomes ready has been tried all the same.
 void await_other_image(Injection& run) {
   if (run.over) return;
-  std::set<std::string> others = run.victims.images(run.victim);
+  std::set<std::string> others = victim_images(run);
   for (const std::string& image : run.facts.seen.list(kSeenImagesBefore)) others.erase(image);
   if (others.empty()) return run.after(kImageLook, [&run] { await_other_image(run); });
   run.facts.seen.lists[kSeenImagesAfter].assign(others.begin(), others.end());
 }
 
 void note_images(Injection& run, const char* name) {
-  const std::set<std::string> images = run.victims.images(run.victim);
+  const std::set<std::string> images = victim_images(run);
   run.facts.seen.lists[name].assign(images.begin(), images.end());
 }
 
 void switch_image(Injection& run, const std::string& image) {
-  if (!run.victims.lacks_image(run.victim, image))
+  auto* switcher = run.victims.as<targets::SwitchesImages>();
+  if (switcher == nullptr || !switcher->lacks_image(run.victim, image))
     return run.give_up(run.victim.name + " runs that build already");
   note_images(run, kSeenImagesBefore);
-  run.sent(run.victims.replace_image(run.victim, image));
+  run.sent(switcher->replace_image(run.victim, image));
   await_other_image(run);
 }
 
@@ -68,8 +75,10 @@ class SwitchBuild final : public FaultKind {
     const auto& [upgraded, image] = maintenance_of(*run.system).upgrades.at(run.victim.name);
     const bool forward = name == kUpgrade;
     if (!image.empty()) return switch_image(run, forward ? image : "");
+    auto* builds = run.victims.as<targets::SwitchesBuilds>();
+    if (builds == nullptr) return run.give_up(run.victim.name + " cannot be upgraded");
     const Words original;
-    const Status switched = run.victims.switch_build(run.victim, forward ? upgraded : original);
+    const Status switched = builds->switch_build(run.victim, forward ? upgraded : original);
     if (!switched) return run.give_up(switched.error().message);
     const auto part =
         std::ranges::find(run.system->parts, run.victim.name, &experiment::PartPlan::name);
@@ -77,15 +86,16 @@ class SwitchBuild final : public FaultKind {
         quoted_command(forward ? upgraded : part->target.start_words);
     find_fault("SIGTERM")->inject(run);
     if (run.facts.send_result != 0)
-      run.report("restart_failed",
-                 run.victims.switch_build(run.victim, forward ? original : upgraded));
+      run.report("restart_failed", builds->switch_build(run.victim, forward ? original : upgraded));
   }
 
   void serves(Injection& run) const override {
     FaultKind::serves(run);
     if (!run.over) return;
     if (run.facts.seen.lists.contains(kSeenImagesBefore)) return note_images(run, kSeenImagesAfter);
-    run.victims.identify(run.victim, [&run](std::vector<std::string> software) {
+    auto* builds = run.victims.as<targets::SwitchesBuilds>();
+    if (builds == nullptr) return;
+    builds->identify(run.victim, [&run](std::vector<std::string> software) {
       if (!software.empty()) run.facts.seen.lists[kSeenSoftware] = std::move(software);
     });
   }

@@ -299,7 +299,7 @@ void PartVictims::end_workload_fault() {
 
 Status PartVictims::switch_build(const Victim& victim, const std::vector<std::string>& command) {
   auto* upgradable = members_.at(victim.name).part.control().as<Upgradable>();
-  if (upgradable == nullptr) return Victims::switch_build(victim, command);
+  if (upgradable == nullptr) return Error{ErrorKind::Refused, victim.name + " cannot be upgraded"};
   if (upgradable->is_upgraded() != command.empty())
     return Error{ErrorKind::Refused, victim.name + " runs that build already"};
   return upgradable->switch_build(command);

@@ -22,6 +22,7 @@
 #include "chaos/targets/system/off_loop.h"
 #include "chaos/targets/system/part.h"
 #include "chaos/targets/system/part_disk.h"
+#include "chaos/targets/victim_capabilities.h"
 
 namespace roulette::chaos::targets {
 
@@ -71,7 +72,14 @@ struct SystemState {
 
 class TapPoints;
 
-class PartVictims final : public Victims {
+class PartVictims final : public Victims,
+                          public FindsLeader,
+                          public CutsPower,
+                          public RemovesPods,
+                          public SwitchesBuilds,
+                          public SwitchesImages,
+                          public TakesRecords,
+                          public TracksWorkloadFaults {
  public:
   struct Member {
     Member(runtime::EventLoop& loop, const experiment::PartPlan& plan, const std::string& log,
