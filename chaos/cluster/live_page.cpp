@@ -3,6 +3,7 @@
 
 #include "chaos/cluster/judge/broadcast_outcome.h"
 #include "chaos/cluster/plan/cluster_plan.h"
+#include "chaos/cluster/plan/process_role.h"
 #include "chaos/record/tolerant_reader.h"
 #include "common/runtime/durable_file.h"
 
@@ -35,7 +36,7 @@ view::serve::PaymentNews payment_news(std::string_view event, record::FieldReade
 // A running coordinator that cannot serve lacks a quorum or a ledger, which are shown as away
 // themselves. Its readiness changes many times a second.
 bool coordinator_only_waits(const record::UpDownEvent& down) {
-  return down.name.starts_with("coordinator-") && !down.halted();
+  return has_role(down.name, Role::Coordinator) && !down.halted();
 }
 
 // `roulette up` has no experiment and no clients. Its signers are in group.json; its other groups

@@ -7,6 +7,7 @@
 #include "chaos/experiment/part_plan.h"
 #include "chaos/experiment/tap_plan.h"
 #include "chaos/judge/time_search.h"
+#include "chaos/record/fault_line.h"
 
 namespace roulette::chaos::judge {
 namespace {
@@ -176,7 +177,8 @@ bool hits_network(const FaultRecord& fault) {
 
 std::optional<Finding> proof_defect(const FaultRecord& fault) {
   if (auto defect = send_defect(fault)) return defect;
-  if (!fault.point.ends_with(".process.at_time") && !fault.has_hit) return Finding("point-not-hit");
+  if (!record::is_scheduled_timed_point(fault.point) && !fault.has_hit)
+    return Finding("point-not-hit");
   if (auto defect = kind_defect(fault, true)) return defect;
   if (!fault.proven) return Finding("not-called-proven");
   return std::nullopt;
@@ -188,7 +190,7 @@ std::optional<Finding> observed_defect(const RunRecords& records, const FaultRec
   const FaultKind& kind = *fault::find_fault(fault.signal);
   if (auto defect = unlogged_moment(records, fault, kind)) return defect;
   if (!confirmed_by_tap(records, fault, kind)) return Finding("loss-not-recorded");
-  if (!fault.point.ends_with(".at_time")) {
+  if (!record::is_timed_point(fault.point)) {
     if (!fault.has_hit) return Finding("point-not-hit");
     if (experiment::parse_call_point(fault.point)) {
       if (held_call(records, fault) == nullptr) return Finding("call-not-recorded");

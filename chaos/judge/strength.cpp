@@ -9,6 +9,7 @@
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/record_reader.h"
 #include "chaos/judge/verdict_summary.h"
+#include "chaos/record/fault_line.h"
 #include "common/base/bytes.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
@@ -94,7 +95,7 @@ std::vector<Bound> bounds_with_floors(std::vector<Bound> bounds, const experimen
 void note_points(const RunRecords& records, Verdict& verdict) {
   std::set<std::string> points;
   for (const FaultRecord& fault : records.faults) {
-    if (fault.tests_operation() && !fault.point.ends_with(".at_time")) points.insert(fault.point);
+    if (fault.tests_operation() && !record::is_timed_point(fault.point)) points.insert(fault.point);
   }
   verdict.strength.points_tested = points;
   if (!records.experiment.system) return;

@@ -6,6 +6,7 @@
 
 #include "chaos/cluster/judge/checkers.h"
 #include "chaos/cluster/judge/timelines.h"
+#include "chaos/cluster/plan/process_role.h"
 
 namespace roulette::chaos::cluster {
 namespace {
@@ -30,7 +31,7 @@ void measure_txids(const History& history, engine::RunFigures& out) {
 }
 
 bool signs_or_coordinates(const std::string& name) {
-  return name.starts_with("signer-") || name.starts_with("coordinator-");
+  return has_role(name, Role::Signer) || has_role(name, Role::Coordinator);
 }
 
 void measure_cpu(const History& history, engine::RunFigures& out) {
@@ -65,8 +66,8 @@ void measure_traffic(const History& history, engine::RunFigures& out) {
   }
   std::uint64_t messages = 0, bytes = 0;
   for (const judge::Traffic& e : history.events.traffic) {
-    const bool to_signer = e.name.starts_with("signer-") && e.peer == "coordinator";
-    const bool to_coordinator = e.name.starts_with("coordinator-") && e.peer == "signer";
+    const bool to_signer = has_role(e.name, Role::Signer) && e.peer == "coordinator";
+    const bool to_coordinator = has_role(e.name, Role::Coordinator) && e.peer == "signer";
     if (!to_signer && !to_coordinator) continue;
     reported.insert(e.name);
     messages += e.messages;

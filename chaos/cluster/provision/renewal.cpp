@@ -15,6 +15,7 @@
 
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/exit_code.h"
+#include "chaos/cluster/plan/process_role.h"
 #include "chaos/cluster/provision/new_member.h"
 #include "chaos/cluster/provision/process_of_folder.h"
 #include "chaos/cluster/provision/share_seal.h"
@@ -74,8 +75,8 @@ class Renewer {
     std::error_code failed;
     for (const auto& entry : fs::directory_iterator(work_, failed)) {
       const std::string name = entry.path().filename().string();
-      const bool moves = name.starts_with("signer-") || name.starts_with("coordinator-");
-      if (!moves && !name.starts_with("ledger-")) continue;
+      const bool moves = has_role(name, Role::Signer) || has_role(name, Role::Coordinator);
+      if (!moves && !has_role(name, Role::Ledger)) continue;
       if (!has_joined(entry.path())) continue;
       auto config = read_json(entry.path() / "config.json");
       if (!config) return config.error();
@@ -126,7 +127,7 @@ class Renewer {
   // Each process is stopped once: nothing is, where nobody starts it again.
   Status check_restarts() {
     runs_ = plan_.restart || std::any_of(configs_.begin(), configs_.end(), [&](const auto& one) {
-              return !one.first.starts_with("ledger-") && process_of_folder(work_ / one.first);
+              return !has_role(one.first, Role::Ledger) && process_of_folder(work_ / one.first);
             });
     if (!runs_ || plan_.restart) return {};
     const auto up = read_json(work_ / "up.json");
@@ -294,7 +295,7 @@ class Renewer {
   }
   // A coordinator's `token` is its API's.
   [[nodiscard]] bool in_token(const std::string& name) const {
-    return name.starts_with("signer-") && configs_.at(name).contains("token");
+    return has_role(name, Role::Signer) && configs_.at(name).contains("token");
   }
   [[nodiscard]] CeremonyProcess part(const std::string& program, const std::string& name) const {
     return {name, own(name, {program, "ceremony", "--config", part_config(name).string()}),
@@ -367,7 +368,7 @@ class Renewer {
     for (std::uint16_t i = 0; i < n_; ++i)
       if (!shareless_.contains(i)) signers.push_back(signer_name(i));
     for (const auto& [name, config] : configs_)
-      if (name.starts_with("coordinator-")) coordinators.push_back(name);
+      if (has_role(name, Role::Coordinator)) coordinators.push_back(name);
     const std::size_t spare = signers.size() - std::min<std::size_t>((*group)->t(), signers.size());
     for (std::size_t i = 0; i < signers.size(); ++i) {
       if (i == spare)
@@ -383,7 +384,7 @@ class Renewer {
     if (!over_.insert(name).second) return {};
     const fs::path home = work_ / name;
     json next = configs_.at(name);
-    if (name.starts_with("coordinator-")) {
+    if (has_role(name, Role::Coordinator)) {
       next["group"] = (folder() / "group.json").string();
       introduce(next["signers"]);
     } else {

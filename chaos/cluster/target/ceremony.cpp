@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "chaos/cluster/plan/process_role.h"
 #include "chaos/cluster/target/own_command.h"
 
 namespace roulette::chaos::cluster {
@@ -47,7 +48,7 @@ Status run_ceremony(const std::vector<CeremonyProcess>& processes, const crypto:
   for (const CeremonyProcess& process : processes) {
     SpawnRequest request;
     request.argv = process.argv;
-    if (process.name.starts_with("signer-"))
+    if (has_role(process.name, Role::Signer))
       request.argv.insert(request.argv.end(), {"--members-hash", to_hex(std::get<Hash32>(hash))});
     // The spawner passes one descriptor on, as number 3.
     request.control_fd = process.passphrase_fd;

@@ -218,7 +218,8 @@ class HostControl final : public PartControl,
     return reply && reply->is_string() ? reply->get<std::string>() : "";
   }
 
-  // Our caller names the part.
+  // Our caller names the part, so the agent's mention of it is dropped. That changes only the
+  // wording: the kind of the error decides what happens.
   Error on_host(Error error) const {
     const std::string named = "part " + plan_.name + ": ";
     if (error.message.starts_with(named)) error.message.erase(0, named.size());

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "chaos/base/stats/quantile.h"
+#include "chaos/record/fault_line.h"
 #include "chaos/record/history_lines.h"
 #include "chaos/view/serve/limits.h"
 
@@ -151,9 +152,9 @@ void RunPicture::take_fault(const record::FaultEvent& fault, std::int64_t at) {
     if (injected_.size() < kMaxFaultsFollowed) injected_.insert(*last_injected_);
   }
   if (!supervised_) {
-    if (name.starts_with('(')) return;  // "(chain)" or "(client)": no process is down
+    if (record::is_workload_victim(name)) return;  // no process is down
     // A tap holds or drops one message at its point, and stays up.
-    if (point.starts_with(name + ".") && !point.ends_with(".at_time")) return;
+    if (point.starts_with(name + ".") && !record::is_timed_point(point)) return;
     if (moment == "sent" || moment == "reaped" || moment == "stopped")
       change(name, ProcessStatus::Away, "fault injected", at);
     if (moment == "ready" || moment == "continued") change(name, ProcessStatus::Up, "", at);

@@ -63,7 +63,7 @@ Result<std::unique_ptr<KeptContainer>> KeptContainer::open(const WatchedContaine
   std::unique_ptr<KeptContainer> out(new KeptContainer(watched, std::move(changed)));
   Result<Kept> kept = look_at(*out->restarter_);
   if (!kept) return kept.error();
-  out->state_.terms = kept->terms.substr(kept->terms.find(", ") + 2);  // without the id
+  out->state_.terms = kept->policy;
   out->state_.current = watched.id;
   out->state_.image = kept->images.front().value;
   if (!kept->hazards.empty()) out->state_.hazard = kept->hazards.front().what;

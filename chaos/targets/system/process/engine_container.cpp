@@ -126,7 +126,8 @@ class EngineContainer final : public Restarter {
       kept.hazards = hazards_of_container(*inspected, name_);
       // What is removed cannot be started; it is back when another container has its name.
       kept.ours_to_start = (restart.empty() || restart == "no") && kept.hazards.empty();
-      kept.terms = "container " + name_ + ", restart policy " + (restart.empty() ? "no" : restart);
+      kept.policy = "restart policy " + (restart.empty() ? "no" : restart);
+      kept.terms = "container " + name_ + ", " + kept.policy;
       kept.coming = state.value("Restarting", false) || status == "running" || status == "created";
       if (!kept.coming)
         kept.why_down = "the engine leaves " + name_ + " down: it is " + status + " (" +

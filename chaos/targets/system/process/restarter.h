@@ -31,6 +31,7 @@ struct Kept {
   Hazards hazards;                     // of a kill, as its restarter is configured
   bool isolated = false;               // the command lines of its processes add no hazard
   Software images;                     // of a container
+  std::string policy;                  // of a container: "restart policy always"
 };
 
 class Restarter {

@@ -39,6 +39,7 @@ function stepTime(run, t_us) {
 }
 
 // Every period in which a process was not up. `planned`: a fault of the schedule caused it.
+// `why` is the stored text, reworded for display. Nothing is decided by it.
 function absencesOf(run) {
   const planned = new Set(run.planned_absences);
   return run.absences.map(([id, name, standing, from, to, why]) => ({
