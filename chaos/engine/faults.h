@@ -1,10 +1,10 @@
-// Carries a schedule out: arms points, strikes, collects the proof of each fault, recovers the
+// Carries a schedule out: arms points, injects faults, collects the proof of each, and recovers the
 // victims.
 //
-// Invariants: nobody is struck but while the blast radius holds (or the rule declares that it goes
-// over); a fault counts as fired only with the proof of its kind (rule fault-proof); every
-// scheduled instance ends as exactly one line a victim in faults.ndjson, the ones that never fired
-// with the reason. What a victim is only Victims knows, and what a fault does only its kind.
+// Invariants: a fault is injected only within the blast radius, unless its rule declares that it
+// exceeds it. A fault counts as fired only with the proof of its kind (rule fault-proof). Every
+// scheduled instance ends as exactly one line per victim in faults.ndjson, with the reason if it
+// never fired. Only Victims knows what a victim is, and only a fault's kind knows what it does.
 #pragma once
 
 #include <functional>
@@ -52,14 +52,15 @@ class FaultEngine final : public targets::VictimWatcher, public targets::PointWa
   void passed(const targets::Victim& by, std::uint32_t arm_id) override;
   void declined(std::uint32_t arm_id, const std::string& why) override;
 
-  // One more instance, outside the schedule, that strikes now, whatever the blast radius: at the
-  // hit of a point that the caller armed (who passed it is released here, or dies), or untimed.
+  // Injects one more instance now, outside the schedule and whatever the blast radius: at the hit
+  // of a point that the caller armed (the process that passed it is released here, or dies), or
+  // untimed.
   // `recover.after_ms == kRecoverOnRequest` keeps the victims away until recover_now().
   void inject(const experiment::FaultInstance& plan, const std::optional<targets::Hit>& hit);
   void recover_now();
   [[nodiscard]] std::vector<experiment::FaultInstance> unscheduled()
       const;  // by inject(), in order
-  // Every victim of this instance was struck and shows the proof of its kind.
+  // The fault was injected into every victim of this instance, with the proof of its kind.
   [[nodiscard]] bool proven(std::uint32_t fault_id) const;
 
   // ---- for a sequence (fault_sequence.h), whose faults begin() leaves waiting ----

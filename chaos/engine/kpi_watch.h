@@ -1,9 +1,9 @@
-// The user's own figures while a run strikes: each is asked for again and again by a thread of its
-// own, so that one that hangs keeps nobody waiting.
+// Polls the user's own metrics while a run injects faults. Each has its own thread, so that one
+// that hangs delays nothing else.
 //
-// Invariant: a figure that is not there is beyond any bound, and never told by its last value. A
-// rule applies once its figure was beyond its bound without a break for its time. Nothing is asked
-// any more once the object is gone.
+// Invariants: a missing metric is beyond any bound, and its last value is never reported instead. A
+// rule applies once its metric was beyond its bound without a break for its time. Polling ends when
+// the object is destroyed.
 #pragma once
 
 #include <memory>

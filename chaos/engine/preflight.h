@@ -1,8 +1,8 @@
 // `preflight:` of an experiment: a list that is executed before anything starts.
 //
-// Invariant: a run exists only where every check of its file was found in order. Each one is made
-// although an earlier one failed, so that all remedies are told at once. Nobody is struck here;
-// what a command does is its author's business.
+// Invariant: a run starts only if every check of its file has passed. Each check runs even if an
+// earlier one failed, so that all remedies are reported at once. No fault is injected here; a
+// command's author is responsible for what it does.
 #pragma once
 
 #include <functional>

@@ -1,9 +1,9 @@
 // One experiment from its file to its verdict: start, load, faults, healing, records, judgement.
 //
-// Invariants: what is under test is reached through its seams alone (chaos/targets and
-// chaos/workload); a run that ends for whatever reason has ended its subject; the verdict is
-// written last, so where something went wrong before it, there is none. Nothing is printed here: a
-// watcher is told.
+// Invariants: the system under test is reached only through its interfaces (chaos/targets and
+// chaos/workload). A run that ends for whatever reason has ended its subject. The verdict is
+// written last, so there is none if something went wrong before it. Nothing is printed here:
+// progress goes to a watcher.
 #pragma once
 
 #include <ctime>

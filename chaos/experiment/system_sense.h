@@ -1,5 +1,5 @@
-// Whether an experiment on somebody's own system makes sense as a whole: its faults strike parts
-// that it has, at messages that its taps can see.
+// Whether an experiment on a user's own system makes sense as a whole: its faults target parts that
+// it has, at messages that its taps can see.
 #pragma once
 
 #include <optional>

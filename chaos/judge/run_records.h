@@ -97,10 +97,10 @@ struct Exited : EventHead {
   std::string name;
   std::int64_t code = 0, signal = 0;
   bool asked = false;
-  std::optional<std::uint64_t> cpu_us;      // of the whole life
+  std::optional<std::uint64_t> cpu_us;      // from its start to its exit
   std::optional<power::PowerLoss> dropped;  // with its power
 };
-struct Traffic : EventHead {  // frames that `name` received from `peer`'s role, over all its lives
+struct Traffic : EventHead {  // frames that `name` got from `peer`'s role, in all incarnations
   std::string name, peer;
   std::uint64_t messages = 0, bytes = 0;
 };

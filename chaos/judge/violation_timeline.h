@@ -1,7 +1,7 @@
 // What became of one payment that went wrong, step by step, for people.
 //
-// Invariant: each step is what a record says and names it; no verdict rests on a story, and it
-// stands in no verdict.json.
+// Invariant: each step repeats a record and names it. No verdict depends on a timeline, and
+// verdict.json does not contain one.
 #pragma once
 
 #include <cstdint>

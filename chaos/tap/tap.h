@@ -1,12 +1,12 @@
-// A loopback proxy between somebody's program and what it talks to, whose messages can be waited
-// for, held back, lost and answered with errors.
+// A loopback proxy between a user's program and its server. Its messages can be waited for, held
+// back, lost and answered with errors.
 //
-// Invariant: without a lease, which whoever holds messages renews within two seconds, everything
-// passes, and whoever was paused under it goes on: the end of a run, or its death, cuts nobody off
-// and leaves nobody standing still. One holder at a time: whoever comes while its lease is lapsed
-// takes the tap over. It listens on loopback only, connects further only beside a remote part, and
-// tells its holder of each message time, names, status, size and transactions, never a header or
-// any other payload. What it cannot read passes and is reported.
+// Invariants: the holder renews its lease within two seconds. Without a lease, every message passes
+// and every process that was paused under it is resumed, so the end or death of a run leaves none
+// cut off or paused. There is one holder at a time, and a new one takes over a lapsed lease. The
+// tap listens on loopback only, and connects further only beside a remote part. It reports each
+// message's time, names, status, size and transactions to its holder, never a header or any other
+// payload. What it cannot read passes and is reported.
 #pragma once
 
 #include <cstdint>

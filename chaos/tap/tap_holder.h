@@ -1,8 +1,8 @@
 // The run's end of a tap: holds its lease, waits for messages and says what becomes of them.
 //
-// Invariant: the lease is renewed while the loop runs, and ends with this object; what the tap then
-// still holds goes on. A lease that lapsed while somebody was held or paused is told once
-// (on_lost).
+// Invariant: the lease is renewed while the loop runs, and ends with this object; the tap then
+// releases what it still holds. A lease that lapsed while a message was held or a process was
+// paused is reported once (on_lost).
 #pragma once
 
 #include <cstdint>

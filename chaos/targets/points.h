@@ -1,10 +1,10 @@
-// Places in the work of what is under test at which a run can strike: a step of a process, a
-// message that passes a tap.
+// The points at which a run can inject a fault: a step of a process, or a message that passes a
+// tap.
 //
-// Invariant: at a hit of an armed point the work stands still, and goes on only by release(), by
-// lose() or answer_with_error(), or by the end of who does it. An armed point stays armed, and its
-// count goes on, over restarts of who passes it; a hit uses it up. Who is struck meanwhile is not
-// its business.
+// Invariants: at a hit of an armed point the work halts. It continues only by release(), lose() or
+// answer_with_error(), or ends with its process. An armed point stays armed, and keeps its count,
+// across restarts of the process that passes it; a hit uses it up. The fault engine chooses the
+// victim.
 #pragma once
 
 #include <cstdint>

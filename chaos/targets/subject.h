@@ -91,7 +91,7 @@ class Subject {
   // After finish() or abandon().
   [[nodiscard]] virtual Cleanup cleanup() const { return {{std::string("stopped ") + name()}}; }
 
-  // Longest that anybody who was struck may take to be back.
+  // The longest that a victim may take to recover.
   [[nodiscard]] virtual Duration return_limit() const { return seconds(30); }
   // The orderly end, with its records; every step that cannot be done is in the error.
   [[nodiscard]] virtual Status finish(const LastSteps& steps, const Say& say) = 0;

@@ -1,8 +1,8 @@
-// Whom a fault strikes: by text, for not everything that dies in a run is a process of a cluster of
-// ours.
+// The target of a fault. It is named by text, because not every victim is a process of the built-in
+// cluster.
 //
-// Invariant: within a run one name is one victim. What it is, and whether it is there, only those
-// know who can strike it (chaos/targets/victims.h).
+// Invariant: within a run one name is one victim. Only Victims (chaos/targets/victims.h) knows what
+// it is, and whether it runs.
 #pragma once
 
 #include <compare>

@@ -4,8 +4,8 @@
 // The members run a ChillDKG session, whose key is nobody's. Each publishes once what leads from
 // its part of that key to its part of the old one (t dealers) or to nothing; the sum of these
 // shifts leads from every share of the session to one of the old key.
-// Invariant: a part of the old key leaves a dealer only behind a term of the session that nobody
-// else knows and that is erased then; whose shift is wrong can be told from public values.
+// Invariant: a part of the old key leaves a dealer only masked by a term of the session that nobody
+// else knows and that is erased then. Public values show whose shift is wrong.
 #pragma once
 
 #include <cstdint>

@@ -25,7 +25,7 @@ namespace roulette::etcd_api {
 [[nodiscard]] Status from_json(std::string_view text, StatusResponse& out);
 // The member's version in the answer to GET /version.
 [[nodiscard]] Result<std::string> version_from_json(std::string_view text);
-// A line of the watch: an answer, or why it ends, which is told as a cancelled watch.
+// A line of the watch: an answer, or why it ends, which is reported as a cancelled watch.
 [[nodiscard]] Status from_json(std::string_view text, WatchResponse& out);
 
 }  // namespace roulette::etcd_api

@@ -25,13 +25,13 @@
 
 namespace roulette::runtime {
 
-inline constexpr int kLookAtItExitCode = 70;  // diverged or damaged: no new start mends it
+inline constexpr int kLookAtItExitCode = 70;  // diverged or damaged: a restart does not fix it
 
 class DaemonHost {
  public:
   DaemonHost(const DaemonHost&) = delete;
   DaemonHost& operator=(const DaemonHost&) = delete;
-  // Serves until it is told to stop; the process's exit code.
+  // Serves until it is asked to stop; returns the process's exit code.
   [[nodiscard]] int run();
 
  protected:

@@ -1,5 +1,5 @@
-// The key's proof as a file: what a coordinator writes when all members have their new key, for
-// whoever sets up the books and tells the address (crypto/key_proof.h).
+// The key's proof as a file. A coordinator writes it when all members have their new key, for the
+// command that sets up the ledger and reports the address (crypto/key_proof.h).
 //
 // Invariant: it is read as it was written, or refused; what it proves is for the reader to check.
 //   {"format":"roulette-key-proof","version":1,"recovery":"<hex>",

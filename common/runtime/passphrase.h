@@ -44,7 +44,7 @@ using SignerPassphrases = std::map<std::uint16_t, Passphrase>;
     std::optional<int> fd, std::uint16_t signers, const std::set<std::uint16_t>& wanted,
     PassphraseUse use);
 
-// A pipe from which one child process reads a passphrase. Children inherit it while this lives.
+// A pipe from which one child process reads a passphrase. Children inherit it while this exists.
 class PassphrasePipe {
  public:
   [[nodiscard]] static Result<PassphrasePipe> open(const Passphrase& passphrase);

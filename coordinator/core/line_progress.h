@@ -1,5 +1,5 @@
-// When the line before a withdrawal last moved: one coordinator's signatures, as the books show
-// them.
+// When the line before a withdrawal last moved: one coordinator's signatures, as the ledger state
+// shows them.
 //
 // Invariant: only a withdrawal that waited at least as long counts, and there are only so many of
 // those: one that its owner passes over stands still, however busy that owner is.

@@ -1,5 +1,5 @@
-// What left the working books: pages of settled withdrawals in the log's store, and what apply has
-// to know of each for ever.
+// What has left the working ledger state: pages of settled withdrawals in the log's store, and what
+// apply has to know of each for ever.
 //
 // Invariant: a part of the replicated state, decided by log entries alone: which withdrawals a page
 // holds, and when it is made, is the same on every replica, whatever its disk holds. apply never
@@ -68,7 +68,7 @@ struct Archive {
   std::optional<wire::Archive> rule;  // nothing: the log never spoke of an archive
   std::vector<Page> pages;
   ArchivedKeys keys;
-  std::uint32_t cleared = 0;  // blocks up to here no longer list what they did to the books
+  std::uint32_t cleared = 0;  // blocks up to here no longer list their changes to the ledger
   bool resting = false;       // a page came back: no new one before the chain goes on
 
   // Refused withdrawals known to stand in [from, to): a memory of the search for the next page.

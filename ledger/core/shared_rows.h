@@ -1,4 +1,4 @@
-// A list whose copies share its pages: a snapshot is made of one while the books go on.
+// A list whose copies share its pages: a snapshot is made of one while the ledger state changes.
 //
 // Invariant: a copy that share() gave never changes, whichever thread reads it. The list's one
 // writer makes a page its own before it changes a row, so that this costs a page at a time and

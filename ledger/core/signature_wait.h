@@ -32,7 +32,7 @@ class SignatureWait {
     if (expected_.size() < limits::kMaxBatchCommands)
       expected_.push_back({id, now + commit_ * 2, now + std::min(commit_ * 3, kMost)});
   }
-  // Its signature is here, in the queue or in the books.
+  // Its signature is here, in the queue or in the ledger state.
   void came(const WithdrawalId& id, Instant now) {
     give_up(now);
     const auto one = std::ranges::find(expected_, id, &Expected::id);

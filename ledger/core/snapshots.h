@@ -70,10 +70,10 @@ struct Snapshots {
   std::optional<SnapshotOrder> order;         // the one that is waited for
   std::uint64_t next_order = 1;
   std::optional<Instant> snapshot_not_before;
-  bool restored_tables = false;  // a snapshot that this life loaded went into them
-  std::uint64_t log_first = 1;   // the oldest entry, as far as this replica was told
+  bool restored_tables = false;  // a snapshot that this incarnation loaded went into them
+  std::uint64_t log_first = 1;   // the oldest entry, as far as this replica knows
   std::uint64_t newest_snapshot = 0;
-  // SHA-256 of the manifests of the last two that this life stored and opened; else zero.
+  // SHA-256 of the manifests of the last two that this incarnation stored and opened; else zero.
   Hash32 newest_manifest{};
   Hash32 older_manifest{};
   std::uint64_t snapshot_bytes = 0;  // of the last one that was made or loaded

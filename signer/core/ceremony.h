@@ -1,11 +1,11 @@
 // A signer's part in making its group's key, or new shares of it, with whom it will sign:
 // ChillDKG's steps, then the proof that all members keep the key and that it signs.
 //
-// Invariants: a signer that holds a key takes no other, whoever asks; what it tells of a key is
-// told after the key is durable; a key is established, and may be paid to, only when each member's
-// word and the test signatures were checked here. Secrets of a round that is over are gone, and a
-// round ends with its connection: killed at any moment, a signer has a key whole or not at all.
-// Pure, like the other machines; the host makes records durable and says so.
+// Invariants: a signer that holds a key takes no other. It reports a key only after the key is
+// durable. A key is established, and may be paid to, only when each member's confirmation and the
+// test signatures were checked here. Secrets of a round that is over are erased, and a round ends
+// with its connection: killed at any moment, a signer has a complete key or none. Pure, like the
+// other machines; the host makes records durable and reports that.
 #pragma once
 
 #include <memory>

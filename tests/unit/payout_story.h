@@ -1,4 +1,4 @@
-// What a payout service did, told order by order, for the tests of the judge's accounts.
+// Scenarios of what a payout service did, order by order, for the tests of the judge's accounts.
 //
 // Invariant: its blocks are real, and the node saw each transaction at the time that the test
 // gives. Times are milliseconds. `paid_within_s` is 3, and the run ends at 100 s.

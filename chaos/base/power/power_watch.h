@@ -1,10 +1,10 @@
-// What a process wrote and never synced, over all its lives, so that a power loss can take it back.
+// Tracks a process's unsynced writes across its restarts, so that a power loss can drop them.
 //
 // Invariant: after lose() the files of its folder are what a disk may hold after a power cut
-// (unsynced_file.h, durable_names.h); a sync counts only when it succeeded, which we know since we
-// carry it out in the process' place. Whatever could not be followed, in any life since the last
-// power loss, is reported in `doubt`. Memory that is mapped for writing is not followed; SQLite's
-// -shm is the one kind that needs no care.
+// (unsynced_file.h, durable_names.h). A sync counts only if it succeeded, which is known because
+// the watch performs it for the process. Whatever could not be followed, in any incarnation since
+// the last power loss, is reported in `doubt`. Memory that is mapped for writing is not followed;
+// SQLite's -shm is the one kind that needs no care.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +35,7 @@ struct DiskScope {
   // With `loses_names`: keeps the names that Linux's journaling file systems keep, on which most
   // programs rely (durable_names.h). Renames must be watched.
   bool journaled = false;
-  // `writes_seen` and `syncs_seen` count what happened in the folder, over all lives.
+  // `writes_seen` and `syncs_seen` count what happened in the folder, over all incarnations.
   bool counts_folder = false;
 };
 
@@ -49,7 +49,7 @@ class PowerWatch {
   PowerWatch(const PowerWatch&) = delete;
   PowerWatch& operator=(const PowerWatch&) = delete;
 
-  // A life begins under install_write_filter(), whose listener this is (and closes).
+  // An incarnation starts under install_write_filter(). This takes its listener, and closes it.
   void begin(int listener);
   // Instead of begin(): the handler for a listener that the caller keeps.
   [[nodiscard]] CallAnswer answer(SystemCall& call);
@@ -57,11 +57,12 @@ class PowerWatch {
   void expect(const SystemCall& call);
   // lose() and settle() open it again.
   [[nodiscard]] SyncGate& gate();
-  // Its process ended and was reaped, the power stayed: unsynced data lives on, unsynced.
+  // Its process ended and was reaped without a power loss: unsynced data stays, still unsynced.
   void end();
   // Its process ended and was reaped, and the power went.
   [[nodiscard]] PowerLoss lose();
-  // Between lives: whatever stands in the files now is on the disk, since somebody else wrote it.
+  // Between incarnations: the files' present contents count as synced, since another program wrote
+  // them.
   void settle();
 
  private:

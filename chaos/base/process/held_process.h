@@ -1,8 +1,8 @@
-// A process of somebody else's, held by a pidfd so that no other one can be struck in its place.
+// Holds another program's process by a pidfd, so that a signal cannot reach a different process.
 //
-// Invariant: the pidfd is opened first and what it is of is read afterwards, while it still lives:
-// a number that was used again cannot slip in between. Never held: pid 0 and 1, this process, its
-// ancestors, kernel threads, and what has ended.
+// Invariant: the pidfd is opened first, and the process's facts are read afterwards while it still
+// runs, so a reused pid is never mistaken for it. Never held: pid 0 and 1, this process, its
+// ancestors, kernel threads, and a process that has ended.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +30,7 @@ struct ProcessFacts {
 
 class HeldProcess {
  public:
-  // Refused, with the reason, for whom this tool may not strike; Preflight where there is none.
+  // Refused, with the reason, if this tool may not signal it; Preflight if it does not exist.
   [[nodiscard]] static Result<HeldProcess> hold(pid_t pid);
   // The same without `executable`, which a process may hide (prctl(2), PR_SET_DUMPABLE).
   [[nodiscard]] static Result<HeldProcess> hold_unread(pid_t pid);
@@ -49,7 +49,7 @@ class HeldProcess {
   ProcessFacts facts_;
 };
 
-// This process: for others to know whether it still lives.
+// This process, so that others can check whether it still runs.
 [[nodiscard]] Result<ProcessFacts> own_facts();
 
 // Pid, parent and start time of every living process, as /proc lists them now.

@@ -15,7 +15,7 @@ namespace roulette::chaos::inline base::regtest {
 
 using NodeVersion = std::array<int, 3>;
 inline constexpr NodeVersion kOldestNode{0, 21, 1};  // spends taproot outputs
-// Before, each also listened at one fixed port for Tor, whatever it was told.
+// An older node also listens on one fixed port for Tor, whatever its configuration.
 inline constexpr NodeVersion kOldestOfTwoNodes{28, 0, 0};
 
 // Of "Bitcoin Core version v0.21.1.0", "Bitcoin Core daemon version v28.1.0".

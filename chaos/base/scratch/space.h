@@ -6,7 +6,7 @@
 //
 // Invariant: an allocation is valid until it is discarded or the last Lease of the process ends,
 // and its addresses are not reused before that end. An allocation without any lease keeps the whole
-// space until the process exits. AddressSanitizer is told which bytes are valid.
+// space until the process exits. AddressSanitizer knows which bytes are valid.
 #pragma once
 
 #include <cstddef>

@@ -32,7 +32,7 @@ class SignerProcess {
   void terminate();
   [[nodiscard]] bool until_gone(Duration limit);
   [[nodiscard]] std::optional<int> exit_code() const;  // of its last end, if it had one
-  [[nodiscard]] bool loses_power() const;              // and not only its life
+  [[nodiscard]] bool loses_power() const;              // false: a plain kill
   // Why its files may not be what a disk would hold after the last cut_power(); empty: they are.
   [[nodiscard]] const std::string& doubt() const;
 

@@ -1,6 +1,6 @@
 // A coordinator's end of one connection to the signer that is examined (docs/cluster/protocol.md).
 //
-// Invariant: every wait has an end. It says what it is told to and keeps what comes back.
+// Invariant: every wait has a timeout. It sends the caller's messages and keeps the responses.
 #pragma once
 
 #include <deque>

@@ -1,7 +1,7 @@
 // A cluster that `roulette up` keeps, as another process of this machine finds it.
 //
-// Invariant: what find_running() returns was ready once, and its `up` lives: work/ is locked by it.
-// It holds addresses and names of files, no secret; the token and the client's key stay in theirs.
+// Invariant: a cluster that find_running() returns was ready once, and its `up` process still runs
+// and locks work/. The result has addresses and file names, but no token or client key.
 #pragma once
 
 #include <cstdint>

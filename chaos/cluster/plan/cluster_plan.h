@@ -38,7 +38,7 @@ struct ClusterPlan {
   std::uint32_t commit_delay_ms = 0;  // of journals and tables; no file sets it (`roulette bench`)
   std::uint32_t token_timeout_ms = 5000;  // a token silent for longer ends its signer
   bool faulty_tokens = false;  // some fault is a token's: the module that can have it is loaded
-  std::set<ProcessName> lose_power;  // whom some fault can strike so: these are watched for it
+  std::set<ProcessName> lose_power;  // possible victims of a power loss: writes are watched
   experiment::SitePlan sites;
   bool relayed = false;  // its processes talk through a relay, for network faults or distances
   // `floor: {unmined_payments: 1}`: inconclusive unless a block that held a payment was un-mined.

@@ -2,8 +2,8 @@
 // has to do with it, on the folder that `roulette deploy --keys dkg` wrote.
 //
 // Invariant: no secret of a signer is ever in that folder. No wallet is named in it, and no address
-// told, before the proof was checked that every member keeps its recovery data and has signed a
-// test. Each step may be killed and done again; a key that is there is never replaced.
+// is reported, before the proof was checked that every member keeps its recovery data and has
+// signed a test. Each step may be killed and done again; an existing key is never replaced.
 
 //   key/wanted.json    write_key_wish()   scheme, threshold, signers
 //   key/members.json   give_members()     by the host keys that the signers made

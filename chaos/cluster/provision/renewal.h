@@ -25,10 +25,10 @@ struct RenewalPlan {
   std::optional<std::uint16_t> threshold;   // another one than before
   std::string signer, coordinator, ledger;  // binaries
   std::optional<int> passphrase_fd;         // of signers whose shares a passphrase seals
-  // Ends a process, whose successor is there when it returns: by whoever keeps them running, told
-  // the share epoch. Without: by SIGTERM, and somebody starts it again.
+  // Restarts a process through its supervisor, which gets the share epoch, and returns once the new
+  // one runs. If unset, the process gets SIGTERM and something else must start it again.
   std::function<Status(const std::string& process, std::uint32_t epoch)> restart = {};
-  // Told before each step that leaves something on disk; tests die in it.
+  // Called before each step that writes to disk; tests crash in it.
   std::function<void(const std::string& step)> on_step = [](const std::string&) {};
 };
 struct RenewalReport {

@@ -76,7 +76,7 @@ class CeremonyWorld {
   }
   [[nodiscard]] const std::optional<crypto::frost::Group>& finished() const { return finished_; }
   [[nodiscard]] Disk& disk(std::size_t member) { return members_[member].disk; }
-  [[nodiscard]] bool all_left() const;  // everybody was told that all is done
+  [[nodiscard]] bool all_left() const;  // every member has learned that the ceremony is over
   std::uint64_t kills = 0;              // that happened
   std::uint64_t heard = 0;              // messages
   std::function<void(const std::string& line)> log_line;
@@ -111,7 +111,7 @@ class CeremonyWorld {
   void coordinator_hears(std::size_t i);
   void perform(std::size_t i, signer::CeremonyMember::Effects& effects);
   void perform(coordinator::Ceremony::Effects& effects);
-  // What a liar makes of a message; true: it is delivered a second time.
+  // How a Byzantine node alters a message; true: it is delivered a second time.
   bool spoil(std::size_t i, wire::ceremony::ToMember& message);
   void spoil(wire::ceremony::ToCoordinator& message) const;
 

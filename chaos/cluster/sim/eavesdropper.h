@@ -27,7 +27,7 @@ class Eavesdropper : WorldPart {
   void hear(ProcessName coordinator, ProcessName from, const wire::Message& message);
   void hear_request(ProcessName from, const wire::SignRequest& request);
   [[nodiscard]] const std::deque<Heard>& requests() const { return requests_; }
-  // The life of that signer whose nonces the coordinator has.
+  // The incarnation of that signer whose nonces the coordinator has.
   [[nodiscard]] BootId incarnation_heard(std::uint16_t coordinator, std::uint16_t signer) const;
 
   // Puts nonces of `whose` connections into the request, for t signers with the target in it. The
@@ -40,7 +40,7 @@ class Eavesdropper : WorldPart {
 
   // The signers that already bound the request's coins and withdrawal: they must refuse all else.
   [[nodiscard]] std::vector<std::uint16_t> bound_to(const wire::SignRequest& request) const;
-  // That signer spent one of its nonces in the request, or drew them in an earlier life.
+  // That signer spent one of its nonces in the request, or drew them in an earlier incarnation.
   [[nodiscard]] bool consumed(std::uint16_t signer, const wire::SignRequest& request) const;
   // Nothing: the request holds no transaction.
   [[nodiscard]] std::optional<Hash32> digest_of(const wire::SignRequest& request) const;

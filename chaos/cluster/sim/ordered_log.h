@@ -1,10 +1,10 @@
-// The ordered log and what its store keeps: entries, snapshots of the books, trims.
+// The ordered log and what its store keeps: entries, ledger snapshots, trims.
 //
-// Invariant: entries are only appended, and a complete snapshot never changes but by a fault that
-// damages it; entries go only while both snapshots that a trim names are complete, as the etcd
-// engine's transactions have it; a fault never leaves the log without a snapshot that is whole.
-// The judge keeps the whole log: nobody else does. How replicas reach it, and what they are told,
-// is world_log.cpp's and world_store.cpp's.
+// Invariants: entries are only appended. A complete snapshot changes only by a fault that damages
+// it. Entries are removed only while both snapshots that a trim names are complete, as in the etcd
+// engine's transactions. A fault never leaves the log without an intact snapshot. Only the judge
+// keeps the complete log. world_log.cpp and world_store.cpp model the replicas' requests and the
+// responses.
 #pragma once
 
 #include <map>
@@ -66,7 +66,7 @@ class OrderedLog : WorldPart {
   bool damage(const Fault& fault);
 
   void report(Records& records) const;
-  // Of books that were fed the log up to each of these indices, trimmed entries too.
+  // Of a ledger that has applied the log up to each of these indices, trimmed entries too.
   void replay(std::map<std::uint64_t, Hash32>& digests) const;
 
  private:

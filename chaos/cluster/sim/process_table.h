@@ -74,7 +74,7 @@ struct SimSigner : SimProcess {
   std::vector<signer::Record> superseded;  // of journals before the one founded anew
   std::set<Hash32> known_at_creation;      // transactions that it was founded with
   bool committing = false;
-  bool quarantined = false;         // by its own word, in this life
+  bool quarantined = false;         // as this incarnation has reported
   bool checked = false;             // its journal was compared, likewise
   std::shared_ptr<SimToken> token;  // only where some token may be away
   std::set<Hash32> released;        // sessions whose share left
@@ -113,8 +113,8 @@ struct SimLedger : SimProcess {
     Hash32 digest{};
   };
   std::vector<Row> tables;              // digests by index, ascending
-  std::set<std::uint64_t> read_intact;  // snapshots, in this life, when last read
-  std::uint64_t signature_waits = 0;    // of this life, as its last proposal left them
+  std::set<std::uint64_t> read_intact;  // snapshots, as this incarnation last read them
+  std::uint64_t signature_waits = 0;    // of this incarnation, after its last proposal
   bool read_damaged = false;            // one, and not started from another yet
 };
 

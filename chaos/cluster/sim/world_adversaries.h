@@ -1,11 +1,11 @@
 // Coordinators that ask signers for what they must refuse.
 //
-// Invariant: a liar has what its place gives it (its connections, the nonces handed to them, what
-// it saw) and the other parties' real machines; it never gets their secrets. All it asks for here
-// must be refused, so the judge's rules hold for the honest ones unchanged: what only a binding
-// forbids is asked of who is bound, what the policy forbids of anybody. A coordinator that binds
-// coins to a payment of its own before anybody else does lies only where clients sign: elsewhere
-// signers cannot tell it from an honest one (docs/cluster/threat-model.md).
+// Invariant: a Byzantine node has only its connections, the nonces sent over them and what it saw.
+// It faces the other parties' real machines, and never gets their secrets. All its requests here
+// must be refused, so the judge's rules hold for the honest nodes unchanged. What only a binding
+// forbids is requested of a bound signer, and what the policy forbids of any signer. A coordinator
+// that is first to bind coins to a payment of its own does so only where clients sign: elsewhere
+// signers cannot distinguish it from an honest one (docs/cluster/threat-model.md).
 #pragma once
 
 #include <optional>
@@ -36,7 +36,7 @@ class LyingCoordinators : WorldPart {
 
   // Before the run, where any will lie: then all that coordinators send and get is overheard.
   void listen() { listening_ = true; }
-  void see_sent(ProcessName coordinator, wire::Message& message);  // a liar may change its own
+  void see_sent(ProcessName coordinator, wire::Message& message);  // a Byzantine one may alter it
   void see_received(ProcessName coordinator, ProcessName from, const wire::Message& message);
   // A signer's record is applied and not durable yet: a conflicting request meets it.
   void hurry(const SimSigner& signer, const signer::Record& record);

@@ -1,8 +1,8 @@
 // The host of coordinators: their starts and effects, their calls to the node, and their clients.
 //
-// Invariant: nothing answers inside the step that asked; each call to the node is answered once, at
-// the latest after the deadline of the live client, and may have been done though nobody was told;
-// each client hears once, or loses its patience.
+// Invariants: no response arrives within the step that sent the request. Each call to the node is
+// answered once, at the latest after the deadline of the live client, and may have taken effect
+// although its response was lost. Each client gets one response, or times out.
 #pragma once
 
 #include "chaos/cluster/sim/process_table.h"

@@ -47,7 +47,7 @@ class Faults : WorldPart {
 
   void expect(const Fault& fault);  // before the run: some kinds need something from the start
   bool inject(const Fault& fault);  // says whether it happened
-  void over(const Fault& fault);    // its window is: what it broke is mended
+  void over(const Fault& fault);    // its window has closed: undoes its effect
 
  private:
   bool part(const Fault& fault);

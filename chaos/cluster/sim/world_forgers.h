@@ -1,9 +1,9 @@
 // Coordinators that break one rule at a time: whom they tell, when, and with which nonces. What
 // they say is forged_request.h's and forged_command.h's.
 //
-// Invariant: a liar has what its place gives it (its connections, the nonces handed to them, what
-// it saw, the books) and a client's stolen key; never the signers' secrets. What the wire's codec
-// refuses it cannot say.
+// Invariant: a Byzantine coordinator has only its connections, the nonces sent over them, what it
+// saw, the ledger state and a client's stolen key. It never has the signers' secrets, and cannot
+// send what the wire's codec refuses.
 #pragma once
 
 #include <optional>

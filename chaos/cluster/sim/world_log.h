@@ -41,7 +41,7 @@ class LogEngine : WorldPart {
   void follow(SimLedger& process, std::uint64_t after);
 
   // ---- its watch, which gives it the entries ----
-  void open(SimLedger& process);   // of a new life, from the first entry on
+  void open(SimLedger& process);   // of a new incarnation, from the first entry on
   void fetch(SimLedger& process);  // the next entry, if it may have one
   void miss(SimLedger& process);   // where no member reaches it, that is noticed after a while
   void recover(SimLedger& process);

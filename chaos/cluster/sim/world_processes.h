@@ -3,7 +3,7 @@
 // Invariant: effects are executed in order; each is a numbered place of its process, which can be
 // killed right before or after it. Machines are stepped from the agenda only, never from inside
 // another machine's effects; a closure that concerns a process checks that it is still the same
-// life of it. A restart has a new boot id, what the disk had taken, and nothing else.
+// incarnation. A restart has a new boot id, what the disk had taken, and nothing else.
 #pragma once
 
 #include <functional>
@@ -65,7 +65,7 @@ class Processes : WorldPart {
   // ---- for faults and the operator ----
   void boot_all();
   void arm(const Fault& fault);  // at a place
-  void disarm();                 // no strike at a place from here on
+  void disarm();                 // no kill at a place from here on
   void boot(SimProcess& process);
   void die(SimProcess& process, Duration down);
   void stop(SimProcess& process, Duration down);

@@ -1,7 +1,7 @@
 // Replicas' orders to the log's store: snapshots and trims.
 //
-// Invariant: the store acts on its way, whether or not its asker lives to hear of it. What it
-// keeps, and what it refuses, is ordered_log.h's.
+// Invariant: the store carries out a request even if its sender dies before the response.
+// ordered_log.h decides what it keeps and what it refuses.
 #pragma once
 
 #include <functional>

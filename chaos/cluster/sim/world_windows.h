@@ -1,7 +1,7 @@
 // What goes wrong for a while: each fault that lasts is one window, which ends by itself.
 //
-// Invariant: a window is open from the moment that its fault begins until `over`, and whoever is to
-// mend something then is told once. What an open window does is done by those who ask for it here.
+// Invariant: a window is open from the start of its fault until `over`, when the code that undoes
+// the fault is called once. The callers that look for an open window apply its effect.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// What the judge is told of a run: notes taken as things happen, for the end.
+// Records events as they happen, for the judge to read at the end of the run.
 //
 // Invariant: it looks and writes down. Nothing in the run goes another way for what stands here, so
 // a check can be added without changing a single trace.
@@ -69,7 +69,7 @@ class Witness : WorldPart {
   std::map<CoordinatorIncarnation, bool> quorate_;  // as it last said
   std::map<Hash32, ProcessName> aggregated_by_;     // who was first
   std::map<std::pair<CoordinatorIncarnation, WithdrawalId>, std::size_t> sessions_;
-  std::size_t most_sessions_ = 0;  // of one life for one withdrawal
+  std::size_t most_sessions_ = 0;  // of one incarnation for one withdrawal
   std::map<WithdrawalId, Progress> progress_;
   Refusals refusals_;
   Records noted_;

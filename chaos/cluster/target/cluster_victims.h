@@ -1,6 +1,6 @@
-// The processes of a cluster as a run strikes them, and the points that they pass.
+// The processes of a cluster as the victims of faults, and the points that they pass.
 //
-// Invariant: what the supervisor tells of a process reaches whoever watches under its name; points
+// Invariants: the supervisor's reports about a process reach the watcher under its name. Points
 // that are armed for a process are in its control channel whenever it starts.
 #pragma once
 
@@ -27,7 +27,7 @@ class ClusterVictims final : public targets::Victims,
  public:
   ClusterVictims(runtime::EventLoop& loop, runtime::EventLog& log, Supervisor& supervisor,
                  Cluster& cluster);
-  // Null: hits are released, the rest is told to nobody.
+  // Null: hits are released, and other events are dropped.
   void watch(targets::VictimWatcher* victims, targets::PointWatcher* points);
 
   [[nodiscard]] std::vector<targets::Victim> all() const override;

@@ -43,7 +43,7 @@ class ClusterSession {
   runtime::EventLog& log;
   const std::string& run_dir;
 
-  // Told of every end, besides whoever watches the victims.
+  // Called for every process exit, in addition to the watcher of the victims.
   std::function<void(ProcessName, const ExitFacts&)> on_exit;
 
   // Destroyed in reverse: the supervisor (which ends all processes) before the log and the loop.

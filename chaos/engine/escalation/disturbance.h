@@ -1,9 +1,9 @@
-// An experiment's faults as a staircase: the same load, struck a little harder on each step, up to
-// what the file itself does.
+// An experiment's faults as a staircase: the same load, with slightly harder faults on each step,
+// up to those of the file itself.
 //
-// Invariant: no step strikes more often, more victims at once or more gravely than the file, which
-// is the approved budget; each step is a complete experiment, checked like any file. A step is
-// harder than the one before in one thing only: rate, then victims, then severity.
+// Invariant: no step has more frequent faults, more victims at once or more severe faults than the
+// file, which is the approved budget. Each step is a complete experiment, checked like any file. A
+// step is harder than the one before in one thing only: rate, then victims, then severity.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ struct Disturbance {
     const Disturbance& disturbance);  // "SIGKILL, 4 times, 2 at once"
 
 struct Staircase {
-  std::string group;  // who is struck: "signer", or a part's name
+  std::string group;  // of the victims: "signer", or a part's name
   std::vector<Disturbance> steps;
 };
 // Usage, with the line, where the file's faults are not timed ones on one role or part.

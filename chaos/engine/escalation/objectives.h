@@ -1,4 +1,4 @@
-// Whether a service did what it promises while it was struck, and how near it came to not doing it.
+// Whether a service met its objectives under faults, and by what margin.
 //
 // Invariant: a verdict that is inconclusive is no outcome; a payment that was lost or made twice is
 // none either, but a violation that ends a search at once.
@@ -16,7 +16,7 @@ namespace roulette::chaos::engine::escalation {
 struct Objectives {
   double availability = 0.99;         // share of payments promised within a second
   std::optional<double> p99_ms;       // of payments under faults
-  std::optional<double> recovery_ms;  // of whoever was struck
+  std::optional<double> recovery_ms;  // of the victims
 };
 // What of an objective's allowance may be used where a step is called comfortable.
 inline constexpr double kMargin = 0.8;

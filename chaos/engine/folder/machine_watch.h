@@ -1,8 +1,8 @@
 // When the machine itself stood still or was starved: a thread that sleeps, notices when it wakes
 // late, and reads the pressure of the machine (machine_pressure.h).
 //
-// Invariant: a pause is told when this process was not run for so long. It waits for no disk, no
-// lock that others hold and no socket, so a slow tool or cluster is no pause.
+// Invariant: a pause is reported when this process was not run for so long. It waits for no disk,
+// no lock that others hold and no socket, so a slow tool or cluster does not count as a pause.
 #pragma once
 
 #include <condition_variable>

@@ -1,7 +1,7 @@
 // The folder of one run, with the loop that everything of it works on and the tool's own record.
 //
-// Invariant: it is new, and locked as long as this object lives, so that `roulette clean` leaves it
-// alone. What lies in it: docs/reference/records.md.
+// Invariant: it is new, and locked as long as this object exists, so that `roulette clean` leaves
+// it alone. docs/reference/records.md lists its contents.
 #pragma once
 
 #include <functional>

@@ -35,7 +35,8 @@ void watch_lever(const std::string& folder);
 // how it ended. Without a folder in force it is the command alone.
 [[nodiscard]] int run_logged(std::string_view act, const std::string& what,
                              const std::string& folder, const std::function<int()>& command);
-// For a command that strikes and has no entry in the log: Preflight where a folder is in force.
+// For a command that injects faults and has no entry in the log: Preflight where a folder is in
+// force.
 [[nodiscard]] Status refuse_under_rules(const std::string& command);
 // For a command that injects faults only into a program that it starts itself: Preflight if the
 // machine requires governance, or if the named folder's lever is engaged.

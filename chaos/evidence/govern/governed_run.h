@@ -1,9 +1,9 @@
 // One run under a governance folder: allowed before anything starts, watched while it lasts, and
-// told to its end.
+// logged when it ends.
 //
-// Invariant: the entry that uses up a plan's approval is on the disk before begin() returns, so a
-// crash burns it and nobody uses it twice. What it cannot look at stops the run. It strikes nobody
-// and stops nobody itself.
+// Invariant: the entry that uses up a plan's approval is on the disk before begin() returns, so the
+// approval cannot be used twice, even after a crash. Anything that it cannot read stops the run. It
+// injects no fault and stops no process itself.
 #pragma once
 
 #include <cstdint>

@@ -1,9 +1,9 @@
-// What a run would do, as people approve it: the experiment's digest, its drawn schedule, whom it
-// strikes, how many at once, and where.
+// What a run would do, as people approve it: the experiment's digest, its drawn schedule, its
+// victims, how many at once, and where.
 //
-// Invariant: two runs with the same facts strike the same targets in the same order; whatever else
-// decides that stands in the experiment's text, whose SHA-256 is here. Programs and files that the
-// text names are not looked into.
+// Invariant: two runs with the same facts inject faults into the same targets in the same order.
+// Whatever else decides that is in the experiment's text, whose SHA-256 is here. Programs and files
+// that the text names are not examined.
 #pragma once
 
 #include <string>

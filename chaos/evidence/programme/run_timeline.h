@@ -1,4 +1,4 @@
-// The first violation of a run as a story across processes.
+// The first violation of a run as a timeline across processes.
 //
 // Invariant: each moment stands in a record and names it; nothing is judged here.
 #pragma once

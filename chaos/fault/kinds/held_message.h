@@ -1,4 +1,4 @@
-// The life of a fault that the tap carries out on the message that it holds. Nothing goes down, so
+// The steps of a fault that the tap carries out on the message that it holds. Nothing goes down, so
 // the fault is over as soon as the tap reports what became of the message.
 #pragma once
 

@@ -61,7 +61,7 @@ struct FirstInvoke {
 };
 [[nodiscard]] std::vector<FirstInvoke> first_invokes(const PaymentHistory& history);
 
-// What one request told its client.
+// What one request returned to its client.
 struct RecordedReply {
   bool promised = false, refused = false;
   bool unknown = false;  // no answer, or one that says neither yes nor no

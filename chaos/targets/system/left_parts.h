@@ -1,9 +1,9 @@
-// What a run that was killed has left behind: parts that it started and that still run, parts that
-// it struck and that are not back.
+// What a run that was killed has left behind: parts that it started and that still run, and victims
+// of its faults that are not back.
 //
-// Invariant: a part is noted before anything is done to it, and forgotten when there is nothing to
-// mend any more; the notes of a run that lives are its own business. They lie where only their user
-// reads and writes, and outlive the tool, not the machine: no process does.
+// Invariants: a part is noted before anything is done to it, and forgotten when there is nothing
+// left to fix. The notes of a run in progress are left alone. Only their user can read and write
+// them. They outlast the tool but, like any process, not a reboot.
 #pragma once
 
 #include <string>
@@ -22,7 +22,7 @@ namespace roulette::chaos::targets {
                                const std::string& start = "", Lineage lineage = Lineage::None);
 void forget_part(const experiment::PartPlan& part);
 
-// What dead runs have left, a line each, with the command that mends it.
+// What dead runs have left, a line each, with the command that fixes it.
 [[nodiscard]] std::vector<std::string> left_parts();
 
 }  // namespace roulette::chaos::targets

@@ -34,7 +34,7 @@ namespace roulette::chaos::view::serve {
 struct Deeds {
   // plan_facts(), and the text that they are of is kept for who approves.
   std::function<Result<json>(const RunOrder& order)> of;
-  // What such a plan strikes, drawn again from the kept text; an error where that says otherwise.
+  // The faults of such a plan, drawn again from the kept text; an error if they differ from it.
   std::function<Result<std::string>(const json& plan)> check;
 };
 

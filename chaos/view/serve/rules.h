@@ -45,7 +45,7 @@ class Rules {
     std::string_view name;  // acts.h
     evidence::govern::MakeFacts facts;
     std::function<Status()> within = {};  // where nobody else may write before it is done
-    // After its entry, whose number it gets: what the page is told.
+    // Gets the number of its entry once that is written, and returns the response for the page.
     std::function<Result<Json>(std::uint64_t entry)> then = {};
   };
   // The text that this person has to sign.

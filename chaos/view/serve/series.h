@@ -1,8 +1,8 @@
 // How many payments reached each step, and how long clients waited, over a run of any length.
 //
-// Invariant: at most kMaxBuckets buckets; when a run outgrows them two neighbours become one, so
-// nothing that was counted is lost, only its moment is told less exactly. Latencies are kept as a
-// histogram whose steps are 19 % apart, so a quantile is at most that far off.
+// Invariant: there are at most kMaxBuckets buckets. When a run outgrows them, two neighbours become
+// one, so no count is lost and only its time gets less exact. Latencies are kept as a histogram
+// whose steps are 19 % apart, so a quantile is at most that far off.
 #pragma once
 
 #include <array>
@@ -26,7 +26,7 @@ class Latencies {
 // In the order of a payment's way, and what may keep it from going on.
 enum class PaymentStep : std::uint8_t {
   Asked,       // a client made its key
-  Accepted,    // a client was told so, for good
+  Accepted,    // a client got a final acceptance
   Signed,      // its signatures are stored
   Sent,        // the Bitcoin node has it
   Confirmed,   // a block has it

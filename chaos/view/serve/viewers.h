@@ -1,8 +1,8 @@
-// The runs that somebody looks at: read while he does, and told to him as they change.
+// The runs that have viewers: each is read while it is viewed, and its changes are sent to them.
 //
-// Invariant: a run nobody looks at costs nothing; one is read once for all its viewers. Whoever
-// reads too slowly is cut off by the server and begins anew with the whole picture. A death is told
-// at the next look (kLookInterval), all else every kNewsInterval.
+// Invariants: a run without viewers costs nothing, and a run is read once for all its viewers. The
+// server disconnects a viewer that reads too slowly, which then starts again with the complete
+// picture. A death is sent at the next look (kLookInterval), all else every kNewsInterval.
 #pragma once
 
 #include <filesystem>

@@ -13,7 +13,7 @@ namespace roulette::chaos::workload::payments {
 
 // `place`: HOST:PORT, as a part's `ready` and a tap's `to` have it.
 [[nodiscard]] bool is_place_of(const ChainPlan& chain, const std::string& place);
-// By the name of its program, also of one that the dynamic loader was told to run.
+// By the name of its program, also of one that is an argument of the dynamic loader.
 [[nodiscard]] bool runs_bitcoin(const ProcessFacts& process);
 
 }  // namespace roulette::chaos::workload::payments

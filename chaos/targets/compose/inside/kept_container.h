@@ -1,7 +1,7 @@
 // In the agent: one container, followed through its restarts and replacements by a thread of its
 // own.
 //
-// Invariants: a signal goes only to the process that the run has named. The engine is told to stop
+// Invariants: a signal goes only to the process that the run has named. The engine is asked to stop
 // a container only to replace it, since no restart policy applies after that. A standby resumes
 // whatever is stopped if the agent is killed.
 #pragma once

@@ -1,8 +1,8 @@
 // The run's side of carried connections, from a client's SOCKS request until the agent has
 // connected. The relay then has them.
 //
-// Invariant: a client is told of success only when the agent has connected, so a request that was
-// refused is known not to have been sent. Use it on the relay's thread, once that runs.
+// Invariant: a client sees success only when the agent has connected, so a request that was refused
+// is known not to have been sent. Use it on the relay's thread, once that runs.
 #pragma once
 
 #include <cstdint>

@@ -156,8 +156,8 @@ struct Payments {
 
 enum class Wrong : std::uint8_t {
   PaidTwice,
-  Lost,                   // accepted, or told as paid, and nothing arrived in time
-  RefusedAndPaid,         // whoever was refused asks elsewhere, and is paid twice
+  Lost,                   // accepted, or reported as paid, and nothing arrived in time
+  RefusedAndPaid,         // a customer who retries after the rejection is paid twice
   PaidButReportedFailed,  // the next double payment
   OtherAmount,
   NotBackInTime,
