@@ -1,6 +1,7 @@
 // The engine with a workload that is not payments, on a subject that has no process.
 #include <catch2/catch.hpp>
 
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <map>

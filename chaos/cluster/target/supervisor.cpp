@@ -2,6 +2,7 @@
 #include "chaos/cluster/target/supervisor.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
