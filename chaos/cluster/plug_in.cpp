@@ -13,6 +13,7 @@
 #include "chaos/cluster/target/cluster_payments.h"
 #include "chaos/cluster/target/cluster_subject.h"
 #include "chaos/cluster/target/cluster_watch.h"
+#include "chaos/cluster/withdrawal_records.h"
 #include "chaos/engine/comparison/variant_kind.h"
 #include "chaos/engine/subjects.h"
 #include "chaos/judge/run_judge.h"
@@ -74,6 +75,7 @@ void register_cluster(experiment::Registry& registry) {
                                                 .measure = measure_variant});
   registry.add(kClusterKey, cluster_installation());
   registry.add(kClusterKey, cluster_live_source());
+  registry.add(kClusterKey, evidence::programme::RecordTracer{trace_withdrawal});
   registry.add("ceremonies", ceremony_bundle_kind());
   register_binary_flags(registry);
 }

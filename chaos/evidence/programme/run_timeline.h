@@ -1,6 +1,6 @@
 // The first violation of a run as a timeline across processes.
 //
-// Invariant: each moment stands in a record and names it; nothing is judged here.
+// Invariant: each moment comes from a record, which it names; nothing is judged here.
 #pragma once
 
 #include <cstdint>
@@ -16,10 +16,15 @@ struct Moment {
   std::string process, text, where;
 };
 
+// An optional entry in the registry, for a plug-in whose records can explain a violation.
+struct RecordTracer {
+  // The records that concern the violation, in the order of time. Empty for another system's run.
+  std::vector<Moment> (*trace)(const std::string& run_dir, const judge::Finding& found) = nullptr;
+};
+
 // Empty where nothing was violated.
 [[nodiscard]] std::string first_violation(const judge::Verdict& verdict);
-// Every record of the withdrawal that the first violation names, with its fields, in the order of
-// time. Empty where the run has no ledger, or the violation names no withdrawal.
+// The records of the first violation, with their fields. Empty unless a RecordTracer finds some.
 [[nodiscard]] std::vector<Moment> records_of(const std::string& run_dir,
                                              const judge::Verdict& verdict);
 // The first of the verdict's own timelines, in plain words; without one, `records_of`.
