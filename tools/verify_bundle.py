@@ -4656,7 +4656,7 @@ def check_strength(archive: Archive, report: Report, verdict: Verdict) -> None:
 
 # ---- verifier/own_system.py ----------------------------------------------------------------------
 # What every run on a user's own system has: parts, taps and faults.
-PARTS_RECORD = "state/parts.ndjson"  # only with disk faults, system-call points or a death
+PARTS_RECORD = "state/parts.ndjson"  # only if it has a line
 OBSERVED_RECORD = "state/observed.ndjson"  # only with `observe: true`, which slows the parts down
 CALL_POINT = re.compile(r"[a-z][a-z0-9-]*\.(fsync|rename|send)(\(.+\))?\.(before|after)\Z")
 FOREVER = math.inf
@@ -4763,6 +4763,8 @@ class OwnSystem(Run):
     def load_parts(self) -> None:
         present = PARTS_RECORD in self.archive.files
         for where, record in self.ended(PARTS_RECORD, "roulette-parts") if present else []:
+            if record["record"] in ("restart-call", "restart-limit"):
+                continue  # an exploration plans from these
             if record["record"] not in ("call", "copied", "wiped", "rolled-back", "died"):
                 raise Unreadable(where + ": not a valid record of a part")
             text(record, "part")
@@ -9114,7 +9116,7 @@ MOST_EXPLORATION_BYTES = 32 << 20
 MOST_COPIES = 16
 BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
 FOLDED_VERSION = MEASURED_VERSION = 3
-FULL_RESULT_VERSION = 4
+FULL_RESULT_VERSION = 5
 # The claims that a run can waive for a reason outside the explored file.
 REPEATED_WAIVERS = {"all-earlier-runs-compared", "only-planned-exits", "starvation-ruled-out"}
 # They follow from the plan and the file, so only `roulette verify` can tell whether they are due.
@@ -9253,8 +9255,8 @@ class Exploration:
             raise Unreadable(EXPLORATION + " is larger than 32 MiB")
         self.stated = stated = archive.json(EXPLORATION)
         if stated["format"] != "roulette-exploration" or integer(stated, "version") < 1:
-            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 4")
-        if stated["version"] > 4:
+            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 5")
+        if stated["version"] > 5:
             raise LaterRules("its explore.json is of a later release: use that release's verifier")
         self.runs, self.explored, self.allowed = stated["runs"], None, set()
         self.journals, self.logs, self.waivers = {}, {}, set()

@@ -289,7 +289,7 @@ SystemPlan with_part_signals(const Experiment& experiment) {
     const bool can_be_watched =
         part.is_started_by_run() && !part.is_remote() && !out.workload->is_witness(part);
     part.needs.observed = can_be_watched && out.observed;
-    part.needs.explored = can_be_watched && out.sequence && record::is_explored(experiment.tags);
+    const bool is_explored = can_be_watched && record::is_explored(experiment.tags);
     part.needs.taps = std::ranges::count(out.taps, part.name, &TapPlan::beside) > 0;
     part.needs.resolves = std::ranges::count(out.via, part.name) > 0;
     part.needs.network =
@@ -299,6 +299,7 @@ SystemPlan with_part_signals(const Experiment& experiment) {
     for (const FaultRule& rule : experiment.faults) {
       if (std::ranges::count(possible_victim_parts(out, rule), &part) > 0) {
         allow(part, rule);
+        part.needs.explored |= is_explored && rule.probe.empty() && rule.fault->ends_victim();
         is_upgraded = is_upgraded || rule.fault->switches_build;
       }
       // Only rules in a peer's own pod affect the traffic to its Service.

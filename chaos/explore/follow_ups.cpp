@@ -134,7 +134,10 @@ class FollowUps {
     };
     const bool reads_all = std::ranges::any_of(cells_named(exploration_, run.cells), has_missed);
     std::vector<Step> steps;
-    std::map<std::pair<std::string, std::string>, std::vector<Cell>> provokers;  // of all runs
+    const auto pass_of = [](const Step& step) {
+      return std::tuple(step.point, step.after, step.occurrence);
+    };
+    std::map<decltype(pass_of(Step{})), std::vector<Cell>> provokers;  // of all runs
     for (const RunEntry& one : exploration_.runs) {
       const bool is_earlier = reads_all && one.verdict == "pass" && !one.cells.empty();
       if (one.folder != run.folder && !is_earlier) continue;
@@ -143,13 +146,12 @@ class FollowUps {
       if (!lessons) return lessons.error();
       for (const ProvokedStep& provoked : lessons->provoked) {
         steps.push_back(provoked.step);
-        std::ranges::move(
-            provokers_of(provoked, one),
-            std::back_inserter(provokers[{provoked.step.point, provoked.step.after}]));
+        std::ranges::move(provokers_of(provoked, one),
+                          std::back_inserter(provokers[pass_of(provoked.step)]));
       }
       add_longer_pauses(lessons->lease_ms);
     }
-    for (const Step& step : steps) add_provoked(step, provokers.at({step.point, step.after}));
+    for (const Step& step : steps) add_provoked(step, provokers.at(pass_of(step)));
     return {};
   }
 

@@ -43,21 +43,21 @@ std::string why_idle(const ExploredTap& tap, bool has_procedure) {
 }  // namespace
 
 std::vector<ExploredTap> idle_taps(const Topology& topology, const Observation& observation,
-                                   const std::vector<Cell>& cells) {
+                                   const std::vector<Cell>& cells, bool may_fail_over) {
   const bool is_undecided = std::ranges::any_of(cells, has_yet_to_observe);
   std::vector<ExploredTap> out = topology.taps;
   std::erase_if(out, [&](const ExploredTap& tap) {
     const auto is_tried_in_procedure = [&tap](const Cell& cell) {
       return begins_with_procedure(cell) && has_fault_at_tap(cell, tap.name);
     };
-    const auto may_try_failover = [&tap](const Cell& cell) {
-      return is_open(cell) || (has_fault_in_recovery(cell.rules) && !begins_with_procedure(cell) &&
-                               has_fault_at_tap(cell, tap.name));
+    const auto tries_failover = [&tap](const Cell& cell) {
+      return has_fault_in_recovery(cell.rules) && !begins_with_procedure(cell) &&
+             has_fault_at_tap(cell, tap.name);
     };
     return std::ranges::count(observation.steps, tap.name, &Step::via) > 0 ||
            std::ranges::count(observation.background, tap.name, &Step::via) > 0 ||
            has_rare_point(observation, tap.name) ||
-           (tap.is_standby && std::ranges::any_of(cells, may_try_failover)) ||
+           (tap.is_standby && (may_fail_over || std::ranges::any_of(cells, tries_failover))) ||
            (tap.is_for_procedures &&
             (is_undecided || std::ranges::any_of(cells, is_tried_in_procedure)));
   });
@@ -68,7 +68,8 @@ std::vector<Cell> idle_tap_gaps(const Topology& topology, const Observation& obs
                                 const std::vector<Cell>& cells) {
   const bool has_procedure = std::ranges::any_of(cells, begins_with_procedure);
   std::vector<Cell> out;
-  for (const ExploredTap& tap : idle_taps(topology, observation, cells))
+  const bool may_fail_over = std::ranges::any_of(cells, is_open);
+  for (const ExploredTap& tap : idle_taps(topology, observation, cells, may_fail_over))
     out.push_back(gap_cell("tap " + tap.name, why_idle(tap, has_procedure)));
   return out;
 }

@@ -15,11 +15,12 @@ namespace roulette::chaos::explore {
 
 // A listed tap is left out if one of `cells` has a fault there during a procedure, and while a
 // procedure has yet to be observed: its cell prevents a pass until then. Likewise, a standby's is
-// left out if a cell has a second fault there, and while any cell is open.
+// left out if a cell has a second fault there, and with `may_fail_over`.
 [[nodiscard]] std::vector<ExploredTap> idle_taps(const Topology& topology,
                                                  const Observation& observation,
-                                                 const std::vector<Cell>& cells);
-// A gap_cell() for each of them.
+                                                 const std::vector<Cell>& cells,
+                                                 bool may_fail_over);
+// A gap_cell() for each of them. A failover may come for as long as any cell is open.
 [[nodiscard]] std::vector<Cell> idle_tap_gaps(const Topology& topology,
                                               const Observation& observation,
                                               const std::vector<Cell>& cells);

@@ -10,6 +10,7 @@
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/observe/folding.h"
 #include "chaos/explore/places.h"
+#include "chaos/explore/run_lessons.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::explore {
@@ -104,6 +105,9 @@ void note_omissions(const PlanContext& context, const std::vector<FaultPlace>& p
        ": listed under `explore.procedure_taps`");
   note("pauses, delays and outages at the taps ", context.scope.standby_taps,
        ": listed under `explore.standby_taps`");
+  note("kills at the system calls of the recovery of ",
+       parts_without_own_work(context.topology, context.workload, observation),
+       ": no work of their own was observed");
   note("faults of the kinds ", context.scope.skipped, ": listed under `explore.skip`");
   note("faults of the kinds ", context.scope.unrequested, ": not listed under `explore.also`");
   note("faults of the kinds ", context.scope.unapproved, ": the approval does not name them");

@@ -49,7 +49,8 @@ bool is_paused_at(const FaultPlace& place) {
 // Another replica may be the sender or the leader next time, and then this part would not recover.
 void aim_restarts_at(const std::string& part, Cell& cell) {
   for (CellRule& rule : cell.rules) {
-    if (!rule.recover || !rule.target.name.empty()) continue;
+    const bool restarts = rule.recover && rule.recover->how != targets::RecoverHow::Continue;
+    if (!restarts || !rule.target.name.empty()) continue;
     rule.target = {TargetKind::Part, part};
     rule.among.clear();
     rule.other_instance = rule.trigger.has_value();

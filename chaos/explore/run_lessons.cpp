@@ -27,15 +27,37 @@ std::set<std::size_t> kills_of_senders(const WorkloadCells& workload,
 
 Result<std::uint32_t> lease_of_run(const WorkloadCells& workload, const Exploration& exploration,
                                    const std::set<std::size_t>& kills, const std::string& run_dir) {
-  if (workload.quorum && exploration.version >= kOutageLeaseVersion)
-    return read_outage_ms(run_dir, kills, workload.quorum->has_spare, exploration.observation);
+  if (workload.quorum && exploration.version >= kOutageLeaseVersion) {
+    std::vector<std::string> spare;
+    if (workload.quorum->has_spare) spare = workload.quorum->members;
+    return read_outage_ms(run_dir, kills, spare, exploration.observation);
+  }
   if (!workload.effect_times) return 0U;
   const Result<EffectTimes> effects = workload.effect_times(run_dir);
   if (!effects) return effects.error();
   return read_lease_ms(run_dir, kills, *effects, exploration.observation);
 }
 
+bool has_recovery_cells(const WorkloadCells& workload, const Observation& observation,
+                        const std::string& part) {
+  return (workload.quorum && lists(workload.quorum->members, part)) ||
+         has_own_work(observation, part);
+}
+
 }  // namespace
+
+std::vector<std::string> parts_without_own_work(const Topology& topology,
+                                                const WorkloadCells& workload,
+                                                const Observation& observation) {
+  std::vector<std::string> out;
+  for (const ExploredPart& part : topology.parts) {
+    const bool is_local = !part.is_remote && !part.is_container && !part.is_supervised;
+    if (part.in_scope && is_local && !part.is_dependency &&
+        !has_recovery_cells(workload, observation, part.name))
+      out.push_back(part.name);
+  }
+  return out;
+}
 
 Result<RunLessons> read_lessons(const experiment::Experiment& explored,
                                 const WorkloadCells& workload, const Exploration& exploration,
@@ -44,11 +66,15 @@ Result<RunLessons> read_lessons(const experiment::Experiment& explored,
   if (!scope) return scope.error();
   TapUses taps{{}, {scope->standby_taps.begin(), scope->standby_taps.end()}};
   for (const auto& [tap, key] : workload.own_taps) taps.own.insert(tap);
-  Result<std::vector<ProvokedStep>> provoked = read_provoked(
-      run_dir, *explored.system, exploration.observation, workload.operation, taps);
+  Result<std::vector<ProvokedStep>> provoked =
+      read_provoked(run_dir, *explored.system, exploration.observation, workload.operation, taps);
   if (!provoked) return provoked.error();
   RunLessons out{std::move(provoked).value()};
-  const auto calls = read_recovery_calls(run_dir, exploration.observation);
+  std::vector<std::string> parts = scope->parts;
+  std::erase_if(parts, [&](const std::string& part) {
+    return !has_recovery_cells(workload, exploration.observation, part);
+  });
+  const auto calls = read_recovery_calls(run_dir, exploration.observation, parts);
   if (!calls) return calls.error();
   out.provoked.insert(out.provoked.end(), calls->begin(), calls->end());
   const std::set<std::size_t> kills = kills_of_senders(workload, exploration, run);

@@ -17,6 +17,12 @@ struct RunLessons {
   std::uint32_t lease_ms = 0;  // see stalls.h; only a run that passed shows one
 };
 
+// The parts in scope whose recovery gets no kills at system calls: see has_own_work(). No member of
+// a quorum is among them.
+[[nodiscard]] std::vector<std::string> parts_without_own_work(const Topology& topology,
+                                                              const WorkloadCells& workload,
+                                                              const Observation& observation);
+
 [[nodiscard]] Result<RunLessons> read_lessons(const experiment::Experiment& explored,
                                               const WorkloadCells& workload,
                                               const Exploration& exploration, const RunEntry& run,

@@ -67,7 +67,8 @@ Topology topology_of(const experiment::Experiment& explored, const experiment::E
   }
   for (const experiment::TapPlan& tap : system.taps)
     out.taps.push_back({tap.name, tap.listen.empty() ? tap.to : tap.listen,
-                        lists(scope.procedure_taps, tap.name), lists(scope.standby_taps, tap.name)});
+                        lists(scope.procedure_taps, tap.name),
+                        lists(scope.standby_taps, tap.name)});
   for (const auto& place : system.places) {
     for (const std::string& host : place->host_names()) out.hosts.push_back(host);
   }

@@ -58,7 +58,8 @@ std::vector<std::string> unwatched_servers(const experiment::Experiment& explore
 
 void waive_untapped(const experiment::Experiment& explored, const experiment::ExploreScope& scope,
                     std::vector<std::string>& waivers) {
-  if (scope.untapped.empty() && scope.procedure_taps.empty() && unwatched_servers(explored).empty())
+  if (scope.untapped.empty() && scope.procedure_taps.empty() && scope.standby_taps.empty() &&
+      unwatched_servers(explored).empty())
     return;
   record::note_once(waivers, kAllTappedWaiver);
   std::ranges::sort(waivers);

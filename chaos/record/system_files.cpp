@@ -43,6 +43,7 @@ void PartLine::fields(FieldVisitor& field) {
     field("point", &point);
     field("subject", &subject, kUnchecked);
     field("at_us", &at_us);
+    field("from", &from, kIfSet);
     return;
   }
   if (kind != kCopied) field("fault_id", &fault_id);

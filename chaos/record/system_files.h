@@ -78,6 +78,7 @@ struct PartLine {
   std::uint64_t files = 0, bytes = 0;  // not of kCall
   // Of kRestartCall and kRestartLimit, whose other fields are `point` ("fsync") and `subject`.
   std::int64_t at_us = 0;
+  std::string_view from = {};  // the old name in a rename
 
   [[nodiscard]] bool follows_restart() const {
     return kind == kRestartCall || kind == kRestartLimit;

@@ -50,7 +50,7 @@ class Recovery(unittest.TestCase):
     def test_flawed(self):
         finding, = self.explore("flawed", 1)["findings"]
         cell, = finding["cells"]
-        self.assertRegex(cell, r"/signer\.rename\((counter\.old\)\.after|counter\)\.before)$")
+        self.assertRegex(cell, r"/signer\.rename\((counter\.old\)\.after|counter\)\.before #2)$")
 
     def test_sound(self):
         cells = self.explore("sound", 0)["cells"]

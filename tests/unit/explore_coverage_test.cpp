@@ -318,23 +318,26 @@ struct FollowedRun {
                                   {"access", access}});
   }
   // The fault of this rule had the part down for a second, and an operation passed two later.
-  void restart(std::int64_t rule, const char* part, std::int64_t at_s) const {
+  void restart(std::int64_t rule, const char* part, std::int64_t at_s,
+               const char* signal = "SIGKILL") const {
     write("faults.ndjson", {{"rule", rule},
                             {"fired", true},
                             {"victim", part},
+                            {"signal", signal},
                             {"proof", {{"sent_us", seconds(at_s - 1).us}}},
                             {"restarted_us", seconds(at_s).us},
                             {"ready_us", seconds(at_s + 1).us},
                             {"passed_us", seconds(at_s + 2).us}});
   }
   void file_call(std::int64_t at_s, const char* part, const char* call, const char* path,
-                 const char* kind = "restart-call") const {
+                 const char* from = "", const char* kind = "restart-call") const {
     write("state/parts.ndjson", {{"record", kind},
                                  {"t_us", seconds(999).us},
                                  {"at_us", seconds(at_s).us},
                                  {"part", part},
                                  {"point", call},
-                                 {"subject", path}});
+                                 {"subject", path},
+                                 {"from", from}});
   }
   [[nodiscard]] CellPlan follow_ups() const {
     return plan_after_run(planned.service.file, planned.scope, planned.service.workload,
@@ -675,16 +678,59 @@ TEST_CASE("a recovery's usual system calls, and those of a database, get no seco
   run.restart(1, "store", 201);
   run.file_call(101, "api", "rename", "/data/state.json");
   run.file_call(201, "store", "rename", "/data/control");
-  run.file_call(201, "store", "fsync", "/data/table", "restart-limit");
+  run.file_call(201, "store", "fsync", "/data/table", "", "restart-limit");
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
   CHECK(run.false_claims() == kNoSentences);
+}
+
+TEST_CASE("a database whose recovery gets no kills is named, but no member of a quorum") {
+  const bool signs = GENERATE(false, true);
+  const Planned planned{Service(signs ? kSigners : kPayouts)};
+  const std::string caveat =
+      "kills at the system calls of the recovery of store: no work of their own was observed";
+  CHECK(lists(planned.state.not_planned, caveat) == !signs);
+  CHECK(lists(planned.claims(planned.state).caveats().not_covered, caveat) == !signs);
+}
+
+TEST_CASE("a rename to a name that a recovery has just moved away is the second pass") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  run.file_call(101, "api", "rename", "/data/old", "/data/state");
+  run.file_call(101, "api", "rename", "/data/state", "/data/new");
+  const json rules = rules_of(
+      run.follow_ups(), "node.pay.answer.before/SIGKILL twice/api/api.rename(state).after #2");
+  CHECK(rules.at(1).at("trigger").at("occurrence") == 2);
+}
+
+TEST_CASE("a rename after the part is ready needs two recoveries, and none outside one") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender",
+                                  "db.insert.answer.before/SIGKILL/sender"});
+  for (std::int64_t rule = 0; rule < 3; ++rule) run.restart(rule, "api", 101 + 100 * rule);
+  run.file_call(103, "api", "rename", "/data/log");
+  CHECK(run.follow_ups().cells.empty());
+  run.file_call(203, "api", "rename", "/data/log");
+  CHECK(run.follow_ups().cells.size() == 2);
+  run.file_call(310, "api", "rename", "/data/log");
+  CHECK(run.follow_ups().cells.empty());
+}
+
+TEST_CASE("the end of a pause is not a restart, and a new build has cells of its own") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const bool is_upgraded = GENERATE(false, true);
+  if (is_upgraded) run.restart(0, "api", 51, "upgrade");
+  run.restart(0, "api", 101, is_upgraded ? "SIGKILL" : "SIGSTOP");
+  run.file_call(101, "api", "rename", "/data/state");
+  CHECK(run.follow_ups().cells.empty());
 }
 
 TEST_CASE("a recovery with more system calls than are recorded prevents a pass") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment});
   run.restart(0, "api", 101);
-  run.file_call(101, "api", "fsync", "/data/last", "restart-limit");
+  run.file_call(101, "api", "fsync", "/data/last", "", "restart-limit");
   CHECK(std::ranges::any_of(run.follow_ups().cells, prevents_a_pass));
   CHECK(run.false_claims().size() == 1);
 }
@@ -699,6 +745,9 @@ TEST_CASE("a standby's tap gets cells after a failover, and prevents a pass with
         Sentences{"something that a pass needs is left out: no message passed the tap spare"});
   const FollowedRun run(planned, {kKillAtPayment});
   CHECK(ids_in(run.follow_ups()) == Sentences{"(missing)/tap spare"});
+  Sentences waivers;
+  waive_untapped(planned.service.file, planned.scope, waivers);
+  CHECK(waivers == Sentences{"all-connections-tapped"});
   run.call(101, "spare", "update", "writes");
   const CellPlan plan = run.follow_ups();
   CHECK(ids_in(plan) ==
@@ -716,9 +765,12 @@ TEST_CASE("a kill that stops all signing for longer than the pauses makes them l
   const std::int64_t signed_s = GENERATE(103, 115);
   for (const auto& [op, asked_s, at_s, outcome] :
        {std::tuple<int, int, std::int64_t, const char*>{1, 99, 101, "accepted"},
-        {2, 101, 102, "unknown"},
+        {2, 101, 102, "accepted"},
         {3, 102, signed_s, "accepted"}}) {
-    run.write("history.ndjson", {{"type", "invoke"}, {"op", op}, {"t_us", seconds(asked_s).us}});
+    run.write("history.ndjson", {{"type", "invoke"},
+                                 {"op", op},
+                                 {"key", op < 3 ? "old" : "new"},
+                                 {"t_us", seconds(asked_s).us}});
     run.write("history.ndjson",
               {{"type", "answer"}, {"op", op}, {"t_us", seconds(at_s).us}, {"told", outcome}});
   }

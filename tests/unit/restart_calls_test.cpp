@@ -13,7 +13,8 @@ TEST_CASE("each restarted process has its first call on each kind of file kept")
   for (int start = 0; start < 3; ++start) {
     calls.note_start();
     for (const char* path : {"/d/order-17", "/d/order-18"}) calls.note({"fsync", {path}}, ++now_us);
-    calls.note({"rename", {"/d/new", "/d/order-17"}}, ++now_us);
+    calls.note({"rename", {"/dev/null", "/d/order-17"}}, ++now_us);
+    calls.note({"rename", {"/dev/missing", "/d/other"}}, now_us);
   }
   std::string kept;
   for (const RestartCall& one : calls.take())

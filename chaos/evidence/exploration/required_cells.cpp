@@ -170,6 +170,7 @@ RequiredCells::RequiredCells(const explore::Exploration& exploration,
                              const experiment::ExploreScope& scope,
                              const explore::WorkloadCells& workload)
     : version_(exploration.version),
+      passes_(explore::verdict_of(exploration) == judge::VerdictKind::Pass),
       cells_(exploration.cells),
       observation_(exploration.observation),
       scope_(scope),
@@ -332,7 +333,7 @@ std::size_t RequiredCells::cells_needed(const Required& required, const List& al
 
 Sentences RequiredCells::lacking() const {
   Sentences out = sites_.not_observed();
-  for (const explore::ExploredTap& tap : explore::idle_taps(topology_, observation_, cells_))
+  for (const auto& tap : explore::idle_taps(topology_, observation_, cells_, !passes_))
     out.push_back("no message passed the tap " + tap.name);
   for (std::string& what : lacking_of(at_sites(sites_.all()))) out.push_back(std::move(what));
   return out;
@@ -477,6 +478,9 @@ Sentences RequiredCells::not_covered() const {
        "listed under `explore.procedure_taps`");
   note("pauses, delays and outages at the taps ", scope_.standby_taps,
        "listed under `explore.standby_taps`");
+  note("kills at the system calls of the recovery of ",
+       explore::parts_without_own_work(topology_, workload_, observation_),
+       "no work of their own was observed");
   note("faults of the kinds ", scope_.skipped, "listed under `explore.skip`");
   note("faults of the kinds ", scope_.unrequested, "not listed under `explore.also`");
   note("faults of the kinds ", scope_.unapproved, "the approval does not name them");

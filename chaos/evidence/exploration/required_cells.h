@@ -69,6 +69,7 @@ class RequiredCells {
   [[nodiscard]] static std::size_t cells_needed(const Required& required, const List& all);
 
   const std::uint64_t version_;
+  const bool passes_;
   const std::vector<explore::Cell>& cells_;
   const explore::Observation& observation_;
   const experiment::ExploreScope& scope_;

@@ -294,7 +294,7 @@ void fold_steps(Observation& observation, const experiment::SystemPlan& system,
   fold_operation(std::move(of_operations), observation, system, version);
 }
 
-// A run records no system calls, so where a sender keeps files of its own, a write may lie between
+// A run records no writes to files, so where a sender keeps files of its own, one may lie between
 // any two messages of its recovery.
 std::vector<Step> folded_recovery(std::vector<Step> recovery, const Observation& observation,
                                   const experiment::Experiment& explored,

@@ -16,110 +16,167 @@
 namespace roulette::chaos::explore {
 namespace {
 
-// A sync that one recovery made may be a timer's, or of a file with a random name. No cell could
-// reach it again.
-constexpr std::size_t kLeastRecoveriesOfSync = 2;
+using RunFaults = std::vector<record::FaultLine>;
 
-// The fault after whose restart the part was recovering then; null if it was not. The start of a
-// new build has cells of its own (cell_source.h).
-const record::FaultLine* recovered_fault(const std::vector<record::FaultLine>& faults,
-                                         std::string_view part, std::int64_t at_us) {
-  const record::FaultLine* last = nullptr;
-  for (const record::FaultLine& fault : faults) {
-    if (fault.victim == part && fault.restarted_us && *fault.restarted_us <= at_us) last = &fault;
-  }
-  if (last == nullptr || at_us > std::max(last->ready_us.value_or(0), last->passed_us.value_or(0)))
-    return nullptr;
-  const fault::FaultKind* kind = fault::find_fault(last->signal);
-  return kind != nullptr && kind->switches_build ? nullptr : last;
-}
+struct RestartedCall {
+  power::NamedCall call;
+  std::int64_t at_us = 0;
+  bool is_beyond_limit = false;
+};
 
-template <class Test>
-bool has_observed_step(const Observation& observation, const Test& test) {
-  return std::ranges::any_of(observation.steps, test) ||
-         std::ranges::any_of(observation.background, test);
-}
+// Of one point and occurrence, in one run.
+struct Sightings {
+  ProvokedStep provoked;
+  std::size_t before_ready = 0;
+  bool after_recovery = false;
+};
 
-// The system calls of a database or another server are incidental (folding.h).
-bool only_answers(const Observation& observation, const std::string& part) {
-  const auto is_its_server = [&part](const Step& step) {
-    return is_message(step) && !step.client && std::ranges::count(step.receivers, part) > 0;
-  };
-  const auto is_its_work = [&part](const Step& step) {
-    return (is_message(step) || !step.incidental) && std::ranges::count(step.senders, part) > 0;
-  };
-  return has_observed_step(observation, is_its_server) &&
-         std::ranges::none_of(observation.steps, is_its_work);
-}
-
-bool is_usual_call(const Observation& observation, const Pass& pass) {
-  return has_observed_step(observation, [&pass](const Step& step) {
-    const auto point = experiment::parse_call_point(step.point);
-    return point && point->part == pass.via && point->call == pass.call &&
-           point->filter.empty() == pass.paths.empty() &&
-           power::NamedCall{pass.call, pass.paths}.matches(point->filter);
-  });
-}
-
-// The `period` of each is the index of its fault.
-Result<std::vector<Pass>> read_new_calls(const std::string& path,
-                                         const std::vector<record::FaultLine>& faults,
-                                         const Observation& observation) {
-  using record::PartLine;
-  std::vector<Pass> out;
-  std::string beyond_limit;
+Result<std::vector<RestartedCall>> read_restarted_calls(const std::string& path,
+                                                        const std::string& part) {
+  std::vector<RestartedCall> out;
   const Status read = for_each_line(path, [&](record::FieldReader& line) {
-    PartLine call{.kind = line.read<record::StateLineHead>().kind};
-    if (!call.follows_restart()) return;
-    call.fields(line);
-    const std::string part(call.part);
-    const record::FaultLine* fault = recovered_fault(faults, part, call.at_us);
-    if (fault == nullptr || only_answers(observation, part)) return;
-    if (call.kind == PartLine::kRestartLimit) beyond_limit = part;
-    Pass pass{.at_us = call.at_us,
-              .kind = StepKind::BeforeCall,
-              .via = part,
-              .period = static_cast<std::size_t>(fault - faults.data()),
-              .call = std::string(call.point)};
-    if (!call.subject.empty()) pass.paths.emplace_back(call.subject);
-    if (!is_usual_call(observation, pass)) out.push_back(std::move(pass));
+    record::PartLine seen{.kind = line.read<record::StateLineHead>().kind};
+    if (!seen.follows_restart()) return;
+    seen.fields(line);
+    if (seen.part != part) return;
+    power::NamedCall call{std::string(seen.point), {}};
+    for (const std::string_view name : {seen.from, seen.subject}) {
+      if (!name.empty()) call.paths.emplace_back(name);
+    }
+    out.push_back({std::move(call), seen.at_us, seen.kind == record::PartLine::kRestartLimit});
   });
   if (!read) return read.error();
-  if (beyond_limit.empty()) return out;
-  return Error{ErrorKind::Preflight, "a recovery of " + beyond_limit +
-                                         " synced or renamed more files than a run records "
-                                         "(docs/reference/limits.md), so later ones are untested"};
+  return out;
+}
+
+// The faults after which the part was started again. Those of a probe do not count, since each
+// member has kills of its own. Nor do those of a new build, which has its own cells too.
+RunFaults restarts_of(const RunFaults& faults, const std::string& part) {
+  RunFaults out;
+  bool is_upgraded = false;
+  for (const record::FaultLine& fault : faults) {
+    const fault::FaultKind* kind = fault::find_fault(fault.signal);
+    if (fault.victim != part || kind == nullptr || !fault.restarted_us) continue;
+    if (kind->switches_build)
+      is_upgraded = !is_upgraded;
+    else if (kind->ends_victim() && fault.probe.empty() && !is_upgraded)
+      out.push_back(fault);
+  }
+  return out;
+}
+
+// Those of the process that followed the fault. It can make one before `restarted_us` is taken.
+std::vector<RestartedCall> calls_after(const record::FaultLine& restart, const RunFaults& faults,
+                                       std::vector<RestartedCall> calls) {
+  const std::int64_t from_us = restart.reaped_us.value_or(*restart.restarted_us);
+  const auto next = std::ranges::find_if(faults, [&](const record::FaultLine& fault) {
+    return fault.victim == restart.victim && fault.sent_us > from_us;
+  });
+  std::erase_if(calls, [&](const RestartedCall& one) {
+    return one.at_us < from_us || (next != faults.end() && one.at_us >= next->sent_us);
+  });
+  return calls;
+}
+
+bool is_usual_call(const Observation& observation, const std::string& part,
+                   power::NamedCall call) {
+  if (call.paths.size() > 1) call.paths.erase(call.paths.begin());
+  const auto is_it = [&](const Step& step) {
+    const auto point = experiment::parse_call_point(step.point);
+    return point && point->part == part && point->call == call.name &&
+           point->filter.empty() == call.paths.empty() && call.matches(point->filter);
+  };
+  return std::ranges::any_of(observation.steps, is_it) ||
+         std::ranges::any_of(observation.background, is_it);
+}
+
+// Of the last of these calls. A trigger also counts a rename whose old name matches.
+Step step_of_last(const std::string& part, std::span<const RestartedCall> calls) {
+  const power::NamedCall& call = calls.back().call;
+  const std::string filter = call.paths.empty() ? "" : file_pattern(call.paths.back());
+  Step step;
+  step.point = part + "." + call.name + (filter.empty() ? "" : "(" + filter + ")") + ".before";
+  step.kind = StepKind::BeforeCall;
+  step.via = part;
+  step.senders = {part};
+  step.occurrence = static_cast<std::uint32_t>(std::ranges::count_if(
+      calls, [&](auto& one) { return one.call.name == call.name && one.call.matches(filter); }));
+  return step;
+}
+
+// No cell could reach the call of a timer, or one on a file with a random name, and that would
+// prevent every pass. Timers are rare before a part is ready, and they sync more than they rename.
+bool belongs_to_recovery(const Sightings& seen, std::size_t restarts) {
+  const std::size_t recoveries = seen.provoked.rules.size();
+  const bool syncs = is_sync(seen.provoked.step);
+  if (seen.before_ready >= (syncs ? 2U : 1U)) return true;
+  return !seen.after_recovery && recoveries >= 2 && (!syncs || 2 * recoveries > restarts);
+}
+
+// A kill before a sync leaves the same files as one after it.
+void add_sides(ProvokedStep one, std::vector<ProvokedStep>& out) {
+  out.push_back(one);
+  if (is_sync(one.step)) return;
+  one.step.kind = StepKind::AfterCall;
+  one.step.point = one.step.point.substr(0, one.step.point.rfind('.')) + ".after";
+  out.push_back(std::move(one));
+}
+
+Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& recorded,
+                    const RunFaults& faults, const Observation& observation,
+                    std::vector<ProvokedStep>& out) {
+  const RunFaults restarts = restarts_of(faults, part);
+  std::map<std::pair<std::string, std::uint32_t>, Sightings> all;
+  for (const record::FaultLine& restart : restarts) {
+    const std::vector<RestartedCall> calls = calls_after(restart, faults, recorded);
+    const std::int64_t ready_us = restart.ready_us.value_or(0);
+    for (std::size_t i = 0; i < calls.size(); ++i) {
+      const bool recovers = calls[i].at_us <= std::max(ready_us, restart.passed_us.value_or(0));
+      if (recovers && calls[i].is_beyond_limit)
+        return Error{ErrorKind::Preflight,
+                     "a recovery of " + part + " synced or renamed more files than a run records " +
+                         "(docs/reference/limits.md), so later ones are untested"};
+      if (is_usual_call(observation, part, calls[i].call)) continue;
+      const Step step = step_of_last(part, std::span(calls).first(i + 1));
+      Sightings& seen = all[{step.point, step.occurrence}];
+      seen.provoked.step = step;
+      if (recovers) seen.provoked.rules.insert(restart.rule);
+      seen.before_ready += calls[i].at_us <= ready_us ? 1U : 0U;
+      seen.after_recovery = seen.after_recovery || !recovers;
+    }
+  }
+  for (const auto& [trigger, seen] : all) {
+    if (belongs_to_recovery(seen, restarts.size())) add_sides(seen.provoked, out);
+  }
+  return {};
 }
 
 }  // namespace
 
-// A kill before a sync leaves the same files as one after it.
+// The system calls of a part that only answers are incidental (folding.h).
+bool has_own_work(const Observation& observation, const std::string& part) {
+  const auto is_its = [&part](const Step& step) {
+    return std::ranges::count(step.senders, part) > 0 && (is_message(step) || !step.incidental);
+  };
+  return std::ranges::any_of(observation.steps, is_its) ||
+         std::ranges::any_of(observation.background, [&](const Step& step) {
+           return is_its(step) && (is_message(step) || step.some_operations);
+         });
+}
+
 Result<std::vector<ProvokedStep>> read_recovery_calls(const std::string& run_dir,
-                                                      const Observation& observation) {
-  const std::string path = run_dir + "/" + record::kPartsRecord.path;
-  if (!files::record_exists(path)) return std::vector<ProvokedStep>{};
-  const Result<std::vector<record::FaultLine>> faults = read_injected_faults(run_dir);
-  if (!faults) return faults.error();
-  Result<std::vector<Pass>> passes = read_new_calls(path, *faults, observation);
-  if (!passes) return passes.error();
-  name_passes(*passes, {});
-  std::map<std::string, ProvokedStep> by_point;
-  for (const Pass& pass : *passes) {
-    ProvokedStep& one = by_point[pass.point];
-    one.step.point = pass.point;
-    one.step.kind = StepKind::BeforeCall;
-    one.step.via = pass.via;
-    one.step.senders = {pass.via};
-    one.rules.insert(faults->at(pass.period).rule);
-  }
+                                                      const Observation& observation,
+                                                      const std::vector<std::string>& parts) {
   std::vector<ProvokedStep> out;
-  for (auto& [point, one] : by_point) {
-    const bool syncs = is_sync(one.step);
-    if (!syncs || one.rules.size() >= kLeastRecoveriesOfSync) out.push_back(one);
-    if (syncs) continue;
-    one.step.kind = StepKind::AfterCall;
-    one.step.point = point.substr(0, point.rfind('.')) + ".after";
-    out.push_back(std::move(one));
+  const std::string path = run_dir + "/" + record::kPartsRecord.path;
+  if (!files::record_exists(path)) return out;
+  const Result<RunFaults> faults = read_injected_faults(run_dir);
+  if (!faults) return faults.error();
+  for (const std::string& part : parts) {
+    const Result<std::vector<RestartedCall>> calls = read_restarted_calls(path, part);
+    if (!calls) return calls.error();
+    if (const Status added = add_calls_of(part, *calls, *faults, observation, out); !added)
+      return added.error();
   }
   return out;
 }

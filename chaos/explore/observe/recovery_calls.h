@@ -1,8 +1,8 @@
 // The syncs and renames that a part made only while it recovered: from its restart until an
 // operation had succeeded again. A crash there can damage what the first crash left intact.
 //
-// Invariant: such a call is left out only if its part only answers, or if it is a sync that fewer
-// than two recoveries of the run made. `verify` reads them again, so this is part of the format.
+// Invariant: such a call is left out only if its part only answers, or if too few recoveries of the
+// run made it to tell it from a timer's. `verify` reads them again, so this is part of the format.
 #pragma once
 
 #include <string>
@@ -12,8 +12,12 @@
 
 namespace roulette::chaos::explore {
 
-// An error if a recovery made more calls than the run has recorded.
-[[nodiscard]] Result<std::vector<ProvokedStep>> read_recovery_calls(const std::string& run_dir,
-                                                                    const Observation& observation);
+// Whether the part has work of its own, unlike a database, a broker or an idle standby.
+[[nodiscard]] bool has_own_work(const Observation& observation, const std::string& part);
+
+// Of these parts. An error if a recovery made more calls than the run has recorded.
+[[nodiscard]] Result<std::vector<ProvokedStep>> read_recovery_calls(
+    const std::string& run_dir, const Observation& observation,
+    const std::vector<std::string>& parts);
 
 }  // namespace roulette::chaos::explore

@@ -43,18 +43,23 @@ std::int64_t stalled_until_us(const TimedOperation& stalled, const record::Fault
   return until_us;
 }
 
-// In the order of their responses.
+// The first for each operation, since a repeat may be answered from a cache. In the order of their
+// responses.
 Result<std::vector<TimedOperation>> accepted_requests(const std::string& run_dir) {
-  std::map<std::uint64_t, std::int64_t> requested_us;  // by op
+  std::map<std::uint64_t, std::pair<std::string, std::int64_t>> requests;  // by op: key and time
+  std::set<std::string> accepted;
   std::vector<TimedOperation> out;
   const Status read = for_each_line(run_dir + "/history.ndjson", [&](record::FieldReader& line) {
     const std::string_view type = record::history_type(line);
     if (type != record::InvokeLine::kType && type != record::AnswerLine::kType) return;
     const auto end = line.read<record::RequestEnd>();
-    if (type == record::InvokeLine::kType)
-      requested_us[end.op] = end.t_us;
-    else if (line.read<record::AnswerLine>().outcome == "accepted")
-      out.push_back({requested_us[end.op], end.t_us});
+    auto& [key, requested_us] = requests[end.op];
+    if (type == record::InvokeLine::kType) {
+      key = line.read<record::InvokeLine>().key;
+      requested_us = end.t_us;
+    } else if (line.read<record::AnswerLine>().outcome == "accepted") {
+      if (accepted.insert(key).second) out.push_back({requested_us, end.t_us});
+    }
   });
   if (!read) return read.error();
   return out;
@@ -93,7 +98,8 @@ Result<std::uint32_t> read_lease_ms(const std::string& run_dir, const std::set<s
 }
 
 Result<std::uint32_t> read_outage_ms(const std::string& run_dir, const std::set<std::size_t>& kills,
-                                     bool has_spare, const Observation& observation) {
+                                     const std::vector<std::string>& spare,
+                                     const Observation& observation) {
   const Result<std::vector<record::FaultLine>> faults = read_injected_faults(run_dir);
   if (!faults) return faults.error();
   const Result<std::vector<TimedOperation>> accepted = accepted_requests(run_dir);
@@ -108,7 +114,8 @@ Result<std::uint32_t> read_outage_ms(const std::string& run_dir, const std::set<
     if (next == accepted->end()) continue;
     std::int64_t until_us = next->effect_us;
     if (kill + 1 != faults->end()) until_us = std::min(until_us, (kill + 1)->sent_us);
-    if (until_us > (has_spare ? kill->sent_us : *kill->ready_us) + usual_us)
+    const bool is_spare = std::ranges::count(spare, kill->victim) > 0;
+    if (until_us > (is_spare ? kill->sent_us : *kill->ready_us) + usual_us)
       lease_us = std::max(lease_us, until_us - kill->sent_us);
   }
   return whole_ms(lease_us);

@@ -10,6 +10,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "chaos/explore/observe/observation.h"
 
@@ -29,9 +30,10 @@ using EffectTimes = std::map<std::string, std::int64_t>;
 inline constexpr std::uint64_t kOutageLeaseVersion = 5;
 
 // For operations that take effect with their response: the longest time from one of these kills
-// until a later request was accepted. Without a spare member, only beyond the victim's return.
+// until a new operation was accepted. Unless the victim is `spare`, only beyond its return.
 [[nodiscard]] Result<std::uint32_t> read_outage_ms(const std::string& run_dir,
                                                    const std::set<std::size_t>& kills,
-                                                   bool has_spare, const Observation& observation);
+                                                   const std::vector<std::string>& spare,
+                                                   const Observation& observation);
 
 }  // namespace roulette::chaos::explore

@@ -111,6 +111,8 @@ Cell labelled_cell(const std::string& row, const CellTarget& victim, CellRules r
   if (!labels.victims.empty()) labels.id += "/" + labels.victims;
   if (const CellRule& last = rules.back(); last.during_recovery && last.trigger) {
     labels.id += "/" + last.trigger->point;
+    if (last.trigger->occurrence > 1)
+      labels.id += kRowNumber + std::to_string(last.trigger->occurrence);
     if (!last.trigger->after.empty()) labels.id += " after " + last.trigger->after;
   }
   cell.victim = victim;

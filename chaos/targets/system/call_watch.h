@@ -1,6 +1,6 @@
 // The intercepted system calls of one part that the run starts, over all its restarts: for power
-// loss (chaos/base/power/power_watch.h), for kill points (chaos/base/power/call_traps.h) and for
-// taps without an address (connect_redirect.h).
+// loss (chaos/base/power/power_watch.h), for kill points (chaos/base/power/call_traps.h), for
+// explorations (restart_calls.h) and for taps without an address (connect_redirect.h).
 //
 // Invariant: no call of the part waits for us once this object is gone or the tool has died. A
 // standby process then lets the calls through for as long as the part runs.
@@ -36,7 +36,7 @@ class CallWatch {
   // Of a part that is explored.
   [[nodiscard]] std::vector<RestartCall> take_restart_calls() { return restart_calls_.take(); }
 
-  // A part that is only observed runs without interception where that is not possible.
+  // A part that is only observed or explored runs without interception where that is not possible.
   // Empty: its calls are intercepted.
   [[nodiscard]] const std::string& why_unwatched() const { return why_unwatched_; }
   // From the next start on. False: a fault needs the interception, or it has ended already.

@@ -30,7 +30,8 @@ void record_restart_calls(SystemState& system, const std::string& part, CallWatc
                    .part = part,
                    .point = one.call,
                    .subject = one.path,
-                   .at_us = one.at_us});
+                   .at_us = one.at_us,
+                   .from = one.from});
 }
 
 // A restart breaks the connections of a part's clients, so they come after it.
@@ -454,6 +455,8 @@ Status PartVictims::wait_for(const std::string& name, bool start) {
     if (now) expect(members_.at(name), *now);
     on_back(name, now ? Status{} : now.error());
   };
+  member.awaited = true;  // so that the first system calls of a quick program are counted
+  changed_();
   Status waits = member.part.bring_back(return_limit_of(member.part), back, start);
   member.awaited = waits.ok();
   if (start && waits) member.started = true;

@@ -2,7 +2,10 @@
 #include "chaos/targets/system/restart_calls.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
+
+#include <sys/stat.h>
 
 #include "chaos/base/text/words.h"
 
@@ -36,10 +39,13 @@ void RestartCalls::note_start() {
 
 void RestartCalls::note(const power::NamedCall& call, std::int64_t at_us) {
   const std::string path = call.paths.empty() ? "" : call.paths.back();
+  const std::string from = call.paths.size() > 1 ? call.paths.front() : "";
+  struct stat ignored {};
+  if (!from.empty() && ::lstat(from.c_str(), &ignored) != 0 && errno == ENOENT) return;
   const std::lock_guard lock(mutex_);
   if (starts_ < 2 || seen_.size() > kMostRestartCalls) return;
   if (seen_.insert(call.name + " " + without_ids(path)).second)
-    calls_.push_back({call.name, path, at_us, seen_.size() > kMostRestartCalls});
+    calls_.push_back({call.name, from, path, at_us, seen_.size() > kMostRestartCalls});
 }
 
 std::vector<RestartCall> RestartCalls::take() {

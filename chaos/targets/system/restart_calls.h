@@ -19,7 +19,7 @@ namespace roulette::chaos::targets {
 inline constexpr std::size_t kMostRestartCalls = 1000;  // of one process
 
 struct RestartCall {
-  std::string call, path;  // of a rename, the new name
+  std::string call, from, path;  // a rename has its old name in `from`
   std::int64_t at_us = 0;
   bool is_beyond_limit = false;  // the later calls of its process are left out
 };
@@ -28,7 +28,7 @@ class RestartCalls {
  public:
   // Before each start of the part. The calls of its first process are not kept.
   void note_start();
-  // A sync or a rename, before it is made.
+  // A sync or a rename, before it is made. A rename of a missing file is left out.
   void note(const power::NamedCall& call, std::int64_t at_us);
   [[nodiscard]] std::vector<RestartCall> take();
 
