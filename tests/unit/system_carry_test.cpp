@@ -15,6 +15,7 @@
 #include "chaos/targets/system/carry/name_book.h"
 #include "chaos/targets/system/carry/name_rules.h"
 #include "chaos/targets/system/carry/relay.h"
+#include "chaos/targets/system/network/network_side.h"
 #include "chaos/targets/system/readiness.h"
 #include "common/runtime/clock.h"
 #include "tests/unit/scripted_server.h"
@@ -144,6 +145,22 @@ TEST_CASE("only a complete DNS response to the query gives addresses") {
   response[3] = 2;  // the server has failed
   CHECK_FALSE(dns_answer(query, response).value().is_definite);
   CHECK_FALSE(dns_query(7, "a..b", DnsType::A));
+}
+
+TEST_CASE("every spelling of an IPv4-mapped address is its IPv4 address") {
+  for (const char* address : {"1.2.3.4", "::ffff:1.2.3.4", "::ffff:102:304", "::FFFF:1.2.3.4",
+                              "0:0:0:0:0:ffff:102:304", "::ffff:102:304/128"})
+    CHECK(canonical_ip(address) == "1.2.3.4");
+  CHECK(canonical_ip("::ffff:0:1.2.3.4") == "::ffff:0:102:304");
+  CHECK(canonical_ip("::ffff:db:x:1.2.3.4").empty());
+}
+
+TEST_CASE("a canonical IP address is its own canonical form") {
+  for (const char* address : {"::ffff:102:304", "::102:304", "FD00:0::7", "fe80::1%eth0", "::"}) {
+    const std::string once = canonical_ip(address);
+    CHECK_FALSE(once.empty());
+    CHECK(canonical_ip(once) == once);
+  }
 }
 
 TEST_CASE("an agent connects only to addresses that mean the same outside the container") {

@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include <arpa/inet.h>
+#include <netinet/in.h>
 
 #include "common/base/strings.h"
 
@@ -186,13 +187,14 @@ void cut_uplinks(const NetworkSide& side, const std::set<std::string>& uplinks, 
 }  // namespace
 
 std::string canonical_ip(const std::string& text) {
-  std::string bare = text.substr(0, text.find_first_of("%/"));
-  if (bare.starts_with("::ffff:") && bare.find('.') != std::string::npos)
-    bare.erase(0, bare.rfind(':') + 1);
+  const std::string bare = text.substr(0, text.find_first_of("%/"));
   const int family = is_ipv6(bare) ? AF_INET6 : AF_INET;
   in6_addr bytes{};
   std::array<char, INET6_ADDRSTRLEN> out{};
   if (::inet_pton(family, bare.c_str(), &bytes) != 1) return "";
+  // The last four bytes are the IPv4 address (RFC 4291, 2.5.5.2).
+  if (family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&bytes))
+    return ::inet_ntop(AF_INET, &bytes.s6_addr[12], out.data(), INET6_ADDRSTRLEN);
   return ::inet_ntop(family, &bytes, out.data(), INET6_ADDRSTRLEN);
 }
 
