@@ -2,12 +2,14 @@
 #include "chaos/workload/signing/judge/signing_cause.h"
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
 #include <catch2/catch.hpp>
 
 #include "chaos/experiment/experiment.h"
+#include "chaos/fault/fault_kind.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
@@ -70,6 +72,23 @@ TEST_CASE("outages of a signer share a mechanism only if their last faults do th
   CHECK(mechanism("SIGKILL", "a", 20) == "member-dead");
   CHECK(mechanism("SIGSTOP", "a", 20) == "member-silent");
   CHECK(mechanism("power-loss", "a", 9).empty());
+}
+
+TEST_CASE("only signals, lost messages and resets give an outage a mechanism") {
+  using KindNames = std::set<std::string>;
+  const auto kinds_with_mechanism = [](const char* victim) {
+    KindNames out;
+    for (const fault::FaultKind* kind : fault::fault_table()) {
+      if (!cause_after_faults({fault_between(kind->name, victim, 8, 9)}).mechanism.empty())
+        out.insert(kind->name);
+    }
+    return out;
+  };
+  const KindNames at_member{"SIGKILL", "SIGTERM", "SIGSTOP", "lose-request", "lose-answer"};
+  const KindNames at_relay{"SIGKILL", "SIGTERM", "connection-reset", "lose-request", "lose-answer"};
+  CHECK(kinds_with_mechanism("a") == at_member);
+  CHECK(kinds_with_mechanism("relay") == at_relay);
+  CHECK(cause_after_faults({fault_between("unknown-kind", "a", 8, 9)}).mechanism.empty());
 }
 
 TEST_CASE("the decisive step of an outage is the last fault before the objective was missed") {

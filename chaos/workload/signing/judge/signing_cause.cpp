@@ -4,16 +4,28 @@
 #include <algorithm>
 #include <utility>
 
+#include "chaos/fault/fault_kind.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/workload/signing/judge/quorum_timeline.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
 
-// It ends a process, and leaves its data and its network alone.
-bool only_ends_process(const judge::FaultRecord& fault) {
-  return (fault.signal == "SIGKILL" || fault.signal == "SIGTERM") &&
-         (fault.recover == "restart" || fault.recover == "none");
+// A plain signal ends a process, and leaves its data and its network alone.
+bool only_ends_process(const judge::FaultRecord& hit) {
+  const fault::FaultKind* kind = fault::find_fault(hit.signal);
+  return kind != nullptr && kind->rule_key == fault::RuleKey::Signal && kind->ends_victim() &&
+         !kind->watches_writes && (hit.recover == "restart" || hit.recover == "none");
+}
+
+bool drops_held_message(const judge::FaultRecord& hit) {
+  const fault::FaultKind* kind = fault::find_fault(hit.signal);
+  return kind != nullptr && kind->tap_fate == "lost";
+}
+
+bool resets_connections(const judge::FaultRecord& hit) {
+  const fault::FaultKind* kind = fault::find_fault(hit.signal);
+  return kind != nullptr && kind->network == fault::NetworkAction::Reset;
 }
 
 std::string mechanism_after_return(const judge::FaultRecord& fault) {
@@ -42,14 +54,14 @@ std::string shared_part_of(const SigningHistory& history, const std::string& vic
 std::string outage_mechanism(const SigningHistory& history, const judge::FaultRecord& fault,
                              std::int64_t missed_us) {
   const bool hits_member = is_member(history.plan().quorum, history.part_of(fault.victim));
-  if (fault.signal == "lose-request" || fault.signal == "lose-answer")
+  if (drops_held_message(fault))
     return hits_member ? "message-lost" : "message-lost:" + fault.victim;
   if (hits_member) {
     const bool is_back = fault.ready_us.value_or(judge::kForever) <= missed_us;
     return is_back ? mechanism_after_return(fault) : mechanism_during_absence(fault);
   }
   // The members must connect again after either.
-  if (fault.signal == "connection-reset" || (only_ends_process(fault) && fault.ready_us))
+  if (resets_connections(fault) || (only_ends_process(fault) && fault.ready_us))
     return "connections-lost:" + shared_part_of(history, fault.victim);
   return "";
 }
