@@ -66,7 +66,7 @@ void read_own_system(const json& extension, Experiment& out) {
   system->workload->set_load_defaults(out.workload);
   const json blast_radius = extension.value("blast_radius", json::object());
   read_key(blast_radius, "signers", system->most_members_down);
-  read_key(blast_radius, "pods", system->most_pods_down);
+  read_key(extension, "blast_radius", system->stated_blast_radius);
   set_released_defaults(blast_radius, out);
   read_key(extension, "observe", system->observed);
   if (extension.value("clean_up", false)) make_temporary(*system);

@@ -55,7 +55,8 @@ struct SystemPlan final : SubjectPlan {
   std::shared_ptr<const SystemWorkload> workload = std::make_shared<SystemWorkload>();
   std::optional<LeaderPlan> leader;
   std::uint32_t most_members_down = 0;  // `blast_radius.signers`; 0: the default
-  std::uint32_t most_pods_down = 1;     // `blast_radius.pods`: of one part, by one fault
+  // `blast_radius` as the file has it. A plug-in that adds a key there reads it here.
+  std::map<std::string, std::uint32_t> stated_blast_radius;
   bool other_instance = false;  // some fault may hit another instance than a message's sender
   bool cuts_taps = false;       // some network fault has a tap as its target
   bool observed = false;        // `observe`: every sender and system call is recorded

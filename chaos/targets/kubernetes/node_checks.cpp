@@ -2,6 +2,7 @@
 #include "chaos/targets/kubernetes/node_checks.h"
 
 #include <algorithm>
+#include <cstdint>
 
 #include "chaos/targets/kubernetes/pod_facts.h"
 #include "common/base/strings.h"
@@ -39,11 +40,12 @@ Status check_node_blast_radius(const experiment::SystemPlan& plan,
                                const std::set<std::string>& nodes,
                                const std::multiset<std::string>& lost, std::set<std::string> down) {
   const std::string names = joined(nodes, ", ");
+  const std::uint32_t most_pods = most_pods_down(plan);
   for (const std::string& part : lost) {
     down.insert(part);
-    if (lost.count(part) > plan.most_pods_down)
-      return node_refusal(names, "and with it more than " + counted(plan.most_pods_down, "pod") +
-                                     " of " + part + ": spread them, or raise `blast_radius.pods`");
+    if (lost.count(part) > most_pods)
+      return node_refusal(names, "and with it more than " + counted(most_pods, "pod") + " of " +
+                                     part + ": spread them, or raise `blast_radius.pods`");
   }
   if (plan.workload->quorum_plan() == nullptr) return {};
   const experiment::QuorumPlan& quorum = *plan.workload->quorum_plan();

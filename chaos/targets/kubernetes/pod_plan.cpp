@@ -72,10 +72,10 @@ std::optional<PlanDefect> pod_part_defect(const experiment::SystemPlan& system,
                                              " is a system namespace, and its pods cannot be "
                                              "targets: name the namespace of your service"};
   if (auto defect = pod_choice_defect(pods, at)) return defect;
-  if (pods.victims > system.most_pods_down)
+  if (pods.victims > most_pods_down(system))
     return PlanDefect{at + "/victims", "one fault would hit " + counted(pods.victims, "pod") +
                                            ", and `blast_radius.pods` allows " +
-                                           std::to_string(system.most_pods_down) +
+                                           std::to_string(most_pods_down(system)) +
                                            ": lower `victims`, or raise that limit"};
   if (pods.victims > 1 && experiment::is_quorum_member(system, part.name))
     return PlanDefect{at + "/victims", "a quorum member is exactly one pod: remove `victims`"};
@@ -187,6 +187,11 @@ const KubernetesPlan& kubernetes_of(const experiment::SystemPlan& system) {
   const auto* plan = experiment::place_plan<KubernetesPlan>(system.places);
   ROULETTE_ASSERT(plan != nullptr);
   return *plan;
+}
+
+std::uint32_t most_pods_down(const experiment::SystemPlan& system) {
+  const auto stated = system.stated_blast_radius.find("pods");
+  return stated == system.stated_blast_radius.end() ? 1U : stated->second;
 }
 
 std::string pods_text(const PodsPlan& pods, const KubernetesPlan& cluster) {

@@ -42,6 +42,8 @@ struct PodsPlan {
 
 // Of a file that has the key.
 [[nodiscard]] const KubernetesPlan& kubernetes_of(const experiment::SystemPlan& system);
+// `blast_radius.pods`: how many pods of one part one fault may take down.
+[[nodiscard]] std::uint32_t most_pods_down(const experiment::SystemPlan& system);
 // Null for a part of another kind.
 [[nodiscard]] inline const PodsPlan* pods_of(const experiment::PartPlan& part) {
   return std::any_cast<PodsPlan>(&part.target.own);
