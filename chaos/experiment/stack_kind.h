@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/experiment/witness_kind.h"
 #include "chaos/experiment/yaml_input.h"
 #include "common/base/result.h"
 #include "common/json/json.h"
@@ -41,9 +42,9 @@ class Stack {
  public:
   virtual ~Stack() = default;
 
-  // Starts the stack or attaches to it, and blocks. Returns keys of `system`: `parts`, and `chain`
-  // if it has a node and `wants_chain`. `written` is the file's own `system`.
-  [[nodiscard]] virtual Result<json> describe(const json& written, bool wants_chain) = 0;
+  // Starts the stack or attaches to it, and blocks. Returns keys of `system`: `parts`, and the key
+  // of `witness`, which is null for a workload without one. `written` is the file's own `system`.
+  [[nodiscard]] virtual Result<json> describe(const json& written, const WitnessKind* witness) = 0;
   // After describe(): `written`, with the stack's own names in place of addresses that lead to it.
   [[nodiscard]] virtual json with_inner_addresses(const json& written) { return written; }
   // After describe(): what a part reaches at this numeric address, "10.89.0.4:5432". Nothing for a

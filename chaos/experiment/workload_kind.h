@@ -56,8 +56,6 @@ struct WorkloadKind {
   bool named_in_terms = true;
 
   ShortFormDefaults short_form = {};
-  // The key of `system` with the `rpc` and `cookie` of its witness, which a stack can supply.
-  std::string witness_key = {};
 };
 
 // Parts that work as long as enough of them are up.

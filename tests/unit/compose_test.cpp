@@ -82,7 +82,10 @@ int refused_line_of(const std::string& keys, const std::string& host = "api") {
 
 class TwoServerStack final : public experiment::Stack {
  public:
-  Result<json> describe(const json& /*written*/, bool /*wants_chain*/) override { return json(); }
+  Result<json> describe(const json& /*written*/,
+                        const experiment::WitnessKind* /*witness*/) override {
+    return json();
+  }
   bool taps_by_port() const override { return true; }
   std::optional<experiment::StackServer> server_at(const std::string& address) override {
     if (address.starts_with("192.")) return std::nullopt;

@@ -3,6 +3,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "chaos/experiment/registry.h"
 #include "chaos/targets/kubernetes/back_off.h"
 #include "chaos/targets/kubernetes/namespace_parts.h"
 #include "chaos/targets/kubernetes/nodes/stop_signal.h"
@@ -18,6 +19,10 @@ ClusterWorkload workload_of(const char* kind, const std::string& name, const cha
   object["spec"]["template"] = {{"metadata", {{"labels", {{"app", name}}}}},
                                 {"spec", json::parse(pod)}};
   return read_cluster_workload(kind, object);
+}
+
+const experiment::WitnessKind* payment_witness() {
+  return &experiment::registry().at<experiment::WitnessKind>("payment");
 }
 
 NamespaceContents shop_namespace() {
@@ -46,7 +51,8 @@ NamespaceContents shop_namespace() {
 }  // namespace
 
 TEST_CASE("a release describes its parts and its node, and keeps pods that have data") {
-  CHECK(shop_namespace().system_keys(json::object(), true).value() == json::parse(R"x({
+  const json found = shop_namespace().system_keys(json::object(), payment_witness()).value();
+  CHECK(found == json::parse(R"x({
     "chain": {"rpc": "http://btc.pay.svc:80", "cookie": "(found)"},
     "via": ["api", "node", "signer"],
     "parts": {
@@ -57,6 +63,16 @@ TEST_CASE("a release describes its parts and its node, and keeps pods that have 
                "ready": {"tcp": "btc.pay.svc:80"}},
       "signer": {"pods": {"namespace": "pay", "workload": "statefulset/shop-signer", "at_most": 4,
                           "replaceable": true, "own_grace_period": true}}}})x"));
+}
+
+TEST_CASE("a Bitcoin node is recognised by its port, its arguments or the name of its image") {
+  const auto port_in = [](const experiment::DeclaredContainer& container) {
+    return payment_witness()->port_in(container);
+  };
+  CHECK(port_in({"app", "", {18443}}) == 18443);
+  CHECK(port_in({"app", R"(["-regtest"])", {}}) == 18443);
+  CHECK(port_in({"docker.io/core/bitcoin:28", R"(["-rpcport=9000"])", {}}) == 9000);
+  CHECK(port_in({"docker.io/bitcoin/api", R"(["-rpcport=9000"])", {80}}) == 0);
 }
 
 TEST_CASE("a pod is replaceable by itself only if its removal loses no more than a kill") {
@@ -88,7 +104,7 @@ TEST_CASE("the file's own keys shape the description of a namespace") {
     "chain": {"rpc": "http://btc:80", "cookie": "own"},
     "parts": {"front": {"pods": {"workload": "deployment/shop-api"}}},
     "quorum": ["signer-0"], "urls": ["http://shop-signer-1.signers:7/sign"]})"),
-                                      true)
+                                      payment_witness())
                          .value()
                          .at("parts");
   CHECK_FALSE(parts.contains("api"));
@@ -98,8 +114,8 @@ TEST_CASE("the file's own keys shape the description of a namespace") {
   CHECK(parts.at("signer-1").at("ready").at("tcp") == "shop-signer-1.signers:7");
   CHECK_FALSE(space.narrow({"deployment/none"}).ok());
   REQUIRE(space.narrow({"deployment/shop-node"}).ok());
-  CHECK_FALSE(space.system_keys(json::object(), true).ok());
-  CHECK(space.system_keys(json::object(), false).ok());
+  CHECK_FALSE(space.system_keys(json::object(), payment_witness()).ok());
+  CHECK(space.system_keys(json::object(), nullptr).ok());
 }
 
 TEST_CASE("an address that a pod calls is named by its Service") {

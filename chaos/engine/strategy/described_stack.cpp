@@ -16,6 +16,7 @@
 #include "chaos/experiment/schema.h"
 #include "chaos/experiment/short_form.h"
 #include "chaos/experiment/system_plan.h"
+#include "chaos/experiment/witness_kind.h"
 
 namespace roulette::chaos::engine {
 namespace {
@@ -75,19 +76,20 @@ bool asks_for_description(const json& system) {
   return parts.is_null() || std::any_of(parts.begin(), parts.end(), lacks_kind);
 }
 
-// The key of `system` that describes the workload's witness, if it has one.
-std::string witness_key_of(const json& system) {
+// Null if the workload has none.
+const experiment::WitnessKind* witness_kind_of(const json& system) {
   for (const auto& [key, kind] : experiment::registry().all<experiment::WorkloadKind>()) {
-    if (system.contains(key)) return kind->witness_key;
+    if (system.contains(key)) return experiment::registry().find<experiment::WitnessKind>(key);
   }
-  return "";
+  return nullptr;
 }
 
 // The schema requires keys that the stack will supply, so they are lent for the check.
 Result<YamlDocument> checked_long_form(YamlDocument document, const std::string& path) {
   json& system = *system_in(document.tree);
   const json written = system;
-  const std::string witness = witness_key_of(system);
+  const experiment::WitnessKind* kind = witness_kind_of(system);
+  const std::string witness = kind == nullptr ? "" : kind->key;
   system.emplace("parts", json{{"lent", json::object()}});
   if (!witness.empty()) system.emplace(witness, json::object());
   for (const char* key : {"rpc", "cookie"}) {
@@ -111,7 +113,7 @@ Result<YamlDocument> checked_long_form(YamlDocument document, const std::string&
 }
 
 Result<json> described_system(experiment::Stack& stack, const json& written) {
-  const Result<json> found = stack.describe(written, !witness_key_of(written).empty());
+  const Result<json> found = stack.describe(written, witness_kind_of(written));
   if (!found) return found;
   json out = *found;
   out.update(stack.with_inner_addresses(written), true);

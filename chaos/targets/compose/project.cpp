@@ -49,9 +49,10 @@ Result<std::vector<FoundNode>> nodes_in(agent::Link& link, const EngineApi& engi
 
 // A start script may have work to do before it runs the node.
 Result<FoundNode> only_node(agent::Link& link, const EngineApi& engine,
-                            const Containers& containers) {
+                            const Containers& containers, const experiment::WitnessKind& witness) {
   const std::int64_t until_us = runtime::monotonic_us() + kNodeSearchLimit.us;
-  const std::string remedy = "`chain: {rpc: \"http://SERVICE:18443\"}`";
+  const std::string remedy =
+      "`" + witness.key + ": {rpc: \"http://SERVICE:" + std::to_string(witness.usual_port) + "\"}`";
   while (true) {
     const Result<std::vector<FoundNode>> nodes = nodes_in(link, engine, containers);
     if (!nodes) return nodes.error();
@@ -59,12 +60,12 @@ Result<FoundNode> only_node(agent::Link& link, const EngineApi& engine,
     if (nodes->size() > 1)
       return Error{
           ErrorKind::Usage,
-          "several containers run bitcoind (" +
+          "several containers run " + witness.program + " (" +
               joined(*nodes, ", ", [](const FoundNode& one) { return one.container->service; }) +
               "): name the one that mines with " + remedy};
     if (runtime::monotonic_us() >= until_us)
-      return Error{ErrorKind::Preflight,
-                   "no container runs bitcoind: name the node with " + remedy + " and `cookie`"};
+      return Error{ErrorKind::Preflight, "no container runs " + witness.program +
+                                             ": name the node with " + remedy + " and `cookie`"};
     ::poll(nullptr, 0, kProjectLookMs);
   }
 }
@@ -149,7 +150,7 @@ json Project::with_inner_addresses(const json& written) {
       written, plan_.is_own() ? copies_.at(copy_)->published() : published_by(described_));
 }
 
-Result<json> Project::describe(const json& written, bool wants_chain) {
+Result<json> Project::describe(const json& written, const experiment::WitnessKind* witness) {
   Result<Containers> all = containers();
   if (!all) return all.error();
   described_ = std::move(all).value();
@@ -163,23 +164,25 @@ Result<json> Project::describe(const json& written, bool wants_chain) {
   for (const auto& [part, keys] : parts_.items()) {
     if (keys.contains(kServiceKey)) found.emplace("via", json::array({part}));
   }
-  if (const Status node = wants_chain ? describe_node(inner, found) : Status{}; !node)
-    return node.error();
+  if (witness == nullptr) return found;
+  if (const Status node = describe_node(inner, *witness, found); !node) return node.error();
   return found;
 }
 
-Status Project::describe_node(const json& written, json& found) const {
-  found["chain"] = {{"cookie", kFoundCookie}};
-  if (plan_.is_own()) found["chain"]["fund"] = true;
-  if (member_or_null(written, "chain").contains("rpc")) return {};
+Status Project::describe_node(const json& written, const experiment::WitnessKind& witness,
+                              json& found) const {
+  found[witness.key] = plan_.is_own() ? json::parse(witness.keys_in_own_stack) : json::object();
+  found[witness.key]["cookie"] = kFoundCookie;
+  if (member_or_null(written, witness.key).contains("rpc")) return {};
   runtime::EventLoop loop;
   const auto link = open_agent(loop, plan_, engine_, described_);
-  const Result<FoundNode> node = link ? only_node(**link, engine_, described_) : link.error();
+  const Result<FoundNode> node =
+      link ? only_node(**link, engine_, described_, witness) : link.error();
   if (!node) return node.error();
   const std::string node_name = "the node in service " + node->container->service;
   if (const std::string problem = string_member(node->facts, "problem"); !problem.empty())
-    return Error{ErrorKind::Preflight,
-                 node_name + ": " + problem + ": write `chain: {rpc: URL, cookie: FILE}`"};
+    return Error{ErrorKind::Preflight, node_name + ": " + problem + ": write `" + witness.key +
+                                           ": {rpc: URL, cookie: FILE}`"};
   if (member_or_null(node->facts, "regtest") != true)
     return Error{ErrorKind::Preflight,
                  node_name + " is not on regtest: only a regtest node is ever used"};
@@ -187,7 +190,7 @@ Status Project::describe_node(const json& written, json& found) const {
   const std::optional<experiment::StackServer> part = server_of(*node->container, port, parts_);
   const std::string address =
       part ? part->to : node->container->service + ":" + std::to_string(port);
-  found["chain"]["rpc"] = "http://" + address;
+  found[witness.key]["rpc"] = "http://" + address;
   if (part) found["parts"][part->name]["ready"]["tcp"] = address;
   return {};
 }

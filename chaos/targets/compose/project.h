@@ -28,7 +28,8 @@ class Project final : public experiment::Stack {
   [[nodiscard]] const EngineApi& engine() const { return engine_; }
   [[nodiscard]] std::string name() const;
 
-  [[nodiscard]] Result<json> describe(const json& written, bool wants_chain) override;
+  [[nodiscard]] Result<json> describe(const json& written,
+                                      const experiment::WitnessKind* witness) override;
   [[nodiscard]] json with_inner_addresses(const json& written) override;
   [[nodiscard]] std::optional<experiment::StackServer> server_at(
       const std::string& address) override;
@@ -44,7 +45,8 @@ class Project final : public experiment::Stack {
  private:
   [[nodiscard]] Status start_copy();
   [[nodiscard]] Status await_services(const std::string& project) const;
-  [[nodiscard]] Status describe_node(const json& written, json& found) const;
+  [[nodiscard]] Status describe_node(const json& written, const experiment::WitnessKind& witness,
+                                     json& found) const;
 
   const ComposePlan plan_;
   const experiment::StackUse use_;

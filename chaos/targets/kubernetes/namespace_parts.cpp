@@ -2,11 +2,11 @@
 #include "chaos/targets/kubernetes/namespace_parts.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "chaos/base/http/found_cookie.h"
 #include "chaos/cli/discover/system_draft.h"
+#include "chaos/experiment/registry.h"
 #include "chaos/targets/kubernetes/pod_facts.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
@@ -101,37 +101,27 @@ Result<json> parts_of_namespace(const NamespaceContents& space, const json& writ
   return out;
 }
 
-// The port on which it would serve RPC as a regtest node; 0 if nothing shows that it is one. The
-// run asks the node itself for its network.
-std::uint64_t node_port_of(const ClusterWorkload& workload) {
-  constexpr std::string_view kPortFlag = "-rpcport=";
-  constexpr std::uint64_t kRegtestPort = 18443;
-  const std::string words = json_line(api_field(workload.main, "/command")) +
-                            json_line(api_field(workload.main, "/args"));
-  const json& ports = api_field(workload.main, "/ports");
-  const bool has_port = std::any_of(ports.begin(), ports.end(), [&](const json& one) {
-    return unsigned_member(one, "containerPort") == kRegtestPort;
-  });
-  const std::string image = string_member(workload.main, "image");
-  if (!has_port && words.find("-regtest") == std::string::npos &&
-      image.find("bitcoin", image.rfind('/') + 1) == std::string::npos)
-    return 0;
-  std::uint64_t port = kRegtestPort;
-  if (const std::size_t flag = words.rfind(kPortFlag); flag != std::string::npos)
-    std::from_chars(&words[flag + kPortFlag.size()], words.data() + words.size(), port);
-  return port;
+experiment::DeclaredContainer declared_container(const ClusterWorkload& workload) {
+  experiment::DeclaredContainer out;
+  out.image = string_member(workload.main, "image");
+  out.words = json_line(api_field(workload.main, "/command")) +
+              json_line(api_field(workload.main, "/args"));
+  for (const json& one : api_field(workload.main, "/ports"))
+    out.ports.push_back(unsigned_member(one, "containerPort"));
+  return out;
 }
 
 // With the address of each. If the file has one, the workloads behind that.
 std::vector<std::pair<const ClusterWorkload*, std::string>> nodes_of_namespace(
-    const NamespaceContents& space, const std::string& written) {
+    const NamespaceContents& space, const experiment::WitnessKind& witness,
+    const std::string& written) {
   std::vector<std::pair<const ClusterWorkload*, std::string>> out;
   for (const ClusterWorkload& workload : space.workloads) {
     const auto is_written = [&](const ClusterService& service) {
       return service.selects(workload.labels) &&
              space.full_address(written).starts_with(service.host() + ":");
     };
-    const std::uint64_t port = written.empty() ? node_port_of(workload) : 0;
+    const std::uint64_t port = written.empty() ? witness.port_in(declared_container(workload)) : 0;
     const std::string address = port != 0 ? space.address_of(workload, port)
                                 : std::ranges::any_of(space.services, is_written) ? written
                                                                                   : "";
@@ -141,38 +131,46 @@ std::vector<std::pair<const ClusterWorkload*, std::string>> nodes_of_namespace(
 }
 
 // `all`: the parts that were found, and the file's own.
-Status add_node(const NamespaceContents& space, const json& written, const json& all, json& out) {
-  const json& chain = api_field(written, "/chain");
+Status add_node(const NamespaceContents& space, const experiment::WitnessKind& witness,
+                const json& written, const json& all, json& out) {
+  const json stated = witness_keys_in(written, witness);
   const auto nodes =
-      nodes_of_namespace(space, experiment::address_of_url(string_member(chain, "rpc")));
+      nodes_of_namespace(space, witness, experiment::address_of_url(string_member(stated, "rpc")));
   const std::vector<std::string> parts =
       nodes.size() == 1 ? parts_of_workload(all, *nodes.front().first) : std::vector<std::string>{};
   if (parts.size() != 1 || nodes.front().first->replicas != 1) {
-    if (chain.contains("rpc") && chain.contains("cookie")) return {};
+    if (stated.contains("rpc") && stated.contains("cookie")) return {};
     return Error{ErrorKind::Preflight,
-                 "namespace " + space.name + " does not have exactly one pod of a Bitcoin node " +
-                     "behind a Service: write `chain: {rpc: URL, cookie: FILE}`"};
+                 "namespace " + space.name + " does not have exactly one pod of a " + witness.noun +
+                     " behind a Service: write `" + witness.key + ": {rpc: URL, cookie: FILE}`"};
   }
-  out["chain"] = {{"rpc", "http://" + nodes.front().second}, {"cookie", kFoundCookie}};
+  out[witness.key] = {{"rpc", "http://" + nodes.front().second}, {"cookie", kFoundCookie}};
   json& part = out["parts"][parts.front()];
   part["ready"]["tcp"] = nodes.front().second;
-  if (!chain.contains("cookie")) part["pods"]["read_credentials"] = true;
+  if (!stated.contains("cookie")) part["pods"]["read_credentials"] = true;
   return {};
 }
 
 }  // namespace
+
+json witness_keys_in(const json& written, const experiment::WitnessKind& witness) {
+  return written.contains(witness.key) ? written.at(witness.key) : json();
+}
 
 std::string NamespaceContents::short_name(const std::string& object) const {
   const bool has_prefix = !release.empty() && object.starts_with(release + "-");
   return cli::part_name(has_prefix ? object.substr(release.size() + 1) : object);
 }
 
-// The node keeps its taps, because most double payments need a fault at a broadcast.
+// The node keeps its taps, because most double payments need a fault at a broadcast. That holds
+// for the witness of any workload, whichever one the file has.
 Status NamespaceContents::narrow(const std::vector<std::string>& ignored, const std::string& node) {
   std::vector<std::string> nodes;
-  // `chain.rpc` may reach the node by another way than a Service, such as a forwarded port.
-  for (const auto& one : nodes_of_namespace(*this, full_address(node)))
-    nodes.push_back(one.first->text());
+  for (const auto& [key, witness] : experiment::registry().all<experiment::WitnessKind>()) {
+    // The file may reach the node by another way than a Service, such as a forwarded port.
+    for (const auto& one : nodes_of_namespace(*this, *witness, full_address(node)))
+      nodes.push_back(one.first->text());
+  }
   for (const std::string& one : ignored) {
     const auto found = std::ranges::find(workloads, one, &ClusterWorkload::text);
     if (found == workloads.end())
@@ -199,7 +197,8 @@ Status NamespaceContents::declare_replaceable(const std::vector<std::string>& na
   return {};
 }
 
-Result<json> NamespaceContents::system_keys(const json& written, bool wants_chain) const {
+Result<json> NamespaceContents::system_keys(const json& written,
+                                            const experiment::WitnessKind* witness) const {
   const Result<json> parts = parts_of_namespace(*this, written);
   if (!parts) return parts;
   json out{{"parts", *parts}}, all = *parts;
@@ -207,7 +206,7 @@ Result<json> NamespaceContents::system_keys(const json& written, bool wants_chai
   for (const auto& part : all.items()) {
     if (part.value().contains("pods")) out["via"].push_back(part.key());
   }
-  const Status found = wants_chain ? add_node(*this, written, all, out) : Status{};
+  const Status found = witness != nullptr ? add_node(*this, *witness, written, all, out) : Status{};
   return found ? Result<json>(out) : found.error();
 }
 

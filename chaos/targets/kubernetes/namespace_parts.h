@@ -13,6 +13,9 @@
 
 namespace roulette::chaos::targets::kubernetes {
 
+// What the file's `system` has under the key of the witness; null if nothing.
+[[nodiscard]] json witness_keys_in(const json& written, const experiment::WitnessKind& witness);
+
 struct NamespaceContents {
   std::string name, release;  // the latter may be empty
   std::vector<ClusterWorkload> workloads;
@@ -20,13 +23,14 @@ struct NamespaceContents {
   std::vector<ClusterWorkload> spared = {};  // the ignored ones, except the node
 
   // Leaves only the workloads of the release that are not `ignored`. An error if there is none.
-  // `node`: the address in the file's `chain.rpc`, or empty.
+  // `node`: the address that the file gives for the workload's witness, or empty.
   [[nodiscard]] Status narrow(const std::vector<std::string>& ignored,
                               const std::string& node = "");
   [[nodiscard]] Status declare_replaceable(const std::vector<std::string>& named);
   // See Stack::describe(). There is a part for each workload, or for each pod of a StatefulSet if
   // `written` names one of them, and none for a workload that `written` has a part for.
-  [[nodiscard]] Result<json> system_keys(const json& written, bool wants_chain) const;
+  [[nodiscard]] Result<json> system_keys(const json& written,
+                                         const experiment::WitnessKind* witness) const;
   // Without the release's name, which Helm charts put in front.
   [[nodiscard]] std::string short_name(const std::string& object) const;
   // "db.pay.svc:5432" for each way in which a pod can spell that Service; else empty.

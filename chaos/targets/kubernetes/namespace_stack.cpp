@@ -16,7 +16,7 @@ class NamespaceStack final : public experiment::Stack {
  public:
   explicit NamespaceStack(KubernetesPlan plan) : plan_(std::move(plan)) {}
 
-  Result<json> describe(const json& written, bool wants_chain) override {
+  Result<json> describe(const json& written, const experiment::WitnessKind* witness) override {
     if (const std::string why = cli::namespace_defect(plan_.name_space); !why.empty())
       return Error{ErrorKind::Usage, "`kubernetes.namespace`: " + why};
     if (plan_.agent_image.empty())
@@ -24,16 +24,16 @@ class NamespaceStack final : public experiment::Stack {
           ErrorKind::Usage,
           "a namespace describes itself only with agents on its nodes: add `agent: "
           "{image: IMAGE, namespace: NAME}` under `kubernetes` (docs/guides/kubernetes.md)"};
-    chain_url_ = string_member(api_field(written, "/chain"), "rpc");
+    if (witness != nullptr) witness_url_ = string_member(witness_keys_in(written, *witness), "rpc");
     if (const Status read = read_namespace(); !read)
       return read.error().with_context("namespace " + plan_.name_space);
-    return contents_.system_keys(written, wants_chain);
+    return contents_.system_keys(written, witness);
   }
 
-  // The node's tap has the address of `chain`, however the file spells that.
+  // The node's tap has the witness's address, however the file spells that.
   std::optional<experiment::StackServer> server_at(const std::string& address) override {
     std::optional<experiment::StackServer> out = contents_.server_at(address, pods_);
-    const std::string node = experiment::address_of_url(chain_url_);
+    const std::string node = experiment::address_of_url(witness_url_);
     if (out && contents_.full_address(node) == out->to) out->to = node;
     return out;
   }
@@ -63,7 +63,7 @@ class NamespaceStack final : public experiment::Stack {
     for (const json& service : api_field(*services, "/items"))
       contents_.services.push_back(read_cluster_service(service));
     if (Status known = contents_.declare_replaceable(plan_.replaceable); !known) return known;
-    const std::string node = experiment::address_of_url(chain_url_);
+    const std::string node = experiment::address_of_url(witness_url_);
     if (Status chosen = contents_.narrow(plan_.ignored, node); !chosen) return chosen;
     for (const ClusterWorkload& one : contents_.workloads) {
       if (one.is_replaceable()) continue;
@@ -82,7 +82,7 @@ class NamespaceStack final : public experiment::Stack {
   std::unique_ptr<KubernetesApi> api_;
   NamespaceContents contents_;  // these three as of the last describe()
   json pods_;
-  std::string chain_url_;
+  std::string witness_url_;
 };
 
 }  // namespace

@@ -118,8 +118,7 @@ experiment::WorkloadKind payment_kind() {
           .named_in_terms = false,
           .short_form = {.load = kShortPaymentLoad,
                          .complete = complete_short_chain,
-                         .completed_keys = {"chain"}},
-          .witness_key = "chain"};
+                         .completed_keys = {"chain"}}};
 }
 
 WalletUse WalletPlan::use() const {

@@ -14,6 +14,7 @@
 #include "chaos/workload/payments/late_payments.h"
 #include "chaos/workload/payments/payment_plan.h"
 #include "chaos/workload/payments/system_payments.h"
+#include "chaos/workload/payments/which_node.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -41,6 +42,7 @@ std::string driver_amounts_sentence(const experiment::SystemPlan& system) {
 void register_payments(experiment::Registry& registry) {
   const std::string key = "payment";
   registry.add(key, payment_kind());
+  registry.add(key, bitcoin_witness());
   registry.add(key, judge::RunJudge{system_checkers, payment_wording(), payment_series});
   registry.add(key, engine::WorkloadRunner{.make = make_system_payments,
                                            .checks = payout_checks(),

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "chaos/base/process/held_process.h"
+#include "chaos/experiment/witness_kind.h"
 #include "chaos/workload/payments/payment_plan.h"
 
 namespace roulette::chaos::workload::payments {
@@ -15,5 +16,7 @@ namespace roulette::chaos::workload::payments {
 [[nodiscard]] bool is_place_of(const ChainPlan& chain, const std::string& place);
 // By the name of its program, also of one that is an argument of the dynamic loader.
 [[nodiscard]] bool runs_bitcoin(const ProcessFacts& process);
+
+[[nodiscard]] experiment::WitnessKind bitcoin_witness();
 
 }  // namespace roulette::chaos::workload::payments
