@@ -232,6 +232,15 @@ TEST_CASE("a sender that cannot be found may be an instance of any victim but a 
   CHECK(SenderTrace({}, all.parts).relative_to("queue").relation == SenderRelation::Unknown);
 }
 
+TEST_CASE("a sender that cannot be found is not a witness, which is known by its exact name") {
+  Services all;
+  all.start_store("node", "bitcoind");
+  all.start_store("service", "bitcoin-payouts");
+  SenderTrace trace({}, all.parts);
+  CHECK(trace.relative_to("node").relation == SenderRelation::OtherProgram);
+  CHECK(trace.relative_to("service").relation == SenderRelation::Unknown);
+}
+
 TEST_CASE("a sender that is not a part and that nothing connects with the victim is a doubt") {
   Services all;
   all.start("idle", "a.py");

@@ -9,6 +9,8 @@
 
 #include "chaos/base/process/known_programs.h"
 #include "chaos/experiment/experiment.h"
+#include "chaos/experiment/registry.h"
+#include "chaos/experiment/witness_kind.h"
 
 namespace roulette::chaos::targets {
 namespace {
@@ -27,6 +29,13 @@ std::string plain_file_name(const std::string& path) {
   return name;
 }
 
+// Of any workload: such a program is not the user's service, whichever workload the run has.
+bool is_witness_program(const std::string& name) {
+  if (name.empty()) return false;
+  const auto kinds = experiment::registry().all<experiment::WitnessKind>();
+  return std::ranges::any_of(kinds, [&](const auto& one) { return one.second->program == name; });
+}
+
 }  // namespace
 
 SenderTrace::SenderTrace(tap::TapRoute route, std::vector<RunningPart> parts,
@@ -34,7 +43,8 @@ SenderTrace::SenderTrace(tap::TapRoute route, std::vector<RunningPart> parts,
     : route_(std::move(route)),
       parts_(std::move(parts)),
       machine_(pids_of(parts_), std::move(meanwhile)) {
-  for (RunningPart& one : parts_) one.is_node = one.is_node || program(one.pid).name == "bitcoind";
+  for (RunningPart& one : parts_)
+    one.is_node = one.is_node || is_witness_program(program(one.pid).name);
   follow(machine_.owner(route_.client, route_.tap_in));
   // One proxy may carry both the run's payment requests and the service's calls.
   if (origins_.size() > 1) origins_.erase(::getpid());

@@ -24,7 +24,7 @@ namespace roulette::chaos::targets {
 struct RunningPart {
   std::string name;
   pid_t pid = 0;
-  bool is_node = false;  // by its address; one that runs bitcoind is recognised here
+  bool is_node = false;  // by its address; a WitnessKind::program is recognised here
 };
 
 class SenderTrace {
