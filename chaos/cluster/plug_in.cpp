@@ -16,6 +16,7 @@
 #include "chaos/cluster/withdrawal_records.h"
 #include "chaos/engine/comparison/variant_kind.h"
 #include "chaos/engine/subjects.h"
+#include "chaos/experiment/retest_keys.h"
 #include "chaos/judge/run_judge.h"
 
 namespace roulette::chaos::cluster {
@@ -62,10 +63,19 @@ void measure_variant(const judge::RunRecords& records, std::uint32_t late_ms,
   measure_metrics(dynamic_cast<const History&>(records), late_ms, out);
 }
 
+experiment::RetestKeys cluster_retest_keys() {
+  using experiment::KeyRule;
+  experiment::RetestKeys out;
+  // Its other keys are compared as what is under test, and as a change of the system.
+  out.rules = {{KeyRule::AtLeast, "cluster.round_trip_ms"}, {KeyRule::Free, "cluster.*"}};
+  return out;
+}
+
 }  // namespace
 
 void register_cluster(experiment::Registry& registry) {
   registry.add(kClusterKey, cluster_kind());
+  registry.add(kClusterKey, cluster_retest_keys());
   registry.add(kClusterKey, engine::SubjectRunner{find_cluster, dry_check_cluster, cluster_alarms});
   registry.add(kClusterKey, judge::RunJudge{cluster_checkers, cluster_wording()});
   registry.add(kClusterKey, engine::VariantKind{.operations = "withdrawals",

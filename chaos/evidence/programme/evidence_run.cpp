@@ -15,6 +15,8 @@
 #include "chaos/evidence/exploration/exploration_bundle.h"
 #include "chaos/evidence/govern/audit_log.h"
 #include "chaos/evidence/unpacked_records.h"
+#include "chaos/experiment/registry.h"
+#include "chaos/experiment/subject_plan.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/explore/record/grid.h"
 #include "chaos/judge/fault_proof.h"
@@ -61,12 +63,14 @@ json stated_hypothesis(const std::string& experiment) {
 }
 
 std::string setup_of(const std::string& experiment) {
-  return json_line(json{{"cluster", stated(experiment, "/cluster")},
-                        {"parts", stated(experiment, "/system/parts")},
-                        {"blast_radius", stated(experiment, "/blast_radius")},
-                        {"expect", stated(experiment, "/expect")},
-                        {"require", stated(experiment, "/require")},
-                        {"steady-state-hypothesis", stated_hypothesis(experiment)}});
+  json out{{"parts", stated(experiment, "/system/parts")},
+           {"blast_radius", stated(experiment, "/blast_radius")},
+           {"expect", stated(experiment, "/expect")},
+           {"require", stated(experiment, "/require")},
+           {"steady-state-hypothesis", stated_hypothesis(experiment)}};
+  for (const auto& [key, kind] : experiment::registry().all<experiment::SubjectKind>())
+    out[key] = stated(experiment, ("/" + key).c_str());
+  return json_line(out);
 }
 
 // They include what each response means, and what the system may do.

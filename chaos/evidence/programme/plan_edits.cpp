@@ -2,18 +2,23 @@
 #include "chaos/evidence/programme/plan_edits.h"
 
 #include <algorithm>
-#include <cstdint>
+#include <iterator>
 #include <optional>
 #include <set>
 
 #include "chaos/base/text/shallow_json.h"
 #include "chaos/base/text/words.h"
+#include "chaos/experiment/registry.h"
+#include "chaos/experiment/subject_plan.h"
 #include "common/base/json_text.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::evidence::programme {
 namespace {
+
+using experiment::KeyRule;
+using experiment::RetestKeys;
 
 json plan_object(const std::string& text) {
   const json parsed = parse_shallow<json>(text);
@@ -32,14 +37,18 @@ bool is_same_or_more(const json& value, const json& least) {
          (value.is_number() && least.is_number() && value.get<double>() > least.get<double>());
 }
 
+std::string part_key_pointer(const std::string& key) {
+  return "/" + joined(split_at(key, '.'), "/");
+}
+
 struct PartInBoth {
   std::string name;
   json found, retest;
 
-  // Of a number whose default is 1.
-  [[nodiscard]] bool has_fewer(const char* pointer) const {
-    const auto count = [pointer](const json& part) {
-      const json value = plan_value(part, pointer);
+  // Of a number whose default is 1: "pods.victims".
+  [[nodiscard]] bool has_fewer(const std::string& key) const {
+    const auto count = [&key](const json& part) {
+      const json value = plan_value(part, part_key_pointer(key));
       return value.is_number() ? value.get<double>() : 1.0;
     };
     return count(retest) < count(found);
@@ -61,82 +70,42 @@ double seconds_with_faults(const json& load) {
   return all.is_number() && baseline.is_number() ? all.get<double>() - baseline.get<double>() : 0;
 }
 
-// Which edits of a key leave the test as hard as it was. No default is known here, so a number
-// that only one of the files states counts as milder.
-enum class KeyRule : std::uint8_t {
-  Same,     // none
-  AtMost,   // a lower number
-  AtLeast,  // a higher number
-  Subset,   // a list without a new entry
-  Switch,   // turning it on
-  Fixed,    // adding it
-  Present,  // adding it. Removing it is milder, and other edits are as for Unclear
-  InBoth,   // adding or removing it, which not_kept() weighs. Other edits are as for Unclear
-  KeepsId,  // any that keeps the placeholder without which an order is not retried
-  Unclear,  // none is known to. A map is compared key by key
-  Free,     // any
-};
-
-// The first match counts, and `*` is any one name. A key without a match is Unclear, so a new key
-// or a plug-in's cannot close a finding unnoticed.
-struct KeysOfRule {
-  KeyRule rule;
-  const char* keys;
-};
-constexpr KeysOfRule kKeyRules[] = {
-    {KeyRule::Same,
-     "expect require payment.min_amount payment.max_amount payment.customers.fee.up_to"},
+// Of the keys that no plug-in owns, and of the requests and drivers that all of them share.
+constexpr experiment::KeysOfRule kCommonKeyRules[] = {
+    {KeyRule::Same, "expect require"},
     {KeyRule::AtMost,
-     "payment.customers.settles_within_s procedures.*.timeout_ms procedures.*.attempts "
-     "procedures.*.retry_after_ms parts.*.start_within_s parts.*.ready.timeout_ms "
-     "*.request.timeout_ms *.driver.timeout_ms"},
-    // A `success_percent` replaces the comparison with the baseline, so adding one can be milder.
-    {KeyRule::AtLeast,
-     "payment.success_percent signing.objectives.success_percent signing.least_commitments "
-     "round_trip_ms cluster.round_trip_ms blast_radius.*"},
-    {KeyRule::Subset,
-     "payment.wallet.destinations compose.ignore compose.without kubernetes.ignore"},
-    {KeyRule::Switch,
-     "signing.conflicting_slots signing.form.low_s payment.customers.balance.available "
-     "*.request.idempotent *.driver.idempotent *.driver.status procedures.*.repeatable "
-     "parts.*.service.health_check"},
-    {KeyRule::Fixed, "steady-state-hypothesis signing.form.recovery_id procedures.*.removes"},
+     "parts.*.start_within_s parts.*.ready.timeout_ms *.request.timeout_ms *.driver.timeout_ms"},
+    {KeyRule::AtLeast, "round_trip_ms blast_radius.*"},
+    {KeyRule::Switch, "*.request.idempotent *.driver.idempotent *.driver.status"},
+    {KeyRule::Fixed, "steady-state-hypothesis"},
     {KeyRule::Present,
-     "payment.status payment.status.failed payment.wallet payment.customers "
-     "payment.customers.balance.held signing.form signing.real_messages "
-     "signing.real_messages.cosigner_keys procedures.* procedures.*.check parts.*.ready "
-     "parts.*.ready.http parts.*.ready.command parts.*.ready.body parts.*.ready.contains "
-     "parts.*.data parts.*.upgrade"},
+     "parts.*.ready parts.*.ready.http parts.*.ready.command parts.*.ready.body "
+     "parts.*.ready.contains parts.*.data"},
     {KeyRule::InBoth, "parts.* taps.*"},
     {KeyRule::KeepsId, "*.request.url *.request.headers *.request.body"},
-    {KeyRule::Unclear,
-     "payment.status.paid parts.*.service parts.*.pods parts.*.pods.own_grace_period"},
-    // These are compared as objectives, or by the other functions of this file.
+    // These are compared by the other functions of this file.
+    {KeyRule::Free, "parts.*.*"},
+    // These say where the system is.
     {KeyRule::Free,
-     "payment.paid_within_s payment.wait_for_open_s payment.max_fee payment.max_fee_sat "
-     "payment.fee_from_amount payment.fee_from_amount_sat chain.confirmations chain.hold_blocks_s "
-     "signing.objectives.outage_ms signing.objectives.p99_ms signing.scheme signing.protocol "
-     "signing.quorum.threshold cluster.* parts.*.* parts.*.service.* parts.*.pods.* "
-     "parts.*.upgrade.*"},
-    // These say where the system is, and which of its test data to use.
-    {KeyRule::Free,
-     "hosts via leader compose.* kubernetes.* taps.*.listen taps.*.to chain.rpc chain.cookie "
-     "chain.tls chain.node chain.fund *.request.method *.request.tls *.request.http2 "
-     "*.request.unix_socket *.request.redirects *.driver.start_within_s payment.status.* "
-     "payment.wallet.range payment.customers.ids payment.customers.create.request "
-     "payment.customers.balance.request signing.test_key signing.first_slot parts.*.ready.tcp "
+     "via leader taps.*.listen taps.*.to *.request.method *.request.tls *.request.http2 "
+     "*.request.unix_socket *.request.redirects *.driver.start_within_s parts.*.ready.tcp "
      "parts.*.ready.tls"}};
 
-KeyRule rule_of_key(const std::vector<std::string>& path) {
+bool row_matches(const experiment::KeysOfRule& row, const std::vector<std::string>& path) {
   const auto fits = [](const std::string& wanted, const std::string& name) {
     return wanted == "*" || wanted == name;
   };
-  for (const KeysOfRule& row : kKeyRules) {
-    for (const std::string& key : split_at(row.keys, ' ')) {
-      if (std::ranges::equal(split_at(key, '.'), path, fits)) return row.rule;
-    }
-  }
-  return KeyRule::Unclear;
+  return std::ranges::any_of(split_at(row.keys, ' '), [&](const std::string& key) {
+    return std::ranges::equal(split_at(key, '.'), path, fits);
+  });
+}
+
+// That list of all plug-ins. It is sorted, so that their order has no effect on a message.
+std::vector<std::string> registered_part_keys(std::vector<std::string> RetestKeys::*list) {
+  std::set<std::string> out;
+  for (const auto& [name, keys] : experiment::registry().all<RetestKeys>())
+    out.insert((keys->*list).begin(), (keys->*list).end());
+  return {out.begin(), out.end()};
 }
 
 bool has_new_entry(const json& was, const json& now) {
@@ -223,6 +192,17 @@ json settings_tree(const EvidenceRun& run) {
 
 }  // namespace
 
+KeyRule rule_of_key(const std::vector<std::string>& path) {
+  std::vector<experiment::KeysOfRule> rows(std::begin(kCommonKeyRules), std::end(kCommonKeyRules));
+  for (const auto& [name, keys] : experiment::registry().all<RetestKeys>())
+    rows.insert(rows.end(), keys->rules.begin(), keys->rules.end());
+  std::set<KeyRule> matching;
+  for (const experiment::KeysOfRule& row : rows) {
+    if (row_matches(row, path)) matching.insert(row.rule);
+  }
+  return matching.empty() ? KeyRule::Unclear : *matching.begin();
+}
+
 SettingEdits setting_edits(const EvidenceRun& found, const EvidenceRun& retest) {
   SettingEdits out;
   compare_setting({}, settings_tree(found), settings_tree(retest), out);
@@ -245,7 +225,9 @@ std::string lightened_key(const EvidenceRun& found, const EvidenceRun& retest) {
   if (!is_same_or_more(plan_value(now, "/amounts/1"), plan_value(was, "/amounts/1")))
     return "workload.max_amount_sat";
   for (const PartInBoth& part : parts_in_both(found, retest)) {
-    if (part.has_fewer("/pods/victims")) return "parts." + part.name + ".pods.victims";
+    for (const std::string& key : registered_part_keys(&RetestKeys::victim_counts)) {
+      if (part.has_fewer(key)) return "parts." + part.name + "." + key;
+    }
   }
   return "";
 }
@@ -264,8 +246,9 @@ std::vector<std::string> not_kept(const EvidenceRun& found, const EvidenceRun& r
     }
   }
   for (const PartInBoth& part : parts_in_both(found, retest)) {
-    if (part.has_fewer("/service/replicas"))
-      keys.push_back("parts." + part.name + ".service.replicas");
+    for (const std::string& key : registered_part_keys(&RetestKeys::instance_counts)) {
+      if (part.has_fewer(key)) keys.push_back("parts." + part.name + "." + key);
+    }
   }
   names.insert(names.end(), keys.begin(), keys.end());
   return names;
@@ -273,15 +256,20 @@ std::vector<std::string> not_kept(const EvidenceRun& found, const EvidenceRun& r
 
 std::vector<std::string> reconfigured_keys(const EvidenceRun& found, const EvidenceRun& retest) {
   std::vector<std::string> out;
-  if (plan_value(plan_object(found.setup), "/cluster") !=
-      plan_value(plan_object(retest.setup), "/cluster"))
-    out.emplace_back("cluster");
-  const bool has_upgraded = found.verdict.strength.faults.contains("upgrade");
+  const json was = plan_object(found.setup), now = plan_object(retest.setup);
+  for (const auto& [key, kind] : experiment::registry().all<experiment::SubjectKind>()) {
+    if (plan_value(was, "/" + key) != plan_value(now, "/" + key)) out.push_back(key);
+  }
+  std::vector<std::string> keys = registered_part_keys(&RetestKeys::program_keys);
+  for (const char* key : {"before_start", "after_start"}) keys.emplace_back(key);
+  for (const std::string& key : registered_part_keys(&RetestKeys::fault_program_keys)) {
+    // Without the fault, that program had no share in the failure.
+    if (found.verdict.strength.faults.contains(key)) keys.push_back(key);
+  }
   for (const PartInBoth& part : parts_in_both(found, retest)) {
-    for (const std::string key :
-         {"command", "executable", "start", "before_start", "after_start", "upgrade"}) {
-      if (key == "upgrade" && !has_upgraded) continue;  // that build had no share in the failure
-      if (plan_value(part.found, "/" + key) != plan_value(part.retest, "/" + key))
+    for (const std::string& key : keys) {
+      const std::string pointer = part_key_pointer(key);
+      if (plan_value(part.found, pointer) != plan_value(part.retest, pointer))
         out.push_back("parts." + part.name + "." + key);
     }
   }

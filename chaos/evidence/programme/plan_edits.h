@@ -1,18 +1,22 @@
 // How the experiment file of a retest differs from that of the run that failed.
 //
-// Invariant: only a key that says how a part runs is a change of the system. Any other key, also a
-// plug-in's, is not. The software itself is compared in tested.h.
+// Invariant: only a key that says how a part runs is a change of the system. Any other key is
+// not. Each plug-in states its own keys (retest_keys.h). The software is compared in tested.h.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "chaos/evidence/programme/evidence_run.h"
+#include "chaos/experiment/retest_keys.h"
 
 namespace roulette::chaos::evidence::programme {
 
 // The first key with which the retest may be a lighter test: "workload.clients". Else empty.
 [[nodiscard]] std::string lightened_key(const EvidenceRun& found, const EvidenceRun& retest);
+// Of a key such as {"parts", "api", "ready"}. One that nobody has stated is Unclear, so a new key
+// cannot close a finding unnoticed.
+[[nodiscard]] experiment::KeyRule rule_of_key(const std::vector<std::string>& path);
 // The keys outside the load and the faults that differ, named as in a short file. A key that only
 // says how to reach the system, or that has become stricter, is in neither list.
 struct SettingEdits {

@@ -1,6 +1,7 @@
 // See plug_in.h.
 #include "chaos/fault/procedure/plug_in.h"
 
+#include "chaos/experiment/retest_keys.h"
 #include "chaos/experiment/scope_kind.h"
 #include "chaos/fault/procedure/entries.h"
 #include "chaos/fault/procedure/procedure_plan.h"
@@ -49,12 +50,26 @@ bool has_upgrades(const experiment::SystemPlan& system) {
   return !maintenance_of(system).upgrades.empty();
 }
 
+experiment::RetestKeys procedure_retest_keys() {
+  using experiment::KeyRule;
+  experiment::RetestKeys out;
+  out.rules = {{KeyRule::AtMost,
+                "procedures.*.timeout_ms procedures.*.attempts procedures.*.retry_after_ms"},
+               {KeyRule::Switch, "procedures.*.repeatable"},
+               {KeyRule::Fixed, "procedures.*.removes"},
+               {KeyRule::Present, "procedures.* procedures.*.check parts.*.upgrade"},
+               {KeyRule::Free, "parts.*.upgrade.*"}};
+  out.fault_program_keys = {kUpgrade};
+  return out;
+}
+
 }  // namespace
 
 void register_procedures(experiment::Registry& registry) {
   register_procedure_faults(registry);
   register_upgrade_faults(registry);
   registry.add(kRun, maintenance_section());
+  registry.add(kRun, procedure_retest_keys());
   registry.add(kRun, judge::FaultWording{kProcedureWording});
   registry.add(kRun, judge::FaultClaims{state_procedure_claims});
   registry.add(kUpgrade, judge::FaultClaims{state_build_claims});

@@ -1,6 +1,7 @@
 // See plug_in.h.
 #include "chaos/targets/compose/plug_in.h"
 
+#include "chaos/experiment/retest_keys.h"
 #include "chaos/targets/compose/compose_file.h"
 #include "chaos/targets/compose/inside/container_supervisor.h"
 #include "chaos/targets/compose/own_project.h"
@@ -9,9 +10,24 @@
 #include "chaos/targets/compose/service_control.h"
 
 namespace roulette::chaos::targets::compose {
+namespace {
+
+experiment::RetestKeys compose_retest_keys() {
+  using experiment::KeyRule;
+  experiment::RetestKeys out;
+  out.rules = {{KeyRule::Subset, "compose.ignore compose.without"},
+               {KeyRule::Switch, "parts.*.service.health_check"},
+               {KeyRule::Unclear, "parts.*.service"},
+               {KeyRule::Free, "compose.* parts.*.service.*"}};
+  out.instance_counts = {"service.replicas"};
+  return out;
+}
+
+}  // namespace
 
 void register_compose(experiment::Registry& registry) {
   registry.add(kComposeKey, compose_kind());
+  registry.add(kComposeKey, compose_retest_keys());
   registry.add(kComposeKey, PlaceRunner{project_connection});
   registry.add(kComposeKey,
                experiment::StackKind{compose_stack, experiment_in_compose_file, left_projects});

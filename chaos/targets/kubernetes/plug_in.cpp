@@ -1,6 +1,7 @@
 // See plug_in.h.
 #include "chaos/targets/kubernetes/plug_in.h"
 
+#include "chaos/experiment/retest_keys.h"
 #include "chaos/targets/kubernetes/cluster_connection.h"
 #include "chaos/targets/kubernetes/cluster_draft.h"
 #include "chaos/targets/kubernetes/namespace_stack.h"
@@ -11,9 +12,23 @@
 #include "chaos/targets/system/network/network_namespace.h"
 
 namespace roulette::chaos::targets::kubernetes {
+namespace {
+
+experiment::RetestKeys kubernetes_retest_keys() {
+  using experiment::KeyRule;
+  experiment::RetestKeys out;
+  out.rules = {{KeyRule::Subset, "kubernetes.ignore"},
+               {KeyRule::Unclear, "parts.*.pods parts.*.pods.own_grace_period"},
+               {KeyRule::Free, "kubernetes.* parts.*.pods.*"}};
+  out.victim_counts = {"pods.victims"};
+  return out;
+}
+
+}  // namespace
 
 void register_kubernetes(experiment::Registry& registry) {
   registry.add("kubernetes", kubernetes_kind());
+  registry.add("kubernetes", kubernetes_retest_keys());
   registry.add("kubernetes", PlaceRunner{cluster_connection});
   registry.add("kubernetes", experiment::StackKind{namespace_stack});
   registry.add("pods", pods_kind());

@@ -7,6 +7,7 @@
 
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/shell_word.h"
+#include "chaos/experiment/retest_keys.h"
 #include "chaos/targets/local/command.schema.json.h"
 #include "chaos/targets/local/plug_in.h"
 #include "chaos/targets/system/call_watch.h"
@@ -122,6 +123,7 @@ void register_command(experiment::Registry& registry) {
                                                .on_hosts = true,
                                                .named_in_terms = false});
   registry.add("command", PartRunner{make_control<CommandControl>});
+  registry.add("command", experiment::RetestKeys{.program_keys = {"command"}});
 }
 
 }  // namespace roulette::chaos::targets::local

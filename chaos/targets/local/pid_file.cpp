@@ -6,6 +6,7 @@
 
 #include "chaos/base/process/program_answer.h"
 #include "chaos/base/text/shell_word.h"
+#include "chaos/experiment/retest_keys.h"
 #include "chaos/targets/local/pid_file.schema.json.h"
 #include "chaos/targets/local/plug_in.h"
 #include "chaos/targets/system/process/process_control.h"
@@ -89,6 +90,7 @@ void register_pid_file(experiment::Registry& registry) {
                                                 .on_hosts = true,
                                                 .named_in_terms = false});
   registry.add("pid_file", PartRunner{make_control<PidFileControl>});
+  registry.add("pid_file", experiment::RetestKeys{.program_keys = {"executable", "start"}});
 }
 
 }  // namespace roulette::chaos::targets::local

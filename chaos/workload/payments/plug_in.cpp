@@ -6,6 +6,7 @@
 #include "chaos/engine/workload_runner.h"
 #include "chaos/evidence/canary/segment_check.h"
 #include "chaos/experiment/approval_note.h"
+#include "chaos/experiment/retest_keys.h"
 #include "chaos/judge/run_judge.h"
 #include "chaos/workload/payments/customers/customer_checks.h"
 #include "chaos/workload/payments/explore/payment_cells.h"
@@ -37,12 +38,39 @@ std::string driver_amounts_sentence(const experiment::SystemPlan& system) {
          plan.payment.max_amount.text() + ", in the smallest unit that the chain driver reports.";
 }
 
+experiment::RetestKeys payment_retest_keys() {
+  using experiment::KeyRule;
+  experiment::RetestKeys out;
+  out.rules = {{KeyRule::Same, "payment.min_amount payment.max_amount payment.customers.fee.up_to"},
+               {KeyRule::AtMost, "payment.customers.settles_within_s"},
+               // It replaces the comparison with the baseline, so adding it can be milder.
+               {KeyRule::AtLeast, "payment.success_percent"},
+               {KeyRule::Subset, "payment.wallet.destinations"},
+               {KeyRule::Switch, "payment.customers.balance.available"},
+               {KeyRule::Present,
+                "payment.status payment.status.failed payment.wallet payment.customers "
+                "payment.customers.balance.held"},
+               {KeyRule::Unclear, "payment.status.paid"},
+               // These are compared as objectives.
+               {KeyRule::Free,
+                "payment.paid_within_s payment.wait_for_open_s payment.max_fee payment.max_fee_sat "
+                "payment.fee_from_amount payment.fee_from_amount_sat chain.confirmations "
+                "chain.hold_blocks_s"},
+               // These say where the system is, and which of its test data to use.
+               {KeyRule::Free,
+                "chain.rpc chain.cookie chain.tls chain.node chain.fund payment.status.* "
+                "payment.wallet.range payment.customers.ids payment.customers.create.request "
+                "payment.customers.balance.request"}};
+  return out;
+}
+
 }  // namespace
 
 void register_payments(experiment::Registry& registry) {
   const std::string key = "payment";
   registry.add(key, payment_kind());
   registry.add(key, bitcoin_witness());
+  registry.add(key, payment_retest_keys());
   registry.add(key, judge::RunJudge{system_checkers, payment_wording(), payment_series});
   registry.add(key, engine::WorkloadRunner{.make = make_system_payments,
                                            .checks = payout_checks(),
