@@ -149,8 +149,7 @@ class ProvokedReader {
 Result<std::vector<ProvokedStep>> read_provoked(const std::string& run_dir,
                                                 const experiment::SystemPlan& system,
                                                 const Observation& observation,
-                                                const OperationShape& shape,
-                                                const TapUses& taps) {
+                                                const OperationShape& shape, const TapUses& taps) {
   const Result<std::vector<record::FaultLine>> faults = read_injected_faults(run_dir);
   if (!faults) return faults.error();
   ProvokedReader reader(system, observation, shape, taps);

@@ -26,9 +26,10 @@ struct TapUses {
   std::set<std::string> standby;  // any part that has used another tap may fail over to them
 };
 
-[[nodiscard]] Result<std::vector<ProvokedStep>> read_provoked(
-    const std::string& run_dir, const experiment::SystemPlan& system,
-    const Observation& observation, const OperationShape& shape,
-    const TapUses& taps);
+[[nodiscard]] Result<std::vector<ProvokedStep>> read_provoked(const std::string& run_dir,
+                                                              const experiment::SystemPlan& system,
+                                                              const Observation& observation,
+                                                              const OperationShape& shape,
+                                                              const TapUses& taps);
 
 }  // namespace roulette::chaos::explore

@@ -78,8 +78,7 @@ std::vector<RestartedCall> calls_after(const record::FaultLine& restart, const R
   return calls;
 }
 
-bool is_usual_call(const Observation& observation, const std::string& part,
-                   power::NamedCall call) {
+bool is_usual_call(const Observation& observation, const std::string& part, power::NamedCall call) {
   if (call.paths.size() > 1) call.paths.erase(call.paths.begin());
   const auto is_it = [&](const Step& step) {
     const auto point = experiment::parse_call_point(step.point);

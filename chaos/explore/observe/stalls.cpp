@@ -108,9 +108,8 @@ Result<std::uint32_t> read_outage_ms(const std::string& run_dir, const std::set<
   std::int64_t lease_us = 0;
   for (auto kill = faults->begin(); kill != faults->end(); ++kill) {
     if (!kills.contains(kill->rule) || !kill->ready_us) continue;
-    const auto next = std::ranges::find_if(*accepted, [&kill](const TimedOperation& one) {
-      return one.requested_us > kill->sent_us;
-    });
+    const auto next = std::ranges::find_if(
+        *accepted, [&kill](const TimedOperation& one) { return one.requested_us > kill->sent_us; });
     if (next == accepted->end()) continue;
     std::int64_t until_us = next->effect_us;
     if (kill + 1 != faults->end()) until_us = std::min(until_us, (kill + 1)->sent_us);
