@@ -150,6 +150,9 @@ class FollowUps {
                           std::back_inserter(provokers[pass_of(provoked.step)]));
       }
       add_longer_pauses(lessons->lease_ms);
+      for (const std::string& what : lessons->left_out) {
+        if (!lists(exploration_.not_planned, what)) record::note_once(out_.not_planned, what);
+      }
     }
     for (const Step& step : steps) add_provoked(step, provokers.at(pass_of(step)));
     return {};

@@ -76,7 +76,8 @@ Result<RunLessons> read_lessons(const experiment::Experiment& explored,
   });
   const auto calls = read_recovery_calls(run_dir, exploration.observation, parts);
   if (!calls) return calls.error();
-  out.provoked.insert(out.provoked.end(), calls->begin(), calls->end());
+  out.provoked.insert(out.provoked.end(), calls->steps.begin(), calls->steps.end());
+  out.left_out = calls->left_out;
   const std::set<std::size_t> kills = kills_of_senders(workload, exploration, run);
   if (run.verdict != "pass" || kills.empty()) return out;
   const Result<std::uint32_t> lease_ms = lease_of_run(workload, exploration, kills, run_dir);

@@ -14,7 +14,8 @@ namespace roulette::chaos::explore {
 
 struct RunLessons {
   std::vector<ProvokedStep> provoked;
-  std::uint32_t lease_ms = 0;  // see stalls.h; only a run that passed shows one
+  std::uint32_t lease_ms = 0;              // see stalls.h; only a run that passed shows one
+  std::vector<std::string> left_out = {};  // sentences: what it showed and gets no cell, and why
 };
 
 // The parts in scope whose recovery gets no kills at system calls: see has_own_work(). No member of

@@ -44,6 +44,7 @@ void PartLine::fields(FieldVisitor& field) {
     field("subject", &subject, kUnchecked);
     field("at_us", &at_us);
     field("from", &from, kIfSet);
+    field("fails", &fails, kIfSet);
     return;
   }
   if (kind != kCopied) field("fault_id", &fault_id);

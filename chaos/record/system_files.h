@@ -79,6 +79,7 @@ struct PartLine {
   // Of kRestartCall and kRestartLimit, whose other fields are `point` ("fsync") and `subject`.
   std::int64_t at_us = 0;
   std::string_view from = {};  // the old name in a rename
+  bool fails = false;          // no file has that name
 
   [[nodiscard]] bool follows_restart() const {
     return kind == kRestartCall || kind == kRestartLimit;

@@ -689,7 +689,9 @@ TEST_CASE("a database whose recovery gets no kills is named, but no member of a 
   const std::string caveat =
       "kills at the system calls of the recovery of store: no work of their own was observed";
   CHECK(lists(planned.state.not_planned, caveat) == !signs);
-  CHECK(lists(planned.claims(planned.state).caveats().not_covered, caveat) == !signs);
+  chaos::evidence::Claims claims = planned.claims(planned.state);
+  REQUIRE(claims.check_cells() == kNoSentences);
+  CHECK(lists(claims.caveats().not_covered, caveat) == !signs);
 }
 
 TEST_CASE("a rename to a name that a recovery has just moved away is the second pass") {
@@ -709,7 +711,13 @@ TEST_CASE("a rename after the part is ready needs two recoveries, and none outsi
                                   "db.insert.answer.before/SIGKILL/sender"});
   for (std::int64_t rule = 0; rule < 3; ++rule) run.restart(rule, "api", 101 + 100 * rule);
   run.file_call(103, "api", "rename", "/data/log");
-  CHECK(run.follow_ups().cells.empty());
+  run.file_call(101, "api", "rename", "/data/state.gen3");  // the next start may write gen4
+  const CellPlan once = run.follow_ups();
+  CHECK(once.cells.empty());
+  REQUIRE(once.not_planned.size() == 1);
+  chaos::evidence::Claims claims = planned.claims(planned.state);
+  CHECK(claims.check_lessons(planned.state.runs.back(), run.folder / "runs/2") == kNoSentences);
+  CHECK(claims.caveats().not_covered == once.not_planned);
   run.file_call(203, "api", "rename", "/data/log");
   CHECK(run.follow_ups().cells.size() == 2);
   run.file_call(310, "api", "rename", "/data/log");

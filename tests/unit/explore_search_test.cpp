@@ -184,8 +184,9 @@ CellPlan plan_of(const chaos::experiment::Experiment& file,
 
 TEST_CASE("an exploration passes when every cell has held, and not before") {
   MadeUpSystem system;
-  REQUIRE(system.state.not_planned.size() == 1);
-  CHECK_THAT(system.state.not_planned.front(), Catch::Contains("orphan"));
+  REQUIRE(system.state.not_planned.size() == 2);
+  CHECK_THAT(system.state.not_planned.front(), Catch::Contains("recovery of store"));
+  CHECK_THAT(system.state.not_planned.back(), Catch::Contains("orphan"));
   const Trial first = system.search.next(60).value();
   system.search.record(first, system.run(first));
   CHECK(system.with(CellStatus::Exercised).contains(kKill));

@@ -3,6 +3,8 @@
 
 #include <string>
 
+#include <unistd.h>
+
 #include <catch2/catch.hpp>
 
 namespace roulette::chaos::targets {
@@ -12,9 +14,9 @@ TEST_CASE("each restarted process has its first call on each kind of file kept")
   std::int64_t now_us = 0;
   for (int start = 0; start < 3; ++start) {
     calls.note_start();
-    for (const char* path : {"/d/order-17", "/d/order-18"}) calls.note({"fsync", {path}}, ++now_us);
-    calls.note({"rename", {"/dev/null", "/d/order-17"}}, ++now_us);
-    calls.note({"rename", {"/dev/missing", "/d/other"}}, now_us);
+    for (const char* path : {"/d/order-17", "/d/order-18"})
+      calls.note({"fsync", {path}}, ::getpid(), ++now_us);
+    calls.note({"rename", {"/dev/null", "/d/order-17"}}, ::getpid(), ++now_us);
   }
   std::string kept;
   for (const RestartCall& one : calls.take())
@@ -23,12 +25,24 @@ TEST_CASE("each restarted process has its first call on each kind of file kept")
         "4 fsync /d/order-17;6 rename /d/order-17;7 fsync /d/order-17;9 rename /d/order-17;");
 }
 
+TEST_CASE("a rename of a missing file is marked, and does not hide a later one") {
+  RestartCalls calls;
+  calls.note_start();
+  calls.note_start();
+  for (const char* from : {"/dev/missing", "/dev/null"})
+    calls.note({"rename", {from, "/d/state"}}, ::getpid(), 0);
+  const std::vector<RestartCall> kept = calls.take();
+  REQUIRE(kept.size() == 2);
+  CHECK(kept.front().fails);
+  CHECK_FALSE(kept.back().fails);
+}
+
 TEST_CASE("a process with too many kinds of file says so once") {
   RestartCalls calls;
   calls.note_start();
   calls.note_start();
   for (std::size_t i = 1; i <= kMostRestartCalls + 5; ++i)
-    calls.note({"fsync", {std::string(i, 'a')}}, 0);
+    calls.note({"fsync", {std::string(i, 'a')}}, ::getpid(), 0);
   const std::vector<RestartCall> kept = calls.take();
   REQUIRE(kept.size() == kMostRestartCalls + 1);
   CHECK(kept.back().is_beyond_limit);

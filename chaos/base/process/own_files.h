@@ -1,8 +1,8 @@
 // Where this program finds what belongs to it: the folder of its executables, what is shipped
 // beside them, and the programs of others that were fetched for it.
 //
-// Invariant: a path is returned only if it exists, and is relative to the executable: an
-// installation may be moved as a whole, and a build folder of the checkout needs none.
+// Invariant: a path is returned only if it exists, and is derived from the executable's location:
+// an installation may be moved as a whole, and a build folder of the checkout needs none.
 #pragma once
 
 #include <cstdint>

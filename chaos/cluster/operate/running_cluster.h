@@ -1,7 +1,7 @@
 // A cluster that `roulette up` keeps, as another process of this machine finds it.
 //
 // Invariant: a cluster that find_running() returns was ready once, and its `up` process still runs
-// and locks work/. The result has addresses and file names, but no token or client key.
+// and locks work/. The result has addresses and file names, but no secret.
 #pragma once
 
 #include <cstdint>

@@ -1,8 +1,8 @@
 // What a coordinator in wrong hands brings to the log: commands that are right but for one thing.
 //
 // Invariant: a command is made from the current ledger state, so that the rule that the forgery is
-// named after is the first to refuse or ignore it. Some rule forbids each one: coordinators are
-// trusted to report chain facts that fit the tip (docs/cluster/threat-model.md). Pure.
+// named after is the first to refuse or ignore it. It never forges what no rule forbids, such as
+// chain facts that fit the tip (docs/cluster/threat-model.md). Pure.
 #pragma once
 
 #include <optional>

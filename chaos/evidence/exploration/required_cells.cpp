@@ -10,6 +10,7 @@
 #include "chaos/explore/idle_taps.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/observe/folding.h"
+#include "chaos/explore/observe/recovery_calls.h"
 #include "chaos/explore/places.h"
 #include "chaos/fault/fault_kind.h"
 #include "common/base/strings.h"
@@ -478,9 +479,13 @@ Sentences RequiredCells::not_covered() const {
        "listed under `explore.procedure_taps`");
   note("pauses, delays and outages at the taps ", scope_.standby_taps,
        "listed under `explore.standby_taps`");
-  note("kills at the system calls of the recovery of ",
-       explore::parts_without_own_work(topology_, workload_, observation_),
-       "no work of their own was observed");
+  if (version_ >= explore::kRecoveryCallsVersion)
+    note("kills at the system calls of the recovery of ",
+         explore::parts_without_own_work(topology_, workload_, observation_),
+         "no work of their own was observed");
+  else
+    out.emplace_back(
+        "kills at the system calls of a recovery: its version of explore.json has none");
   note("faults of the kinds ", scope_.skipped, "listed under `explore.skip`");
   note("faults of the kinds ", scope_.unrequested, "not listed under `explore.also`");
   note("faults of the kinds ", scope_.unapproved, "the approval does not name them");

@@ -11,6 +11,7 @@
 #include "chaos/experiment/part_plan.h"
 #include "chaos/explore/observe/point_names.h"
 #include "chaos/fault/fault_kind.h"
+#include "chaos/record/cell_result.h"
 #include "chaos/record/system_files.h"
 
 namespace roulette::chaos::explore {
@@ -21,7 +22,7 @@ using RunFaults = std::vector<record::FaultLine>;
 struct RestartedCall {
   power::NamedCall call;
   std::int64_t at_us = 0;
-  bool is_beyond_limit = false;
+  bool is_beyond_limit = false, fails = false;
 };
 
 // Of one point and occurrence, in one run.
@@ -43,7 +44,8 @@ Result<std::vector<RestartedCall>> read_restarted_calls(const std::string& path,
     for (const std::string_view name : {seen.from, seen.subject}) {
       if (!name.empty()) call.paths.emplace_back(name);
     }
-    out.push_back({std::move(call), seen.at_us, seen.kind == record::PartLine::kRestartLimit});
+    out.push_back(
+        {std::move(call), seen.at_us, seen.kind == record::PartLine::kRestartLimit, seen.fails});
   });
   if (!read) return read.error();
   return out;
@@ -89,7 +91,7 @@ bool is_usual_call(const Observation& observation, const std::string& part, powe
          std::ranges::any_of(observation.background, is_it);
 }
 
-// Of the last of these calls. A trigger also counts a rename whose old name matches.
+// Of the last of these calls. A trigger also counts a rename that fails, or whose old name matches.
 Step step_of_last(const std::string& part, std::span<const RestartedCall> calls) {
   const power::NamedCall& call = calls.back().call;
   const std::string filter = call.paths.empty() ? "" : file_pattern(call.paths.back());
@@ -103,13 +105,15 @@ Step step_of_last(const std::string& part, std::span<const RestartedCall> calls)
   return step;
 }
 
-// No cell could reach the call of a timer, or one on a file with a random name, and that would
+// No cell could reach the call of a timer, or one on a file whose name changes, and that would
 // prevent every pass. Timers are rare before a part is ready, and they sync more than they rename.
-bool belongs_to_recovery(const Sightings& seen, std::size_t restarts) {
+bool belongs_to_recovery(const Sightings& seen, std::size_t crashes) {
   const std::size_t recoveries = seen.provoked.rules.size();
   const bool syncs = is_sync(seen.provoked.step);
-  if (seen.before_ready >= (syncs ? 2U : 1U)) return true;
-  return !seen.after_recovery && recoveries >= 2 && (!syncs || 2 * recoveries > restarts);
+  const std::string& point = seen.provoked.step.point;
+  const bool may_count = point.find_first_of("0123456789", point.find('(')) != std::string::npos;
+  if (seen.before_ready >= (syncs || may_count ? 2U : 1U)) return true;
+  return !seen.after_recovery && recoveries >= 2 && (!syncs || 2 * recoveries > crashes);
 }
 
 // A kill before a sync leaves the same files as one after it.
@@ -122,8 +126,7 @@ void add_sides(ProvokedStep one, std::vector<ProvokedStep>& out) {
 }
 
 Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& recorded,
-                    const RunFaults& faults, const Observation& observation,
-                    std::vector<ProvokedStep>& out) {
+                    const RunFaults& faults, const Observation& observation, RecoveryCalls& out) {
   const RunFaults restarts = restarts_of(faults, part);
   std::map<std::pair<std::string, std::uint32_t>, Sightings> all;
   for (const record::FaultLine& restart : restarts) {
@@ -135,7 +138,7 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
         return Error{ErrorKind::Preflight,
                      "a recovery of " + part + " synced or renamed more files than a run records " +
                          "(docs/reference/limits.md), so later ones are untested"};
-      if (is_usual_call(observation, part, calls[i].call)) continue;
+      if (calls[i].fails || is_usual_call(observation, part, calls[i].call)) continue;
       const Step step = step_of_last(part, std::span(calls).first(i + 1));
       Sightings& seen = all[{step.point, step.occurrence}];
       seen.provoked.step = step;
@@ -144,8 +147,16 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
       seen.after_recovery = seen.after_recovery || !recovers;
     }
   }
+  const auto crashes = std::ranges::count_if(restarts, [](const record::FaultLine& one) {
+    return fault::find_fault(one.signal)->effect == fault::FaultEffect::Kills;
+  });
   for (const auto& [trigger, seen] : all) {
-    if (belongs_to_recovery(seen, restarts.size())) add_sides(seen.provoked, out);
+    if (belongs_to_recovery(seen, static_cast<std::size_t>(crashes)))
+      add_sides(seen.provoked, out.steps);
+    else if (!seen.provoked.rules.empty())
+      record::note_once(out.left_out, "kills at some system calls of the recovery of " + part +
+                                          ": a run showed them too seldom to tell them from a "
+                                          "timer's (see its state/parts.ndjson)");
   }
   return {};
 }
@@ -163,10 +174,10 @@ bool has_own_work(const Observation& observation, const std::string& part) {
          });
 }
 
-Result<std::vector<ProvokedStep>> read_recovery_calls(const std::string& run_dir,
-                                                      const Observation& observation,
-                                                      const std::vector<std::string>& parts) {
-  std::vector<ProvokedStep> out;
+Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
+                                          const Observation& observation,
+                                          const std::vector<std::string>& parts) {
+  RecoveryCalls out;
   const std::string path = run_dir + "/" + record::kPartsRecord.path;
   if (!files::record_exists(path)) return out;
   const Result<RunFaults> faults = read_injected_faults(run_dir);

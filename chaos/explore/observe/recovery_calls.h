@@ -5,6 +5,7 @@
 // run made it to tell it from a timer's. `verify` reads them again, so this is part of the format.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -15,9 +16,17 @@ namespace roulette::chaos::explore {
 // Whether the part has work of its own, unlike a database, a broker or an idle standby.
 [[nodiscard]] bool has_own_work(const Observation& observation, const std::string& part);
 
+// The first version of explore.json whose runs record these calls.
+inline constexpr std::uint64_t kRecoveryCallsVersion = 5;
+
+struct RecoveryCalls {
+  std::vector<ProvokedStep> steps;
+  std::vector<std::string> left_out;  // a sentence for each part with calls that are too seldom
+};
+
 // Of these parts. An error if a recovery made more calls than the run has recorded.
-[[nodiscard]] Result<std::vector<ProvokedStep>> read_recovery_calls(
-    const std::string& run_dir, const Observation& observation,
-    const std::vector<std::string>& parts);
+[[nodiscard]] Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
+                                                        const Observation& observation,
+                                                        const std::vector<std::string>& parts);
 
 }  // namespace roulette::chaos::explore

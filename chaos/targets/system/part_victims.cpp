@@ -31,7 +31,8 @@ void record_restart_calls(SystemState& system, const std::string& part, CallWatc
                    .point = one.call,
                    .subject = one.path,
                    .at_us = one.at_us,
-                   .from = one.from});
+                   .from = one.from,
+                   .fails = one.fails});
 }
 
 // A restart breaks the connections of a part's clients, so they come after it.

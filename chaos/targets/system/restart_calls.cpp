@@ -29,6 +29,11 @@ std::string without_ids(const std::string& path) {
   return out;
 }
 
+bool is_missing(const std::string& path) {
+  struct stat ignored {};
+  return ::lstat(path.c_str(), &ignored) != 0 && errno == ENOENT;
+}
+
 }  // namespace
 
 void RestartCalls::note_start() {
@@ -37,15 +42,16 @@ void RestartCalls::note_start() {
   seen_.clear();
 }
 
-void RestartCalls::note(const power::NamedCall& call, std::int64_t at_us) {
+void RestartCalls::note(const power::NamedCall& call, pid_t thread, std::int64_t at_us) {
   const std::string path = call.paths.empty() ? "" : call.paths.back();
   const std::string from = call.paths.size() > 1 ? call.paths.front() : "";
-  struct stat ignored {};
-  if (!from.empty() && ::lstat(from.c_str(), &ignored) != 0 && errno == ENOENT) return;
+  // The part may have mounts of its own.
+  const bool fails = !from.empty() && is_missing(from) &&
+                     is_missing("/proc/" + std::to_string(thread) + "/root" + from);
   const std::lock_guard lock(mutex_);
   if (starts_ < 2 || seen_.size() > kMostRestartCalls) return;
-  if (seen_.insert(call.name + " " + without_ids(path)).second)
-    calls_.push_back({call.name, from, path, at_us, seen_.size() > kMostRestartCalls});
+  if (seen_.insert(call.name + (fails ? " fails " : " ") + without_ids(path)).second)
+    calls_.push_back({call.name, from, path, at_us, seen_.size() > kMostRestartCalls, fails});
 }
 
 std::vector<RestartCall> RestartCalls::take() {

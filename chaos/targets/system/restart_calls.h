@@ -22,14 +22,15 @@ struct RestartCall {
   std::string call, from, path;  // a rename has its old name in `from`
   std::int64_t at_us = 0;
   bool is_beyond_limit = false;  // the later calls of its process are left out
+  bool fails = false;            // it renames a file that does not exist
 };
 
 class RestartCalls {
  public:
   // Before each start of the part. The calls of its first process are not kept.
   void note_start();
-  // A sync or a rename, before it is made. A rename of a missing file is left out.
-  void note(const power::NamedCall& call, std::int64_t at_us);
+  // A sync or a rename, before `thread` makes it.
+  void note(const power::NamedCall& call, pid_t thread, std::int64_t at_us);
   [[nodiscard]] std::vector<RestartCall> take();
 
  private:
