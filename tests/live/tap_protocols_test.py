@@ -16,6 +16,7 @@ from run_tool import (PATIENCE, ROOT, TOOL, fresh_runs, kept_folder, main, recor
                       wait_for)
 
 COOKIE = "node/regtest/.cookie"
+MYSQL = ROOT / "build/mysql/bin"
 
 
 def listens(port):
@@ -88,6 +89,26 @@ class Protocols(unittest.TestCase):
                    stop=signal.SIGTERM)
         wait_for(lambda: listens(port), 30, "MariaDB starts")
 
+    def start_mysql(self, port):
+        data = self.enterContext(kept_folder())
+        server = [MYSQL / "mysqld", "--no-defaults", f"--datadir={data}",
+                  f"--tmpdir={self.scratch}", "--innodb-redo-log-capacity=8M",
+                  "--innodb-use-native-aio=0", "--skip-log-bin",
+                  *(["--user=root"] if os.geteuid() == 0 else [])]
+        script = self.folder / "init.sql"
+        script.write_text("DROP USER root@localhost;\n"
+                          "INSTALL COMPONENT 'file://component_query_attributes';\n"
+                          "CREATE DATABASE shop;\n"
+                          "CREATE USER test IDENTIFIED BY 'sesame';\n"
+                          "CREATE USER loader IDENTIFIED BY 'sesame';\n"
+                          "GRANT ALL ON shop.* TO test, loader;\n")
+        self.succeeds(*server, "--initialize-insecure")  # also creates its certificate and RSA key
+        self.start("mysql.log", *server, f"--init-file={script}", "--bind-address=127.0.0.1",
+                   f"--port={port}", "--socket=", "--mysqlx=OFF", "--skip-name-resolve",
+                   "--local-infile", stop=signal.SIGTERM)
+        wait_for(lambda: "ready for connections" in (self.folder / "mysql.log").read_text(), 30,
+                 "MySQL starts")
+
     def make_certificate(self):
         self.succeeds("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", "key",
                       "-out", "cert", "-subj", "/CN=localhost")
@@ -106,6 +127,13 @@ class Protocols(unittest.TestCase):
         self.start_mariadb(to)
         client = str(ROOT / "build/mariadb-client/usr/bin/mariadb")
         self.check_peers({"mariadb": {"port": port, "to": to, "client": client}})
+
+    @unittest.skipUnless(MYSQL.exists(), "MySQL is missing; run tools/setup --slow")
+    def test_mysql(self):
+        port, to = free_ports(2)
+        self.make_certificate()
+        self.start_mysql(to)
+        self.check_peers({"mysql": {"port": port, "to": to, "client": str(MYSQL / "mysql")}})
 
     def test_peers(self):
         names = ["postgres", "redis", "websocket", "grpc", "http2", "tls"]

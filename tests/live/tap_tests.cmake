@@ -27,6 +27,8 @@ tool_test(NAME "a careless service pays twice after a gateway's error" TIMEOUT 2
   SLOW COMMAND error_answers_test.py ErrorAnswers.test_careless_pays_twice)
 tool_test(NAME "a tap holds the messages of a real MariaDB server and three real clients"
   TIMEOUT 120 SLOW COMMAND tap_protocols_test.py Protocols.test_mariadb)
+tool_test(NAME "a tap holds the messages of a real MySQL server and three real clients"
+  TIMEOUT 180 SLOW COMMAND tap_protocols_test.py Protocols.test_mysql)
 tool_test(NAME "a careless service that is killed before the answer to COMMIT pays twice"
   TIMEOUT 200 SLOW COMMAND tap_protocols_test.py Protocols.test_careless)
 tool_test(NAME "a careful service that is killed before the answer to COMMIT passes" TIMEOUT 200

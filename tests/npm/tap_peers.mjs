@@ -110,12 +110,16 @@ db = pymysql.connect(host="${host}", port=int(sys.argv[1]), user="test", passwor
 db.cursor().execute("INSERT INTO payouts VALUES (%s)", ["sesame'; commit"])
 db.commit()`;
 
-async function mariadb(tap, holder) {
+const run = promisify(execFile);
+
+// What both servers must pass. `queryHead` is the number of bytes before the SQL in a query.
+// Returns the function that counts the payouts.
+async function mysqlDrivers(tap, holder, queryHead) {
   const connect = (port, more) => mysql.createConnection(
     {host, port, user: "test", password: "sesame", database: "shop", multipleStatements: true,
-     ...more});
+     allowPublicKeyRetrieval: true, ...more});
+  let db = await connect(tap.port);  // first, because MySQL uses its RSA key for the first login
   const direct = await connect(tap.to);
-  let db = await connect(tap.port);
   await db.query("CREATE TABLE payouts (note LONGTEXT)");
   await db.query(`CREATE PROCEDURE pay() BEGIN
     SELECT 1; INSERT INTO payouts VALUES ('sesame'); SELECT 2; END`);
@@ -129,7 +133,7 @@ async function mariadb(tap, holder) {
     await holder.fail(point, "abort", call, count, {code: "ER_LOCK_DEADLOCK", sqlState: "40001"});
   await holder.both("call.pay", () => db.query("SELECT 1; CALL pay()"), count);
   // The query fills a packet exactly, and the row needs two.
-  await db.query("SELECT REPEAT('x', 17000000) AS a -- ".padEnd(0xffffff - 1, "x"));
+  await db.query("SELECT REPEAT('x', 17000000) AS a -- ".padEnd(0xffffff - queryHead, "x"));
   await db.changeUser({user: "test", password: "sesame", database: "shop"});
   await holder.check("commit", true, () => assert.rejects(db.query("COMMIT nonsense"))
     .then(transaction), count);
@@ -140,15 +144,51 @@ async function mariadb(tap, holder) {
   const secure = await connect(tap.port, {ssl: {rejectUnauthorized: false}});
   await holder.both("tls.data", () => secure.query("INSERT INTO payouts VALUES ('a')"), count);
 
-  const run = promisify(execFile);
   await holder.both("commit", () => run("/usr/bin/python3", ["-c", PYMYSQL, tap.port]), count);
   writeFileSync("sesame.txt", "sesame\n");
+  return count;
+}
+
+const LOAD = "SHOW TABLES; LOAD DATA LOCAL INFILE 'sesame.txt' INTO TABLE payouts";
+
+const runClient = (tap, sql, ...options) => run(tap.client, [
+  "--no-defaults", "--local-infile", `--host=${host}`, `--port=${tap.port}`, "--user=loader",
+  "--password=sesame", ...options, "shop", "-e", sql]);
+
+async function mariadb(tap, holder) {
+  const count = await mysqlDrivers(tap, holder, 1);
   // This user's first password is another one, so the server switches the authentication.
-  const load = () => run(tap.client, [
-    "--no-defaults", "--skip-ssl", "--local-infile",
-    `--host=${host}`, `--port=${tap.port}`, "--user=loader", "--password=sesame", "shop", "-e",
-    "SHOW TABLES; LOAD DATA LOCAL INFILE 'sesame.txt' INTO TABLE payouts"]);
-  await holder.both("load.payouts", load, count);
+  await holder.both("load.payouts", () => runClient(tap, LOAD, "--skip-ssl"), count);
+}
+
+// MySQL's client asks for query attributes, session tracking and results without EOF packets.
+async function mysqlServer(tap, holder) {
+  const count = await mysqlDrivers(tap, holder, 3);  // the command, and no attributes
+  const plain = (sql, ...options) => () =>
+    runClient(tap, sql, "--ssl-mode=DISABLED", "--commands", ...options);
+  // caching_sha2_password needs the RSA key until a login has filled the server's cache.
+  await assert.rejects(plain(LOAD), /requires secure connection/);
+  await holder.check("load.payouts", true, plain(LOAD, "--get-server-public-key"), count);
+  await holder.both("load.payouts", plain(LOAD), count);
+  // The server switches the authentication.
+  await holder.both("load.payouts", plain(LOAD, "--default-auth=sha256_password"), count);
+
+  // The row is inserted only if the attribute arrives.
+  const insert = `SET session_track_transaction_info = CHARACTERISTICS;
+    query_attributes first COMMIT note sesame;
+    INSERT INTO payouts SELECT 'a' WHERE mysql_query_attribute_string('note') IS NOT NULL`;
+  const transaction = plain(`BEGIN; ${insert}; SELECT note FROM payouts; COMMIT`);
+  await holder.both("insert.payouts", plain(insert), count);
+  await holder.check("autocommit", true, plain(insert), count);
+  await holder.both("commit", transaction, count);
+  for (const [point, call] of [["commit", transaction], ["insert", plain(insert)]])
+    await holder.fail(point, "abort", call, count, /ERROR 1213 \(40001\)/);
+
+  // By default the client uses TLS. Only the INSERT and the result of the SELECT have this size.
+  holder.order({do: "define", name: "long", of: "tls.data", min_bytes: 5000, max_bytes: 6000,
+                contains: []});
+  const long = `INSERT INTO payouts VALUES ('${"x".repeat(5000)}'); SELECT REPEAT('x', 5000)`;
+  await holder.both("long", () => runClient(tap, long), count);
 }
 
 async function redis(tap, holder) {
@@ -238,8 +278,8 @@ async function tlsCalls(tap, holder) {
   }
 }
 
-const checks = {postgres, mariadb, redis, websocket, grpc: grpcCalls, http2: http2Calls,
-                tls: tlsCalls};
+const checks = {postgres, mariadb, mysql: mysqlServer, redis, websocket, grpc: grpcCalls,
+                http2: http2Calls, tls: tlsCalls};
 for (const [name, tap] of Object.entries(taps)) {
   const holder = new Holder(tap);
   await checks[name](tap, holder);
