@@ -649,7 +649,7 @@ TEST_CASE("a rename that only a recovery makes gets a second kill of that part o
   const CellPlan plan = run.follow_ups();
   const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(journal-*.old).";
   REQUIRE(ids_in(plan) == Sentences{id + "before", id + "after"});
-  CHECK(rules_of(plan, id + "after").at(0).at("target") == "api");
+  CHECK(rules_of(plan, id + "after").at(0).at("target") == json{{"part", "api"}});
   CHECK(label_defect(plan.cells.front()).empty());
   CHECK(run.false_claims().size() == 2);
   Search(planned.state, planned.service.workload).add(plan);
