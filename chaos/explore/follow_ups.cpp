@@ -150,7 +150,7 @@ class FollowUps {
                           std::back_inserter(provokers[pass_of(provoked.step)]));
       }
       add_longer_pauses(lessons->lease_ms);
-      for (const std::string& what : lessons->left_out) {
+      for (const std::string& what : seldom_call_sentences(*lessons, exploration_.cells)) {
         if (!lists(exploration_.not_planned, what)) record::note_once(out_.not_planned, what);
       }
     }

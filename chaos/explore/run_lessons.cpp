@@ -1,6 +1,7 @@
 // See run_lessons.h.
 #include "chaos/explore/run_lessons.h"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -46,6 +47,28 @@ bool has_recovery_cells(const WorkloadCells& workload, const Observation& observ
 
 }  // namespace
 
+std::string seldom_call_sentence(const std::string& point) {
+  return "kills at " + point +
+         " in a recovery: no run showed it often enough to tell it from a timer's call";
+}
+
+std::vector<std::string> seldom_call_sentences(const RunLessons& lessons,
+                                               const std::vector<Cell>& cells) {
+  constexpr std::size_t kMostSentences = 5;  // of one run
+  std::vector<std::string> out;
+  for (const std::string& point : lessons.seldom) {
+    const auto ends_there = [&point](const Cell& cell) {
+      return !cell.rules.empty() && cell.rules.back().trigger &&
+             cell.rules.back().trigger->point == point;
+    };
+    if (std::ranges::none_of(cells, ends_there)) out.push_back(seldom_call_sentence(point));
+  }
+  if (out.size() <= kMostSentences) return out;
+  out.resize(kMostSentences);
+  out.emplace_back("kills at further system calls that few recoveries made");
+  return out;
+}
+
 std::vector<std::string> parts_without_own_work(const Topology& topology,
                                                 const WorkloadCells& workload,
                                                 const Observation& observation) {
@@ -77,7 +100,7 @@ Result<RunLessons> read_lessons(const experiment::Experiment& explored,
   const auto calls = read_recovery_calls(run_dir, exploration.observation, parts);
   if (!calls) return calls.error();
   out.provoked.insert(out.provoked.end(), calls->steps.begin(), calls->steps.end());
-  out.left_out = calls->left_out;
+  out.seldom = calls->seldom;
   const std::set<std::size_t> kills = kills_of_senders(workload, exploration, run);
   if (run.verdict != "pass" || kills.empty()) return out;
   const Result<std::uint32_t> lease_ms = lease_of_run(workload, exploration, kills, run_dir);

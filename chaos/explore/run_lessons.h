@@ -14,9 +14,15 @@ namespace roulette::chaos::explore {
 
 struct RunLessons {
   std::vector<ProvokedStep> provoked;
-  std::uint32_t lease_ms = 0;              // see stalls.h; only a run that passed shows one
-  std::vector<std::string> left_out = {};  // sentences: what it showed and gets no cell, and why
+  std::uint32_t lease_ms = 0;            // see stalls.h; only a run that passed shows one
+  std::vector<std::string> seldom = {};  // see RecoveryCalls
 };
+
+// For "Not covered". It no longer holds once a cell ends at that point.
+[[nodiscard]] std::string seldom_call_sentence(const std::string& point);
+// Of the seldom points at which none of these cells ends. Names may be random, so they are few.
+[[nodiscard]] std::vector<std::string> seldom_call_sentences(const RunLessons& lessons,
+                                                             const std::vector<Cell>& cells);
 
 // The parts in scope whose recovery gets no kills at system calls: see has_own_work(). No member of
 // a quorum is among them.

@@ -6,6 +6,7 @@
 
 #include "chaos/explore/cell_order.h"
 #include "chaos/explore/closing.h"
+#include "chaos/explore/run_lessons.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -58,6 +59,10 @@ void Search::add(const CellPlan& plan) {
       exploration_.rows.push_back(cell.result.point);
   }
   std::ranges::copy(plan.not_planned, std::back_inserter(exploration_.not_planned));
+  for (const Cell& cell : plan.cells) {
+    if (!cell.rules.empty() && cell.rules.back().trigger)
+      std::erase(exploration_.not_planned, seldom_call_sentence(cell.rules.back().trigger->point));
+  }
 }
 
 std::optional<Trial> Search::next(double load_s, std::span<const Trial> in_flight) const {

@@ -12,12 +12,13 @@ void append_untested(std::string& untested, const std::string& words) {
   if (!words.empty()) untested += (untested.empty() ? "" : "; ") + words;
 }
 
-// Only a part that the run starts itself can be traced.
+// Only a part that the run starts on this machine can be traced.
 std::string untraced_parts_words(const experiment::SystemPlan& system,
                                  const std::vector<std::string>& dependencies) {
   std::vector<std::string> names;
   for (const experiment::PartPlan& part : system.parts) {
-    if (!part.is_started_by_run() && !lists(dependencies, part.name)) names.push_back(part.name);
+    const bool is_traced = part.is_started_by_run() && !part.is_remote();
+    if (!is_traced && !lists(dependencies, part.name)) names.push_back(part.name);
   }
   return names.empty() ? "" : "system calls of " + joined(names, ", ") + " not tested";
 }

@@ -645,9 +645,9 @@ TEST_CASE("a rename that only a recovery makes gets a second kill of that part o
   run.restart(0, "api", 101);
   run.file_call(104, "api", "rename", "/data/log.1");  // after its recovery
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
-  run.file_call(101, "api", "rename", "/data/journal-0017.old");
+  run.file_call(101, "api", "rename", "/data/journal-0017.v2");
   const CellPlan plan = run.follow_ups();
-  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(journal-*.old).";
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(journal-*.v*).";
   REQUIRE(ids_in(plan) == Sentences{id + "before", id + "after"});
   CHECK(rules_of(plan, id + "after").at(0).at("target") == json{{"part", "api"}});
   CHECK(label_defect(plan.cells.front()).empty());
@@ -711,7 +711,6 @@ TEST_CASE("a rename after the part is ready needs two recoveries, and none outsi
                                   "db.insert.answer.before/SIGKILL/sender"});
   for (std::int64_t rule = 0; rule < 3; ++rule) run.restart(rule, "api", 101 + 100 * rule);
   run.file_call(103, "api", "rename", "/data/log");
-  run.file_call(101, "api", "rename", "/data/state.gen3");  // the next start may write gen4
   const CellPlan once = run.follow_ups();
   CHECK(once.cells.empty());
   REQUIRE(once.not_planned.size() == 1);
@@ -719,9 +718,16 @@ TEST_CASE("a rename after the part is ready needs two recoveries, and none outsi
   CHECK(claims.check_lessons(planned.state.runs.back(), run.folder / "runs/2") == kNoSentences);
   CHECK(claims.caveats().not_covered == once.not_planned);
   run.file_call(203, "api", "rename", "/data/log");
-  CHECK(run.follow_ups().cells.size() == 2);
+  const CellPlan twice = run.follow_ups();
+  CHECK(twice.cells.size() == 2);
   run.file_call(310, "api", "rename", "/data/log");
   CHECK(run.follow_ups().cells.empty());
+  Search search(planned.state, planned.service.workload);
+  search.add(once);
+  CHECK(lists(planned.state.not_planned, once.not_planned.front()));
+  search.add(twice);
+  CHECK_FALSE(lists(planned.state.not_planned, once.not_planned.front()));
+  CHECK(run.follow_ups().not_planned == kNoSentences);
 }
 
 TEST_CASE("the end of a pause is not a restart, and a new build has cells of its own") {

@@ -318,8 +318,10 @@ Sentences Claims::check_lessons(const explore::RunEntry& entry,
     return {};
   const Result<explore::RunLessons> lessons =
       explore::read_lessons(explored_, workload_, exploration_, entry, records.string());
-  for (const std::string& what : lessons ? lessons->left_out : Sentences{})
-    record::note_once(caveats_.not_covered, what);
+  if (lessons) {
+    for (const std::string& what : explore::seldom_call_sentences(*lessons, exploration_.cells))
+      record::note_once(caveats_.not_covered, what);
+  }
   Sentences out;
   take_lacking(lessons ? required_.lacking_after(*lessons)
                        : Sentences{"what follows from " + entry.folder + " cannot be read"},

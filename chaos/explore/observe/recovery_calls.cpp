@@ -91,10 +91,20 @@ bool is_usual_call(const Observation& observation, const std::string& part, powe
          std::ranges::any_of(observation.background, is_it);
 }
 
+// A name such as state.3 may count the starts, so no digit is kept.
+std::string pattern_for_any_start(const std::string& path) {
+  std::string out;
+  for (const char c : file_pattern(path)) {
+    const char kept = c >= '0' && c <= '9' ? '*' : c;
+    if (kept != '*' || !out.ends_with('*')) out += kept;
+  }
+  return out;
+}
+
 // Of the last of these calls. A trigger also counts a rename that fails, or whose old name matches.
 Step step_of_last(const std::string& part, std::span<const RestartedCall> calls) {
   const power::NamedCall& call = calls.back().call;
-  const std::string filter = call.paths.empty() ? "" : file_pattern(call.paths.back());
+  const std::string filter = call.paths.empty() ? "" : pattern_for_any_start(call.paths.back());
   Step step;
   step.point = part + "." + call.name + (filter.empty() ? "" : "(" + filter + ")") + ".before";
   step.kind = StepKind::BeforeCall;
@@ -105,14 +115,12 @@ Step step_of_last(const std::string& part, std::span<const RestartedCall> calls)
   return step;
 }
 
-// No cell could reach the call of a timer, or one on a file whose name changes, and that would
+// No cell could reach the call of a timer, or one on a file with a random name, and that would
 // prevent every pass. Timers are rare before a part is ready, and they sync more than they rename.
 bool belongs_to_recovery(const Sightings& seen, std::size_t crashes) {
   const std::size_t recoveries = seen.provoked.rules.size();
   const bool syncs = is_sync(seen.provoked.step);
-  const std::string& point = seen.provoked.step.point;
-  const bool may_count = point.find_first_of("0123456789", point.find('(')) != std::string::npos;
-  if (seen.before_ready >= (syncs || may_count ? 2U : 1U)) return true;
+  if (seen.before_ready >= (syncs ? 2U : 1U)) return true;
   return !seen.after_recovery && recoveries >= 2 && (!syncs || 2 * recoveries > crashes);
 }
 
@@ -154,9 +162,7 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
     if (belongs_to_recovery(seen, static_cast<std::size_t>(crashes)))
       add_sides(seen.provoked, out.steps);
     else if (!seen.provoked.rules.empty())
-      record::note_once(out.left_out, "kills at some system calls of the recovery of " + part +
-                                          ": a run showed them too seldom to tell them from a "
-                                          "timer's (see its state/parts.ndjson)");
+      record::note_once(out.seldom, trigger.first);
   }
   return {};
 }

@@ -50,7 +50,8 @@ void RestartCalls::note(const power::NamedCall& call, pid_t thread, std::int64_t
                      is_missing("/proc/" + std::to_string(thread) + "/root" + from);
   const std::lock_guard lock(mutex_);
   if (starts_ < 2 || seen_.size() > kMostRestartCalls) return;
-  if (seen_.insert(call.name + (fails ? " fails " : " ") + without_ids(path)).second)
+  if (seen_.insert(call.name + " " + (fails ? without_ids(from) + " " : "") + without_ids(path))
+          .second)
     calls_.push_back({call.name, from, path, at_us, seen_.size() > kMostRestartCalls, fails});
 }
 
