@@ -1,7 +1,6 @@
 // See run_lessons.h.
 #include "chaos/explore/run_lessons.h"
 
-#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -45,23 +44,27 @@ bool has_recovery_cells(const WorkloadCells& workload, const Observation& observ
          has_own_work(observation, part);
 }
 
+std::string seldom_call_sentence(const CellTrigger& at) {
+  return "kills at " + at.point +
+         (at.occurrence > 1 ? ", pass " + std::to_string(at.occurrence) + "," : "") +
+         " in a recovery: no run showed it often enough to tell it from a timer's call";
+}
+
 }  // namespace
 
-std::string seldom_call_sentence(const std::string& point) {
-  return "kills at " + point +
-         " in a recovery: no run showed it often enough to tell it from a timer's call";
+std::string sentence_outdated_by(const Cell& cell) {
+  const CellRules& rules = cell.rules;
+  if (rules.empty() || rules.front().target.kind == TargetKind::Procedure) return "";
+  return rules.back().trigger ? seldom_call_sentence(*rules.back().trigger) : "";
 }
 
 std::vector<std::string> seldom_call_sentences(const RunLessons& lessons,
                                                const std::vector<Cell>& cells) {
   constexpr std::size_t kMostSentences = 5;  // of one run
   std::vector<std::string> out;
-  for (const std::string& point : lessons.seldom) {
-    const auto ends_there = [&point](const Cell& cell) {
-      return !cell.rules.empty() && cell.rules.back().trigger &&
-             cell.rules.back().trigger->point == point;
-    };
-    if (std::ranges::none_of(cells, ends_there)) out.push_back(seldom_call_sentence(point));
+  for (const Step& step : lessons.seldom) out.push_back(seldom_call_sentence(trigger_of(step)));
+  for (const Cell& cell : cells) {
+    if (!out.empty()) std::erase(out, sentence_outdated_by(cell));
   }
   if (out.size() <= kMostSentences) return out;
   out.resize(kMostSentences);

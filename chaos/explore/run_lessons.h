@@ -14,13 +14,14 @@ namespace roulette::chaos::explore {
 
 struct RunLessons {
   std::vector<ProvokedStep> provoked;
-  std::uint32_t lease_ms = 0;            // see stalls.h; only a run that passed shows one
-  std::vector<std::string> seldom = {};  // see RecoveryCalls
+  std::uint32_t lease_ms = 0;     // see stalls.h; only a run that passed shows one
+  std::vector<Step> seldom = {};  // see RecoveryCalls
 };
 
-// For "Not covered". It no longer holds once a cell ends at that point.
-[[nodiscard]] std::string seldom_call_sentence(const std::string& point);
-// Of the seldom points at which none of these cells ends. Names may be random, so they are few.
+// The sentence of seldom_call_sentences() that this cell makes untrue; empty if there is none.
+[[nodiscard]] std::string sentence_outdated_by(const Cell& cell);
+// For "Not covered": the seldom calls at which none of these cells ends. Names may be random, so
+// only a few are named.
 [[nodiscard]] std::vector<std::string> seldom_call_sentences(const RunLessons& lessons,
                                                              const std::vector<Cell>& cells);
 

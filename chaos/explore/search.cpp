@@ -59,10 +59,8 @@ void Search::add(const CellPlan& plan) {
       exploration_.rows.push_back(cell.result.point);
   }
   std::ranges::copy(plan.not_planned, std::back_inserter(exploration_.not_planned));
-  for (const Cell& cell : plan.cells) {
-    if (!cell.rules.empty() && cell.rules.back().trigger)
-      std::erase(exploration_.not_planned, seldom_call_sentence(cell.rules.back().trigger->point));
-  }
+  for (const Cell& cell : plan.cells)
+    std::erase(exploration_.not_planned, sentence_outdated_by(cell));
 }
 
 std::optional<Trial> Search::next(double load_s, std::span<const Trial> in_flight) const {

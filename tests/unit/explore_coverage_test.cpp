@@ -705,6 +705,19 @@ TEST_CASE("a rename to a name that a recovery has just moved away is the second 
   CHECK(rules.at(1).at("trigger").at("occurrence") == 2);
 }
 
+TEST_CASE("a digit in a name is a wildcard only at a word's end, and if no other file then fits") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  for (const char* path : {"/data/db1", "/data/db2", "/data/ab3x"})
+    run.file_call(101, "api", "rename", path);
+  const CellPlan plan = run.follow_ups();
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(db*).";
+  CHECK(ids_in(plan) == Sentences{id + "before", id + "after"});
+  REQUIRE(plan.not_planned.size() == 2);
+  CHECK_THAT(plan.not_planned.back(), Catch::Contains("api.rename(db2).before"));
+}
+
 TEST_CASE("a rename after the part is ready needs two recoveries, and none outside one") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender",

@@ -8,10 +8,10 @@
 
 #include "chaos/base/files/record_file.h"
 #include "chaos/base/power/named_call.h"
+#include "chaos/base/text/words.h"
 #include "chaos/experiment/part_plan.h"
 #include "chaos/explore/observe/point_names.h"
 #include "chaos/fault/fault_kind.h"
-#include "chaos/record/cell_result.h"
 #include "chaos/record/system_files.h"
 
 namespace roulette::chaos::explore {
@@ -91,36 +91,45 @@ bool is_usual_call(const Observation& observation, const std::string& part, powe
          std::ranges::any_of(observation.background, is_it);
 }
 
-// A name such as state.3 may count the starts, so no digit is kept.
-std::string pattern_for_any_start(const std::string& path) {
+// A name such as state.3 may count the starts, so a digit at the end of a word is not kept.
+std::string without_counters(const std::string& pattern) {
   std::string out;
-  for (const char c : file_pattern(path)) {
-    const char kept = c >= '0' && c <= '9' ? '*' : c;
+  for (std::size_t i = 0; i < pattern.size(); ++i) {
+    const bool counts = pattern[i] >= '0' && pattern[i] <= '9' && !is_alphanumeric(pattern[i + 1]);
+    const char kept = counts ? '*' : pattern[i];
     if (kept != '*' || !out.ends_with('*')) out += kept;
   }
   return out;
 }
 
 // Of the last of these calls. A trigger also counts a rename that fails, or whose old name matches.
+// The record omits repeated calls on a file, so a filter must not take in another file needlessly.
 Step step_of_last(const std::string& part, std::span<const RestartedCall> calls) {
   const power::NamedCall& call = calls.back().call;
-  const std::string filter = call.paths.empty() ? "" : pattern_for_any_start(call.paths.back());
+  const auto passes = [&](const std::string& filter) {
+    return static_cast<std::uint32_t>(std::ranges::count_if(
+        calls, [&](auto& one) { return one.call.name == call.name && one.call.matches(filter); }));
+  };
+  std::string filter = call.paths.empty() ? "" : file_pattern(call.paths.back());
+  if (const std::string wide = without_counters(filter); passes(wide) == passes(filter))
+    filter = wide;
   Step step;
   step.point = part + "." + call.name + (filter.empty() ? "" : "(" + filter + ")") + ".before";
   step.kind = StepKind::BeforeCall;
   step.via = part;
   step.senders = {part};
-  step.occurrence = static_cast<std::uint32_t>(std::ranges::count_if(
-      calls, [&](auto& one) { return one.call.name == call.name && one.call.matches(filter); }));
+  step.occurrence = passes(filter);
   return step;
 }
 
-// No cell could reach the call of a timer, or one on a file with a random name, and that would
+// No cell could reach the call of a timer, or one on a file whose name changes, and that would
 // prevent every pass. Timers are rare before a part is ready, and they sync more than they rename.
 bool belongs_to_recovery(const Sightings& seen, std::size_t crashes) {
   const std::size_t recoveries = seen.provoked.rules.size();
   const bool syncs = is_sync(seen.provoked.step);
-  if (seen.before_ready >= (syncs ? 2U : 1U)) return true;
+  const std::string& point = seen.provoked.step.point;
+  const bool may_change = point.find_first_of("0123456789", point.find('(')) != std::string::npos;
+  if (seen.before_ready >= (syncs || may_change ? 2U : 1U)) return true;
   return !seen.after_recovery && recoveries >= 2 && (!syncs || 2 * recoveries > crashes);
 }
 
@@ -162,7 +171,7 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
     if (belongs_to_recovery(seen, static_cast<std::size_t>(crashes)))
       add_sides(seen.provoked, out.steps);
     else if (!seen.provoked.rules.empty())
-      record::note_once(out.seldom, trigger.first);
+      out.seldom.push_back(seen.provoked.step);
   }
   return {};
 }

@@ -21,7 +21,7 @@ inline constexpr std::uint64_t kRecoveryCallsVersion = 5;
 
 struct RecoveryCalls {
   std::vector<ProvokedStep> steps;
-  std::vector<std::string> seldom;  // the points that too few recoveries passed
+  std::vector<Step> seldom;  // that too few recoveries passed
 };
 
 // Of these parts. An error if a recovery made more calls than the run has recorded.
