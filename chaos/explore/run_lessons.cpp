@@ -54,7 +54,7 @@ std::string seldom_call_sentence(const CellTrigger& at) {
 
 std::string sentence_outdated_by(const Cell& cell) {
   const CellRules& rules = cell.rules;
-  if (rules.empty() || rules.front().target.kind == TargetKind::Procedure) return "";
+  if (rules.size() < 2 || !rules[rules.size() - 2].recover) return "";
   return rules.back().trigger ? seldom_call_sentence(*rules.back().trigger) : "";
 }
 

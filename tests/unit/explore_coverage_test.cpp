@@ -705,17 +705,18 @@ TEST_CASE("a rename to a name that a recovery has just moved away is the second 
   CHECK(rules.at(1).at("trigger").at("occurrence") == 2);
 }
 
-TEST_CASE("a digit in a name is a wildcard only at a word's end, and if no other file then fits") {
+TEST_CASE("files whose names differ in a digit are different points, and need two recoveries") {
   Planned planned{Service()};
-  const FollowedRun run(planned, {kKillAtPayment});
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   run.restart(0, "api", 101);
-  for (const char* path : {"/data/db1", "/data/db2", "/data/ab3x"})
-    run.file_call(101, "api", "rename", path);
-  const CellPlan plan = run.follow_ups();
-  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(db*).";
-  CHECK(ids_in(plan) == Sentences{id + "before", id + "after"});
-  REQUIRE(plan.not_planned.size() == 2);
-  CHECK_THAT(plan.not_planned.back(), Catch::Contains("api.rename(db2).before"));
+  run.restart(1, "api", 201);
+  for (const char* path : {"/data/wal.1", "/data/wal.2"}) run.file_call(101, "api", "rename", path);
+  CHECK(run.follow_ups().cells.empty());
+  CHECK(run.follow_ups().not_planned.size() == 2);
+  for (const char* path : {"/data/wal.2", "/data/wal.1"}) run.file_call(201, "api", "rename", path);
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(wal.";
+  CHECK(ids_in(run.follow_ups()) ==
+        Sentences{id + "1).before", id + "1).after", id + "2).before", id + "2).after"});
 }
 
 TEST_CASE("a rename after the part is ready needs two recoveries, and none outside one") {

@@ -41,7 +41,7 @@ bool is_lasting_word(const std::string& word) {
   return digits <= 1 && tap::is_plain_word(word);
 }
 
-std::string name_pattern(const std::string& name) {
+std::string name_pattern(const std::string& name, bool keeps_digits = false) {
   std::string out;
   const auto add = [&out](const std::string& piece, bool lasts) {
     if (lasts || !out.ends_with('*')) out += lasts ? piece : "*";
@@ -52,7 +52,7 @@ std::string name_pattern(const std::string& name) {
       word += c;
       continue;
     }
-    if (!word.empty()) add(word, is_lasting_word(word));
+    if (!word.empty()) add(word, is_lasting_word(word) || (keeps_digits && word.size() == 1));
     word.clear();
     if (c != '/') add({c}, c == '.' || c == '-');
   }
@@ -174,8 +174,8 @@ void join_sends(std::vector<Pass>& passes) {
 
 }  // namespace
 
-std::string file_pattern(const std::string& path) {
-  const std::string name = name_pattern(fs::path(path).filename().string());
+std::string file_pattern(const std::string& path, bool keeps_digits) {
+  const std::string name = name_pattern(fs::path(path).filename().string(), keeps_digits);
   return std::ranges::any_of(name, is_alphanumeric) ? name : in_folder(path, name);
 }
 

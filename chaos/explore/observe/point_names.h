@@ -16,6 +16,7 @@ namespace roulette::chaos::explore {
 void name_passes(std::vector<Pass>& passes, const std::vector<experiment::TapPlan>& taps);
 
 // "wal/*" for "/data/wal/000001A7": the file's name without what may be a number or random.
-[[nodiscard]] std::string file_pattern(const std::string& path);
+// With `keeps_digits`, a single digit stays, as in "wal.2".
+[[nodiscard]] std::string file_pattern(const std::string& path, bool keeps_digits = false);
 
 }  // namespace roulette::chaos::explore

@@ -102,23 +102,27 @@ std::string without_counters(const std::string& pattern) {
   return out;
 }
 
-// Of the last of these calls. A trigger also counts a rename that fails, or whose old name matches.
-// The record omits repeated calls on a file, so a filter must not take in another file needlessly.
-Step step_of_last(const std::string& part, std::span<const RestartedCall> calls) {
-  const power::NamedCall& call = calls.back().call;
-  const auto passes = [&](const std::string& filter) {
-    return static_cast<std::uint32_t>(std::ranges::count_if(
-        calls, [&](auto& one) { return one.call.name == call.name && one.call.matches(filter); }));
-  };
-  std::string filter = call.paths.empty() ? "" : file_pattern(call.paths.back());
-  if (const std::string wide = without_counters(filter); passes(wide) == passes(filter))
+std::uint32_t count_matching(std::span<const RestartedCall> calls, const std::string& name,
+                             const std::string& filter) {
+  return static_cast<std::uint32_t>(std::ranges::count_if(
+      calls, [&](const auto& one) { return one.call.name == name && one.call.matches(filter); }));
+}
+
+// Of one of a process's calls. A trigger also counts a rename that fails, or whose old name
+// matches. The record omits repeated calls on a file, so a filter must not take in another file.
+Step step_of_call(const std::string& part, std::span<const RestartedCall> calls,
+                  std::size_t index) {
+  const power::NamedCall& call = calls[index].call;
+  std::string filter = call.paths.empty() ? "" : file_pattern(call.paths.back(), true);
+  const std::string wide = without_counters(filter);
+  if (count_matching(calls, call.name, wide) == count_matching(calls, call.name, filter))
     filter = wide;
   Step step;
   step.point = part + "." + call.name + (filter.empty() ? "" : "(" + filter + ")") + ".before";
   step.kind = StepKind::BeforeCall;
   step.via = part;
   step.senders = {part};
-  step.occurrence = passes(filter);
+  step.occurrence = count_matching(calls.first(index + 1), call.name, filter);
   return step;
 }
 
@@ -156,7 +160,7 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
                      "a recovery of " + part + " synced or renamed more files than a run records " +
                          "(docs/reference/limits.md), so later ones are untested"};
       if (calls[i].fails || is_usual_call(observation, part, calls[i].call)) continue;
-      const Step step = step_of_last(part, std::span(calls).first(i + 1));
+      const Step step = step_of_call(part, calls, i);
       Sightings& seen = all[{step.point, step.occurrence}];
       seen.provoked.step = step;
       if (recovers) seen.provoked.rules.insert(restart.rule);
