@@ -705,7 +705,7 @@ TEST_CASE("a rename to a name that a recovery has just moved away is the second 
   CHECK(rules.at(1).at("trigger").at("occurrence") == 2);
 }
 
-TEST_CASE("files whose names differ in a digit are different points, and need two recoveries") {
+TEST_CASE("files whose names differ in a digit are different points, unless the digit advances") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   run.restart(0, "api", 101);
@@ -717,6 +717,11 @@ TEST_CASE("files whose names differ in a digit are different points, and need tw
   const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(wal.";
   CHECK(ids_in(run.follow_ups()) ==
         Sentences{id + "1).before", id + "1).after", id + "2).before", id + "2).after"});
+  // Numbers that advance would not be reached again.
+  run.restart(1, "api", 301);
+  run.file_call(301, "api", "rename", "/data/wal.3");
+  CHECK(ids_in(run.follow_ups()) ==
+        Sentences{id + "*).before", id + "*).after", id + "*).before #2", id + "*).after #2"});
 }
 
 TEST_CASE("a rename after the part is ready needs two recoveries, and none outside one") {

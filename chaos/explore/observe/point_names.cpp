@@ -176,7 +176,8 @@ void join_sends(std::vector<Pass>& passes) {
 
 std::string file_pattern(const std::string& path, bool keeps_digits) {
   const std::string name = name_pattern(fs::path(path).filename().string(), keeps_digits);
-  return std::ranges::any_of(name, is_alphanumeric) ? name : in_folder(path, name);
+  const auto is_letter = [](char c) { return is_alphanumeric(c) && (c < '0' || c > '9'); };
+  return std::ranges::any_of(name, is_letter) ? name : in_folder(path, name);
 }
 
 void name_passes(std::vector<Pass>& passes, const std::vector<experiment::TapPlan>& taps) {

@@ -25,6 +25,16 @@ struct RestartedCall {
   bool is_beyond_limit = false, fails = false;
 };
 
+// Of the process that followed a fault.
+struct ProcessCalls {
+  const record::FaultLine& restart;
+  std::vector<RestartedCall> calls;
+
+  [[nodiscard]] bool recovers_at(std::int64_t at_us) const {
+    return at_us <= std::max(restart.ready_us.value_or(0), restart.passed_us.value_or(0));
+  }
+};
+
 // Of one point and occurrence, in one run.
 struct Sightings {
   ProvokedStep provoked;
@@ -102,27 +112,46 @@ std::string without_counters(const std::string& pattern) {
   return out;
 }
 
-std::uint32_t count_matching(std::span<const RestartedCall> calls, const std::string& name,
-                             const std::string& filter) {
-  return static_cast<std::uint32_t>(std::ranges::count_if(
-      calls, [&](const auto& one) { return one.call.name == name && one.call.matches(filter); }));
+std::string own_filter(const power::NamedCall& call) {
+  return call.paths.empty() ? "" : file_pattern(call.paths.back(), true);
 }
 
-// Of one of a process's calls. A trigger also counts a rename that fails, or whose old name
-// matches. The record omits repeated calls on a file, so a filter must not take in another file.
-Step step_of_call(const std::string& part, std::span<const RestartedCall> calls,
-                  std::size_t index) {
-  const power::NamedCall& call = calls[index].call;
-  std::string filter = call.paths.empty() ? "" : file_pattern(call.paths.back(), true);
-  const std::string wide = without_counters(filter);
-  if (count_matching(calls, call.name, wide) == count_matching(calls, call.name, filter))
-    filter = wide;
+// The filters without counters that stand for several files, and for the same ones at each start,
+// as with shards. The record omits repeated calls on a file, so each of those needs its own filter.
+std::set<std::string> filters_of_fixed_files(const std::vector<ProcessCalls>& processes) {
+  std::map<std::string, std::set<std::string>> in_any;  // the own filters, by the wider one
+  std::map<std::string, std::size_t> most_in_one;
+  for (const ProcessCalls& process : processes) {
+    std::map<std::string, std::set<std::string>> in_this;
+    for (const RestartedCall& one : process.calls) {
+      const std::string own = own_filter(one.call);
+      if (process.recovers_at(one.at_us)) in_this[without_counters(own)].insert(own);
+    }
+    for (const auto& [wide, own] : in_this) {
+      in_any[wide].insert(own.begin(), own.end());
+      most_in_one[wide] = std::max(most_in_one[wide], own.size());
+    }
+  }
+  std::set<std::string> out;
+  for (const auto& [wide, own] : in_any) {
+    if (own.size() > 1 && own.size() == most_in_one.at(wide)) out.insert(wide);
+  }
+  return out;
+}
+
+// Of the last of these calls. A trigger also counts a rename that fails, or whose old name matches.
+Step step_of_last(const std::string& part, std::span<const RestartedCall> calls,
+                  const std::set<std::string>& fixed) {
+  const power::NamedCall& call = calls.back().call;
+  const std::string wide = without_counters(own_filter(call));
+  const std::string filter = fixed.contains(wide) ? own_filter(call) : wide;
   Step step;
   step.point = part + "." + call.name + (filter.empty() ? "" : "(" + filter + ")") + ".before";
   step.kind = StepKind::BeforeCall;
   step.via = part;
   step.senders = {part};
-  step.occurrence = count_matching(calls.first(index + 1), call.name, filter);
+  step.occurrence = static_cast<std::uint32_t>(std::ranges::count_if(
+      calls, [&](auto& one) { return one.call.name == call.name && one.call.matches(filter); }));
   return step;
 }
 
@@ -150,17 +179,21 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
                     const RunFaults& faults, const Observation& observation, RecoveryCalls& out) {
   const RunFaults restarts = restarts_of(faults, part);
   std::map<std::pair<std::string, std::uint32_t>, Sightings> all;
-  for (const record::FaultLine& restart : restarts) {
-    const std::vector<RestartedCall> calls = calls_after(restart, faults, recorded);
+  std::vector<ProcessCalls> processes;
+  for (const record::FaultLine& restart : restarts)
+    processes.push_back({restart, calls_after(restart, faults, recorded)});
+  const std::set<std::string> fixed = filters_of_fixed_files(processes);
+  for (const ProcessCalls& process : processes) {
+    const auto& [restart, calls] = process;
     const std::int64_t ready_us = restart.ready_us.value_or(0);
     for (std::size_t i = 0; i < calls.size(); ++i) {
-      const bool recovers = calls[i].at_us <= std::max(ready_us, restart.passed_us.value_or(0));
+      const bool recovers = process.recovers_at(calls[i].at_us);
       if (recovers && calls[i].is_beyond_limit)
         return Error{ErrorKind::Preflight,
                      "a recovery of " + part + " synced or renamed more files than a run records " +
                          "(docs/reference/limits.md), so later ones are untested"};
       if (calls[i].fails || is_usual_call(observation, part, calls[i].call)) continue;
-      const Step step = step_of_call(part, calls, i);
+      const Step step = step_of_last(part, std::span(calls).first(i + 1), fixed);
       Sightings& seen = all[{step.point, step.occurrence}];
       seen.provoked.step = step;
       if (recovers) seen.provoked.rules.insert(restart.rule);
