@@ -645,9 +645,9 @@ TEST_CASE("a rename that only a recovery makes gets a second kill of that part o
   run.restart(0, "api", 101);
   run.file_call(104, "api", "rename", "/data/log.1");  // after its recovery
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
-  run.file_call(101, "api", "rename", "/data/journal-0017.v2");
+  run.file_call(101, "api", "rename", "/data/journal-0017.2");
   const CellPlan plan = run.follow_ups();
-  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(journal-*.v*).";
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(journal-*.*).";
   REQUIRE(ids_in(plan) == Sentences{id + "before", id + "after"});
   CHECK(rules_of(plan, id + "after").at(0).at("target") == json{{"part", "api"}});
   CHECK(label_defect(plan.cells.front()).empty());

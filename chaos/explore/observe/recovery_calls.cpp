@@ -8,7 +8,6 @@
 
 #include "chaos/base/files/record_file.h"
 #include "chaos/base/power/named_call.h"
-#include "chaos/base/text/words.h"
 #include "chaos/experiment/part_plan.h"
 #include "chaos/explore/observe/point_names.h"
 #include "chaos/fault/fault_kind.h"
@@ -101,22 +100,16 @@ bool is_usual_call(const Observation& observation, const std::string& part, powe
          std::ranges::any_of(observation.background, is_it);
 }
 
-// A name such as state.3 may count the starts, so a digit at the end of a word is not kept.
-std::string without_counters(const std::string& pattern) {
-  std::string out;
-  for (std::size_t i = 0; i < pattern.size(); ++i) {
-    const bool counts = pattern[i] >= '0' && pattern[i] <= '9' && !is_alphanumeric(pattern[i + 1]);
-    const char kept = counts ? '*' : pattern[i];
-    if (kept != '*' || !out.ends_with('*')) out += kept;
-  }
-  return out;
+// A name such as state.3 may count the starts, so this filter has no number.
+std::string wide_filter(const power::NamedCall& call) {
+  return call.paths.empty() ? "" : file_pattern(call.paths.back());
 }
 
 std::string own_filter(const power::NamedCall& call) {
   return call.paths.empty() ? "" : file_pattern(call.paths.back(), true);
 }
 
-// The filters without counters that stand for several files, and for the same ones at each start,
+// The wide filters that stand for several files, and for the same ones at each start,
 // as with shards. The record omits repeated calls on a file, so each of those needs its own filter.
 std::set<std::string> filters_of_fixed_files(const std::vector<ProcessCalls>& processes) {
   std::map<std::string, std::set<std::string>> in_any;  // the own filters, by the wider one
@@ -124,8 +117,8 @@ std::set<std::string> filters_of_fixed_files(const std::vector<ProcessCalls>& pr
   for (const ProcessCalls& process : processes) {
     std::map<std::string, std::set<std::string>> in_this;
     for (const RestartedCall& one : process.calls) {
-      const std::string own = own_filter(one.call);
-      if (process.recovers_at(one.at_us)) in_this[without_counters(own)].insert(own);
+      if (process.recovers_at(one.at_us))
+        in_this[wide_filter(one.call)].insert(own_filter(one.call));
     }
     for (const auto& [wide, own] : in_this) {
       in_any[wide].insert(own.begin(), own.end());
@@ -143,7 +136,7 @@ std::set<std::string> filters_of_fixed_files(const std::vector<ProcessCalls>& pr
 Step step_of_last(const std::string& part, std::span<const RestartedCall> calls,
                   const std::set<std::string>& fixed) {
   const power::NamedCall& call = calls.back().call;
-  const std::string wide = without_counters(own_filter(call));
+  const std::string wide = wide_filter(call);
   const std::string filter = fixed.contains(wide) ? own_filter(call) : wide;
   Step step;
   step.point = part + "." + call.name + (filter.empty() ? "" : "(" + filter + ")") + ".before";
