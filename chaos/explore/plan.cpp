@@ -136,7 +136,12 @@ class Planner {
     const auto can_be_hit = [this](const std::string& part) {
       return topology_.takes_signals(part);
     };
-    const std::optional<Situation> sender = party_at(place, TargetKind::Sender, step.senders);
+    std::optional<Situation> sender = party_at(place, TargetKind::Sender, step.senders);
+    // A member that has been away for long enough to need a failover can return at once.
+    const auto is_long = [&](const CellRule& rule) {
+      return duration_ms(rule) >= sender->length_ms;
+    };
+    if (sender && std::ranges::any_of(first.rules, is_long)) sender->length_ms = kRestartAfterMs;
     if (sender && changes_state(step.access) && !(workload_.quorum && is_message(step)) &&
         std::ranges::all_of(step.senders, can_be_hit))
       offer_after_first(Site::ProvokedSender, *sender);

@@ -37,9 +37,9 @@ class Copy:
             text = file.read_text().replace("--member", "--ports 28101 28102 28103 --member")
             file.write_text(PORT.sub(free, text))
 
-    def call(self, *words, inside="."):
+    def call(self, *words, inside=".", timeout=100 * PATIENCE):
         return subprocess.run([*map(str, words)], cwd=self.folder / inside, text=True,
-                              capture_output=True, stdin=subprocess.DEVNULL, timeout=100 * PATIENCE)
+                              capture_output=True, stdin=subprocess.DEVNULL, timeout=timeout)
 
     def run(self, file, *flags):
         """Runs the file in its own folder; nothing may be left listening."""

@@ -650,6 +650,7 @@ TEST_CASE("a rename that only a recovery makes gets a second kill of that part o
   const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(journal-*.*).";
   REQUIRE(ids_in(plan) == Sentences{id + "before", id + "after"});
   CHECK(rules_of(plan, id + "after").at(0).at("target") == json{{"part", "api"}});
+  CHECK(duration_ms(plan.cells.front().rules.back()) == 100);
   CHECK(label_defect(plan.cells.front()).empty());
   CHECK(run.false_claims().size() == 2);
   Search(planned.state, planned.service.workload).add(plan);
@@ -662,11 +663,11 @@ TEST_CASE("a sync gets a second kill once two recoveries have made it") {
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
   run.restart(0, "api", 101);
   run.restart(1, "api", 201);
-  run.file_call(102, "api", "fsync", "/data/index");
+  run.file_call(102, "api", "fsync", "/data/db.sqlite3");
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
-  run.file_call(202, "api", "fsync", "/data/index");
+  run.file_call(202, "api", "fsync", "/data/db.sqlite3");
   CHECK(ids_in(run.follow_ups()) ==
-        Sentences{"node.pay.answer.before/SIGKILL twice/api/api.fsync(index).before"});
+        Sentences{"node.pay.answer.before/SIGKILL twice/api/api.fsync(db.sqlite3).before"});
 }
 
 TEST_CASE("a recovery's usual system calls, and those of a database, get no second kill") {

@@ -100,7 +100,8 @@ bool is_usual_call(const Observation& observation, const std::string& part, powe
          std::ranges::any_of(observation.background, is_it);
 }
 
-// A name such as state.3 may count the starts, so this filter has no number.
+// A name such as state.3 may count the starts, so a digit that stands alone is not kept. One in a
+// word is, or the filter for db.sqlite3 would match its write-ahead log too.
 std::string wide_filter(const power::NamedCall& call) {
   return call.paths.empty() ? "" : file_pattern(call.paths.back());
 }
@@ -109,8 +110,8 @@ std::string own_filter(const power::NamedCall& call) {
   return call.paths.empty() ? "" : file_pattern(call.paths.back(), true);
 }
 
-// The wide filters that stand for several files, and for the same ones at each start,
-// as with shards. The record omits repeated calls on a file, so each of those needs its own filter.
+// The wide filters that stand for several files, and for the same ones at each start, as with
+// shards. The record omits repeated calls on a file, so each of those needs its own filter.
 std::set<std::string> filters_of_fixed_files(const std::vector<ProcessCalls>& processes) {
   std::map<std::string, std::set<std::string>> in_any;  // the own filters, by the wider one
   std::map<std::string, std::size_t> most_in_one;
