@@ -46,6 +46,7 @@ struct Instance : TrackedFault {
   std::unique_ptr<runtime::Timer> timer;
   std::optional<std::uint64_t> successes_before;  // of a probe: when all was up again
   std::string awaited;                            // the point of `after`, until it is passed
+  std::string refusal;                            // why the engine itself last let a hit pass
 
   [[nodiscard]] std::size_t fired() const {
     return static_cast<std::size_t>(std::ranges::count_if(
@@ -549,6 +550,7 @@ struct FaultEngine::State {
     } else if (instance != nullptr) {
       if (takes_hit(*instance, by, hit)) return inject_at(*instance, by, hit);
       instance->decline();
+      instance->refusal = instance->why_not;
       if (++instance->deferrals < kMaxDeferrals) arm(*instance, 1);
     }
     points.release(by, hit);
@@ -858,7 +860,8 @@ void FaultEngine::passed(const targets::Victim& /*by*/, std::uint32_t arm_id) {
 void FaultEngine::declined(std::uint32_t arm_id, const std::string& why) {
   Instance* instance = state_->armed_by_id(arm_id);
   if (instance == nullptr) return;
-  instance->why_not = why;
+  // The target's reason may be a matter of timing, while the engine's holds for every pass.
+  instance->why_not = instance->refusal.empty() ? why : why + "; earlier, " + instance->refusal;
   if (instance->awaited.empty()) instance->decline();
 }
 

@@ -421,7 +421,7 @@ TEST_CASE("a fault that did not fire counts the messages that it let pass, and s
   run.engine.end();
   CHECK(run.record()["let_pass"] == 4);
   CHECK_THAT(run.record()["why_not"],
-             Catch::StartsWith("it was in a block") && Catch::Contains("4 messages"));
+             Catch::StartsWith("it was in a block; earlier, ") && Catch::Contains("4 messages"));
 }
 
 TEST_CASE("faults that are due before the first success wait for it, and keep their distance") {
