@@ -139,7 +139,7 @@ class FollowUps {
     };
     std::map<decltype(pass_of(Step{})), std::vector<Cell>> provokers;  // of all runs
     for (const RunEntry& one : exploration_.runs) {
-      const bool is_earlier = reads_all && one.verdict == "pass" && !one.cells.empty();
+      const bool is_earlier = reads_all && has_binding_lessons(one);
       if (one.folder != run.folder && !is_earlier) continue;
       const Result<RunLessons> lessons =
           read_lessons(explored_, workload_, exploration_, one, folder_ / one.folder);
@@ -150,7 +150,7 @@ class FollowUps {
                           std::back_inserter(provokers[pass_of(provoked.step)]));
       }
       add_longer_pauses(lessons->lease_ms);
-      for (const std::string& what : seldom_call_sentences(*lessons, exploration_.cells)) {
+      for (const std::string& what : untried_call_sentences(*lessons, exploration_.cells)) {
         if (!lists(exploration_.not_planned, what)) record::note_once(out_.not_planned, what);
       }
     }

@@ -8,10 +8,6 @@
 namespace roulette::chaos::explore {
 namespace {
 
-void append_untested(std::string& untested, const std::string& words) {
-  if (!words.empty()) untested += (untested.empty() ? "" : "; ") + words;
-}
-
 // Only a part that the run starts on this machine can be traced.
 std::string untraced_parts_words(const experiment::SystemPlan& system,
                                  const std::vector<std::string>& dependencies) {
@@ -25,6 +21,10 @@ std::string untraced_parts_words(const experiment::SystemPlan& system,
 
 }  // namespace
 
+void append_untested(std::string& untested, const std::string& words) {
+  if (!words.empty()) untested += (untested.empty() ? "" : "; ") + words;
+}
+
 std::string first_untested(const WorkloadCells& workload, const experiment::ExploreScope& scope,
                            std::uint64_t version) {
   std::string out = workload.untested;
@@ -36,13 +36,12 @@ std::string first_untested(const WorkloadCells& workload, const experiment::Expl
 }
 
 void update_untested(const WorkloadCells& workload, const Cell& held, const judge::Verdict& verdict,
-                     std::string& untested) {
+                     std::uint64_t version, std::string& untested) {
   if (!workload.untested_after) return;
   const std::optional<std::string> rest = workload.untested_after(held, verdict);
   if (!rest) return;
-  const bool names_untraced = untested.ends_with(workload.untraced);  // older versions do not
   untested = *rest;
-  if (names_untraced) append_untested(untested, workload.untraced);
+  if (version >= kFullResultVersion) append_untested(untested, workload.untraced);
 }
 
 WorkloadCells workload_cells(const experiment::Experiment& explored) {

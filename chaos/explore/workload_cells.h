@@ -113,13 +113,14 @@ struct WorkloadExplorer {
   WorkloadCells (*cells)(const experiment::Experiment& explored) = nullptr;
 };
 
+void append_untested(std::string& untested, const std::string& words);
 // Exploration::untested before any cell has held.
 [[nodiscard]] std::string first_untested(const WorkloadCells& workload,
                                          const experiment::ExploreScope& scope,
                                          std::uint64_t version);
 // Updates `untested` for a cell that has held: see WorkloadCells::untested_after.
 void update_untested(const WorkloadCells& workload, const Cell& held, const judge::Verdict& verdict,
-                     std::string& untested);
+                     std::uint64_t version, std::string& untested);
 
 // Of a file with `system`. The result does not refer to `explored`.
 [[nodiscard]] WorkloadCells workload_cells(const experiment::Experiment& explored);

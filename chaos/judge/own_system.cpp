@@ -219,7 +219,7 @@ void read_part_records(const std::string& run_dir, RunRecords& records) {
   if (!files::record_exists(run_dir + "/" + record::kPartsRecord.path)) return;
   const auto take = [&](Fields& fields, const std::string& record, std::int64_t t_us) {
     PartLine line{.kind = record};
-    if (line.follows_restart()) return line.fields(fields);  // an exploration plans from these
+    if (line.is_for_explorations()) return line.fields(fields);
     if (record != PartLine::kCall && record != PartLine::kCopied && record != PartLine::kWiped &&
         record != PartLine::kRolledBack && record != PartLine::kDied) {
       fields.read_only(line, line.part, line.fault_id);

@@ -38,13 +38,14 @@ void TapMessage::fields(FieldVisitor& field) {
 
 void PartLine::fields(FieldVisitor& field) {
   field("part", &part);
-  if (kind == kDied) return;
-  if (follows_restart()) {
+  if (kind == kDied || kind == kNotIntercepted) return;
+  if (is_for_explorations()) {
     field("point", &point);
     field("subject", &subject, kUnchecked);
     field("at_us", &at_us);
     field("from", &from, kIfSet);
     field("fails", &fails, kIfSet);
+    field("repeats", &repeats, kIfSet);
     return;
   }
   if (kind != kCopied) field("fault_id", &fault_id);

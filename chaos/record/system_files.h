@@ -65,13 +65,15 @@ struct TapMessage {
 };
 
 // A line of kPartsRecord: a system call that was held, a change to a part's data, the first end of
-// a part that no fault has caused, or in an exploration a sync or rename after a restart.
+// a part that no fault has caused, or in an exploration a sync or rename after a restart, or a part
+// whose calls could not be recorded.
 struct PartLine {
   static constexpr std::string_view kCall = "call", kCopied = "copied", kWiped = "wiped",
                                     kRolledBack = "rolled-back", kDied = "died",
-                                    kRestartCall = "restart-call", kRestartLimit = "restart-limit";
+                                    kRestartCall = "restart-call", kRestartLimit = "restart-limit",
+                                    kNotIntercepted = "not-intercepted";
   std::string_view kind = {};  // of the line's head; it decides which fields there are
-  std::string_view part = {};  // the only field of kDied
+  std::string_view part = {};  // the only field of kDied and kNotIntercepted
   std::uint64_t fault_id = 0;  // not of kCopied
   std::string_view point = {}, subject = {};  // of kCall, like `sequence`
   std::int64_t sequence = 0;
@@ -80,9 +82,10 @@ struct PartLine {
   std::int64_t at_us = 0;
   std::string_view from = {};  // the old name in a rename
   bool fails = false;          // no file has that name
+  std::uint64_t repeats = 0;   // if set, it stands for so many calls like an earlier line's
 
-  [[nodiscard]] bool follows_restart() const {
-    return kind == kRestartCall || kind == kRestartLimit;
+  [[nodiscard]] bool is_for_explorations() const {
+    return kind == kRestartCall || kind == kRestartLimit || kind == kNotIntercepted;
   }
   void fields(FieldVisitor& field);
 };

@@ -1,6 +1,8 @@
 # Explorations of a small signer. Bundles of explorations and of ceremonies, in both verifiers.
 tool_test(NAME "explore finds a crash at a rename that only a start makes" TIMEOUT 250
   COMMAND explore_recovery_test.py Recovery.test_flawed)
+tool_test(NAME "explore finds a crash at a start's sync of a file that operations sync too"
+  TIMEOUT 250 SLOW COMMAND explore_recovery_test.py Recovery.test_truncating)
 tool_test(NAME "explore passes a signer whose start survives a crash at its rename" TIMEOUT 250
   SLOW COMMAND explore_recovery_test.py Recovery.test_sound)
 tool_test(NAME "both verifiers accept the bundle of an exploration, and refuse forged ones"

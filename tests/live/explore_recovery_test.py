@@ -1,13 +1,13 @@
 """`roulette explore` on a signer that rewrites its nonce counter at each start.
 
-No operation makes those system calls. The flawed signer moves the old file away first, so a second
-crash right then makes it repeat its nonces.
+The flawed signer moves the old file away first, so a second crash right then makes it repeat its
+nonces. The truncating one empties the file, which each operation syncs too.
 """
 import json
 import sys
 import unittest
 
-from exploration_bundle_test import experiment
+from exploration_bundle_test import ExplorationForger, experiment, verified, write_forgers_key
 from ports import free_ports
 from run_tool import ROOT, fresh_runs, main, roulette
 
@@ -20,13 +20,19 @@ os.chdir(os.path.dirname(__file__))
 used = open("counter", "rb").read() if os.path.exists("counter") else b""
 if used and sys.argv[3] == "flawed":
     os.rename("counter", "counter.old")
-with open("counter.new", "wb") as new:
+name = "counter" if sys.argv[3] == "truncating" else "counter.new"
+with open(name, "wb") as new:
+    for _ in range({"flawed": 0, "truncating": 1, "sound": 2}[sys.argv[3]]):
+        os.fsync(new.fileno())
     new.write(used)
-os.rename("counter.new", "counter")
+if name != "counter":
+    os.rename(name, "counter")
 counter, lock = os.open("counter", os.O_WRONLY | os.O_APPEND), threading.Lock()
 def sign(request):
     with lock:
         os.write(counter, b"x")
+        if name == "counter":
+            os.fsync(counter)
         nonce = int(hashlib.sha256(b"%d" % os.fstat(counter).st_size).hexdigest()[:62], 16)
     return {"signature": SCHEMES["bip340"].sign(1, nonce, bytes.fromhex(request["digest"])).hex()}
 serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
@@ -35,7 +41,7 @@ serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 
 class Recovery(unittest.TestCase):
     def explore(self, flaw, exit_code):
-        folder = fresh_runs("explore-recovery-" + flaw)
+        folder = self.folder = fresh_runs("explore-recovery-" + flaw)
         (folder / "signer.py").write_text(SIGNER)
         port, = free_ports(1)
         file = experiment(port, flaw)
@@ -52,10 +58,29 @@ class Recovery(unittest.TestCase):
         cell, = finding["cells"]
         self.assertRegex(cell, r"/signer\.rename\((counter\.old\)\.after|counter\)\.before #2)$")
 
+    def test_truncating(self):
+        finding, = self.explore("truncating", 1)["findings"]
+        cell, = finding["cells"]
+        self.assertRegex(cell, r" twice/signer/signer\.fsync\(counter\)\.before$")
+
     def test_sound(self):
-        cells = self.explore("sound", 0)["cells"]
+        stated = self.explore("sound", 0)
+        cells = stated["cells"]
         self.assertEqual({cell["id"].split("/")[-1] for cell in cells if "rename" in cell["id"]},
                          {"signer.rename(counter).before", "signer.rename(counter).after"})
+        # Its second sync of the new file gets no kill, and a bundle cannot hide that.
+        self.assertIn("system calls in the recovery of signer not tested", stated["untested"])
+        write_forgers_key(self.folder)
+        done = roulette("bundle", self.folder / "out", "--key", self.folder / "operator.pem")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        bundle = self.folder / "out.tar"
+        self.assertEqual((roulette("verify", bundle).returncode, verified(bundle)[0]), (0, 0))
+        forger = ExplorationForger(bundle)
+        forger.stated["untested"] = stated["untested"].rpartition("; ")[0]
+        bundle.write_bytes(forger.signed("pass"))
+        done = roulette("verify", bundle)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("`untested` is not what its runs leave out", done.stdout + done.stderr)
 
 
 if __name__ == "__main__":

@@ -21,6 +21,7 @@
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/record/exploration_id.h"
 #include "chaos/explore/record/grid.h"
+#include "chaos/explore/run_lessons.h"
 #include "chaos/explore/search.h"
 #include "chaos/explore/untapped.h"
 #include "common/base/strings.h"
@@ -330,14 +331,20 @@ struct FollowedRun {
                             {"passed_us", seconds(at_s + 2).us}});
   }
   void file_call(std::int64_t at_s, const char* part, const char* call, const char* path,
-                 const char* from = "", const char* kind = "restart-call") const {
+                 const char* from = "", const char* kind = "restart-call", int repeats = 0) const {
     write("state/parts.ndjson", {{"record", kind},
                                  {"t_us", seconds(999).us},
                                  {"at_us", seconds(at_s).us},
                                  {"part", part},
                                  {"point", call},
                                  {"subject", path},
-                                 {"from", from}});
+                                 {"from", from},
+                                 {"repeats", repeats}});
+  }
+  [[nodiscard]] std::string untested() const {
+    return untested_of_pass(planned.service.file, planned.service.workload, planned.state,
+                            folder.path())
+        .value();
   }
   [[nodiscard]] CellPlan follow_ups() const {
     return plan_after_run(planned.service.file, planned.scope, planned.service.workload,
@@ -670,14 +677,78 @@ TEST_CASE("a sync gets a second kill once two recoveries have made it") {
         Sentences{"node.pay.answer.before/SIGKILL twice/api/api.fsync(db.sqlite3).before"});
 }
 
-TEST_CASE("a recovery's usual system calls, and those of a database, get no second kill") {
+TEST_CASE("a recovery's call on a file that operations use too gets a second kill") {
   Service service;
   service.seen.steps.emplace_back(sync_of("api")).point = "api.rename(*.json).before";
   Planned planned{service};
-  const FollowedRun run(planned, {kKillAtPayment, "db.insert.answer.before/SIGKILL/receiver"});
+  const FollowedRun run(planned, {kKillAtPayment});
   run.restart(0, "api", 101);
-  run.restart(1, "store", 201);
   run.file_call(101, "api", "rename", "/data/state.json");
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(state.json).";
+  CHECK(ids_in(run.follow_ups()) == Sentences{id + "before", id + "after"});
+  CHECK(run.false_claims().size() == 2);
+  planned.state.version = 5;
+  CHECK(ids_in(run.follow_ups()) == kNoSentences);
+  CHECK(run.false_claims() == kNoSentences);
+}
+
+TEST_CASE("a missed system call of a recovery is excused by a held one, also if it is usual") {
+  Service service;
+  service.seen.steps.emplace_back(sync_of("api")).point = "api.rename(state).before";
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  run.file_call(101, "api", "rename", "/data/state");
+  Cell missed = run.follow_ups().cells.at(0);
+  missed.result.status = chaos::record::CellStatus::Unreachable;
+  CHECK_FALSE(is_excused(planned.state, missed));
+  planned.state.cells.emplace_back(missed).result.status = chaos::record::CellStatus::Exercised;
+  CHECK(is_excused(planned.state, missed));
+  planned.state.version = 5;
+  CHECK_FALSE(is_excused(planned.state, missed));
+}
+
+TEST_CASE("a kill in a recovery counts the repeated calls before its own") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  run.file_call(101, "api", "rename", "/data/old", "/data/state");
+  run.file_call(101, "api", "rename", "/data/old", "/data/state", "restart-call", 3);
+  run.file_call(101, "api", "rename", "/data/state", "/data/new");
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(";
+  CHECK(ids_in(run.follow_ups()) == Sentences{id + "old).before", id + "old).after",
+                                              id + "state).before #5", id + "state).after #5"});
+}
+
+TEST_CASE("a pass must name the parts whose recovery has untried system calls") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  bool is_named = true;
+  SECTION("one sync is too seldom") {
+    run.file_call(101, "api", "fsync", "/data/log");
+  }
+  SECTION("a call is repeated before the part is ready") {
+    run.file_call(101, "api", "rename", "/data/log", "", "restart-call", 1);
+  }
+  SECTION("later repeats may be those of operations") {
+    run.file_call(103, "api", "rename", "/data/log", "", "restart-call", 1);
+    is_named = false;
+  }
+  SECTION("the run could not intercept the part") {
+    run.write("state/parts.ndjson", {{"record", "not-intercepted"}, {"t_us", 1}, {"part", "api"}});
+  }
+  CHECK(run.follow_ups().not_planned.size() == (is_named ? 1U : 0U));
+  CHECK(run.untested().ends_with("some system calls in the recovery of api not tested") ==
+        is_named);
+  planned.state.version = 5;
+  CHECK(run.untested() == planned.state.untested);
+}
+
+TEST_CASE("a database's recovery gets no second kill") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.insert.answer.before/SIGKILL/receiver"});
+  run.restart(1, "store", 201);
   run.file_call(201, "store", "rename", "/data/control");
   run.file_call(201, "store", "fsync", "/data/table", "", "restart-limit");
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
@@ -746,6 +817,7 @@ TEST_CASE("a rename after the part is ready needs two recoveries, and none outsi
   search.add(once);
   CHECK(lists(planned.state.not_planned, once.not_planned.front()));
   search.add(twice);
+  CHECK(run.untested() == planned.state.untested);
   CHECK_FALSE(lists(planned.state.not_planned, once.not_planned.front()));
   CHECK(run.follow_ups().not_planned == kNoSentences);
 }
@@ -1010,7 +1082,7 @@ TEST_CASE("the threshold is probed with dead and with silent peers, or said to b
     verdict.claims = claims;
     std::string untested = service.workload.untested;
     for (const Cell& cell : service.plan().cells)
-      update_untested(service.workload, cell, verdict, untested);
+      update_untested(service.workload, cell, verdict, kExplorationVersion, untested);
     return untested;
   };
   const std::string id = "threshold-of-every-member";

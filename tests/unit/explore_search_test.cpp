@@ -903,10 +903,10 @@ TEST_CASE("a pass names the parts without a command, whatever else its runs have
   const chaos::experiment::ExploreScope scope =
       chaos::experiment::explore_scope(payout_file().value()).value();
   std::string untested = first_untested(workload, scope, kFullResultVersion);
-  std::string older = first_untested(workload, scope, 3);
+  std::string older = first_untested(workload, scope, 4);
   CHECK_THAT(untested, Catch::EndsWith("; " + words));
-  for (std::string* text : {&untested, &older})
-    update_untested(workload, Cell(), chaos::judge::Verdict(), *text);
+  update_untested(workload, Cell(), chaos::judge::Verdict(), kFullResultVersion, untested);
+  update_untested(workload, Cell(), chaos::judge::Verdict(), 4, older);
   CHECK(untested == "the rest; " + words);
   CHECK(older == "the rest");
 }

@@ -20,9 +20,19 @@ TEST_CASE("each restarted process has its first call on each kind of file kept")
   }
   std::string kept;
   for (const RestartCall& one : calls.take())
-    kept += std::to_string(one.at_us) + " " + one.call + " " + one.path + ";";
+    if (one.repeats == 0) kept += std::to_string(one.at_us) + " " + one.call + " " + one.path + ";";
   CHECK(kept ==
         "4 fsync /d/order-17;6 rename /d/order-17;7 fsync /d/order-17;9 rename /d/order-17;");
+}
+
+TEST_CASE("the calls before the first on a new kind of file are all counted") {
+  RestartCalls calls;
+  calls.note_start();
+  calls.note_start();
+  for (const char name : std::string("ababaacaa")) calls.note({"fsync", {{name}}}, ::getpid(), 0);
+  std::string kept;
+  for (const RestartCall& one : calls.take()) kept += one.path + std::to_string(one.repeats) + " ";
+  CHECK(kept == "a0 b0 a3 b1 c0 a2 ");
 }
 
 TEST_CASE("a rename of a missing file is marked, and does not hide a later one") {

@@ -64,6 +64,18 @@ class Claims(unittest.TestCase):
             self.stated["observation"] = {"steps": [], "background": [], key: [SECOND["trigger"]]}
             self.assertFalse(self.accepts_pass(), key)
 
+    def test_a_usual_system_call_of_a_recovery_is_excused_from_version_6_on(self):
+        trigger = {"point": "api.fsync(db.sqlite3).before"}
+        faults = ({**FIRST, "recover": {}}, {**SECOND, "trigger": trigger})
+        missed = cell("missed", "not-reached", *faults)
+        self.stated["cells"] = [cell("held", "held", *faults), missed]
+        self.stated["observation"]["steps"] = [trigger]
+        for version in (5, 6):
+            self.stated["version"] = version
+            self.assertEqual(auditor.is_excused(self.stated, missed), version == 6)
+        del missed["faults"][0]["recover"]
+        self.assertFalse(auditor.is_excused(self.stated, missed))
+
     def test_each_copy_needs_its_own_closing_run(self):
         runs = self.stated["runs"] = [run(1, "observe", copy=1), run(2, "cells", copy=2),
                                       run(3, "close", copy=1), run(4, "close", copy=2)]

@@ -12,6 +12,7 @@ from .lasting_doubts import lasting_doubt, stopped_by_operator
 from .left_out import LogText, logged_trials, trials_left_out
 from .manifest import AUDIT, ENVELOPE, MANIFEST, PUBLIC_KEY, TIME_STAMP, check_manifest
 from .record_fields import integer, text
+from .own_system import CALL_POINT
 from .record_types import Record, Results, Verdict
 from .report import LaterRules, Report
 from .run_bundle import verify_run
@@ -22,7 +23,7 @@ MOST_EXPLORATION_BYTES = 32 << 20
 MOST_COPIES = 16
 BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
 FOLDED_VERSION = MEASURED_VERSION = 3
-FULL_RESULT_VERSION = 5
+FULL_RESULT_VERSION, ALL_RECOVERY_CALLS_VERSION = 5, 6
 # The claims that a run can waive for a reason outside the explored file.
 REPEATED_WAIVERS = {"all-earlier-runs-compared", "only-planned-exits", "starvation-ruled-out"}
 # They follow from the plan and the file, so only `roulette verify` can tell whether they are due.
@@ -130,7 +131,7 @@ def copy_of(stated: Explored, run: ListedRun) -> int:
 
 
 def is_excused(stated: Explored, cell: ListedCell) -> bool:
-    """It missed a call that only faults provoke, and a held cell has its last fault there."""
+    """It missed a call that a fault provokes, and a held cell has its last fault there."""
     def last_fault(one: ListedCell) -> List[object]:
         rule = one["faults"][-1] if one["faults"] else {}
         return [rule.get(key) for key in ("during_recovery", "trigger", "signal", "do")]
@@ -138,8 +139,10 @@ def is_excused(stated: Explored, cell: ListedCell) -> bool:
             not all(last_fault(cell)[:2]):
         return False
     trigger, seen = cell["faults"][-1]["trigger"], stated["observation"]
-    return all(step["point"] != trigger.get("after", trigger["point"])
-               for step in seen["steps"] + seen["background"]) and \
+    in_recovery = stated["version"] >= ALL_RECOVERY_CALLS_VERSION and \
+        "recover" in cell["faults"][0] and CALL_POINT.match(trigger["point"]) is not None
+    return (in_recovery or all(step["point"] != trigger.get("after", trigger["point"])
+                               for step in seen["steps"] + seen["background"])) and \
         any(one["status"] == "held" and last_fault(one) == last_fault(cell)
             for one in stated["cells"])
 
@@ -161,8 +164,8 @@ class Exploration:
             raise Unreadable(EXPLORATION + " is larger than 32 MiB")
         self.stated = stated = archive.json(EXPLORATION)
         if stated["format"] != "roulette-exploration" or integer(stated, "version") < 1:
-            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 5")
-        if stated["version"] > 5:
+            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 6")
+        if stated["version"] > ALL_RECOVERY_CALLS_VERSION:
             raise LaterRules("its explore.json is of a later release: use that release's verifier")
         self.runs, self.explored, self.allowed = stated["runs"], None, set()
         self.journals, self.logs, self.waivers = {}, {}, set()

@@ -128,7 +128,7 @@ class OwnSystem(Run):
     def load_parts(self) -> None:
         present = PARTS_RECORD in self.archive.files
         for where, record in self.ended(PARTS_RECORD, "roulette-parts") if present else []:
-            if record["record"] in ("restart-call", "restart-limit"):
+            if record["record"] in ("restart-call", "restart-limit", "not-intercepted"):
                 continue  # an exploration plans from these
             if record["record"] not in ("call", "copied", "wiped", "rolled-back", "died"):
                 raise Unreadable(where + ": not a valid record of a part")

@@ -270,7 +270,8 @@ Sentences Claims::check_untested() const {
       verdict_of(exploration_) != judge::VerdictKind::Pass)
     return {};
   Sentences out;
-  if (exploration_.untested != untested_)
+  if (exploration_.untested !=
+      explore::with_untried_calls(untested_, untried_parts_, exploration_.version))
     out.emplace_back("`untested` is not what its runs leave out");
   Sentences waivers = waivers_;
   explore::waive_missing_restarts(exploration_, explore::lasting_parts(explored_), waivers);
@@ -301,7 +302,7 @@ void Claims::check_held(const Cell& cell, const explore::RunEntry& entry, const 
                         const std::filesystem::path& records, Sentences& out) {
   if (const std::string why = hold_defect(exploration_, cell, entry, run); !why.empty())
     return out.push_back("cell " + cell.result.id + " is listed as held, but " + why);
-  explore::update_untested(workload_, cell, *run.verdict, untested_);
+  explore::update_untested(workload_, cell, *run.verdict, exploration_.version, untested_);
   const explore::SourcedCells sources(explored_, scope_, workload_, exploration_.observation);
   take_lacking(unlisted_cells(sources.after(cell, records.string()), exploration_.cells), out);
   if (!required_.needs_second_faults(cell)) return;
@@ -313,14 +314,14 @@ void Claims::check_held(const Cell& cell, const explore::RunEntry& entry, const 
 
 Sentences Claims::check_lessons(const explore::RunEntry& entry,
                                 const std::filesystem::path& records) {
-  if (exploration_.version < explore::kFoldedVersion || entry.verdict != "pass" ||
-      entry.cells.empty())
+  if (exploration_.version < explore::kFoldedVersion || !explore::has_binding_lessons(entry))
     return {};
   const Result<explore::RunLessons> lessons =
       explore::read_lessons(explored_, workload_, exploration_, entry, records.string());
   if (lessons) {
-    for (const std::string& what : explore::seldom_call_sentences(*lessons, exploration_.cells))
+    for (const std::string& what : explore::untried_call_sentences(*lessons, exploration_.cells))
       record::note_once(caveats_.not_covered, what);
+    explore::note_untried_parts(*lessons, exploration_.cells, untried_parts_);
   }
   Sentences out;
   take_lacking(lessons ? required_.lacking_after(*lessons)

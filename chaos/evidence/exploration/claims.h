@@ -78,6 +78,7 @@ class Claims {
   std::map<std::string, std::vector<std::string>> lacking_after_;  // by cell; none is empty
   // These two by the runs so far.
   std::string untested_ = explore::first_untested(workload_, scope_, exploration_.version);
+  std::set<std::string> untried_parts_;  // see explore::note_untried_parts()
   std::vector<std::string> waivers_;
   Caveats caveats_;
 };

@@ -2,6 +2,7 @@
 #include "chaos/explore/observe/recovery_calls.h"
 
 #include <algorithm>
+#include <limits>
 #include <map>
 #include <set>
 #include <utility>
@@ -16,12 +17,20 @@
 namespace roulette::chaos::explore {
 namespace {
 
+constexpr std::uint64_t kMostPasses = std::numeric_limits<std::uint32_t>::max();
+
 using RunFaults = std::vector<record::FaultLine>;
 
 struct RestartedCall {
   power::NamedCall call;
   std::int64_t at_us = 0;
   bool is_beyond_limit = false, fails = false;
+  std::uint64_t repeats = 0;  // see record::PartLine
+};
+
+struct RecordedCalls {
+  std::vector<RestartedCall> calls;
+  bool is_intercepted = true;
 };
 
 // Of the process that followed a fault.
@@ -41,20 +50,23 @@ struct Sightings {
   bool after_recovery = false;
 };
 
-Result<std::vector<RestartedCall>> read_restarted_calls(const std::string& path,
-                                                        const std::string& part) {
-  std::vector<RestartedCall> out;
+Result<RecordedCalls> read_restarted_calls(const std::string& path, const std::string& part) {
+  RecordedCalls out;
   const Status read = for_each_line(path, [&](record::FieldReader& line) {
     record::PartLine seen{.kind = line.read<record::StateLineHead>().kind};
-    if (!seen.follows_restart()) return;
+    if (!seen.is_for_explorations()) return;
     seen.fields(line);
     if (seen.part != part) return;
+    if (seen.kind == record::PartLine::kNotIntercepted) {
+      out.is_intercepted = false;
+      return;
+    }
     power::NamedCall call{std::string(seen.point), {}};
     for (const std::string_view name : {seen.from, seen.subject}) {
       if (!name.empty()) call.paths.emplace_back(name);
     }
-    out.push_back(
-        {std::move(call), seen.at_us, seen.kind == record::PartLine::kRestartLimit, seen.fails});
+    out.calls.push_back({std::move(call), seen.at_us, seen.kind == record::PartLine::kRestartLimit,
+                         seen.fails, seen.repeats});
   });
   if (!read) return read.error();
   return out;
@@ -111,7 +123,7 @@ std::string own_filter(const power::NamedCall& call) {
 }
 
 // The wide filters that stand for several files, and for the same ones at each start, as with
-// shards. The record omits repeated calls on a file, so each of those needs its own filter.
+// shards. Their order may change, so each of those needs its own filter.
 std::set<std::string> filters_of_fixed_files(const std::vector<ProcessCalls>& processes) {
   std::map<std::string, std::set<std::string>> in_any;  // the own filters, by the wider one
   std::map<std::string, std::size_t> most_in_one;
@@ -144,8 +156,12 @@ Step step_of_last(const std::string& part, std::span<const RestartedCall> calls,
   step.kind = StepKind::BeforeCall;
   step.via = part;
   step.senders = {part};
-  step.occurrence = static_cast<std::uint32_t>(std::ranges::count_if(
-      calls, [&](auto& one) { return one.call.name == call.name && one.call.matches(filter); }));
+  std::uint64_t passes = 1;
+  for (const RestartedCall& one : calls.first(calls.size() - 1)) {
+    if (one.call.name == call.name && one.call.matches(filter))
+      passes += std::clamp<std::uint64_t>(one.repeats, 1, kMostPasses);
+  }
+  step.occurrence = static_cast<std::uint32_t>(std::min(passes, kMostPasses));
   return step;
 }
 
@@ -169,8 +185,22 @@ void add_sides(ProvokedStep one, std::vector<ProvokedStep>& out) {
   out.push_back(std::move(one));
 }
 
+// Once a part is ready, its repeated calls cannot be told from those of new operations.
+void add_repeats(const std::string& part, const std::vector<ProcessCalls>& processes,
+                 const std::set<std::string>& fixed, std::vector<UntriedCall>& out) {
+  std::map<std::string, Step> steps;  // by point
+  for (const auto& [restart, calls] : processes) {
+    for (const RestartedCall& one : calls) {
+      if (one.repeats == 0 || one.fails || one.at_us > restart.ready_us.value_or(0)) continue;
+      const Step step = step_of_last(part, std::span(&one, 1), fixed);
+      steps.emplace(step.point, step);
+    }
+  }
+  for (const auto& [point, step] : steps) out.push_back({UntriedCall::Reason::Repeated, step});
+}
+
 Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& recorded,
-                    const RunFaults& faults, const Observation& observation, RecoveryCalls& out) {
+                    const RunFaults& faults, const Observation& usual, RecoveryCalls& out) {
   const RunFaults restarts = restarts_of(faults, part);
   std::map<std::pair<std::string, std::uint32_t>, Sightings> all;
   std::vector<ProcessCalls> processes;
@@ -186,7 +216,8 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
         return Error{ErrorKind::Preflight,
                      "a recovery of " + part + " synced or renamed more files than a run records " +
                          "(docs/reference/limits.md), so later ones are untested"};
-      if (calls[i].fails || is_usual_call(observation, part, calls[i].call)) continue;
+      if (calls[i].fails || calls[i].repeats > 0 || is_usual_call(usual, part, calls[i].call))
+        continue;
       const Step step = step_of_last(part, std::span(calls).first(i + 1), fixed);
       Sightings& seen = all[{step.point, step.occurrence}];
       seen.provoked.step = step;
@@ -202,8 +233,9 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
     if (belongs_to_recovery(seen, static_cast<std::size_t>(crashes)))
       add_sides(seen.provoked, out.steps);
     else if (!seen.provoked.rules.empty())
-      out.seldom.push_back(seen.provoked.step);
+      out.untried.push_back({UntriedCall::Reason::Seldom, seen.provoked.step});
   }
+  add_repeats(part, processes, fixed, out.untried);
   return {};
 }
 
@@ -220,8 +252,7 @@ bool has_own_work(const Observation& observation, const std::string& part) {
          });
 }
 
-Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
-                                          const Observation& observation,
+Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir, const Observation& usual,
                                           const std::vector<std::string>& parts) {
   RecoveryCalls out;
   const std::string path = run_dir + "/" + record::kPartsRecord.path;
@@ -229,10 +260,15 @@ Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
   const Result<RunFaults> faults = read_injected_faults(run_dir);
   if (!faults) return faults.error();
   for (const std::string& part : parts) {
-    const Result<std::vector<RestartedCall>> calls = read_restarted_calls(path, part);
-    if (!calls) return calls.error();
-    if (const Status added = add_calls_of(part, *calls, *faults, observation, out); !added)
+    const Result<RecordedCalls> recorded = read_restarted_calls(path, part);
+    if (!recorded) return recorded.error();
+    if (const Status added = add_calls_of(part, recorded->calls, *faults, usual, out); !added)
       return added.error();
+    if (!recorded->is_intercepted) {
+      UntriedCall& all = out.untried.emplace_back();
+      all.reason = UntriedCall::Reason::NotIntercepted;
+      all.step.via = part;
+    }
   }
   return out;
 }

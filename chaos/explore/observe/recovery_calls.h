@@ -1,8 +1,8 @@
-// The syncs and renames that a part made only while it recovered: from its restart until an
-// operation had succeeded again. A crash there can damage what the first crash left intact.
+// The syncs and renames that a part made while it recovered: from its restart until an operation
+// had succeeded again. A crash there can damage what the first crash left intact.
 //
-// Invariant: such a call is left out only if its part only answers, or if too few recoveries of the
-// run made it to tell it from a timer's. `verify` reads them again, so this is part of the format.
+// Invariant: the first call on each kind of file is a step or is listed as untried, and so is each
+// repeat before the part was ready. `verify` reads them again, so this is part of the format.
 #pragma once
 
 #include <cstdint>
@@ -19,14 +19,21 @@ namespace roulette::chaos::explore {
 // The first version of explore.json whose runs record these calls.
 inline constexpr std::uint64_t kRecoveryCallsVersion = 5;
 
-struct RecoveryCalls {
-  std::vector<ProvokedStep> steps;
-  std::vector<Step> seldom;  // that too few recoveries passed
+struct UntriedCall {
+  enum class Reason : std::uint8_t { Seldom, Repeated, NotIntercepted };
+  Reason reason = Reason::Seldom;
+  Step step;  // its `via` is the part; with NotIntercepted it has nothing else
 };
 
-// Of these parts. An error if a recovery made more calls than the run has recorded.
+struct RecoveryCalls {
+  std::vector<ProvokedStep> steps;
+  std::vector<UntriedCall> untried;
+};
+
+// Of these parts, without the calls that `usual` has too. An error if a recovery made more calls
+// than the run has recorded.
 [[nodiscard]] Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
-                                                        const Observation& observation,
+                                                        const Observation& usual,
                                                         const std::vector<std::string>& parts);
 
 }  // namespace roulette::chaos::explore

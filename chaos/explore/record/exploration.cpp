@@ -7,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include "chaos/experiment/part_plan.h"
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/judge/verdict_summary.h"
 #include "common/runtime/durable_file.h"
@@ -35,6 +36,13 @@ bool end_alike(const Cell& one, const Cell& other) {
          last.trigger == its.trigger;
 }
 
+const CellTrigger* trigger_after_restart(const Cell& cell) {
+  const CellRules& rules = cell.rules;
+  if (rules.size() < 2 || !rules[rules.size() - 2].recover) return nullptr;
+  const std::optional<CellTrigger>& trigger = rules.back().trigger;
+  return trigger ? &*trigger : nullptr;
+}
+
 bool is_excused(const Exploration& exploration, const Cell& cell) {
   const auto has_held = [&cell](const Cell& other) {
     return other.result.status == record::CellStatus::Exercised && end_alike(cell, other);
@@ -45,6 +53,9 @@ bool is_excused(const Exploration& exploration, const Cell& cell) {
     return false;
   const Observation& seen = exploration.observation;
   const CellTrigger& trigger = *cell.rules.back().trigger;
+  if (exploration.version >= kAllRecoveryCallsVersion && cell.rules.front().recover &&
+      experiment::parse_call_point(trigger.point))
+    return true;
   const std::string& provoked = trigger.after.empty() ? trigger.point : trigger.after;
   return !has_point(seen.steps, provoked) && !has_point(seen.background, provoked);
 }

@@ -24,6 +24,7 @@
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/stored_strength.h"
 #include "chaos/explore/run_costs.h"
+#include "chaos/explore/run_lessons.h"
 #include "chaos/explore/search.h"
 #include "chaos/explore/strategy/explore_copies.h"
 #include "chaos/explore/strategy/explore_dry_run.h"
@@ -89,6 +90,7 @@ class ExploreStrategy final : public engine::Strategy {
   void take_error(const engine::RunResult& run, const Error& error);
   [[nodiscard]] bool ends_with_other_build(const std::string& run_dir);
   [[nodiscard]] Status plan(const std::string& run_dir);
+  void name_untried_calls();
   void add_untapped_gaps(const std::string& run_dir);
   void add_strength(const judge::Verdict& verdict);
   void add_earlier_strengths();
@@ -383,7 +385,7 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
   for (const Cell& cell : state_.cells) {
     if (cell.result.status == record::CellStatus::Exercised &&
         cell.result.run_folder == outcome->folder)
-      update_untested(workload_, cell, end.verdict, state_.untested);
+      update_untested(workload_, cell, end.verdict, state_.version, state_.untested);
   }
   if (end.verdict.verdict == judge::VerdictKind::Fail) return write_reproduction(entry.folder);
   if (trial_.purpose == Purpose::Observe)
@@ -391,7 +393,17 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
   if (!trial_.cells.empty() && trial_.purpose != Purpose::Survey)
     search_.add(plan_after_run(explored_, scope_, workload_, state_, folder_.path, entry));
   add_untapped_gaps(end.run_dir);
+  if (verdict_of(state_) == judge::VerdictKind::Pass) name_untried_calls();
   return {};
+}
+
+// Until the end, a later run could have given such a call its cell.
+void ExploreStrategy::name_untried_calls() {
+  const Result<std::string> untested = untested_of_pass(explored_, workload_, state_, folder_.path);
+  if (untested)
+    state_.untested = *untested;
+  else
+    search_.add({{gap_cell("the records of earlier runs", untested.error().message)}, {}});
 }
 
 // They are printed at once, because the remedy changes the file, which starts a new exploration.

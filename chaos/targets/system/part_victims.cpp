@@ -32,7 +32,9 @@ void record_restart_calls(SystemState& system, const std::string& part, CallWatc
                    .subject = one.path,
                    .at_us = one.at_us,
                    .from = one.from,
-                   .fails = one.fails});
+                   .fails = one.fails,
+                   .repeats = one.repeats});
+  if (watch.lacks_restart_calls()) system.record({.kind = PartLine::kNotIntercepted, .part = part});
 }
 
 // A restart breaks the connections of a part's clients, so they come after it.

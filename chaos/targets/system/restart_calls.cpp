@@ -39,7 +39,9 @@ bool is_missing(const std::string& path) {
 void RestartCalls::note_start() {
   const std::lock_guard lock(mutex_);
   ++starts_;
+  entries_ = 0;
   seen_.clear();
+  repeated_.clear();
 }
 
 void RestartCalls::note(const power::NamedCall& call, pid_t thread, std::int64_t at_us) {
@@ -49,14 +51,25 @@ void RestartCalls::note(const power::NamedCall& call, pid_t thread, std::int64_t
   const bool fails = !from.empty() && is_missing(from) &&
                      is_missing("/proc/" + std::to_string(thread) + "/root" + from);
   const std::lock_guard lock(mutex_);
-  if (starts_ < 2 || seen_.size() > kMostRestartCalls) return;
-  if (seen_.insert(call.name + " " + (fails ? without_ids(from) + " " : "") + without_ids(path))
-          .second)
-    calls_.push_back({call.name, from, path, at_us, seen_.size() > kMostRestartCalls, fails});
+  if (starts_ < 2 || entries_ > kMostRestartCalls) return;
+  const std::string old_name = without_ids(from) + " ";
+  const std::string kind = call.name + " " + (fails ? old_name : "") + without_ids(path);
+  const bool is_first = seen_.insert(kind).second;
+  if (is_first) {
+    repeated_.clear();
+  } else if (const auto [entry, is_new] = repeated_.emplace(old_name + kind, calls_.size());
+             !is_new) {
+    ++calls_[entry->second].repeats;
+    return;
+  }
+  ++entries_;
+  calls_.push_back(
+      {call.name, from, path, at_us, entries_ > kMostRestartCalls, fails, is_first ? 0U : 1U});
 }
 
 std::vector<RestartCall> RestartCalls::take() {
   const std::lock_guard lock(mutex_);
+  repeated_.clear();
   return std::exchange(calls_, {});
 }
 

@@ -1,12 +1,14 @@
 // The syncs and renames that a part makes after a restart, from which an exploration learns the
 // system calls of its recovery (chaos/explore/observe/recovery_calls.h).
 //
-// Invariants: of each process it keeps the first call on each kind of file. Their number is
-// bounded, and a process that reached the bound says so. Thread-safe.
+// Invariants: of each process it keeps the first call on each kind of file, and before it the
+// number of all earlier calls. The entries are bounded, and a process that reached the bound says
+// so. Thread-safe.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <mutex>
 #include <set>
 #include <string>
@@ -23,6 +25,7 @@ struct RestartCall {
   std::int64_t at_us = 0;
   bool is_beyond_limit = false;  // the later calls of its process are left out
   bool fails = false;            // it renames a file that does not exist
+  std::uint64_t repeats = 0;     // if set, it is the first of so many calls like an earlier one
 };
 
 class RestartCalls {
@@ -36,7 +39,10 @@ class RestartCalls {
  private:
   std::mutex mutex_;  // of everything below
   std::size_t starts_ = 0;
-  std::set<std::string> seen_;  // since the last start
+  std::size_t entries_ = 0;     // since the last start
+  std::set<std::string> seen_;  // likewise
+  // Indexes into `calls_`, of the repeats since the last call on a new kind of file.
+  std::map<std::string, std::size_t> repeated_;
   std::vector<RestartCall> calls_;
 };
 
