@@ -25,7 +25,7 @@ enum class KeyRule : std::uint8_t {
   InBoth,   // adding or removing it, which not_kept() weighs. Other edits are as for Unclear
   KeepsId,  // any that keeps the placeholder without which an order is not retried
   Unclear,  // none is known to. A map is compared key by key
-  Free,     // any
+  Free,     // any, also of the keys inside it
 };
 
 struct KeysOfRule {
@@ -34,11 +34,11 @@ struct KeysOfRule {
 };
 
 struct RetestKeys {
-  // The keys directly in a part are Free unless a rule here matches them.
+  // Name each Free key. One that ends in `*` would also free the keys that are added later.
   std::vector<KeysOfRule> rules = {};
 
-  // The others are keys of a part, such as "pods.victims".
-  // Counts whose default is 1. A lower one makes the test lighter, or the system smaller.
+  // The others are keys of a part, such as "pods.victims". They are Free unless a rule matches
+  // them. Counts whose default is 1. A lower one makes the test lighter, or the system smaller.
   std::vector<std::string> victim_counts = {};
   std::vector<std::string> instance_counts = {};
   // They say how the part runs, so an edit is a change of the system, and can close a finding.

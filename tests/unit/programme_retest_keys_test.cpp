@@ -1,5 +1,6 @@
 // Which edits of an experiment file make a retest milder, from the keys that the plug-ins state.
 #include <algorithm>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,8 @@
 #include "chaos/evidence/programme/plan_edits.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/retest_keys.h"
+#include "chaos/experiment/workload_kind.h"
+#include "common/json/json.h"
 
 namespace roulette::chaos::evidence::programme::retest_keys_test {
 namespace {
@@ -45,13 +48,21 @@ constexpr KeysOfRule kPinnedRules[] = {
     {KeyRule::InBoth, "parts.* taps.*"},
     {KeyRule::KeepsId, "*.request.url *.request.headers *.request.body"},
     {KeyRule::Unclear,
-     "payment.status.paid parts.*.service parts.*.pods parts.*.pods.own_grace_period"},
+     "payment.status.paid parts.*.host parts.*.data.dir parts.*.data.disposable "
+     "parts.*.ready.status parts.*.service parts.*.service.name parts.*.service.replica "
+     "parts.*.pods parts.*.pods.container parts.*.pods.replaceable parts.*.pods.own_grace_period"},
     {KeyRule::Free,
      "payment.paid_within_s payment.wait_for_open_s payment.max_fee payment.max_fee_sat "
      "payment.fee_from_amount payment.fee_from_amount_sat chain.confirmations chain.hold_blocks_s "
      "signing.objectives.outage_ms signing.objectives.p99_ms signing.scheme signing.protocol "
-     "signing.quorum.threshold cluster.* parts.*.* parts.*.service.* parts.*.pods.* "
-     "parts.*.upgrade.*"},
+     "signing.quorum.threshold cluster.*"},
+    {KeyRule::Free,
+     "parts.*.command parts.*.executable parts.*.start parts.*.before_start parts.*.after_start "
+     "parts.*.after parts.*.disposable parts.*.version parts.*.returns_within_ms parts.*.pid_file "
+     "parts.*.systemd parts.*.container parts.*.engine parts.*.upgrade.command "
+     "parts.*.upgrade.image parts.*.service.replicas parts.*.pods.namespace parts.*.pods.workload "
+     "parts.*.pods.selector parts.*.pods.pod parts.*.pods.victims parts.*.pods.at_most "
+     "parts.*.pods.read_credentials"},
     {KeyRule::Free,
      "hosts via leader compose.* kubernetes.* taps.*.listen taps.*.to chain.rpc chain.cookie "
      "chain.tls chain.node chain.fund *.request.method *.request.tls *.request.http2 "
@@ -80,6 +91,47 @@ EvidenceRun run_with_part(const std::string& part) {
   return out;
 }
 
+SettingEdits part_edits(const std::string& found, const std::string& retest) {
+  return setting_edits(run_with_part(found), run_with_part(retest));
+}
+
+std::set<std::string> pinned_keys() {
+  std::set<std::string> out;
+  for (const KeysOfRule& row : kPinnedRules) {
+    for (const std::string& key : split_at(row.keys, ' ')) out.insert(key);
+  }
+  return out;
+}
+
+// The keys below `key`, whose schema is `node`. A retest does not look inside a Free one.
+KeyNames schema_keys(const json& schema, const json& node, const std::string& key) {
+  if (node.contains("$ref"))
+    return schema_keys(schema, schema.at(json::json_pointer(node.at("$ref").text().substr(1))),
+                       key);
+  KeyNames out;
+  for (const std::string kind : {"properties", "patternProperties"}) {
+    if (!node.contains(kind)) continue;
+    for (const auto& [name, inner] : node.at(kind).items()) {
+      const std::string below = key + "." + (kind == "properties" ? std::string(name) : "*");
+      out.push_back(below);
+      if (rule_named(below) == KeyRule::Free) continue;
+      for (const std::string& one : schema_keys(schema, inner, below)) out.push_back(one);
+    }
+  }
+  return out;
+}
+
+// `pointer`: where the schema describes `key`.
+void check_keys_are_pinned(const json& schema, const std::string& pointer, const std::string& key) {
+  const std::set<std::string> pinned = pinned_keys();
+  const KeyNames keys = schema_keys(schema, schema.at(json::json_pointer(pointer)), key);
+  REQUIRE(!keys.empty());
+  for (const std::string& one : keys) {
+    INFO("decide whether an edit of " << one << " can make a retest milder, and pin its rule");
+    CHECK(pinned.contains(one));
+  }
+}
+
 }  // namespace
 
 TEST_CASE("each built-in key keeps its rule for retests") {
@@ -92,9 +144,14 @@ TEST_CASE("each built-in key keeps its rule for retests") {
   }
 }
 
+TEST_CASE("each key that a part can have has a pinned rule for retests") {
+  check_keys_are_pinned(experiment::system_schema(), "/definitions/part", "parts.*");
+}
+
 TEST_CASE("a key that nobody has stated is unclear in a retest") {
   for (const char* key : {"store", "store.key", "payment.refused", "chain.driver", "signing.new",
-                          "parts.api.ready.new", "procedures.rotate.command"}) {
+                          "parts.api.ready.new", "procedures.rotate.command", "parts.api.new",
+                          "parts.api.pods.new", "parts.api.service.new", "parts.api.upgrade.new"}) {
     INFO(key);
     CHECK(rule_named(key) == KeyRule::Unclear);
   }
@@ -108,6 +165,37 @@ TEST_CASE("no plug-in frees a key that another restricts, whichever is registere
   CHECK(rule_named("first.address") == KeyRule::Free);
   CHECK(rule_named("payment.wallet.destinations") == KeyRule::Subset);
   CHECK(rule_named("parts.driver.start_within_s") == KeyRule::AtMost);
+}
+
+TEST_CASE("an edit of a part that can change what a fault does is unclear in both directions") {
+  const auto [one, other, key] = GENERATE(table<std::string, std::string, std::string>({
+      {R"({"grace_s": 1})", R"({"grace_s": 60})", "grace_s"},
+      {"{}", R"({"limits": {"files": 9}})", "limits.files"},
+      {R"({"host": "a"})", R"({"host": "b"})", "host"},
+      {R"({"service": {"name": "api"}})", R"({"service": {"name": "cache"}})", "service.name"},
+      {R"({"service": {"replica": 1}})", R"({"service": {"replica": 2}})", "service.replica"},
+      {R"({"pods": {"container": "api"}})", R"({"pods": {"container": "log"}})", "pods.container"},
+      {R"({"pods": {}})", R"({"pods": {"replaceable": true}})", "pods.replaceable"},
+  }));
+  CHECK(part_edits(one, other).unclear == KeyNames{"parts.api." + key});
+  CHECK(part_edits(other, one).unclear == KeyNames{"parts.api." + key});
+}
+
+TEST_CASE("a retest may have another build, path or image of a part") {
+  const auto [found, retest] = GENERATE(table<std::string, std::string>({
+      {R"({"command": ["/v1/api"], "version": "1"})",
+       R"({"command": ["/v2/api"], "version": {"command": ["/v2/api", "-V"]}})"},
+      {R"({"pid_file": "/v1/pid", "executable": "/v1/api", "start": ["/v1/go"]})",
+       R"({"pid_file": "/v2/pid", "executable": "/v2/api", "start": ["/v2/go"]})"},
+      {R"({"systemd": "api@1"})", R"({"systemd": "api@2"})"},
+      {R"({"container": "0a1b"})", R"({"container": "2c3d", "engine": "/run/podman.sock"})"},
+      {R"({"upgrade": {"image": "api:2"}})", R"({"upgrade": {"image": "api:3"}})"},
+      {R"({"pods": {"namespace": "a", "selector": "v=1", "at_most": 3}})",
+       R"({"pods": {"namespace": "b", "selector": "v=2", "at_most": 4}})"},
+  }));
+  const SettingEdits edits = part_edits(found, retest);
+  CHECK(edits.milder == KeyNames{});
+  CHECK(edits.unclear == KeyNames{});
 }
 
 TEST_CASE("fewer pods hit make a retest lighter, and fewer replicas make its system smaller") {

@@ -704,6 +704,18 @@ TEST_CASE("a retest with a setting of unknown effect closes a finding only with 
   CHECK_THAT(year.made().limits, Catch::VectorContains(limit));
 }
 
+TEST_CASE(
+    "a new build closes no finding without a stated fix if an unknown key of a part differs") {
+  Year year;
+  year.spring.setup = R"({"parts": {"payout": {"command": ["/v1/payout"], "grace_s": 1}}})";
+  year.autumn.setup = R"({"parts": {"payout": {"command": ["/v2/payout"], "grace_s": 60}}})";
+  expect(year, Gravity::Finding, "autumn.tar changes parts.payout.grace_s, which can hide");
+  year.file += "    fix: it drains its queue\n";
+  CHECK(year.made().concerns.empty());
+  const std::string limit = "the retest of F-1 may be milder because of parts.payout.grace_s";
+  CHECK_THAT(year.made().limits, Catch::VectorContains(limit));
+}
+
 TEST_CASE("a retest with fewer amounts or less time for faults leaves its finding open") {
   Year year;
   year.spring.plan.workload = R"({"duration_s": 30, "undisturbed_s": 5, "amounts": [10, 90]})";

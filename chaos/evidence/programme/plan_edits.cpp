@@ -83,8 +83,11 @@ constexpr experiment::KeysOfRule kCommonKeyRules[] = {
      "parts.*.ready.contains parts.*.data"},
     {KeyRule::InBoth, "parts.* taps.*"},
     {KeyRule::KeepsId, "*.request.url *.request.headers *.request.body"},
-    // These are compared by the other functions of this file.
-    {KeyRule::Free, "parts.*.*"},
+    // These are compared as an objective, as the software, and as a change of the system.
+    {KeyRule::Free,
+     "parts.*.returns_within_ms parts.*.version parts.*.before_start parts.*.after_start"},
+    // The order of the first start precedes every fault, and a kill without consent is refused.
+    {KeyRule::Free, "parts.*.after parts.*.disposable"},
     // These say where the system is.
     {KeyRule::Free,
      "via leader taps.*.listen taps.*.to *.request.method *.request.tls *.request.http2 "
@@ -106,6 +109,18 @@ std::vector<std::string> registered_part_keys(std::vector<std::string> RetestKey
   for (const auto& [name, keys] : experiment::registry().all<RetestKeys>())
     out.insert((keys->*list).begin(), (keys->*list).end());
   return {out.begin(), out.end()};
+}
+
+// Whether a plug-in has it compared by lightened_key(), not_kept() or reconfigured_keys().
+bool is_compared_part_key(const std::vector<std::string>& path) {
+  for (const auto list : {&RetestKeys::victim_counts, &RetestKeys::instance_counts,
+                          &RetestKeys::program_keys, &RetestKeys::fault_program_keys}) {
+    for (const std::string& key : registered_part_keys(list)) {
+      const std::string pattern = "parts.*." + key;
+      if (row_matches({KeyRule::Free, pattern.c_str()}, path)) return true;
+    }
+  }
+  return false;
 }
 
 bool has_new_entry(const json& was, const json& now) {
@@ -200,6 +215,7 @@ KeyRule rule_of_key(const std::vector<std::string>& path) {
   for (const experiment::KeysOfRule& row : rows) {
     if (row_matches(row, path)) matching.insert(row.rule);
   }
+  if (is_compared_part_key(path)) matching.insert(KeyRule::Free);
   return matching.empty() ? KeyRule::Unclear : *matching.begin();
 }
 

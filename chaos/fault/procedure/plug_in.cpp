@@ -58,7 +58,7 @@ experiment::RetestKeys procedure_retest_keys() {
                {KeyRule::Switch, "procedures.*.repeatable"},
                {KeyRule::Fixed, "procedures.*.removes"},
                {KeyRule::Present, "procedures.* procedures.*.check parts.*.upgrade"},
-               {KeyRule::Free, "parts.*.upgrade.*"}};
+               {KeyRule::Free, "parts.*.upgrade.command parts.*.upgrade.image"}};
   out.fault_program_keys = {kUpgrade};
   return out;
 }

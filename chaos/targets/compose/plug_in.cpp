@@ -17,8 +17,9 @@ experiment::RetestKeys compose_retest_keys() {
   experiment::RetestKeys out;
   out.rules = {{KeyRule::Subset, "compose.ignore compose.without"},
                {KeyRule::Switch, "parts.*.service.health_check"},
-               {KeyRule::Unclear, "parts.*.service"},
-               {KeyRule::Free, "compose.* parts.*.service.*"}};
+               // These choose the containers that are hit, and a new build changes none of them.
+               {KeyRule::Unclear, "parts.*.service parts.*.service.name parts.*.service.replica"},
+               {KeyRule::Free, "compose.*"}};
   out.instance_counts = {"service.replicas"};
   return out;
 }

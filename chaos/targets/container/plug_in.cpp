@@ -2,6 +2,7 @@
 #include "chaos/targets/container/plug_in.h"
 
 #include "chaos/base/text/shell_word.h"
+#include "chaos/experiment/retest_keys.h"
 #include "chaos/targets/container/schema.json.h"
 #include "chaos/targets/system/process/restarter.h"
 #include "common/base/json_text.h"
@@ -48,6 +49,9 @@ void register_container(experiment::Registry& registry) {
                                                  .on_hosts = true,
                                                  .named_in_terms = false});
   registry.add("container", PartRunner{container_control});
+  const experiment::KeysOfRule address{experiment::KeyRule::Free,
+                                       "parts.*.container parts.*.engine"};
+  registry.add("container", experiment::RetestKeys{.rules = {address}});
 }
 
 }  // namespace roulette::chaos::targets::container

@@ -6,11 +6,21 @@
 #include "chaos/targets/host/ssh_host.h"
 
 namespace roulette::chaos::targets::host {
+namespace {
+
+experiment::RetestKeys hosts_retest_keys() {
+  using experiment::KeyRule;
+  experiment::RetestKeys out;
+  // A part on another host can escape a fault of the host, or be on the other side of a partition.
+  out.rules = {{KeyRule::Unclear, "parts.*.host"}, {KeyRule::Free, kHostsKey}};
+  return out;
+}
+
+}  // namespace
 
 void register_hosts(experiment::Registry& registry) {
   registry.add(kHostsKey, hosts_kind());
-  const experiment::KeysOfRule addresses{experiment::KeyRule::Free, kHostsKey};
-  registry.add(kHostsKey, experiment::RetestKeys{.rules = {addresses}});
+  registry.add(kHostsKey, hosts_retest_keys());
   registry.add(kHostsKey, PlaceRunner{ssh_hosts});
   registry.add(kHostsKey, PartRunner{host_control});
   registry.add(kPartService, agent::ServiceKind{part_service});

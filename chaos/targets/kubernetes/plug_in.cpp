@@ -18,8 +18,16 @@ experiment::RetestKeys kubernetes_retest_keys() {
   using experiment::KeyRule;
   experiment::RetestKeys out;
   out.rules = {{KeyRule::Subset, "kubernetes.ignore"},
-               {KeyRule::Unclear, "parts.*.pods parts.*.pods.own_grace_period"},
-               {KeyRule::Free, "kubernetes.* parts.*.pods.*"}};
+               // A sidecar can get the signal, and a new pod lacks the files that a kill damaged.
+               {KeyRule::Unclear,
+                "parts.*.pods.container parts.*.pods.replaceable parts.*.pods.own_grace_period"},
+               // These say where the pods are, which a rollout can change.
+               {KeyRule::Free,
+                "parts.*.pods.namespace parts.*.pods.workload parts.*.pods.selector "
+                "parts.*.pods.pod"},
+               // A run that these do not allow is refused.
+               {KeyRule::Free, "parts.*.pods.at_most parts.*.pods.read_credentials"},
+               {KeyRule::Free, "kubernetes.*"}};
   out.victim_counts = {"pods.victims"};
   return out;
 }

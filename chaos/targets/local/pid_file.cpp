@@ -90,7 +90,9 @@ void register_pid_file(experiment::Registry& registry) {
                                                 .on_hosts = true,
                                                 .named_in_terms = false});
   registry.add("pid_file", PartRunner{make_control<PidFileControl>});
-  registry.add("pid_file", experiment::RetestKeys{.program_keys = {"executable", "start"}});
+  const experiment::KeysOfRule address{experiment::KeyRule::Free, "parts.*.pid_file"};
+  registry.add("pid_file",
+               experiment::RetestKeys{.rules = {address}, .program_keys = {"executable", "start"}});
 }
 
 }  // namespace roulette::chaos::targets::local

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "chaos/base/text/shell_word.h"
+#include "chaos/experiment/retest_keys.h"
 #include "chaos/targets/local/plug_in.h"
 #include "chaos/targets/local/systemd.schema.json.h"
 #include "chaos/targets/system/process/restarter.h"
@@ -67,6 +68,8 @@ void register_systemd(experiment::Registry& registry) {
                                                .on_hosts = true,
                                                .named_in_terms = false});
   registry.add("systemd", PartRunner{unit_control});
+  const experiment::KeysOfRule address{experiment::KeyRule::Free, "parts.*.systemd"};
+  registry.add("systemd", experiment::RetestKeys{.rules = {address}});
 }
 
 }  // namespace roulette::chaos::targets::local

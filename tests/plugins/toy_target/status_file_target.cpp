@@ -8,6 +8,7 @@
 #include <string>
 
 #include "chaos/experiment/registry.h"
+#include "chaos/experiment/retest_keys.h"
 #include "chaos/targets/system/process/process_control.h"
 #include "chaos/targets/system/process/restarter.h"
 #include "common/json/json.h"
@@ -65,6 +66,9 @@ void register_status_file(experiment::Registry& registry) {
   registry.add("status_file", experiment::PartKind{.schema = embedded::kStatusFileSchema,
                                                    .read = read_status_file});
   registry.add("status_file", PartRunner{make_control<StatusFileControl>});
+  // A retest may have the file at another path.
+  const experiment::KeysOfRule address{experiment::KeyRule::Free, "parts.*.status_file"};
+  registry.add("status_file", experiment::RetestKeys{.rules = {address}});
 }
 
 const experiment::PlugIn kStatusFilePlugIn(register_status_file);
