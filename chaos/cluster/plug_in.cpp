@@ -66,8 +66,17 @@ void measure_variant(const judge::RunRecords& records, std::uint32_t late_ms,
 experiment::RetestKeys cluster_retest_keys() {
   using experiment::KeyRule;
   experiment::RetestKeys out;
-  // Its other keys are compared as what is under test, and as a change of the system.
-  out.rules = {{KeyRule::AtLeast, "cluster.round_trip_ms"}, {KeyRule::Free, "cluster.*"}};
+  out.rules = {{KeyRule::AtLeast, "cluster.round_trip_ms"},
+               // These can avoid the code that failed, or allow more time.
+               {KeyRule::Unclear,
+                "cluster.keys cluster.snapshot_interval cluster.sites cluster.token_patience_ms"},
+               // It has only one value.
+               {KeyRule::Free, "cluster.chain"},
+               // These are compared as what is under test.
+               {KeyRule::Free,
+                "cluster.scheme cluster.vault cluster.client_signatures cluster.signers "
+                "cluster.threshold cluster.coordinators cluster.ledgers cluster.etcd cluster.log "
+                "cluster.nodes cluster.block_interval_ms"}};
   return out;
 }
 

@@ -8,8 +8,10 @@
 
 #include "chaos/base/text/words.h"
 #include "chaos/evidence/programme/plan_edits.h"
+#include "chaos/experiment/place_kind.h"
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/retest_keys.h"
+#include "chaos/experiment/subject_plan.h"
 #include "chaos/experiment/workload_kind.h"
 #include "common/json/json.h"
 
@@ -44,18 +46,40 @@ constexpr KeysOfRule kPinnedRules[] = {
      "payment.customers.balance.held signing.form signing.real_messages "
      "signing.real_messages.cosigner_keys procedures.* procedures.*.check parts.*.ready "
      "parts.*.ready.http parts.*.ready.command parts.*.ready.body parts.*.ready.contains "
-     "parts.*.data parts.*.upgrade"},
+     "parts.*.data parts.*.upgrade kubernetes.agent leader leader.probes.*"},
     {KeyRule::InBoth, "parts.* taps.*"},
     {KeyRule::KeepsId, "*.request.url *.request.headers *.request.body"},
     {KeyRule::Unclear,
      "payment.status.paid parts.*.host parts.*.data.dir parts.*.data.disposable "
      "parts.*.ready.status parts.*.service parts.*.service.name parts.*.service.replica "
      "parts.*.pods parts.*.pods.container parts.*.pods.replaceable parts.*.pods.own_grace_period"},
+    {KeyRule::Unclear,
+     "compose.profiles compose.restart_clients kubernetes.replaceable "
+     "kubernetes.agent.runtime_socket hosts.* leader.command leader.field leader.names "
+     "leader.probes leader.probes.*.status leader.probes.*.body leader.probes.*.contains "
+     "payment.status.timeout_ms cluster.keys cluster.snapshot_interval cluster.sites "
+     "cluster.sites.* cluster.token_patience_ms"},
+    {KeyRule::Free,
+     "compose.file compose.project compose.engine compose.publish compose.up_within_s "
+     "compose.agent_image kubernetes.context kubernetes.kubeconfig kubernetes.namespace "
+     "kubernetes.release kubernetes.disposable_nodes kubernetes.agent.image "
+     "kubernetes.agent.namespace hosts.*.ssh hosts.*.port hosts.*.config hosts.*.identity "
+     "hosts.*.known_hosts hosts.*.sudo leader.url leader.urls leader.headers leader.tls "
+     "leader.probes.*.http leader.probes.*.tls"},
+    {KeyRule::Free,
+     "cluster.scheme cluster.vault cluster.client_signatures cluster.signers cluster.threshold "
+     "cluster.coordinators cluster.ledgers cluster.etcd cluster.log cluster.nodes cluster.chain "
+     "cluster.block_interval_ms"},
+    {KeyRule::Free,
+     "chain.node.folder chain.node.port chain.node.user chain.node.password chain.node.wallet "
+     "payment.status.url payment.status.urls payment.status.method payment.status.headers "
+     "payment.status.body payment.status.tls payment.status.unix_socket payment.status.http2 "
+     "payment.status.redirects"},
     {KeyRule::Free,
      "payment.paid_within_s payment.wait_for_open_s payment.max_fee payment.max_fee_sat "
      "payment.fee_from_amount payment.fee_from_amount_sat chain.confirmations chain.hold_blocks_s "
      "signing.objectives.outage_ms signing.objectives.p99_ms signing.scheme signing.protocol "
-     "signing.quorum.threshold cluster.*"},
+     "signing.quorum.threshold"},
     {KeyRule::Free,
      "parts.*.command parts.*.executable parts.*.start parts.*.before_start parts.*.after_start "
      "parts.*.after parts.*.disposable parts.*.version parts.*.returns_within_ms parts.*.pid_file "
@@ -64,9 +88,9 @@ constexpr KeysOfRule kPinnedRules[] = {
      "parts.*.pods.selector parts.*.pods.pod parts.*.pods.victims parts.*.pods.at_most "
      "parts.*.pods.read_credentials"},
     {KeyRule::Free,
-     "hosts via leader compose.* kubernetes.* taps.*.listen taps.*.to chain.rpc chain.cookie "
-     "chain.tls chain.node chain.fund *.request.method *.request.tls *.request.http2 "
-     "*.request.unix_socket *.request.redirects *.driver.start_within_s payment.status.* "
+     "via taps.*.listen taps.*.to chain.rpc chain.cookie "
+     "chain.tls chain.fund *.request.method *.request.tls *.request.http2 "
+     "*.request.unix_socket *.request.redirects *.driver.start_within_s "
      "payment.wallet.range payment.customers.ids payment.customers.create.request "
      "payment.customers.balance.request signing.test_key signing.first_slot parts.*.ready.tcp "
      "parts.*.ready.tls"}};
@@ -148,6 +172,16 @@ TEST_CASE("each key that a part can have has a pinned rule for retests") {
   check_keys_are_pinned(experiment::system_schema(), "/definitions/part", "parts.*");
 }
 
+TEST_CASE("each key of a place, the leader and the cluster has a pinned rule for retests") {
+  const json schema = experiment::system_schema();
+  const std::string system = "/definitions/system/properties/";
+  for (const auto& [key, kind] : experiment::registry().all<experiment::PlaceKind>())
+    check_keys_are_pinned(schema, system + key, key);
+  check_keys_are_pinned(schema, system + "leader", "leader");
+  check_keys_are_pinned(experiment::built_in_kind().schema(),
+                        "/definitions/roulette/properties/cluster", "cluster");
+}
+
 TEST_CASE("a key that nobody has stated is unclear in a retest") {
   for (const char* key : {"store", "store.key", "payment.refused", "chain.driver", "signing.new",
                           "parts.api.ready.new", "procedures.rotate.command", "parts.api.new",
@@ -155,6 +189,30 @@ TEST_CASE("a key that nobody has stated is unclear in a retest") {
     INFO(key);
     CHECK(rule_named(key) == KeyRule::Unclear);
   }
+}
+
+TEST_CASE("no wildcard frees a key that is added to a section later") {
+  for (const std::string section :
+       {"compose", "kubernetes", "kubernetes.agent", "hosts.a", "leader", "leader.probes.api",
+        "cluster", "chain.node", "payment.status"}) {
+    INFO(section);
+    CHECK(rule_named(section + ".new") == KeyRule::Unclear);
+  }
+}
+
+TEST_CASE("a retest may ask for the leader elsewhere, but may not drop it or name another") {
+  const auto edits_to = [](const std::string& leader) {
+    EvidenceRun found, retest;
+    found.setup = R"({"leader": {"url": "http://a/", "names": {"1": "api-1"}}})";
+    retest.setup = R"({"leader": )" + leader + "}";
+    return setting_edits(found, retest);
+  };
+  const SettingEdits moved = edits_to(R"({"url": "http://b/", "names": {"1": "api-1"}})");
+  CHECK(moved.milder == KeyNames{});
+  CHECK(moved.unclear == KeyNames{});
+  CHECK(edits_to("null").milder == KeyNames{"leader"});
+  CHECK(edits_to(R"({"url": "http://a/", "names": {"1": "api-2"}})").unclear ==
+        KeyNames{"leader.names.1"});
 }
 
 TEST_CASE("no plug-in frees a key that another restricts, whichever is registered first") {

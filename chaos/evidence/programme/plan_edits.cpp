@@ -81,6 +81,8 @@ constexpr experiment::KeysOfRule kCommonKeyRules[] = {
     {KeyRule::Present,
      "parts.*.ready parts.*.ready.http parts.*.ready.command parts.*.ready.body "
      "parts.*.ready.contains parts.*.data"},
+    // Without them, an exploration has no fault of the leader, or leaves out a part that can lead.
+    {KeyRule::Present, "leader leader.probes.*"},
     {KeyRule::InBoth, "parts.* taps.*"},
     {KeyRule::KeepsId, "*.request.url *.request.headers *.request.body"},
     // These are compared as an objective, as the software, and as a change of the system.
@@ -90,9 +92,10 @@ constexpr experiment::KeysOfRule kCommonKeyRules[] = {
     {KeyRule::Free, "parts.*.after parts.*.disposable"},
     // These say where the system is.
     {KeyRule::Free,
-     "via leader taps.*.listen taps.*.to *.request.method *.request.tls *.request.http2 "
+     "via taps.*.listen taps.*.to *.request.method *.request.tls *.request.http2 "
      "*.request.unix_socket *.request.redirects *.driver.start_within_s parts.*.ready.tcp "
-     "parts.*.ready.tls"}};
+     "parts.*.ready.tls leader.url leader.urls leader.headers leader.tls leader.probes.*.http "
+     "leader.probes.*.tls"}};
 
 bool row_matches(const experiment::KeysOfRule& row, const std::vector<std::string>& path) {
   const auto fits = [](const std::string& wanted, const std::string& name) {

@@ -18,16 +18,22 @@ experiment::RetestKeys kubernetes_retest_keys() {
   using experiment::KeyRule;
   experiment::RetestKeys out;
   out.rules = {{KeyRule::Subset, "kubernetes.ignore"},
+               // Without it, an exploration sends no signals.
+               {KeyRule::Present, "kubernetes.agent"},
+               // It decides which signal stops a container.
+               {KeyRule::Unclear, "kubernetes.agent.runtime_socket"},
                // A sidecar can get the signal, and a new pod lacks the files that a kill damaged.
                {KeyRule::Unclear,
-                "parts.*.pods.container parts.*.pods.replaceable parts.*.pods.own_grace_period"},
+                "parts.*.pods.container parts.*.pods.replaceable parts.*.pods.own_grace_period "
+                "kubernetes.replaceable"},
                // These say where the pods are, which a rollout can change.
                {KeyRule::Free,
                 "parts.*.pods.namespace parts.*.pods.workload parts.*.pods.selector "
-                "parts.*.pods.pod"},
-               // A run that these do not allow is refused.
-               {KeyRule::Free, "parts.*.pods.at_most parts.*.pods.read_credentials"},
-               {KeyRule::Free, "kubernetes.*"}};
+                "parts.*.pods.pod kubernetes.context kubernetes.kubeconfig kubernetes.namespace "
+                "kubernetes.release kubernetes.agent.image kubernetes.agent.namespace"},
+               // What these do not allow is refused.
+               {KeyRule::Free,
+                "parts.*.pods.at_most parts.*.pods.read_credentials kubernetes.disposable_nodes"}};
   out.victim_counts = {"pods.victims"};
   return out;
 }

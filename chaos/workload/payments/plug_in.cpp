@@ -50,7 +50,7 @@ experiment::RetestKeys payment_retest_keys() {
                {KeyRule::Present,
                 "payment.status payment.status.failed payment.wallet payment.customers "
                 "payment.customers.balance.held"},
-               {KeyRule::Unclear, "payment.status.paid"},
+               {KeyRule::Unclear, "payment.status.paid payment.status.timeout_ms"},
                // These are compared as objectives.
                {KeyRule::Free,
                 "payment.paid_within_s payment.wait_for_open_s payment.max_fee payment.max_fee_sat "
@@ -58,7 +58,11 @@ experiment::RetestKeys payment_retest_keys() {
                 "chain.hold_blocks_s"},
                // These say where the system is, and which of its test data to use.
                {KeyRule::Free,
-                "chain.rpc chain.cookie chain.tls chain.node chain.fund payment.status.* "
+                "chain.rpc chain.cookie chain.tls chain.fund chain.node.folder chain.node.port "
+                "chain.node.user chain.node.password chain.node.wallet payment.status.url "
+                "payment.status.urls payment.status.method payment.status.headers "
+                "payment.status.body payment.status.tls payment.status.unix_socket "
+                "payment.status.http2 payment.status.redirects "
                 "payment.wallet.range payment.customers.ids payment.customers.create.request "
                 "payment.customers.balance.request"}};
   return out;
