@@ -14,7 +14,7 @@ import unittest
 
 import verify_bundle_test
 from scripted_year import Year
-from verify_bundle_test import Bundles, verified
+from verify_bundle_test import Bundles, Forger, auditor, verified
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "live"))
 from time_authority import TimeStampAuthority  # noqa: E402
@@ -77,6 +77,17 @@ class Forms(Bundles):
         done = self.year.tool("verify", "good.tar", "--tsa", certificate)
         self.assertEqual(done.returncode, code, done.stdout)
 
+    def both_verifiers_give(self, code, forger, stamp):
+        """The manifest does not list the stamp, so anybody can replace it."""
+        forger.files[auditor.TIME_STAMP] = stamp
+        (self.here / "other.tar").write_bytes(forger.tar())
+        done = self.year.tool("verify", "other.tar")
+        self.assertEqual(done.returncode, code, done.stdout)
+        independent, out = verified(self.here / "other.tar")
+        self.assertEqual(independent, code, out)
+        self.assertIn("statement.tsr: not a time stamp of" if code else
+                      "not checked here: statement.tsr", out)
+
     def stamp_by_hand(self, algorithm="sha256", saved=lambda token: token, code=0, named=None):
         with tarfile.open(self.here / "good.tar") as bundle:
             envelope = next(bundle.extractfile(one).read() for one in bundle
@@ -92,6 +103,7 @@ class Forms(Bundles):
                 self.authority.flags = ["-cades", *flags]
                 self.year.bundle("good", "--tsa-url", self.url)
                 self.verify(self.authority.root, 0)
+                self.assertEqual(verified(self.here / "good.tar")[0], 0)
                 self.stamp_by_hand(saved=lambda token: token.replace(b".25Z", b".26Z"), code=64)
 
     def test_each_way_of_saving_a_stamp_gives_a_bundle_for_both_verifiers(self):
@@ -113,6 +125,30 @@ class Forms(Bundles):
     def test_a_stamp_counts_only_for_the_hash_function_that_it_names(self):
         self.stamp_by_hand("sha256", named="sha3_256", code=64)
         self.stamp_by_hand("sha256", named="sha512", code=64)
+
+    def test_both_verifiers_use_the_hash_function_that_the_stamp_names(self):
+        forger = Forger(self.here / "good.tar")
+        for used, named, code in (("sha256", "sha256", 0), ("sha384", "sha384", 0),
+                                  ("sha512", "sha512", 0), ("sha256", "sha3_256", 1),
+                                  ("sha256", "sha512", 1), ("sha512", "sha384", 1),
+                                  ("sha224", "sha224", 1), ("sha3_256", "sha3_256", 1)):
+            with self.subTest(used=used, named=named):
+                digest = hashlib.new(used, forger.files[auditor.ENVELOPE]).digest()
+                token = self.authority.token(digest, named)
+                self.both_verifiers_give(code, forger, der(0x30, GRANTED, token))
+
+    def test_both_verifiers_take_the_digest_only_from_a_granted_token(self):
+        forger = Forger(self.here / "good.tar")
+        digest = hashlib.sha256(forger.files[auditor.ENVELOPE]).digest()
+        token, other = self.authority.token(digest), self.authority.token(bytes(32))
+        stamp = der(0x30, GRANTED, token)
+        self.both_verifiers_give(0, forger, der(0x30, der(0x30, der(2, b"\1")), token))
+        for number, wrong in enumerate((
+                der(4, digest), token, stamp[:-1], stamp + b"\0", b"\x30\x80" * 5000,
+                der(0x30, der(0x30, der(2, b"\2")), token), der(0x30, GRANTED, other, token),
+                der(0x30, GRANTED, other))):
+            with self.subTest(number):
+                self.both_verifiers_give(1, forger, wrong)
 
     def test_each_way_of_saving_a_certificate_names_the_authority(self):
         self.year.bundle("good", "--tsa-url", self.url)

@@ -795,11 +795,6 @@ class Records(Bundles):
 
     def test_a_time_stamp_of_something_else(self):
         forger = self.forger().remade(identity=True)
-        imprint = hashlib.sha256(forger.files[auditor.ENVELOPE]).digest()
-        forger.files[auditor.TIME_STAMP] = b"0 or more fields \x04\x20" + imprint
-        code, out = self.judged(forger.tar())
-        self.assertEqual(code, 0, out)
-        self.assertIn("not checked here: statement.tsr", out)
         forger.files[auditor.TIME_STAMP] = b"any text"
         self.found(forger.tar(), "statement.tsr: not a time stamp of statement.dsse.json")
 

@@ -1,6 +1,5 @@
 """Verifies the operator's signature over the manifest and the results."""
 import base64
-import hashlib
 import json
 
 from .archive import from_json, pretty
@@ -8,6 +7,7 @@ from .ed25519 import ed25519_verify
 from .formats import CEREMONIES
 from .hashes import sha256
 from .manifest import ENVELOPE, MANIFEST, PUBLIC_KEY, TIME_STAMP
+from .time_stamps import is_time_stamp_of
 
 PEM_START = "-----BEGIN PUBLIC KEY-----\n"
 PEM_END = "\n-----END PUBLIC KEY-----\n"
@@ -114,7 +114,6 @@ def check_time_stamp(archive, report):
     if TIME_STAMP not in archive.files:
         return None
     envelope, stamp = archive.read(ENVELOPE), archive.read(TIME_STAMP)
-    digests = [hashlib.new(name, envelope).digest() for name in ("sha256", "sha384", "sha512")]
-    if not any(bytes([4, len(digest)]) + digest in stamp for digest in digests):  # an OCTET STRING
+    if not is_time_stamp_of(stamp, envelope):
         return report.find("%s: not a time stamp of %s" % (TIME_STAMP, ENVELOPE))
     return report.unchecked.append(TIME_STAMP + ": its signer and its time")
