@@ -550,7 +550,7 @@ struct FaultEngine::State {
     } else if (instance != nullptr) {
       if (takes_hit(*instance, by, hit)) return inject_at(*instance, by, hit);
       instance->decline();
-      instance->refusal = instance->why_not;
+      if (!lacks_first_fault(*instance)) instance->refusal = instance->why_not;
       if (++instance->deferrals < kMaxDeferrals) arm(*instance, 1);
     }
     points.release(by, hit);
@@ -599,7 +599,8 @@ struct FaultEngine::State {
     return is_second_fault(instance) && instances[instance.position - 1].fired() == 0;
   }
 
-  // If not, `why_not` has the reason, and the fault waits for the next pass.
+  // If not, the fault waits for the next pass, and `why_not` has the reason. For a missing first
+  // fault it is left as it was: the sequence states that reason.
   bool takes_hit(Instance& instance, const targets::Victim& by, const targets::Hit& hit) {
     if (lacks_first_fault(instance)) return false;
     if (misses_activity(instance) || !aim(instance, by) || !is_in_time(instance, hit)) return false;

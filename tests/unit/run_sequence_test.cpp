@@ -444,6 +444,20 @@ TEST_CASE("sequence: a second fault is armed before a tap drops the message of t
   CHECK_FALSE(run.armed.has_value());
 }
 
+TEST_CASE("sequence: a hit after a failed first fault adds no earlier reason to the second") {
+  SequenceScene run(
+      {"{target: {tap: node}, trigger: {point: " + std::string(kSend) + "}, do: lose-answer}",
+       kill_at("node.abort.request.before", ", during_recovery: true")});
+  run.can_lose = false;
+  run.succeed();
+  const Arm first = std::exchange(run.armed, std::nullopt).value();
+  run.engine.hit({"node", "node"}, {first.id, first.point, first.passes, 1, run.now});
+  const Arm second = std::exchange(run.armed, std::nullopt).value();
+  run.engine.hit({"node", "node"}, {second.id, second.point, second.passes, 2, run.now});
+  run.engine.declined(second.id, "it was in a block");
+  CHECK(run.line(2)["why_not"] == "it was in a block");
+}
+
 TEST_CASE("sequence: its faults are described by their turn") {
   const Experiment file =
       file_with({kKillDb, kill_at(std::string(kSend) + ", after: node.sign.request.before",
