@@ -41,6 +41,9 @@ std::optional<Instant> Ledger::next_deadline() const {
 const State& Ledger::state() const {
   return machine_->state;
 }
+bool Ledger::lacks_usable_snapshot() const {
+  return !machine_->stopped && machine_->loading && machine_->loading->has_refused_all();
+}
 
 Gauges Ledger::gauges() const {
   Gauges gauges;

@@ -40,8 +40,6 @@ using wire::ReadinessChanged;
 using wire::ShutdownRequested;
 
 inline constexpr std::uint64_t kSnapshotBytesPerInterval = 4 << 20;
-// Begins the reason of ReadinessChanged when the log was trimmed and every snapshot was refused.
-inline constexpr char kNoUsableSnapshot[] = "no usable snapshot";
 
 struct LedgerConfig {
   LedgerId id;
@@ -263,6 +261,8 @@ class Ledger {
   [[nodiscard]] std::optional<Instant> next_deadline() const;
   [[nodiscard]] const State& state() const;
   [[nodiscard]] Gauges gauges() const;
+  // It is not ready, because the log was trimmed and it has refused every snapshot so far.
+  [[nodiscard]] bool lacks_usable_snapshot() const;
 
  private:
   std::unique_ptr<struct Machine> machine_;

@@ -404,8 +404,8 @@ void Machine::refuse_snapshot(std::uint64_t index, const std::string& why) {
 
 std::string Machine::why_loading() const {
   if (!loading->again_at) return "the log was trimmed: loading a snapshot";
-  if (loading->refused.empty()) return "the log was trimmed: the store does not answer";
-  std::string why = kNoUsableSnapshot;
+  if (!loading->has_refused_all()) return "the log was trimmed: the store does not answer";
+  std::string why = "no usable snapshot";
   for (std::size_t i = 0; i < loading->refused.size(); ++i) {
     why += (i == 0 ? ": " : "; ") + loading->refused[i];
   }

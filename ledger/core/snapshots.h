@@ -49,6 +49,8 @@ struct Snapshots {
     bool for_tables = false;           // one that the tables go on from is looked for, at first
     std::size_t judged = 0;            // since the last rest
     std::uint64_t goes_on = 0;         // behind a rest: up to here; 0: it begins anew
+
+    [[nodiscard]] bool has_refused_all() const { return again_at && !refused.empty(); }
   };
   // What the store, or another thread, was asked for last. An answer to anything else is dropped:
   // the machine waits on.

@@ -126,9 +126,7 @@ void ReplicaHost::died(SimLedger& process) {
 void ReplicaHost::readiness_changed(SimLedger& process, const ledger::ReadinessChanged& order) {
   process.ready = order.ready;
   if (!order.ready) log_.expect_nothing();
-  // A replica reports this state only in its reason, which begins with the shared constant.
-  if (process.altered != SimLedger::Altered::No &&
-      order.reason.starts_with(ledger::kNoUsableSnapshot))
+  if (process.altered != SimLedger::Altered::No && process.machine->lacks_usable_snapshot())
     altered_.stopped(process, order.reason);  // its tables contradict every snapshot
 }
 
