@@ -1859,6 +1859,97 @@ def check_chains(archive, report):
         report.find("chains.json does not match the events")
 
 
+# ---- verifier/time_stamps.py ---------------------------------------------------------------------
+# Reads what an RFC 3161 response has stamped. Its signature and its time are not checked.
+#
+# A token is CMS, so it may be BER, with indefinite lengths and strings in several pieces.
+BER_INTEGER, BER_OCTETS, BER_OID, BER_SEQUENCE, BER_SET, BER_EXPLICIT = 2, 4, 6, 0x30, 0x31, 0xA0
+BER_CONSTRUCTED, BER_INDEFINITE = 0x20, 0x80
+MOST_BER_DEPTH = 30
+OID_SIGNED_DATA = bytes.fromhex("2a864886f70d010702")  # RFC 5652, 5.1
+OID_TST_INFO = bytes.fromhex("2a864886f70d0109100104")  # RFC 3161, 2.4.2
+STAMP_HASHES = {bytes.fromhex("608648016503040201"): "sha256",  # RFC 5754, 2
+                bytes.fromhex("608648016503040202"): "sha384",
+                bytes.fromhex("608648016503040203"): "sha512"}
+
+
+def ber_element(data: memoryview, depth: int = 0) -> Tuple[int, memoryview, memoryview]:
+    """The first element's tag and content, and what follows it (X.690, 8.1)."""
+    if len(data) < 2 or depth > MOST_BER_DEPTH:
+        raise ValueError("cut short, or nested too deeply")
+    tag, size, start = data[0], data[1], 2
+    if size == BER_INDEFINITE and tag & BER_CONSTRUCTED:
+        rest = data[start:]
+        while bytes(rest[:2]) != b"\0\0":
+            rest = ber_element(rest, depth + 1)[2]
+        return tag, data[start:len(data) - len(rest)], rest[2:]
+    if size > BER_INDEFINITE:
+        start += size - BER_INDEFINITE
+        size = int.from_bytes(data[2:start], "big")
+    elif size == BER_INDEFINITE:
+        raise ValueError("a primitive element without a length")
+    if start + size > len(data):
+        raise ValueError("cut short")
+    return tag, data[start:start + size], data[start + size:]
+
+
+class BerFields:
+    """The elements of a constructed value, in their order. Another type raises ValueError."""
+
+    def __init__(self, data: memoryview, depth: int = 0) -> None:
+        self.rest, self.depth = data, depth
+
+    def take(self, wanted: int) -> memoryview:
+        tag, content, self.rest = ber_element(self.rest, self.depth)
+        if tag != wanted:
+            raise ValueError("another type")
+        return content
+
+    def enter(self, wanted: int = BER_SEQUENCE) -> "BerFields":
+        return BerFields(self.take(wanted), self.depth + 1)
+
+    def octets(self) -> bytes:
+        if bytes(self.rest[:1]) != bytes([BER_OCTETS | BER_CONSTRUCTED]):
+            return bytes(self.take(BER_OCTETS))
+        pieces, joined = self.enter(BER_OCTETS | BER_CONSTRUCTED), bytearray()
+        while pieces.rest:
+            joined += pieces.octets()
+        return bytes(joined)
+
+    def content(self, oid: bytes) -> "BerFields":
+        """Of a ContentInfo or an EncapsulatedContentInfo (RFC 5652, 3 and 5.2)."""
+        info = self.enter()
+        if bytes(info.take(BER_OID)) != oid:
+            raise ValueError("another content type")
+        return info.enter(BER_EXPLICIT)
+
+
+def message_imprint(stamp: bytes) -> Tuple[bytes, bytes]:
+    """The hash function's OID and the digest, from a granted TimeStampResp (RFC 3161, 2.4.2)."""
+    file = BerFields(memoryview(stamp))
+    response = file.enter()
+    status = bytes(response.enter().take(BER_INTEGER))
+    signed = response.content(OID_SIGNED_DATA).enter()
+    signed.take(BER_INTEGER)  # version
+    signed.take(BER_SET)  # digestAlgorithms: of the signature, not of the imprint
+    facts = BerFields(memoryview(signed.content(OID_TST_INFO).octets())).enter()
+    version = bytes(facts.take(BER_INTEGER))
+    facts.take(BER_OID)  # policy
+    imprint = facts.enter()
+    if status not in (b"\0", b"\1") or version != b"\1" or response.rest or file.rest:
+        raise ValueError("not one granted token of version 1")
+    return bytes(imprint.enter().take(BER_OID)), imprint.octets()
+
+
+def is_time_stamp_of(stamp: bytes, data: bytes) -> bool:
+    """Only the hash function that the stamp names counts."""
+    try:
+        oid, digest = message_imprint(stamp)
+    except ValueError:
+        return False
+    return oid in STAMP_HASHES and hashlib.new(STAMP_HASHES[oid], data).digest() == digest
+
+
 # ---- verifier/statement.py -----------------------------------------------------------------------
 # Verifies the operator's signature over the manifest and the results.
 PEM_START = "-----BEGIN PUBLIC KEY-----\n"
@@ -1966,8 +2057,7 @@ def check_time_stamp(archive, report):
     if TIME_STAMP not in archive.files:
         return None
     envelope, stamp = archive.read(ENVELOPE), archive.read(TIME_STAMP)
-    digests = [hashlib.new(name, envelope).digest() for name in ("sha256", "sha384", "sha512")]
-    if not any(bytes([4, len(digest)]) + digest in stamp for digest in digests):  # an OCTET STRING
+    if not is_time_stamp_of(stamp, envelope):
         return report.find("%s: not a time stamp of %s" % (TIME_STAMP, ENVELOPE))
     return report.unchecked.append(TIME_STAMP + ": its signer and its time")
 
@@ -4763,7 +4853,7 @@ class OwnSystem(Run):
     def load_parts(self) -> None:
         present = PARTS_RECORD in self.archive.files
         for where, record in self.ended(PARTS_RECORD, "roulette-parts") if present else []:
-            if record["record"] in ("restart-call", "restart-limit"):
+            if record["record"] in ("restart-call", "restart-limit", "not-intercepted"):
                 continue  # an exploration plans from these
             if record["record"] not in ("call", "copied", "wiped", "rolled-back", "died"):
                 raise Unreadable(where + ": not a valid record of a part")
@@ -9116,7 +9206,7 @@ MOST_EXPLORATION_BYTES = 32 << 20
 MOST_COPIES = 16
 BOUND_ID_VERSION, ID_HALF_DIGITS = 3, 16
 FOLDED_VERSION = MEASURED_VERSION = 3
-FULL_RESULT_VERSION = 5
+FULL_RESULT_VERSION, ALL_RECOVERY_CALLS_VERSION = 5, 6
 # The claims that a run can waive for a reason outside the explored file.
 REPEATED_WAIVERS = {"all-earlier-runs-compared", "only-planned-exits", "starvation-ruled-out"}
 # They follow from the plan and the file, so only `roulette verify` can tell whether they are due.
@@ -9224,7 +9314,7 @@ def copy_of(stated: Explored, run: ListedRun) -> int:
 
 
 def is_excused(stated: Explored, cell: ListedCell) -> bool:
-    """It missed a call that only faults provoke, and a held cell has its last fault there."""
+    """It missed a call that a fault provokes, and a held cell has its last fault there."""
     def last_fault(one: ListedCell) -> List[object]:
         rule = one["faults"][-1] if one["faults"] else {}
         return [rule.get(key) for key in ("during_recovery", "trigger", "signal", "do")]
@@ -9232,8 +9322,10 @@ def is_excused(stated: Explored, cell: ListedCell) -> bool:
             not all(last_fault(cell)[:2]):
         return False
     trigger, seen = cell["faults"][-1]["trigger"], stated["observation"]
-    return all(step["point"] != trigger.get("after", trigger["point"])
-               for step in seen["steps"] + seen["background"]) and \
+    in_recovery = stated["version"] >= ALL_RECOVERY_CALLS_VERSION and \
+        "recover" in cell["faults"][0] and CALL_POINT.match(trigger["point"]) is not None
+    return (in_recovery or all(step["point"] != trigger.get("after", trigger["point"])
+                               for step in seen["steps"] + seen["background"])) and \
         any(one["status"] == "held" and last_fault(one) == last_fault(cell)
             for one in stated["cells"])
 
@@ -9255,8 +9347,8 @@ class Exploration:
             raise Unreadable(EXPLORATION + " is larger than 32 MiB")
         self.stated = stated = archive.json(EXPLORATION)
         if stated["format"] != "roulette-exploration" or integer(stated, "version") < 1:
-            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 5")
-        if stated["version"] > 5:
+            raise Unreadable(EXPLORATION + ": not roulette-exploration of version 1 to 6")
+        if stated["version"] > ALL_RECOVERY_CALLS_VERSION:
             raise LaterRules("its explore.json is of a later release: use that release's verifier")
         self.runs, self.explored, self.allowed = stated["runs"], None, set()
         self.journals, self.logs, self.waivers = {}, {}, set()
