@@ -60,6 +60,14 @@ class Demo(unittest.TestCase):
         self.assertEqual(copy.read_text(), "edited")
         self.assertEqual(call(folder, TOOL, "examples", "no/parent").returncode, 2)
 
+    def test_library_in_working_folder(self):
+        """Somebody else may have filled the folder in which an auditor verifies a bundle."""
+        folder = fresh_runs("library")
+        (folder / "libstdc++.so.6").write_text("The loader would refuse this file.\n" * 100)
+        for suffix in ("", "-signer", "-coordinator", "-ledger"):
+            done = call(folder, f"{TOOL}{suffix}", "--help")
+            self.assertEqual(done.returncode, 0, done.stderr)
+
     def test_kernel(self):
         """`setarch` makes the kernel report version 2.6."""
         folder = fresh_runs("kernel")

@@ -14,5 +14,7 @@ tool_test(NAME "the demo starts nothing if bitcoind cannot be fetched" TIMEOUT 3
   COMMAND demo_test.py Demo.test_failed_download)
 tool_test(NAME "examples copies into a new folder only" TIMEOUT 30
   COMMAND demo_test.py Demo.test_examples)
+tool_test(NAME "no program loads a library from the working folder" TIMEOUT 30
+  COMMAND demo_test.py Demo.test_library_in_working_folder)
 tool_test(NAME "doctor names the kernel that each feature needs" TIMEOUT 30
   COMMAND demo_test.py Demo.test_kernel)

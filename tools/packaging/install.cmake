@@ -9,10 +9,21 @@ set(libraries ${programs}/lib)
 set(shipped share/roulette)
 set(documents share/doc/quorum-roulette)
 
-set_target_properties(roulette roulette-signer roulette-coordinator roulette-ledger
-  PROPERTIES INSTALL_RPATH "$ORIGIN/lib")
-install(TARGETS roulette roulette-signer roulette-coordinator roulette-ledger
-  RUNTIME DESTINATION ${programs})
+# To change a search path when it installs, CMake would pad that of the built program with an empty
+# entry. The loader reads that as the working folder, and would run a library that it finds there.
+set(installed roulette roulette-signer roulette-coordinator roulette-ledger)
+set(search_path "$ORIGIN/lib")
+if(ROULETTE_PRIVATE_SECP256K1)
+  cmake_path(GET SECP256K1_LIBRARY PARENT_PATH private_libraries)
+  list(APPEND search_path ${private_libraries})
+endif()
+set_target_properties(${installed} PROPERTIES
+  BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH "${search_path}" INSTALL_RPATH_USE_LINK_PATH ON)
+install(TARGETS ${installed} RUNTIME DESTINATION ${programs})
+foreach(program IN LISTS installed)
+  install(CODE "file(RPATH_SET FILE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${programs}/${program}\"
+    NEW_RPATH [[$ORIGIN/lib]])")
+endforeach()
 install(TARGETS faulty_token LIBRARY DESTINATION ${libraries}
   PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)
 # The system's own is found by the loader, and a package depends on it.
