@@ -9257,6 +9257,7 @@ class Explored(TypedDict):
     untested: str  # likewise, as are the next three
     unapproved: List[str]
     spared_parts: List[str]
+    untried_recoveries: List[str]  # from version 6 on
     waivers: List[str]
     observation: Record
 
@@ -9313,19 +9314,27 @@ def copy_of(stated: Explored, run: ListedRun) -> int:
     return run["copy"]
 
 
+def ends_at_recovery_call(cell: ListedCell) -> bool:
+    """Its last fault is at a system call, after a fault that restarts a part."""
+    return bool(cell["faults"]) and \
+        CALL_POINT.match(cell["faults"][-1].get("trigger", {}).get("point", "")) is not None and \
+        any("recover" in rule and rule["recover"]["how"] != "continue"
+            for rule in cell["faults"][:-1])
+
+
 def is_excused(stated: Explored, cell: ListedCell) -> bool:
     """It missed a call that a fault provokes, and a held cell has its last fault there."""
     def last_fault(one: ListedCell) -> List[object]:
         rule = one["faults"][-1] if one["faults"] else {}
-        return [rule.get(key) for key in ("during_recovery", "trigger", "signal", "do")]
+        return [rule.get(key) for key in ("during_recovery", "trigger", "signal", "do")] + [
+            stated["version"] >= ALL_RECOVERY_CALLS_VERSION and ends_at_recovery_call(one)]
     if stated["version"] < FOLDED_VERSION or cell["status"] != "not-reached" or \
             not all(last_fault(cell)[:2]):
         return False
     trigger, seen = cell["faults"][-1]["trigger"], stated["observation"]
-    in_recovery = stated["version"] >= ALL_RECOVERY_CALLS_VERSION and \
-        "recover" in cell["faults"][0] and CALL_POINT.match(trigger["point"]) is not None
-    return (in_recovery or all(step["point"] != trigger.get("after", trigger["point"])
-                               for step in seen["steps"] + seen["background"])) and \
+    is_usual = any(step["point"] == trigger.get("after", trigger["point"])
+                   for step in seen["steps"] + seen["background"])
+    return (bool(last_fault(cell)[-1]) or not is_usual) and \
         any(one["status"] == "held" and last_fault(one) == last_fault(cell)
             for one in stated["cells"])
 
@@ -9411,14 +9420,16 @@ class Exploration:
             self.find("`waivers` are not those of its runs")
 
     def unobserved(self) -> str:
-        """The points that the observation could not offer to the plan."""
+        """The points that the runs could not offer to the plan."""
         if self.stated["version"] < FULL_RESULT_VERSION:
             return ""
         parts = self.stated["observation"].get("not_intercepted")
         rare = len(self.stated["observation"].get("rare", []))
+        untried = ", ".join(self.stated.get("untried_recoveries", []))
         return ("; system calls and power loss of %s not tested" % ", ".join(parts) if parts
                 else "") + ("; %d rare point%s not tested" % (rare, "" if rare == 1 else "s")
-                            if rare else "")
+                            if rare else "") + (
+            "; some system calls in the recovery of %s not tested" % untried if untried else "")
 
     def strength(self) -> str:
         """The kinds of its held cells, whose faults check_bundle() has seen proven."""
@@ -9458,6 +9469,7 @@ class Exploration:
             "that the cells are all that the observing run calls for",
             "that each recovery has its second faults, and that the version is the true one",
             "that each call which a fault provoked has its cells, and that pauses outlast leases",
+            "that `untried_recoveries` has each part with a system call that no cell tried",
             "that the closing run restarts each part that keeps running, and is long enough",
             "that `waivers` has %s if the scope allows no such restart" % RESTART_WAIVER,
             "that each connection of a container has a tap, or else the waiver " + TAP_WAIVER,

@@ -158,8 +158,9 @@ std::string likeness_of(const WorkloadCells& workload, const Cell& cell) {
 // It has missed its last fault, and a cell that may excuse it has not been tried yet.
 bool awaits_substitute(const Exploration& exploration, const Cell& cell) {
   return cell.result.status == record::CellStatus::Unreachable &&
-         std::ranges::any_of(exploration.cells, [&cell](const Cell& other) {
-           return other.result.status == record::CellStatus::NotRun && end_alike(cell, other);
+         std::ranges::any_of(exploration.cells, [&](const Cell& other) {
+           return other.result.status == record::CellStatus::NotRun &&
+                  end_alike(cell, other, exploration.version);
          });
 }
 

@@ -14,6 +14,7 @@
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/observe/folding.h"
 #include "chaos/explore/run_lessons.h"
+#include "chaos/explore/untried_calls.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::explore {
@@ -193,7 +194,9 @@ class FollowUps {
 
   // No cell tries its last fault, or only a few that did not reach it.
   [[nodiscard]] bool is_needed(const Cell& cell) const {
-    const auto is_alike = [&cell](const Cell& other) { return end_alike(cell, other); };
+    const auto is_alike = [&](const Cell& other) {
+      return end_alike(cell, other, exploration_.version);
+    };
     const auto stands_for_it = [&](const Cell& other) {
       return other.result.id == cell.result.id ||
              (is_alike(other) && other.result.status != CellStatus::Unreachable);
@@ -209,7 +212,9 @@ class FollowUps {
       std::erase_if(cells, [this](const Cell& cell) { return !is_needed(cell); });
       if (cells.empty()) continue;
       if (faults_in_a_row(first) <= kMostProvokingFaults) return add_checked(std::move(cells));
-      const auto is_alike = [&](const Cell& other) { return end_alike(cells.front(), other); };
+      const auto is_alike = [&](const Cell& other) {
+        return end_alike(cells.front(), other, exploration_.version);
+      };
       if (count_planned(is_alike) > 0) return;
       return out_.cells.push_back(
           gap_cell(step.point, "it was seen only after three faults in a row, as in the cell " +

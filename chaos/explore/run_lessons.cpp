@@ -7,7 +7,6 @@
 #include "chaos/experiment/explore_scope.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/kind_table.h"
-#include "common/base/strings.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -44,72 +43,7 @@ bool has_recovery_cells(const WorkloadCells& workload, const Observation& observ
          has_own_work(observation, part);
 }
 
-std::string seldom_call_sentence(const CellTrigger& at) {
-  return "kills at " + at.point +
-         (at.occurrence > 1 ? ", pass " + std::to_string(at.occurrence) + "," : "") +
-         " in a recovery: no run showed it often enough to tell it from a timer's call";
-}
-
-std::string sentence_of(const UntriedCall& call) {
-  switch (call.reason) {
-    case UntriedCall::Reason::Seldom:
-      return seldom_call_sentence(trigger_of(call.step));
-    case UntriedCall::Reason::Repeated:
-      return "kills at the later passes of " + call.step.point +
-             " in a recovery: only the first call on each kind of file gets one";
-    case UntriedCall::Reason::NotIntercepted:
-      break;
-  }
-  return "kills at the system calls of some recoveries of " + call.step.via +
-         ": a run could not intercept them";
-}
-
-std::vector<UntriedCall> still_untried(const RunLessons& lessons, const std::vector<Cell>& cells) {
-  std::vector<UntriedCall> out = lessons.untried;
-  if (out.empty()) return out;
-  std::set<std::pair<std::string, std::uint32_t>> tried;
-  for (const Cell& cell : cells) {
-    if (const CellTrigger* at = trigger_after_restart(cell))
-      tried.emplace(at->point, at->occurrence);
-  }
-  std::erase_if(out, [&tried](const UntriedCall& call) {
-    const CellTrigger at = trigger_of(call.step);
-    return call.reason == UntriedCall::Reason::Seldom && tried.contains({at.point, at.occurrence});
-  });
-  return out;
-}
-
 }  // namespace
-
-std::string sentence_outdated_by(const Cell& cell) {
-  const CellTrigger* at = trigger_after_restart(cell);
-  return at == nullptr ? "" : seldom_call_sentence(*at);
-}
-
-std::vector<std::string> untried_call_sentences(const RunLessons& lessons,
-                                                const std::vector<Cell>& cells) {
-  constexpr std::size_t kMostSentences = 5;  // of one run
-  std::vector<std::string> out;
-  for (const UntriedCall& call : still_untried(lessons, cells)) out.push_back(sentence_of(call));
-  if (out.size() <= kMostSentences) return out;
-  out.resize(kMostSentences);
-  out.emplace_back("kills at further system calls of recoveries");
-  return out;
-}
-
-void note_untried_parts(const RunLessons& lessons, const std::vector<Cell>& cells,
-                        std::set<std::string>& parts) {
-  for (const UntriedCall& call : still_untried(lessons, cells)) parts.insert(call.step.via);
-}
-
-std::string with_untried_calls(std::string untested, const std::set<std::string>& parts,
-                               std::uint64_t version) {
-  if (parts.empty() || version < kAllRecoveryCallsVersion) return untested;
-  append_untested(untested, "some system calls in the recovery of " +
-                                joined(std::vector(parts.begin(), parts.end()), ", ") +
-                                " not tested");
-  return untested;
-}
 
 std::vector<std::string> parts_without_own_work(const Topology& topology,
                                                 const WorkloadCells& workload,
@@ -139,36 +73,22 @@ Result<RunLessons> read_lessons(const experiment::Experiment& explored,
   std::erase_if(parts, [&](const std::string& part) {
     return !has_recovery_cells(workload, exploration.observation, part);
   });
-  const Observation none;
-  const bool has_all = exploration.version >= kAllRecoveryCallsVersion;
-  const auto calls = read_recovery_calls(run_dir, has_all ? none : exploration.observation, parts);
+  const auto calls = read_recovery_calls(run_dir, exploration.observation, parts,
+                                         exploration.version >= kAllRecoveryCallsVersion);
   if (!calls) return calls.error();
   out.provoked.insert(out.provoked.end(), calls->steps.begin(), calls->steps.end());
   out.untried = calls->untried;
-  std::erase_if(out.untried, [&](const UntriedCall& call) {  // every result names such a part
-    return lists(exploration.observation.not_intercepted, call.step.via);
-  });
+  const CellRules rules = rules_of(exploration, cells_named(exploration, run.cells));
+  for (const std::size_t rule : calls->early_rules) {
+    if (rule >= rules.size()) continue;
+    if (const std::optional<CellTrigger>& at = rules[rule].trigger) out.early_hits.push_back(*at);
+  }
   const std::set<std::size_t> kills = kills_of_senders(workload, exploration, run);
   if (run.verdict != "pass" || kills.empty()) return out;
   const Result<std::uint32_t> lease_ms = lease_of_run(workload, exploration, kills, run_dir);
   if (!lease_ms) return lease_ms.error();
   out.lease_ms = *lease_ms;
   return out;
-}
-
-Result<std::string> untested_of_pass(const experiment::Experiment& explored,
-                                     const WorkloadCells& workload, const Exploration& exploration,
-                                     const std::filesystem::path& folder) {
-  if (exploration.version < kAllRecoveryCallsVersion) return exploration.untested;
-  std::set<std::string> parts;
-  for (const RunEntry& run : exploration.runs) {
-    if (!has_binding_lessons(run)) continue;
-    const Result<RunLessons> lessons =
-        read_lessons(explored, workload, exploration, run, folder / run.folder);
-    if (!lessons) return lessons.error();
-    note_untried_parts(*lessons, exploration.cells, parts);
-  }
-  return with_untried_calls(exploration.untested, parts, exploration.version);
 }
 
 }  // namespace roulette::chaos::explore

@@ -6,7 +6,7 @@
 
 #include "chaos/explore/cell_order.h"
 #include "chaos/explore/closing.h"
-#include "chaos/explore/run_lessons.h"
+#include "chaos/explore/untried_calls.h"
 
 namespace roulette::chaos::explore {
 namespace {

@@ -8,6 +8,10 @@
 namespace roulette::chaos::explore {
 namespace {
 
+void append_untested(std::string& untested, const std::string& words) {
+  if (!words.empty()) untested += (untested.empty() ? "" : "; ") + words;
+}
+
 // Only a part that the run starts on this machine can be traced.
 std::string untraced_parts_words(const experiment::SystemPlan& system,
                                  const std::vector<std::string>& dependencies) {
@@ -20,10 +24,6 @@ std::string untraced_parts_words(const experiment::SystemPlan& system,
 }
 
 }  // namespace
-
-void append_untested(std::string& untested, const std::string& words) {
-  if (!words.empty()) untested += (untested.empty() ? "" : "; ") + words;
-}
 
 std::string first_untested(const WorkloadCells& workload, const experiment::ExploreScope& scope,
                            std::uint64_t version) {

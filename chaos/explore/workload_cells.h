@@ -113,7 +113,6 @@ struct WorkloadExplorer {
   WorkloadCells (*cells)(const experiment::Experiment& explored) = nullptr;
 };
 
-void append_untested(std::string& untested, const std::string& words);
 // Exploration::untested before any cell has held.
 [[nodiscard]] std::string first_untested(const WorkloadCells& workload,
                                          const experiment::ExploreScope& scope,

@@ -225,7 +225,8 @@ class Explorations(unittest.TestCase):
         self.refused(forger.signed("pass"), "made for another explored file or version")
         forger = self.forger("correct")
         forger.stated["version"] = 1
-        for key in ("skipped", "untested", "unapproved", "spared_parts", "waivers", "left_s"):
+        for key in ("skipped", "untested", "unapproved", "spared_parts", "waivers", "left_s",
+                    "untried_recoveries"):
             del forger.stated[key]
         for entries, key in (("runs", "spent"), ("cells", "waited_ms"), ("cells", "surveyed")):
             for entry in forger.stated[entries]:

@@ -69,18 +69,20 @@ class Recovery(unittest.TestCase):
         self.assertEqual({cell["id"].split("/")[-1] for cell in cells if "rename" in cell["id"]},
                          {"signer.rename(counter).before", "signer.rename(counter).after"})
         # Its second sync of the new file gets no kill, and a bundle cannot hide that.
-        self.assertIn("system calls in the recovery of signer not tested", stated["untested"])
+        self.assertEqual(stated["untried_recoveries"], ["signer"])
         write_forgers_key(self.folder)
         done = roulette("bundle", self.folder / "out", "--key", self.folder / "operator.pem")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         bundle = self.folder / "out.tar"
-        self.assertEqual((roulette("verify", bundle).returncode, verified(bundle)[0]), (0, 0))
+        done = roulette("verify", bundle)
+        for code, out in ((done.returncode, done.stdout), verified(bundle)):
+            self.assertEqual((code, "in the recovery of signer not tested" in out), (0, True), out)
         forger = ExplorationForger(bundle)
-        forger.stated["untested"] = stated["untested"].rpartition("; ")[0]
+        forger.stated["untried_recoveries"] = []
         bundle.write_bytes(forger.signed("pass"))
         done = roulette("verify", bundle)
         self.assertEqual(done.returncode, 1)
-        self.assertIn("`untested` is not what its runs leave out", done.stdout + done.stderr)
+        self.assertIn("`untried_recoveries` is not", done.stdout + done.stderr)
 
 
 if __name__ == "__main__":

@@ -21,9 +21,9 @@
 #include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/record/exploration_id.h"
 #include "chaos/explore/record/grid.h"
-#include "chaos/explore/run_lessons.h"
 #include "chaos/explore/search.h"
 #include "chaos/explore/untapped.h"
+#include "chaos/explore/untried_calls.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 #include "common/runtime/environment.h"
@@ -341,10 +341,11 @@ struct FollowedRun {
                                  {"from", from},
                                  {"repeats", repeats}});
   }
-  [[nodiscard]] std::string untested() const {
-    return untested_of_pass(planned.service.file, planned.service.workload, planned.state,
-                            folder.path())
-        .value();
+  [[nodiscard]] Sentences untried_recoveries() const {
+    Exploration state = planned.state;
+    REQUIRE(name_untried_calls(planned.service.file, planned.service.workload, folder.path(), state)
+                .ok());
+    return state.untried_recoveries;
   }
   [[nodiscard]] CellPlan follow_ups() const {
     return plan_after_run(planned.service.file, planned.scope, planned.service.workload,
@@ -708,6 +709,45 @@ TEST_CASE("a missed system call of a recovery is excused by a held one, also if 
   CHECK_FALSE(is_excused(planned.state, missed));
 }
 
+TEST_CASE("a kill at a procedure's system call does not stand for one in a recovery") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  run.file_call(101, "api", "rename", "/data/state");
+  const CellPlan plan = run.follow_ups();
+  for (Cell other : plan.cells) {
+    other.result.id += " of a procedure";
+    other.result.status = chaos::record::CellStatus::Exercised;
+    other.rules.front().recover.reset();
+    planned.state.cells.push_back(other);
+  }
+  CHECK(ids_in(run.follow_ups()) == ids_in(plan));
+  CHECK(run.false_claims().size() == 2);
+  Cell missed = plan.cells.at(0);
+  missed.result.status = chaos::record::CellStatus::Unreachable;
+  CHECK_FALSE(is_excused(planned.state, missed));
+}
+
+TEST_CASE("an operation's sync does not stand for one that only some starts make") {
+  Service service;
+  service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(db).before";
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  run.restart(0, "api", 101);
+  run.restart(1, "api", 201);
+  run.file_call(103, "api", "fsync", "/data/db");
+  run.file_call(201, "api", "fsync", "/data/db");
+  const std::string id = "db.claim.answer.before/SIGKILL twice/api/api.fsync(db).before";
+  const CellPlan plan = run.follow_ups();
+  REQUIRE(ids_in(plan) == Sentences{id});
+  planned.state.cells.push_back(plan.cells.front());
+  planned.state.runs.back().cells.push_back(id);
+  const bool is_early = GENERATE(false, true);
+  run.restart(2, "api", 301);
+  run.restart(3, "api", is_early ? 302 : 304);
+  CHECK(run.untried_recoveries() == (is_early ? kNoSentences : Sentences{"api"}));
+}
+
 TEST_CASE("a kill in a recovery counts the repeated calls before its own") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment});
@@ -739,10 +779,9 @@ TEST_CASE("a pass must name the parts whose recovery has untried system calls") 
     run.write("state/parts.ndjson", {{"record", "not-intercepted"}, {"t_us", 1}, {"part", "api"}});
   }
   CHECK(run.follow_ups().not_planned.size() == (is_named ? 1U : 0U));
-  CHECK(run.untested().ends_with("some system calls in the recovery of api not tested") ==
-        is_named);
+  CHECK(run.untried_recoveries() == (is_named ? Sentences{"api"} : kNoSentences));
   planned.state.version = 5;
-  CHECK(run.untested() == planned.state.untested);
+  CHECK(run.untried_recoveries() == kNoSentences);
 }
 
 TEST_CASE("a database's recovery gets no second kill") {
@@ -817,7 +856,7 @@ TEST_CASE("a rename after the part is ready needs two recoveries, and none outsi
   search.add(once);
   CHECK(lists(planned.state.not_planned, once.not_planned.front()));
   search.add(twice);
-  CHECK(run.untested() == planned.state.untested);
+  CHECK(run.untried_recoveries() == kNoSentences);
   CHECK_FALSE(lists(planned.state.not_planned, once.not_planned.front()));
   CHECK(run.follow_ups().not_planned == kNoSentences);
 }

@@ -288,6 +288,13 @@ TEST_CASE("a summary without a violation names what was left out or could not be
              Catch::EndsWith(is_complete ? "NOT HIT: db; lost blocks not tested" : "1 not tried"));
 }
 
+TEST_CASE("a pass names the parts whose recovery has untried system calls") {
+  Exploration exploration = all_cells_held();
+  exploration.untried_recoveries = {"api", "db"};
+  CHECK_THAT(summary_of(parse_exploration(exploration_json(exploration), "explore.json").value()),
+             Catch::EndsWith("; some system calls in the recovery of api, db not tested"));
+}
+
 TEST_CASE("a run's copy is one that --copies can make") {
   Exploration exploration = all_cells_held();
   for (const std::uint32_t copy : {0U, 1U, 16U, 17U}) {

@@ -66,13 +66,15 @@ class Claims(unittest.TestCase):
 
     def test_a_usual_system_call_of_a_recovery_is_excused_from_version_6_on(self):
         trigger = {"point": "api.fsync(db.sqlite3).before"}
-        faults = ({**FIRST, "recover": {}}, {**SECOND, "trigger": trigger})
+        faults = ({**FIRST, "recover": {"how": "restart"}}, {**SECOND, "trigger": trigger})
         missed = cell("missed", "not-reached", *faults)
         self.stated["cells"] = [cell("held", "held", *faults), missed]
         self.stated["observation"]["steps"] = [trigger]
         for version in (5, 6):
             self.stated["version"] = version
             self.assertEqual(auditor.is_excused(self.stated, missed), version == 6)
+        del self.stated["cells"][0]["faults"][0]["recover"]  # as after a procedure
+        self.assertFalse(auditor.is_excused(self.stated, missed))
         del missed["faults"][0]["recover"]
         self.assertFalse(auditor.is_excused(self.stated, missed))
 

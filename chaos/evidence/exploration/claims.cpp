@@ -270,9 +270,11 @@ Sentences Claims::check_untested() const {
       verdict_of(exploration_) != judge::VerdictKind::Pass)
     return {};
   Sentences out;
-  if (exploration_.untested !=
-      explore::with_untried_calls(untested_, untried_parts_, exploration_.version))
+  if (exploration_.untested != untested_)
     out.emplace_back("`untested` is not what its runs leave out");
+  if (exploration_.version >= explore::kAllRecoveryCallsVersion &&
+      exploration_.untried_recoveries != untried_calls_.parts())
+    out.emplace_back("`untried_recoveries` is not what its runs leave out");
   Sentences waivers = waivers_;
   explore::waive_missing_restarts(exploration_, explore::lasting_parts(explored_), waivers);
   explore::waive_untapped(explored_, scope_, waivers);
@@ -321,7 +323,7 @@ Sentences Claims::check_lessons(const explore::RunEntry& entry,
   if (lessons) {
     for (const std::string& what : explore::untried_call_sentences(*lessons, exploration_.cells))
       record::note_once(caveats_.not_covered, what);
-    explore::note_untried_parts(*lessons, exploration_.cells, untried_parts_);
+    untried_calls_.add(*lessons);
   }
   Sentences out;
   take_lacking(lessons ? required_.lacking_after(*lessons)

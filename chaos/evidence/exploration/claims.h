@@ -18,6 +18,7 @@
 #include "chaos/evidence/exploration/exploration_bundle.h"
 #include "chaos/evidence/exploration/logged_runs.h"
 #include "chaos/evidence/exploration/required_cells.h"
+#include "chaos/explore/untried_calls.h"
 
 namespace roulette::chaos::evidence {
 
@@ -76,9 +77,9 @@ class Claims {
   const explore::WorkloadCells workload_ = explore::workload_cells(explored_);
   const RequiredCells required_{exploration_, explored_, scope_, workload_};
   std::map<std::string, std::vector<std::string>> lacking_after_;  // by cell; none is empty
-  // These two by the runs so far.
+  // These three by the runs so far.
   std::string untested_ = explore::first_untested(workload_, scope_, exploration_.version);
-  std::set<std::string> untried_parts_;  // see explore::note_untried_parts()
+  explore::UntriedCalls untried_calls_{exploration_.cells};
   std::vector<std::string> waivers_;
   Caveats caveats_;
 };

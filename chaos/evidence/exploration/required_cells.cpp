@@ -369,7 +369,9 @@ Sentences RequiredCells::lacking_after(const explore::RunLessons& lessons) const
     for (const std::string& kind : kinds_at_provoked(provoked.step)) {
       const auto ends_with_it = [&](const Cell& cell) {
         return !cell.rules.empty() && cell.rules.back().during_recovery &&
-               cell.rules.back().kind == kind && is_at(cell.rules.back(), &provoked.step);
+               cell.rules.back().kind == kind && is_at(cell.rules.back(), &provoked.step) &&
+               (version_ < explore::kAllRecoveryCallsVersion || is_message(provoked.step) ||
+                explore::ends_at_recovery_call(cell));
       };
       if (std::ranges::none_of(cells_, ends_with_it))
         out.push_back("no cell has " + kind + " at " + place_words(&provoked.step) +

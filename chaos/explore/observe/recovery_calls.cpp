@@ -46,8 +46,9 @@ struct ProcessCalls {
 // Of one point and occurrence, in one run.
 struct Sightings {
   ProvokedStep provoked;
+  std::set<std::size_t> early_rules;  // those of `provoked` whose part was not ready yet
   std::size_t before_ready = 0;
-  bool after_recovery = false;
+  bool after_recovery = false, is_usual = false;
 };
 
 Result<RecordedCalls> read_restarted_calls(const std::string& path, const std::string& part) {
@@ -88,15 +89,24 @@ RunFaults restarts_of(const RunFaults& faults, const std::string& part) {
   return out;
 }
 
+std::int64_t replaced_us(const record::FaultLine& restart) {
+  return restart.reaped_us.value_or(restart.restarted_us.value_or(0));
+}
+
+// Null if no later fault hit its part.
+const record::FaultLine* next_fault(const record::FaultLine& restart, const RunFaults& faults) {
+  const auto next = std::ranges::find_if(faults, [&](const record::FaultLine& fault) {
+    return fault.victim == restart.victim && fault.sent_us > replaced_us(restart);
+  });
+  return next == faults.end() ? nullptr : &*next;
+}
+
 // Those of the process that followed the fault. It can make one before `restarted_us` is taken.
 std::vector<RestartedCall> calls_after(const record::FaultLine& restart, const RunFaults& faults,
                                        std::vector<RestartedCall> calls) {
-  const std::int64_t from_us = restart.reaped_us.value_or(*restart.restarted_us);
-  const auto next = std::ranges::find_if(faults, [&](const record::FaultLine& fault) {
-    return fault.victim == restart.victim && fault.sent_us > from_us;
-  });
+  const record::FaultLine* next = next_fault(restart, faults);
   std::erase_if(calls, [&](const RestartedCall& one) {
-    return one.at_us < from_us || (next != faults.end() && one.at_us >= next->sent_us);
+    return one.at_us < replaced_us(restart) || (next != nullptr && one.at_us >= next->sent_us);
   });
   return calls;
 }
@@ -199,42 +209,57 @@ void add_repeats(const std::string& part, const std::vector<ProcessCalls>& proce
   for (const auto& [point, step] : steps) out.push_back({UntriedCall::Reason::Repeated, step});
 }
 
+void add_sighted(const Sightings& seen, std::size_t crashes, RecoveryCalls& out) {
+  const Step& step = seen.provoked.step;
+  if (seen.is_usual && seen.before_ready > 0) {
+    add_sides({step, seen.early_rules}, out.steps);
+    out.untried.push_back({UntriedCall::Reason::LikeOperation, step});
+  } else if (belongs_to_recovery(seen, crashes)) {
+    add_sides(seen.provoked, out.steps);
+  } else if (!seen.provoked.rules.empty()) {
+    out.untried.push_back({UntriedCall::Reason::Seldom, step});
+  }
+}
+
 Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& recorded,
-                    const RunFaults& faults, const Observation& usual, RecoveryCalls& out) {
+                    const RunFaults& faults, const Observation& observation, bool takes_usual,
+                    RecoveryCalls& out) {
   const RunFaults restarts = restarts_of(faults, part);
   std::map<std::pair<std::string, std::uint32_t>, Sightings> all;
   std::vector<ProcessCalls> processes;
-  for (const record::FaultLine& restart : restarts)
+  for (const record::FaultLine& restart : restarts) {
     processes.push_back({restart, calls_after(restart, faults, recorded)});
+    const record::FaultLine* next = next_fault(restart, faults);
+    if (next != nullptr && next->sent_us <= restart.ready_us.value_or(next->sent_us))
+      out.early_rules.insert(next->rule);
+  }
   const std::set<std::string> fixed = filters_of_fixed_files(processes);
   for (const ProcessCalls& process : processes) {
     const auto& [restart, calls] = process;
-    const std::int64_t ready_us = restart.ready_us.value_or(0);
     for (std::size_t i = 0; i < calls.size(); ++i) {
       const bool recovers = process.recovers_at(calls[i].at_us);
       if (recovers && calls[i].is_beyond_limit)
         return Error{ErrorKind::Preflight,
                      "a recovery of " + part + " synced or renamed more files than a run records " +
                          "(docs/reference/limits.md), so later ones are untested"};
-      if (calls[i].fails || calls[i].repeats > 0 || is_usual_call(usual, part, calls[i].call))
-        continue;
+      if (calls[i].fails || calls[i].repeats > 0) continue;
+      const bool is_usual = is_usual_call(observation, part, calls[i].call);
+      if (is_usual && !takes_usual) continue;
       const Step step = step_of_last(part, std::span(calls).first(i + 1), fixed);
       Sightings& seen = all[{step.point, step.occurrence}];
       seen.provoked.step = step;
-      if (recovers) seen.provoked.rules.insert(restart.rule);
-      seen.before_ready += calls[i].at_us <= ready_us ? 1U : 0U;
+      seen.is_usual = seen.is_usual || is_usual;
       seen.after_recovery = seen.after_recovery || !recovers;
+      if (recovers) seen.provoked.rules.insert(restart.rule);
+      if (calls[i].at_us > restart.ready_us.value_or(0)) continue;
+      ++seen.before_ready;
+      seen.early_rules.insert(restart.rule);
     }
   }
   const auto crashes = std::ranges::count_if(restarts, [](const record::FaultLine& one) {
     return fault::find_fault(one.signal)->effect == fault::FaultEffect::Kills;
   });
-  for (const auto& [trigger, seen] : all) {
-    if (belongs_to_recovery(seen, static_cast<std::size_t>(crashes)))
-      add_sides(seen.provoked, out.steps);
-    else if (!seen.provoked.rules.empty())
-      out.untried.push_back({UntriedCall::Reason::Seldom, seen.provoked.step});
-  }
+  for (const auto& [trigger, seen] : all) add_sighted(seen, static_cast<std::size_t>(crashes), out);
   add_repeats(part, processes, fixed, out.untried);
   return {};
 }
@@ -252,8 +277,9 @@ bool has_own_work(const Observation& observation, const std::string& part) {
          });
 }
 
-Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir, const Observation& usual,
-                                          const std::vector<std::string>& parts) {
+Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
+                                          const Observation& observation,
+                                          const std::vector<std::string>& parts, bool takes_usual) {
   RecoveryCalls out;
   const std::string path = run_dir + "/" + record::kPartsRecord.path;
   if (!files::record_exists(path)) return out;
@@ -262,9 +288,12 @@ Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir, const Obse
   for (const std::string& part : parts) {
     const Result<RecordedCalls> recorded = read_restarted_calls(path, part);
     if (!recorded) return recorded.error();
-    if (const Status added = add_calls_of(part, recorded->calls, *faults, usual, out); !added)
+    if (const Status added =
+            add_calls_of(part, recorded->calls, *faults, observation, takes_usual, out);
+        !added)
       return added.error();
-    if (!recorded->is_intercepted) {
+    // Every result names the parts that the observing run could not intercept.
+    if (!recorded->is_intercepted && std::ranges::count(observation.not_intercepted, part) == 0) {
       UntriedCall& all = out.untried.emplace_back();
       all.reason = UntriedCall::Reason::NotIntercepted;
       all.step.via = part;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,7 +21,9 @@ namespace roulette::chaos::explore {
 inline constexpr std::uint64_t kRecoveryCallsVersion = 5;
 
 struct UntriedCall {
-  enum class Reason : std::uint8_t { Seldom, Repeated, NotIntercepted };
+  // LikeOperation: it came before the part was ready, and operations make it too. A kill may hit
+  // one of theirs instead, so it counts as tried only by one of `early_rules`.
+  enum class Reason : std::uint8_t { Seldom, Repeated, NotIntercepted, LikeOperation };
   Reason reason = Reason::Seldom;
   Step step;  // its `via` is the part; with NotIntercepted it has nothing else
 };
@@ -28,12 +31,14 @@ struct UntriedCall {
 struct RecoveryCalls {
   std::vector<ProvokedStep> steps;
   std::vector<UntriedCall> untried;
+  std::set<std::size_t> early_rules;  // whose faults hit a restarted part before it was ready
 };
 
-// Of these parts, without the calls that `usual` has too. An error if a recovery made more calls
-// than the run has recorded.
+// Of these parts. Without `takes_usual`, it leaves out the calls that the observation has too. An
+// error if a recovery made more calls than the run has recorded.
 [[nodiscard]] Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
-                                                        const Observation& usual,
-                                                        const std::vector<std::string>& parts);
+                                                        const Observation& observation,
+                                                        const std::vector<std::string>& parts,
+                                                        bool takes_usual);
 
 }  // namespace roulette::chaos::explore

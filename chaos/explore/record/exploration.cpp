@@ -28,24 +28,31 @@ bool is_closed(const Exploration& exploration) {
 
 }  // namespace
 
-bool end_alike(const Cell& one, const Cell& other) {
+bool ends_at_recovery_call(const Cell& cell) {
+  if (cell.rules.empty()) return false;
+  const auto restarts = [](const CellRule& rule) {
+    return rule.recover && rule.recover->how != targets::RecoverHow::Continue;
+  };
+  const CellRule& last = cell.rules.back();
+  return last.during_recovery && last.trigger &&
+         std::any_of(cell.rules.begin(), cell.rules.end() - 1, restarts) &&
+         experiment::parse_call_point(last.trigger->point);
+}
+
+bool end_alike(const Cell& one, const Cell& other, std::uint64_t version) {
   if (one.rules.empty() || other.rules.empty()) return false;
   const CellRule& last = one.rules.back();
   const CellRule& its = other.rules.back();
   return last.during_recovery && its.during_recovery && last.trigger && last.kind == its.kind &&
-         last.trigger == its.trigger;
-}
-
-const CellTrigger* trigger_after_restart(const Cell& cell) {
-  const CellRules& rules = cell.rules;
-  if (rules.size() < 2 || !rules[rules.size() - 2].recover) return nullptr;
-  const std::optional<CellTrigger>& trigger = rules.back().trigger;
-  return trigger ? &*trigger : nullptr;
+         last.trigger == its.trigger &&
+         (version < kAllRecoveryCallsVersion ||
+          ends_at_recovery_call(one) == ends_at_recovery_call(other));
 }
 
 bool is_excused(const Exploration& exploration, const Cell& cell) {
-  const auto has_held = [&cell](const Cell& other) {
-    return other.result.status == record::CellStatus::Exercised && end_alike(cell, other);
+  const auto has_held = [&](const Cell& other) {
+    return other.result.status == record::CellStatus::Exercised &&
+           end_alike(cell, other, exploration.version);
   };
   if (exploration.version < kFoldedVersion ||
       cell.result.status != record::CellStatus::Unreachable ||
@@ -53,9 +60,7 @@ bool is_excused(const Exploration& exploration, const Cell& cell) {
     return false;
   const Observation& seen = exploration.observation;
   const CellTrigger& trigger = *cell.rules.back().trigger;
-  if (exploration.version >= kAllRecoveryCallsVersion && cell.rules.front().recover &&
-      experiment::parse_call_point(trigger.point))
-    return true;
+  if (exploration.version >= kAllRecoveryCallsVersion && ends_at_recovery_call(cell)) return true;
   const std::string& provoked = trigger.after.empty() ? trigger.point : trigger.after;
   return !has_point(seen.steps, provoked) && !has_point(seen.background, provoked);
 }

@@ -140,6 +140,7 @@ struct Exploration {
   std::vector<std::string> unapproved;    // the kinds of fault that its approval does not name
   std::vector<std::string> spared_parts;  // that `explore.parts` does not list
   std::vector<std::string> waivers;       // see note_waivers()
+  std::vector<std::string> untried_recoveries;  // parts; set when it passes (untried_calls.h)
   std::vector<Cell> cells;
   std::vector<RunEntry> runs;  // every run, in order; the first has NUMBER 1
   std::vector<ExplorationFinding> findings;
@@ -148,10 +149,11 @@ struct Exploration {
   std::uint64_t version = kExplorationVersion;  // of the format that it began with
 };
 
-// Whether both end with the same second fault at the same pass.
-[[nodiscard]] bool end_alike(const Cell& one, const Cell& other);
-// The point of its last fault, if that follows one that restarts or resumes a part; else null.
-[[nodiscard]] const CellTrigger* trigger_after_restart(const Cell& cell);
+// Whether its last fault is at a system call, after a fault that restarts a part.
+[[nodiscard]] bool ends_at_recovery_call(const Cell& cell);
+// Whether both end with the same second fault at the same pass. A procedure can make the same
+// system call as a recovery, but neither stands for the other.
+[[nodiscard]] bool end_alike(const Cell& one, const Cell& other, std::uint64_t version);
 // It has missed a call that only a fault causes, or a system call of a recovery, and another cell
 // that ends alike has held.
 [[nodiscard]] bool is_excused(const Exploration& exploration, const Cell& cell);

@@ -208,6 +208,8 @@ void members(MaybeConst<Exploration> auto& exploration, std::uint64_t version, a
   if (version >= kFoldedVersion) member("unapproved", exploration.unapproved);
   if (version >= kFoldedVersion) member("spared_parts", exploration.spared_parts);
   if (version >= kMeasuredVersion) member("waivers", exploration.waivers);
+  if (version >= kAllRecoveryCallsVersion)
+    member("untried_recoveries", exploration.untried_recoveries);
   member("observation", exploration.observation);
 }
 

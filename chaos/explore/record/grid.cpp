@@ -56,7 +56,7 @@ std::string copy_words(const Exploration& exploration) {
   return "; ONLY ON COPIES, where a write outside the copied folders fails unnoticed";
 }
 
-// The points that the observation could not offer to the plan.
+// The points that the runs could not offer to the plan.
 std::string unobserved_words(const Exploration& exploration) {
   if (exploration.version < kFullResultVersion) return "";
   const Observation& seen = exploration.observation;
@@ -64,6 +64,9 @@ std::string unobserved_words(const Exploration& exploration) {
   if (!seen.not_intercepted.empty())
     out += "; system calls and power loss of " + joined(seen.not_intercepted, ", ") + " not tested";
   if (!seen.rare.empty()) out += "; " + counted(seen.rare.size(), "rare point") + " not tested";
+  if (!exploration.untried_recoveries.empty())
+    out += "; some system calls in the recovery of " +
+           joined(exploration.untried_recoveries, ", ") + " not tested";
   return out;
 }
 

@@ -24,7 +24,6 @@
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/stored_strength.h"
 #include "chaos/explore/run_costs.h"
-#include "chaos/explore/run_lessons.h"
 #include "chaos/explore/search.h"
 #include "chaos/explore/strategy/explore_copies.h"
 #include "chaos/explore/strategy/explore_dry_run.h"
@@ -33,6 +32,7 @@
 #include "chaos/explore/strategy/trials_in_flight.h"
 #include "chaos/explore/trial_file.h"
 #include "chaos/explore/untapped.h"
+#include "chaos/explore/untried_calls.h"
 #include "chaos/judge/run_journal.h"
 #include "chaos/judge/strength.h"
 #include "chaos/targets/agent/kept_agents.h"
@@ -90,7 +90,6 @@ class ExploreStrategy final : public engine::Strategy {
   void take_error(const engine::RunResult& run, const Error& error);
   [[nodiscard]] bool ends_with_other_build(const std::string& run_dir);
   [[nodiscard]] Status plan(const std::string& run_dir);
-  void name_untried_calls();
   void add_untapped_gaps(const std::string& run_dir);
   void add_strength(const judge::Verdict& verdict);
   void add_earlier_strengths();
@@ -393,17 +392,10 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
   if (!trial_.cells.empty() && trial_.purpose != Purpose::Survey)
     search_.add(plan_after_run(explored_, scope_, workload_, state_, folder_.path, entry));
   add_untapped_gaps(end.run_dir);
-  if (verdict_of(state_) == judge::VerdictKind::Pass) name_untried_calls();
+  if (verdict_of(state_) != judge::VerdictKind::Pass) return {};
+  if (const Status named = name_untried_calls(explored_, workload_, folder_.path, state_); !named)
+    search_.add({{gap_cell("the records of earlier runs", named.error().message)}, {}});
   return {};
-}
-
-// Until the end, a later run could have given such a call its cell.
-void ExploreStrategy::name_untried_calls() {
-  const Result<std::string> untested = untested_of_pass(explored_, workload_, state_, folder_.path);
-  if (untested)
-    state_.untested = *untested;
-  else
-    search_.add({{gap_cell("the records of earlier runs", untested.error().message)}, {}});
 }
 
 // They are printed at once, because the remedy changes the file, which starts a new exploration.

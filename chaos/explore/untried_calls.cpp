@@ -1,0 +1,118 @@
+// See untried_calls.h.
+#include "chaos/explore/untried_calls.h"
+
+#include <algorithm>
+
+namespace roulette::chaos::explore {
+namespace {
+
+using Reason = UntriedCall::Reason;
+
+std::string kills_at(const CellTrigger& at) {
+  return "kills at " + at.point +
+         (at.occurrence > 1 ? ", pass " + std::to_string(at.occurrence) + "," : "") +
+         " in a recovery";
+}
+
+std::string seldom_call_sentence(const CellTrigger& at) {
+  return kills_at(at) + ": no run showed it often enough to tell it from a timer's call";
+}
+
+std::string sentence_of(const UntriedCall& call) {
+  switch (call.reason) {
+    case Reason::Seldom:
+      return seldom_call_sentence(trigger_of(call.step));
+    case Reason::Repeated:
+      return "kills at the later passes of " + call.step.point +
+             " in a recovery: only the first call on each kind of file gets one";
+    case Reason::LikeOperation:
+      return kills_at(trigger_of(call.step)) +
+             ", before the part is ready: its cell may have hit an operation's call instead";
+    case Reason::NotIntercepted:
+      break;
+  }
+  return "kills at the system calls of some recoveries of " + call.step.via +
+         ": a run could not intercept them";
+}
+
+// Those that one run and the plan show.
+std::vector<UntriedCall> left_out(const RunLessons& lessons, const std::vector<Cell>& cells) {
+  std::vector<UntriedCall> out = lessons.untried;
+  std::erase_if(out, [&cells](const UntriedCall& call) {
+    if (call.reason != Reason::Seldom) return call.reason == Reason::LikeOperation;
+    const CellTrigger at = trigger_of(call.step);
+    return std::ranges::any_of(cells, [&at](const Cell& cell) {
+      return !cell.rules.empty() && cell.rules.back().trigger == at && ends_at_recovery_call(cell);
+    });
+  });
+  return out;
+}
+
+}  // namespace
+
+std::vector<std::string> untried_call_sentences(const RunLessons& lessons,
+                                                const std::vector<Cell>& cells) {
+  constexpr std::size_t kMostSentences = 5;  // of one run
+  std::vector<std::string> out;
+  for (const UntriedCall& call : left_out(lessons, cells)) out.push_back(sentence_of(call));
+  if (out.size() <= kMostSentences) return out;
+  out.resize(kMostSentences);
+  out.emplace_back("kills at further system calls of recoveries");
+  return out;
+}
+
+std::string sentence_outdated_by(const Cell& cell) {
+  if (!ends_at_recovery_call(cell)) return "";
+  const std::optional<CellTrigger>& at = cell.rules.back().trigger;
+  return at ? seldom_call_sentence(*at) : "";
+}
+
+void UntriedCalls::add(const RunLessons& lessons) {
+  for (const UntriedCall& call : left_out(lessons, cells_)) parts_.insert(call.step.via);
+  for (const UntriedCall& call : lessons.untried) {
+    if (call.reason == Reason::LikeOperation &&
+        std::ranges::count(like_operations_, call.step) == 0)
+      like_operations_.push_back(call.step);
+  }
+  early_hits_.insert(early_hits_.end(), lessons.early_hits.begin(), lessons.early_hits.end());
+}
+
+std::vector<Step> UntriedCalls::hit_only_when_ready() const {
+  std::vector<Step> out = like_operations_;
+  std::erase_if(out, [this](const Step& step) {
+    return std::ranges::count(early_hits_, trigger_of(step)) > 0;
+  });
+  return out;
+}
+
+std::vector<std::string> UntriedCalls::parts() const {
+  std::set<std::string> out = parts_;
+  for (const Step& step : hit_only_when_ready()) out.insert(step.via);
+  return {out.begin(), out.end()};
+}
+
+std::vector<std::string> UntriedCalls::sentences() const {
+  std::vector<std::string> out;
+  for (const Step& step : hit_only_when_ready())
+    out.push_back(sentence_of({Reason::LikeOperation, step}));
+  return out;
+}
+
+Status name_untried_calls(const experiment::Experiment& explored, const WorkloadCells& workload,
+                          const std::filesystem::path& folder, Exploration& exploration) {
+  if (exploration.version < kAllRecoveryCallsVersion) return {};
+  UntriedCalls untried(exploration.cells);
+  for (const RunEntry& run : exploration.runs) {
+    if (!has_binding_lessons(run)) continue;
+    const Result<RunLessons> lessons =
+        read_lessons(explored, workload, exploration, run, folder / run.folder);
+    if (!lessons) return lessons.error();
+    untried.add(*lessons);
+  }
+  exploration.untried_recoveries = untried.parts();
+  for (const std::string& what : untried.sentences())
+    record::note_once(exploration.not_planned, what);
+  return {};
+}
+
+}  // namespace roulette::chaos::explore
