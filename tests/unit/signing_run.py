@@ -3,13 +3,11 @@
 Invariant: as made, the signer is correct. It signs each digest in 20 ms while a quorum is up, and
 answers 503 otherwise. A test changes `requests` or `faults` before it calls write().
 """
+import functools
 import hashlib
 import json
-import pathlib
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
-import verify_bundle as auditor  # noqa: E402
+from cached_verifier import auditor
 
 SECRET = 0x1234567
 LOAD_MS, DRAIN_MS, SETTLE_MS = 1000, 11000, 11500
@@ -18,6 +16,7 @@ CURVES = {"bip340": auditor.SECP256K1, "ecdsa-secp256k1": auditor.SECP256K1,
           "ecdsa-p256": auditor.P256}
 
 
+@functools.cache
 def times_base(scalar, curve):
     point = auditor.multiples_of(curve.g, curve).add_times(scalar % curve.n, None)
     return auditor.to_affine([point], curve.p)[0]

@@ -23,8 +23,7 @@ import tempfile
 import unittest
 import unittest.mock
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent / "tools"))
-import verify_bundle as auditor  # noqa: E402
+from cached_verifier import auditor
 
 SMALL_BUNDLE = ""
 FLIPS = 200

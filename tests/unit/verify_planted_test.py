@@ -14,8 +14,7 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent / "tools"))
-import verify_bundle as auditor  # noqa: E402
+from cached_verifier import auditor
 
 # (test, rule) -> the checkers' word, the auditor's word; why.
 A_BAD_WITNESS = ("pass", "fail")  # no node mines it, so the checkers verify the ledger's bytes only

@@ -63,9 +63,11 @@ class Judged(unittest.TestCase):
         self.scratch, self.runs = pathlib.Path(scratch.name), 0
 
     def tool(self, *words):
+        """Bundles get no report.html: no test here reads it, and it takes most of their time."""
         return subprocess.run([ROULETTE, *map(str, words)], capture_output=True, text=True,
                               timeout=120, check=False,
-                              env={**os.environ, "XDG_CONFIG_HOME": str(self.scratch)})
+                              env={**os.environ, "XDG_CONFIG_HOME": str(self.scratch),
+                                   "ROULETTE_WEB": os.devnull})
 
     def by_tool(self, files, schedule):
         self.runs += 1
