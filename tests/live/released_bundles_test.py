@@ -16,16 +16,24 @@ import run_tool
 from released_samples import call, reads_bundles, unpack
 from run_tool import ROOT, TOOL
 
+sys.path.append(str(ROOT / "tests/unit"))
+from verify_bundle_test import verified  # noqa: E402
+
 RESULTS = ("pass", "inconclusive", "fail")  # the worst last
 EXIT_CODES = {"pass": 0, "fail": 1, "inconclusive": 2}
-PYTHON_VERIFIER = (sys.executable, "-B", ROOT / "tools/verify_bundle.py")
-VERIFIERS = ((TOOL, "verify"), PYTHON_VERIFIER)
 OLD_WORDING = 5  # up to this one, only the signature covers a bundle's sentences
 
 
 def plain(packed, folder):
     (folder / "old.tar").write_bytes(lzma.decompress(packed.read_bytes()))
     return folder / "old.tar"
+
+
+def by_both_verifiers(path, *flags):
+    """The exit code and the output of each. The Python verifier runs in this process, because
+    compiling it and building its tables takes longer than verifying most of these bundles."""
+    done = call(path.parent, TOOL, "verify", path, *flags)
+    return (done.returncode, done.said), verified(path, *flags)
 
 
 class Sample:
@@ -52,13 +60,12 @@ class ReleasedRuns(unittest.TestCase):
                              f"rules [0-9]+: {sample.today}")
 
     def verifies(self, sample, bundle, *flags):
-        for verifier in VERIFIERS:
-            done = sample.call(*verifier, bundle, *flags)
-            self.assertEqual(done.returncode, 0, done.said)
-            self.assertRegex(done.said, f"verdict(, derived.*| stated): {sample.verdict}")
+        for code, said in by_both_verifiers(bundle, *flags):
+            self.assertEqual(code, 0, said)
+            self.assertRegex(said, f"verdict(, derived.*| stated): {sample.verdict}")
             if bundle == sample.bundle and sample.has_old_wording:
-                self.assertIn("covered by the signature only", done.said)
-            self.names_both_results(sample, done.said)
+                self.assertIn("covered by the signature only", said)
+            self.names_both_results(sample, said)
 
     @reads_bundles("run")
     def test_verify(self, packed, folder, expected):
@@ -119,12 +126,11 @@ class ReleasedRuns(unittest.TestCase):
 
 class ReleasedOthers(unittest.TestCase):
     def verifies(self, path, expected, *patterns):
-        for verifier in VERIFIERS:
-            done = call(path.parent, *verifier, path, *expected["flags"])
-            self.assertEqual(done.returncode, 0, done.said)
+        for code, said in by_both_verifiers(path, *expected["flags"]):
+            self.assertEqual(code, 0, said)
             for pattern in patterns:
-                self.assertRegex(done.said, pattern)
-            self.assertNotIn("under today's rules", done.said)
+                self.assertRegex(said, pattern)
+            self.assertNotIn("under today's rules", said)
 
     @reads_bundles("exploration")
     def test_explorations(self, packed, folder, expected):
