@@ -65,7 +65,7 @@ tool_test(NAME "the faults of a run are carried into the simulator" TIMEOUT 60 N
   COMMAND run_short_test.py carried)
 
 tool_test(NAME "doctored records of a run do not pass" TIMEOUT 120 NEEDS short_run
-  COMMAND run_short_test.py doctored)
+  SLOW COMMAND run_short_test.py doctored)
 
 tool_test(NAME "a run is explained by the records of the payment it is about" TIMEOUT 60
   NEEDS short_run COMMAND run_short_test.py explain)

@@ -69,7 +69,7 @@ tool_test(NAME "killed at each step of its renewal, a key stays, and everybody h
 tool_test(NAME "our signer keeps every rule that anybody's must" TIMEOUT 120
   SLOW COMMAND conform_test.py Conform.test_ours)
 tool_test(NAME "a signer that answers before its record is durable is caught" TIMEOUT 120
-  COMMAND conform_test.py Conform.test_unsynced)
+  SLOW COMMAND conform_test.py Conform.test_unsynced)
 tool_test(NAME "a signer that somebody started is examined as far as it goes" TIMEOUT 120
   COMMAND conform_test.py Conform.test_started_by_hand)
 tool_test(NAME "what cannot be examined is refused, and a signer that is not there is no pass"

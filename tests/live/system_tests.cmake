@@ -65,7 +65,7 @@ tool_test(NAME "the bundle of a run on somebody's own system verifies and holds 
 tool_test(NAME "the report of a run on somebody's own system tells who was paid twice" TIMEOUT 60
   NEEDS careless_run COMMAND system_evidence_test.py Evidence.test_report)
 tool_test(NAME "doctored records of a run on somebody's own system do not pass" TIMEOUT 120
-  NEEDS careful_run COMMAND system_evidence_test.py Doctored.test_doctored)
+  NEEDS careful_run SLOW COMMAND system_evidence_test.py Doctored.test_doctored)
 
 # Such runs held against each other, and in a year of them.
 tool_test(NAME "a build that was made weaker or slower does not hold against its baseline"
