@@ -180,7 +180,8 @@ class Bench(unittest.TestCase):
     def test_wrong_flags(self):
         for words, named in [(["steeps"], "steeps"), (["--signatures", "1"], "--signatures"),
                              (["--repetitions", "0"], "--repetitions"),
-                             (["service", "--clients", "0"], "--clients")]:
+                             (["service", "--clients", "0"], "--clients"),
+                             (["load", "--seconds", "1"], "--seconds")]:
             done = roulette("bench", *words)
             self.assertEqual(done.returncode, 64, done.stderr)
             self.assertIn(named, done.stderr)
