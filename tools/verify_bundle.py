@@ -9257,8 +9257,8 @@ class Explored(TypedDict):
     untested: str  # likewise, as are the next three
     unapproved: List[str]
     spared_parts: List[str]
-    untried_recoveries: List[str]  # from version 6 on
     waivers: List[str]
+    untried_recoveries: List[str]  # from version 6 on
     observation: Record
 
 

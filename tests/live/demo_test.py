@@ -65,7 +65,7 @@ class Demo(unittest.TestCase):
         folder = fresh_runs("library")
         (folder / "libstdc++.so.6").write_text("The loader would refuse this file.\n" * 100)
         for suffix in ("", "-signer", "-coordinator", "-ledger"):
-            done = call(folder, f"{TOOL}{suffix}", "--help")
+            done = call(folder, f"{TOOL}{suffix}", "--version")
             self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_kernel(self):

@@ -684,9 +684,11 @@ TEST_CASE("a recovery's call on a file that operations use too gets a second kil
   Planned planned{service};
   const FollowedRun run(planned, {kKillAtPayment});
   run.restart(0, "api", 101);
-  run.file_call(101, "api", "rename", "/data/state.json");
-  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(state.json).";
+  run.file_call(101, "api", "rename", "/data/xqzw.json");
+  run.file_call(103, "api", "rename", "/data/order.json");
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(*.json).";
   CHECK(ids_in(run.follow_ups()) == Sentences{id + "before", id + "after"});
+  CHECK(run.follow_ups().not_planned == kNoSentences);
   CHECK(run.false_claims().size() == 2);
   planned.state.version = 5;
   CHECK(ids_in(run.follow_ups()) == kNoSentences);

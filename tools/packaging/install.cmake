@@ -13,17 +13,19 @@ set(documents share/doc/quorum-roulette)
 # entry. The loader reads that as the working folder, and would run a library that it finds there.
 set(installed roulette roulette-signer roulette-coordinator roulette-ledger)
 set(search_path "$ORIGIN/lib")
-if(ROULETTE_PRIVATE_SECP256K1)
-  cmake_path(GET SECP256K1_LIBRARY PARENT_PATH private_libraries)
-  list(APPEND search_path ${private_libraries})
+cmake_path(GET SECP256K1_LIBRARY PARENT_PATH secp256k1_folder)
+if(NOT secp256k1_folder IN_LIST CMAKE_CXX_IMPLICIT_LINK_DIRECTORIES)
+  list(APPEND search_path ${secp256k1_folder})
 endif()
 set_target_properties(${installed} PROPERTIES
   BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH "${search_path}" INSTALL_RPATH_USE_LINK_PATH ON)
 install(TARGETS ${installed} RUNTIME DESTINATION ${programs})
-foreach(program IN LISTS installed)
-  install(CODE "file(RPATH_SET FILE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${programs}/${program}\"
-    NEW_RPATH [[$ORIGIN/lib]])")
-endforeach()
+if(NOT CMAKE_SKIP_RPATH AND NOT CMAKE_SKIP_INSTALL_RPATH)
+  foreach(program IN LISTS installed)
+    install(CODE "file(RPATH_SET NEW_RPATH [[$ORIGIN/lib]]
+      FILE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${programs}/${program}\")")
+  endforeach()
+endif()
 install(TARGETS faulty_token LIBRARY DESTINATION ${libraries}
   PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)
 # The system's own is found by the loader, and a package depends on it.

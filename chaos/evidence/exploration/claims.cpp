@@ -265,7 +265,7 @@ Sentences Claims::check_recoveries() {
 }
 
 // Only of a pass: in any other exploration, a cell that once held may have failed since.
-Sentences Claims::check_untested() const {
+Sentences Claims::check_untested() {
   if (exploration_.version < explore::kSkippedKindsVersion ||
       verdict_of(exploration_) != judge::VerdictKind::Pass)
     return {};
@@ -275,6 +275,8 @@ Sentences Claims::check_untested() const {
   if (exploration_.version >= explore::kAllRecoveryCallsVersion &&
       exploration_.untried_recoveries != untried_calls_.parts())
     out.emplace_back("`untried_recoveries` is not what its runs leave out");
+  for (const std::string& what : untried_calls_.sentences())
+    record::note_once(caveats_.not_covered, what);
   Sentences waivers = waivers_;
   explore::waive_missing_restarts(exploration_, explore::lasting_parts(explored_), waivers);
   explore::waive_untapped(explored_, scope_, waivers);

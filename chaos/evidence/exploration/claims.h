@@ -55,7 +55,7 @@ class Claims {
   // After all runs: each recovery must have its second faults.
   [[nodiscard]] std::vector<std::string> check_recoveries();
   // After all runs: a pass must say what they have left untested, and what they waived.
-  [[nodiscard]] std::vector<std::string> check_untested() const;
+  [[nodiscard]] std::vector<std::string> check_untested();
   // After all runs: a run without records could have failed, unless `logged` says otherwise.
   void weigh_errors(const std::vector<LoggedTrial>& logged);
 

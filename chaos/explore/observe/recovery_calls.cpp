@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <limits>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -111,15 +112,22 @@ std::vector<RestartedCall> calls_after(const record::FaultLine& restart, const R
   return calls;
 }
 
-bool is_usual_call(const Observation& observation, const std::string& part, power::NamedCall call) {
+// The narrowest under which the observation has such a call. Unlike a filter that is made from one
+// name, it is known to match again.
+std::optional<std::string> usual_filter(const Observation& observation, const std::string& part,
+                                        power::NamedCall call) {
   if (call.paths.size() > 1) call.paths.erase(call.paths.begin());
-  const auto is_it = [&](const Step& step) {
-    const auto point = experiment::parse_call_point(step.point);
-    return point && point->part == part && point->call == call.name &&
-           point->filter.empty() == call.paths.empty() && call.matches(point->filter);
-  };
-  return std::ranges::any_of(observation.steps, is_it) ||
-         std::ranges::any_of(observation.background, is_it);
+  std::optional<std::string> out;
+  for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
+    for (const Step& step : *steps) {
+      const auto point = experiment::parse_call_point(step.point);
+      if (point && point->part == part && point->call == call.name &&
+          point->filter.empty() == call.paths.empty() && call.matches(point->filter) &&
+          (!out || point->filter.size() > out->size()))
+        out = point->filter;
+    }
+  }
+  return out;
 }
 
 // A name such as state.3 may count the starts, so a digit that stands alone is not kept. One in a
@@ -155,12 +163,15 @@ std::set<std::string> filters_of_fixed_files(const std::vector<ProcessCalls>& pr
   return out;
 }
 
+std::string filter_of(const power::NamedCall& call, const std::set<std::string>& fixed) {
+  const std::string wide = wide_filter(call);
+  return fixed.contains(wide) ? own_filter(call) : wide;
+}
+
 // Of the last of these calls. A trigger also counts a rename that fails, or whose old name matches.
 Step step_of_last(const std::string& part, std::span<const RestartedCall> calls,
-                  const std::set<std::string>& fixed) {
+                  const std::string& filter) {
   const power::NamedCall& call = calls.back().call;
-  const std::string wide = wide_filter(call);
-  const std::string filter = fixed.contains(wide) ? own_filter(call) : wide;
   Step step;
   step.point = part + "." + call.name + (filter.empty() ? "" : "(" + filter + ")") + ".before";
   step.kind = StepKind::BeforeCall;
@@ -202,7 +213,7 @@ void add_repeats(const std::string& part, const std::vector<ProcessCalls>& proce
   for (const auto& [restart, calls] : processes) {
     for (const RestartedCall& one : calls) {
       if (one.repeats == 0 || one.fails || one.at_us > restart.ready_us.value_or(0)) continue;
-      const Step step = step_of_last(part, std::span(&one, 1), fixed);
+      const Step step = step_of_last(part, std::span(&one, 1), filter_of(one.call, fixed));
       steps.emplace(step.point, step);
     }
   }
@@ -212,8 +223,10 @@ void add_repeats(const std::string& part, const std::vector<ProcessCalls>& proce
 void add_sighted(const Sightings& seen, std::size_t crashes, RecoveryCalls& out) {
   const Step& step = seen.provoked.step;
   if (seen.is_usual && seen.before_ready > 0) {
+    const std::size_t known = out.steps.size();
     add_sides({step, seen.early_rules}, out.steps);
-    out.untried.push_back({UntriedCall::Reason::LikeOperation, step});
+    for (const ProvokedStep& side : std::span(out.steps).subspan(known))
+      out.untried.push_back({UntriedCall::Reason::LikeOperation, side.step});
   } else if (belongs_to_recovery(seen, crashes)) {
     add_sides(seen.provoked, out.steps);
   } else if (!seen.provoked.rules.empty()) {
@@ -236,6 +249,7 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
   const std::set<std::string> fixed = filters_of_fixed_files(processes);
   for (const ProcessCalls& process : processes) {
     const auto& [restart, calls] = process;
+    std::set<std::string> passed;  // usual points
     for (std::size_t i = 0; i < calls.size(); ++i) {
       const bool recovers = process.recovers_at(calls[i].at_us);
       if (recovers && calls[i].is_beyond_limit)
@@ -243,17 +257,20 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
                      "a recovery of " + part + " synced or renamed more files than a run records " +
                          "(docs/reference/limits.md), so later ones are untested"};
       if (calls[i].fails || calls[i].repeats > 0) continue;
-      const bool is_usual = is_usual_call(observation, part, calls[i].call);
-      if (is_usual && !takes_usual) continue;
-      const Step step = step_of_last(part, std::span(calls).first(i + 1), fixed);
+      const std::optional<std::string> usual = usual_filter(observation, part, calls[i].call);
+      if (usual && !takes_usual) continue;
+      const Step step = step_of_last(part, std::span(calls).first(i + 1),
+                                     usual.value_or(filter_of(calls[i].call, fixed)));
+      const bool is_early = calls[i].at_us <= restart.ready_us.value_or(0);
+      // Each operation may have a file of its own.
+      if (usual && !passed.insert(step.point).second && !is_early) continue;
       Sightings& seen = all[{step.point, step.occurrence}];
       seen.provoked.step = step;
-      seen.is_usual = seen.is_usual || is_usual;
+      seen.is_usual = seen.is_usual || usual;
       seen.after_recovery = seen.after_recovery || !recovers;
       if (recovers) seen.provoked.rules.insert(restart.rule);
-      if (calls[i].at_us > restart.ready_us.value_or(0)) continue;
-      ++seen.before_ready;
-      seen.early_rules.insert(restart.rule);
+      if (is_early) seen.early_rules.insert(restart.rule);
+      seen.before_ready += is_early ? 1U : 0U;
     }
   }
   const auto crashes = std::ranges::count_if(restarts, [](const record::FaultLine& one) {
