@@ -343,6 +343,7 @@ struct FollowedRun {
   }
   [[nodiscard]] Sentences untried_recoveries() const {
     Exploration state = planned.state;
+    state.runs = {state.runs.back()};  // the others have no records
     REQUIRE(name_untried_calls(planned.service.file, planned.service.workload, folder.path(), state)
                 .ok());
     return state.untried_recoveries;
@@ -746,7 +747,7 @@ TEST_CASE("an operation's sync does not stand for one that only some starts make
   planned.state.runs.back().cells.push_back(id);
   const bool is_early = GENERATE(false, true);
   run.restart(2, "api", 301);
-  run.restart(3, "api", is_early ? 302 : 304);
+  run.restart(3, "api", is_early ? 303 : 304);
   CHECK(run.untried_recoveries() == (is_early ? kNoSentences : Sentences{"api"}));
 }
 

@@ -419,7 +419,8 @@ Exploration load_exploration(const std::string& text) {
           std::string("must be ") + kExplorationFormat);
   const std::uint64_t version = unsigned_member(read, "version");
   require(version >= 1 && version <= kExplorationVersion, "version",
-          "must be 1 to 5; a newer release may have written the file");
+          "must be 1 to " + std::to_string(kExplorationVersion) +
+              "; a newer release may have written the file");
   const std::string stated = string_member(read, "verdict");
   for (const char* key : {"format", "version", "verdict"}) read.erase(key);
   Exploration out;
