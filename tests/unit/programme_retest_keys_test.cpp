@@ -208,8 +208,8 @@ TEST_CASE("a retest may ask for the leader elsewhere, but may not drop it or nam
     return setting_edits(found, retest);
   };
   const SettingEdits moved = edits_to(R"({"url": "http://b/", "names": {"1": "api-1"}})");
-  CHECK(moved.milder == KeyNames{});
-  CHECK(moved.unclear == KeyNames{});
+  CHECK(moved.milder.empty());
+  CHECK(moved.unclear.empty());
   CHECK(edits_to("null").milder == KeyNames{"leader"});
   CHECK(edits_to(R"({"url": "http://a/", "names": {"1": "api-2"}})").unclear ==
         KeyNames{"leader.names.1"});
@@ -252,8 +252,8 @@ TEST_CASE("a retest may have another build, path or image of a part") {
        R"({"pods": {"namespace": "b", "selector": "v=2", "at_most": 4}})"},
   }));
   const SettingEdits edits = part_edits(found, retest);
-  CHECK(edits.milder == KeyNames{});
-  CHECK(edits.unclear == KeyNames{});
+  CHECK(edits.milder.empty());
+  CHECK(edits.unclear.empty());
 }
 
 TEST_CASE("fewer pods hit make a retest lighter, and fewer replicas make its system smaller") {
