@@ -74,7 +74,7 @@ Result<RunLessons> read_lessons(const experiment::Experiment& explored,
     return !has_recovery_cells(workload, exploration.observation, part);
   });
   const auto calls = read_recovery_calls(run_dir, exploration.observation, parts,
-                                         exploration.version >= kAllRecoveryCallsVersion);
+                                         exploration.version < kAllRecoveryCallsVersion);
   if (!calls) return calls.error();
   out.provoked.insert(out.provoked.end(), calls->steps.begin(), calls->steps.end());
   out.untried = calls->untried;

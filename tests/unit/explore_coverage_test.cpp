@@ -763,24 +763,39 @@ TEST_CASE("a kill in a recovery counts the repeated calls before its own") {
                                               id + "state).before #5", id + "state).after #5"});
 }
 
+TEST_CASE("files of the same name in two lasting folders are different points of a recovery") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const bool is_random = GENERATE(false, true);
+  for (const std::int64_t rule : {0, 1}) {
+    const std::int64_t at_s = 101 + 100 * rule;
+    run.restart(rule, "api", at_s);
+    run.file_call(at_s, "api", "fsync", "/data/index/000005.ldb");
+    if (rule == 1 && !is_random)
+      run.file_call(at_s, "api", "fsync", "/data/index/000006.ldb", "", "restart-call", 2);
+    run.file_call(at_s, "api", "fsync",
+                  is_random && rule == 1 ? "/data/other/000007.ldb" : "/data/state/000007.ldb");
+  }
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.fsync(";
+  const Sentences ids = ids_in(run.follow_ups());
+  CHECK(std::set(ids.begin(), ids.end()) ==
+        std::set{id + "index/*.ldb).before",
+                 id + (is_random ? "*.ldb).before #2" : "state/*.ldb).before")});
+}
+
 TEST_CASE("a pass must name the parts whose recovery has untried system calls") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment});
   run.restart(0, "api", 101);
-  bool is_named = true;
-  SECTION("one sync is too seldom") {
+  const std::string call = GENERATE("seldom", "repeated", "repeated when ready", "unseen");
+  CAPTURE(call);
+  const bool is_named = call != "repeated when ready";  // an operation may have made that one
+  if (call == "seldom")
     run.file_call(101, "api", "fsync", "/data/log");
-  }
-  SECTION("a call is repeated before the part is ready") {
-    run.file_call(101, "api", "rename", "/data/log", "", "restart-call", 1);
-  }
-  SECTION("later repeats may be those of operations") {
-    run.file_call(103, "api", "rename", "/data/log", "", "restart-call", 1);
-    is_named = false;
-  }
-  SECTION("the run could not intercept the part") {
+  else if (call == "unseen")
     run.write("state/parts.ndjson", {{"record", "not-intercepted"}, {"t_us", 1}, {"part", "api"}});
-  }
+  else
+    run.file_call(is_named ? 101 : 103, "api", "rename", "/data/log", "", "restart-call", 1);
   CHECK(run.follow_ups().not_planned.size() == (is_named ? 1U : 0U));
   CHECK(run.untried_recoveries() == (is_named ? Sentences{"api"} : kNoSentences));
   planned.state.version = 5;

@@ -59,11 +59,6 @@ std::string name_pattern(const std::string& name, bool keeps_digits = false) {
   return out.size() > kMostPatternBytes ? "*" : out;
 }
 
-std::string in_folder(const fs::path& path, const std::string& pattern) {
-  const std::string folder = name_pattern(path.parent_path().filename().string());
-  return folder.empty() ? pattern : folder + "/" + pattern;
-}
-
 // Its own pattern, and the one for a name that is random although it looks like a word.
 std::pair<std::string, std::string> file_filters(const Pass& pass) {
   if (pass.paths.empty()) return {};
@@ -173,6 +168,11 @@ void join_sends(std::vector<Pass>& passes) {
 }
 
 }  // namespace
+
+std::string in_folder(const fs::path& path, const std::string& pattern) {
+  const std::string folder = name_pattern(path.parent_path().filename().string());
+  return folder.empty() ? pattern : folder + "/" + pattern;
+}
 
 std::string file_pattern(const std::string& path, bool keeps_digits) {
   const std::string name = name_pattern(fs::path(path).filename().string(), keeps_digits);

@@ -163,10 +163,46 @@ std::set<std::string> filters_of_fixed_files(const std::vector<ProcessCalls>& pr
   return out;
 }
 
-std::string filter_of(const power::NamedCall& call, const std::set<std::string>& fixed) {
-  const std::string wide = wide_filter(call);
-  return fixed.contains(wide) ? own_filter(call) : wide;
-}
+// Chooses the filter for a call that operations do not make, from all recoveries of its part.
+class Filters {
+ public:
+  Filters(const std::vector<ProcessCalls>& processes, bool names_folders)
+      : fixed_(filters_of_fixed_files(processes)) {
+    if (!names_folders) return;
+    for (const ProcessCalls& process : processes) {
+      for (const RestartedCall& one : process.calls) {
+        if (process.recovers_at(one.at_us))
+          folders_[by_name(one.call)][with_folder(one.call)].insert(&process);
+      }
+    }
+  }
+
+  // Two databases have files of the same name. Without its folder, a call of the second would be
+  // found only by the number of the first one's, which varies. A folder that only one recovery has
+  // used may have a random name.
+  [[nodiscard]] std::string of(const power::NamedCall& call) const {
+    const auto folders = folders_.find(by_name(call));
+    if (folders == folders_.end() || folders->second.size() == 1) return by_name(call);
+    const auto users = folders->second.find(with_folder(call));
+    return users != folders->second.end() && users->second.size() > 1 ? users->first
+                                                                      : by_name(call);
+  }
+
+ private:
+  [[nodiscard]] std::string by_name(const power::NamedCall& call) const {
+    const std::string wide = wide_filter(call);
+    return fixed_.contains(wide) ? own_filter(call) : wide;
+  }
+  [[nodiscard]] std::string with_folder(const power::NamedCall& call) const {
+    const std::string name = by_name(call);
+    return name.empty() || name.find('/') != std::string::npos ? name
+                                                               : in_folder(call.paths.back(), name);
+  }
+
+  std::set<std::string> fixed_;
+  // The processes that used each folder, by the filter without it and then with it.
+  std::map<std::string, std::map<std::string, std::set<const ProcessCalls*>>> folders_;
+};
 
 // Of the last of these calls. A trigger also counts a rename that fails, or whose old name matches.
 Step step_of_last(const std::string& part, std::span<const RestartedCall> calls,
@@ -208,12 +244,12 @@ void add_sides(ProvokedStep one, std::vector<ProvokedStep>& out) {
 
 // Once a part is ready, its repeated calls cannot be told from those of new operations.
 void add_repeats(const std::string& part, const std::vector<ProcessCalls>& processes,
-                 const std::set<std::string>& fixed, std::vector<UntriedCall>& out) {
+                 const Filters& filters, std::vector<UntriedCall>& out) {
   std::map<std::string, Step> steps;  // by point
   for (const auto& [restart, calls] : processes) {
     for (const RestartedCall& one : calls) {
       if (one.repeats == 0 || one.fails || one.at_us > restart.ready_us.value_or(0)) continue;
-      const Step step = step_of_last(part, std::span(&one, 1), filter_of(one.call, fixed));
+      const Step step = step_of_last(part, std::span(&one, 1), filters.of(one.call));
       steps.emplace(step.point, step);
     }
   }
@@ -235,7 +271,7 @@ void add_sighted(const Sightings& seen, std::size_t crashes, RecoveryCalls& out)
 }
 
 Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& recorded,
-                    const RunFaults& faults, const Observation& observation, bool takes_usual,
+                    const RunFaults& faults, const Observation& observation, bool is_version_5,
                     RecoveryCalls& out) {
   const RunFaults restarts = restarts_of(faults, part);
   std::map<std::pair<std::string, std::uint32_t>, Sightings> all;
@@ -246,7 +282,7 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
     if (next != nullptr && next->sent_us <= restart.ready_us.value_or(next->sent_us))
       out.early_rules.insert(next->rule);
   }
-  const std::set<std::string> fixed = filters_of_fixed_files(processes);
+  const Filters filters(processes, !is_version_5);
   for (const ProcessCalls& process : processes) {
     const auto& [restart, calls] = process;
     std::set<std::string> passed;  // usual points
@@ -258,9 +294,9 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
                          "(docs/reference/limits.md), so later ones are untested"};
       if (calls[i].fails || calls[i].repeats > 0) continue;
       const std::optional<std::string> usual = usual_filter(observation, part, calls[i].call);
-      if (usual && !takes_usual) continue;
+      if (usual && is_version_5) continue;
       const Step step = step_of_last(part, std::span(calls).first(i + 1),
-                                     usual.value_or(filter_of(calls[i].call, fixed)));
+                                     usual.value_or(filters.of(calls[i].call)));
       const bool is_early = calls[i].at_us <= restart.ready_us.value_or(0);
       // Each operation may have a file of its own.
       if (usual && !passed.insert(step.point).second && !is_early) continue;
@@ -277,7 +313,7 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
     return fault::find_fault(one.signal)->effect == fault::FaultEffect::Kills;
   });
   for (const auto& [trigger, seen] : all) add_sighted(seen, static_cast<std::size_t>(crashes), out);
-  add_repeats(part, processes, fixed, out.untried);
+  add_repeats(part, processes, filters, out.untried);
   return {};
 }
 
@@ -296,7 +332,8 @@ bool has_own_work(const Observation& observation, const std::string& part) {
 
 Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
                                           const Observation& observation,
-                                          const std::vector<std::string>& parts, bool takes_usual) {
+                                          const std::vector<std::string>& parts,
+                                          bool is_version_5) {
   RecoveryCalls out;
   const std::string path = run_dir + "/" + record::kPartsRecord.path;
   if (!files::record_exists(path)) return out;
@@ -306,7 +343,7 @@ Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
     const Result<RecordedCalls> recorded = read_restarted_calls(path, part);
     if (!recorded) return recorded.error();
     if (const Status added =
-            add_calls_of(part, recorded->calls, *faults, observation, takes_usual, out);
+            add_calls_of(part, recorded->calls, *faults, observation, is_version_5, out);
         !added)
       return added.error();
     // Every result names the parts that the observing run could not intercept.

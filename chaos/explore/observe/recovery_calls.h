@@ -34,11 +34,11 @@ struct RecoveryCalls {
   std::set<std::size_t> early_rules;  // whose faults hit a restarted part before it was ready
 };
 
-// Of these parts. Without `takes_usual`, it leaves out the calls that the observation has too. An
-// error if a recovery made more calls than the run has recorded.
+// Of these parts. Version 5 of explore.json leaves out the calls that the observation has too, and
+// does not tell folders apart. An error if a recovery made more calls than the run has recorded.
 [[nodiscard]] Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
                                                         const Observation& observation,
                                                         const std::vector<std::string>& parts,
-                                                        bool takes_usual);
+                                                        bool is_version_5);
 
 }  // namespace roulette::chaos::explore
