@@ -18,7 +18,7 @@ std::string seldom_call_sentence(const CellTrigger& at) {
   return kills_at(at) + ": no run showed it often enough to tell it from a timer's call";
 }
 
-std::string sentence_of(const UntriedCall& call) {
+std::string untried_sentence(const UntriedCall& call) {
   switch (call.reason) {
     case Reason::Seldom:
       return seldom_call_sentence(trigger_of(call.step));
@@ -54,7 +54,7 @@ std::vector<std::string> untried_call_sentences(const RunLessons& lessons,
                                                 const std::vector<Cell>& cells) {
   constexpr std::size_t kMostSentences = 5;  // of one run
   std::vector<std::string> out;
-  for (const UntriedCall& call : left_out(lessons, cells)) out.push_back(sentence_of(call));
+  for (const UntriedCall& call : left_out(lessons, cells)) out.push_back(untried_sentence(call));
   if (out.size() <= kMostSentences) return out;
   out.resize(kMostSentences);
   out.emplace_back("kills at further system calls of recoveries");
@@ -94,7 +94,7 @@ std::vector<std::string> UntriedCalls::parts() const {
 std::vector<std::string> UntriedCalls::sentences() const {
   std::vector<std::string> out;
   for (const Step& step : hit_only_when_ready())
-    out.push_back(sentence_of({Reason::LikeOperation, step}));
+    out.push_back(untried_sentence({Reason::LikeOperation, step}));
   return out;
 }
 

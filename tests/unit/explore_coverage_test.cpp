@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -694,6 +695,20 @@ TEST_CASE("a recovery's call on a file that operations use too gets a second kil
   planned.state.version = 5;
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
   CHECK(run.false_claims() == kNoSentences);
+}
+
+TEST_CASE("a recovery's own files are told from those of operations, whose filter matches them") {
+  Service service;
+  service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(data/*).before";
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  for (const std::int64_t rule : {0, 1}) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    for (const char* path : {"/data/index", "/data/log"})
+      run.file_call(103 + 100 * rule, "api", "fsync", path);
+  }
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.fsync(";
+  CHECK(ids_in(run.follow_ups()) == Sentences{id + "index).before", id + "log).before"});
 }
 
 TEST_CASE("a missed system call of a recovery is excused by a held one, also if it is usual") {

@@ -163,7 +163,7 @@ std::set<std::string> filters_of_fixed_files(const std::vector<ProcessCalls>& pr
   return out;
 }
 
-// Chooses the filter for a call that operations do not make, from all recoveries of its part.
+// Chooses the filter for a call from all recoveries of its part.
 class Filters {
  public:
   Filters(const std::vector<ProcessCalls>& processes, bool names_folders)
@@ -186,6 +186,14 @@ class Filters {
     const auto users = folders->second.find(with_folder(call));
     return users != folders->second.end() && users->second.size() > 1 ? users->first
                                                                       : by_name(call);
+  }
+
+  // Whether several recoveries have used a file of this name.
+  [[nodiscard]] bool is_lasting(const power::NamedCall& call) const {
+    const auto folders = folders_.find(by_name(call));
+    return folders != folders_.end() && std::ranges::any_of(folders->second, [](const auto& one) {
+             return one.second.size() > 1;
+           });
   }
 
  private:
@@ -295,8 +303,9 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
       if (calls[i].fails || calls[i].repeats > 0) continue;
       const std::optional<std::string> usual = usual_filter(observation, part, calls[i].call);
       if (usual && is_version_5) continue;
+      const bool may_be_random = usual && !filters.is_lasting(calls[i].call);
       const Step step = step_of_last(part, std::span(calls).first(i + 1),
-                                     usual.value_or(filters.of(calls[i].call)));
+                                     may_be_random ? *usual : filters.of(calls[i].call));
       const bool is_early = calls[i].at_us <= restart.ready_us.value_or(0);
       // Each operation may have a file of its own.
       if (usual && !passed.insert(step.point).second && !is_early) continue;

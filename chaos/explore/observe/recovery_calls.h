@@ -2,7 +2,8 @@
 // had succeeded again. A crash there can damage what the first crash left intact.
 //
 // Invariant: the first call on each kind of file is a step or is listed as untried, and so is each
-// repeat before the part was ready. `verify` reads them again, so this is part of the format.
+// repeat before the part was ready. Files with random names that operations use are one kind.
+// `verify` reads them again, so this is part of the format.
 #pragma once
 
 #include <cstdint>
