@@ -1,12 +1,13 @@
 // See run_lessons.h.
 #include "chaos/explore/run_lessons.h"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
-#include "chaos/experiment/explore_scope.h"
 #include "chaos/experiment/system_plan.h"
 #include "chaos/explore/kind_table.h"
+#include "common/base/strings.h"
 
 namespace roulette::chaos::explore {
 namespace {
@@ -43,6 +44,37 @@ bool has_recovery_cells(const WorkloadCells& workload, const Observation& observ
          has_own_work(observation, part);
 }
 
+std::vector<std::string> parts_with_recovery_cells(std::vector<std::string> parts,
+                                                   const WorkloadCells& workload,
+                                                   const Observation& observation) {
+  std::erase_if(parts, [&](const std::string& part) {
+    return !has_recovery_cells(workload, observation, part);
+  });
+  return parts;
+}
+
+// Why the run lacks the calls of some recoveries; empty if it has them.
+Result<std::string> read_unseen_recoveries(const experiment::ExploreScope& scope,
+                                           const WorkloadCells& workload,
+                                           const Exploration& exploration,
+                                           const std::string& run_dir) {
+  if (exploration.version < kLaterPassesVersion) return std::string();
+  const Observation& seen = exploration.observation;
+  const Result<std::vector<std::string>> parts =
+      read_not_intercepted(run_dir, seen, parts_with_recovery_cells(scope.parts, workload, seen));
+  if (!parts) return parts.error();
+  if (parts->empty()) return std::string();
+  return "the run could not intercept the system calls of " + joined(*parts, ", ") +
+         ", so those of a recovery are unknown; see the part's log for a failed start";
+}
+
+bool holds_a_cell(const Exploration& exploration, const RunEntry& run) {
+  return std::ranges::any_of(exploration.cells, [&run](const Cell& cell) {
+    return cell.result.status == record::CellStatus::Exercised &&
+           cell.result.run_folder == run.folder;
+  });
+}
+
 }  // namespace
 
 std::vector<std::string> parts_without_own_work(const Topology& topology,
@@ -58,23 +90,37 @@ std::vector<std::string> parts_without_own_work(const Topology& topology,
   return out;
 }
 
+Status reject_unwatched_cells(const experiment::ExploreScope& scope, const WorkloadCells& workload,
+                              const Exploration& exploration, const std::string& run_dir,
+                              RunOutcome& outcome) {
+  const Result<std::string> unseen = read_unseen_recoveries(scope, workload, exploration, run_dir);
+  if (!unseen) return unseen.error();
+  for (CellOutcome& cell : outcome.cells) {
+    if (unseen->empty() || cell.injection != InjectionStatus::Proven) continue;
+    cell.injection = InjectionStatus::NotReached;
+    cell.reason = *unseen;
+  }
+  return {};
+}
+
 Result<RunLessons> read_lessons(const experiment::Experiment& explored,
                                 const WorkloadCells& workload, const Exploration& exploration,
                                 const RunEntry& run, const std::string& run_dir) {
   const Result<experiment::ExploreScope> scope = experiment::explore_scope(explored);
   if (!scope) return scope.error();
+  const Result<std::string> unseen = read_unseen_recoveries(*scope, workload, exploration, run_dir);
+  if (!unseen) return unseen.error();
+  if (!unseen->empty() && holds_a_cell(exploration, run))
+    return Error{ErrorKind::Preflight, *unseen};
   TapUses taps{{}, {scope->standby_taps.begin(), scope->standby_taps.end()}};
   for (const auto& [tap, key] : workload.own_taps) taps.own.insert(tap);
   Result<std::vector<ProvokedStep>> provoked =
       read_provoked(run_dir, *explored.system, exploration.observation, workload.operation, taps);
   if (!provoked) return provoked.error();
   RunLessons out{std::move(provoked).value()};
-  std::vector<std::string> parts = scope->parts;
-  std::erase_if(parts, [&](const std::string& part) {
-    return !has_recovery_cells(workload, exploration.observation, part);
-  });
-  const auto calls = read_recovery_calls(run_dir, exploration.observation, parts,
-                                         exploration.version < kAllRecoveryCallsVersion);
+  const auto parts = parts_with_recovery_cells(scope->parts, workload, exploration.observation);
+  const auto calls =
+      read_recovery_calls(run_dir, exploration.observation, parts, exploration.version);
   if (!calls) return calls.error();
   out.provoked.insert(out.provoked.end(), calls->steps.begin(), calls->steps.end());
   out.untried = calls->untried;

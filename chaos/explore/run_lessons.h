@@ -7,7 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "chaos/experiment/explore_scope.h"
 #include "chaos/explore/observe/recovery_calls.h"
+#include "chaos/explore/outcome.h"
 #include "chaos/explore/workload_cells.h"
 
 namespace roulette::chaos::explore {
@@ -30,6 +32,14 @@ struct RunLessons {
                                                               const WorkloadCells& workload,
                                                               const Observation& observation);
 
+// For a run that passed. If it could not record the calls of a part's recovery, its cells count as
+// not reached, so that they are tried again.
+[[nodiscard]] Status reject_unwatched_cells(const experiment::ExploreScope& scope,
+                                            const WorkloadCells& workload,
+                                            const Exploration& exploration,
+                                            const std::string& run_dir, RunOutcome& outcome);
+
+// An error too if the run holds a cell that reject_unwatched_cells() rejects.
 [[nodiscard]] Result<RunLessons> read_lessons(const experiment::Experiment& explored,
                                               const WorkloadCells& workload,
                                               const Exploration& exploration, const RunEntry& run,

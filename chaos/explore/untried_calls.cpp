@@ -24,7 +24,7 @@ std::string untried_sentence(const UntriedCall& call) {
       return seldom_call_sentence(trigger_of(call.step));
     case Reason::Repeated:
       return "kills at the later passes of " + call.step.point +
-             " in a recovery: only the first call on each kind of file gets one";
+             " in a recovery: it repeats that call more often than the plan follows";
     case Reason::LikeOperation:
       return kills_at(trigger_of(call.step)) +
              ", before the part is ready: its cell may have hit an operation's call instead";

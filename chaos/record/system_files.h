@@ -72,6 +72,8 @@ struct PartLine {
                                     kRolledBack = "rolled-back", kDied = "died",
                                     kRestartCall = "restart-call", kRestartLimit = "restart-limit",
                                     kNotIntercepted = "not-intercepted";
+  // So many calls of a restarted process on one kind of file have a line each.
+  static constexpr std::uint64_t kListedCalls = 8;
   std::string_view kind = {};  // of the line's head; it decides which fields there are
   std::string_view part = {};  // the only field of kDied and kNotIntercepted
   std::uint64_t fault_id = 0;  // not of kCopied

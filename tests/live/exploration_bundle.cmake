@@ -1,10 +1,12 @@
 # Explorations of a small signer. Bundles of explorations and of ceremonies, in both verifiers.
 tool_test(NAME "explore finds a crash at a rename that only a start makes" TIMEOUT 250
   COMMAND explore_recovery_test.py Recovery.test_flawed)
-tool_test(NAME "explore finds a crash at a start's sync of a file that operations sync too"
+tool_test(NAME "explore finds a crash at a start's second sync of a file that operations sync"
   TIMEOUT 250 SLOW COMMAND explore_recovery_test.py Recovery.test_truncating)
 tool_test(NAME "explore passes a signer whose start survives a crash at its rename" TIMEOUT 250
   SLOW COMMAND explore_recovery_test.py Recovery.test_sound)
+tool_test(NAME "a pass and its bundle name a part whose start has a long loop of syncs" TIMEOUT 250
+  SLOW COMMAND explore_recovery_test.py Recovery.test_looping)
 tool_test(NAME "both verifiers accept the bundle of an exploration, and refuse forged ones"
   TIMEOUT 150 COMMAND exploration_bundle_test.py)
 tool_test(NAME "both verifiers accept the bundle of key ceremonies, and refuse forged ones"

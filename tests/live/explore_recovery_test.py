@@ -1,7 +1,7 @@
 """`roulette explore` on a signer that rewrites its nonce counter at each start.
 
 The flawed signer moves the old file away first, so a second crash right then makes it repeat its
-nonces. The truncating one empties the file, which each operation syncs too.
+nonces. The truncating one empties the file, which each operation syncs too, between two syncs.
 """
 import json
 import sys
@@ -21,8 +21,11 @@ used = open("counter", "rb").read() if os.path.exists("counter") else b""
 if used and sys.argv[3] == "flawed":
     os.rename("counter", "counter.old")
 name = "counter" if sys.argv[3] == "truncating" else "counter.new"
-with open(name, "wb") as new:
-    for _ in range({"flawed": 0, "truncating": 1, "sound": 2}[sys.argv[3]]):
+with open(name, "ab") as new:
+    if name == "counter":
+        os.fsync(new.fileno())
+    new.truncate(0)
+    for _ in range({"truncating": 1, "sound": 2, "looping": 9}.get(sys.argv[3], 0)):
         os.fsync(new.fileno())
     new.write(used)
 if name != "counter":
@@ -61,14 +64,19 @@ class Recovery(unittest.TestCase):
     def test_truncating(self):
         finding, = self.explore("truncating", 1)["findings"]
         cell, = finding["cells"]
-        self.assertRegex(cell, r" twice/signer/signer\.fsync\(counter\)\.before$")
+        self.assertRegex(cell, r" twice/signer/signer\.fsync\(counter\)\.before #2$")
 
     def test_sound(self):
         stated = self.explore("sound", 0)
-        cells = stated["cells"]
-        self.assertEqual({cell["id"].split("/")[-1] for cell in cells if "rename" in cell["id"]},
-                         {"signer.rename(counter).before", "signer.rename(counter).after"})
-        # Its second sync of the new file gets no kill, and a bundle cannot hide that.
+        last_points = {cell["id"].split("/")[-1] for cell in stated["cells"]}
+        self.assertEqual({point for point in last_points if "(counter" in point},
+                         {"signer.fsync(counter.new).before", "signer.fsync(counter.new).before #2",
+                          "signer.rename(counter).before", "signer.rename(counter).after"})
+        self.assertEqual(stated["untried_recoveries"], [])
+
+    def test_looping(self):
+        """Its ninth sync of the new file gets no kill, and a bundle cannot hide that."""
+        stated = self.explore("looping", 0)
         self.assertEqual(stated["untried_recoveries"], ["signer"])
         write_forgers_key(self.folder)
         done = roulette("bundle", self.folder / "out", "--key", self.folder / "operator.pem")

@@ -687,11 +687,14 @@ TEST_CASE("a recovery's call on a file that operations use too gets a second kil
   const FollowedRun run(planned, {kKillAtPayment});
   run.restart(0, "api", 101);
   run.file_call(101, "api", "rename", "/data/xqzw.json");
-  run.file_call(103, "api", "rename", "/data/order.json");
   const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(*.json).";
-  CHECK(ids_in(run.follow_ups()) == Sentences{id + "before", id + "after"});
   CHECK(run.follow_ups().not_planned == kNoSentences);
+  run.file_call(103, "api", "rename", "/data/order.json");
+  CHECK(ids_in(run.follow_ups()) == Sentences{id + "before", id + "after"});
+  CHECK(run.follow_ups().not_planned.size() == 1);  // the second file
   CHECK(run.false_claims().size() == 2);
+  planned.state.version = 6;
+  CHECK(run.follow_ups().not_planned == kNoSentences);
   planned.state.version = 5;
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
   CHECK(run.false_claims() == kNoSentences);
@@ -778,6 +781,88 @@ TEST_CASE("a kill in a recovery counts the repeated calls before its own") {
                                               id + "state).before #5", id + "state).after #5"});
 }
 
+TEST_CASE("a recovery's later calls on one file get kills, once two recoveries have made them") {
+  Service service;
+  const bool is_usual = GENERATE(false, true);
+  const std::int64_t after_s = GENERATE(0, 2);  // before the part is ready, or not
+  CAPTURE(is_usual, after_s);
+  if (is_usual) service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(db).before";
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  for (const std::int64_t rule : {0, 1}) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    for (const int repeats : {0, 1})
+      run.file_call(101 + 100 * rule + after_s, "api", "fsync", "/db", "", "restart-call", repeats);
+  }
+  run.file_call(201 + after_s, "api", "fsync", "/db", "", "restart-call", 1);
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.fsync(db).before";
+  const CellPlan plan = run.follow_ups();
+  // Only one recovery made a third. Operations can bring it about, or else it is named.
+  Sentences expected{id, id + " #2"};
+  if (is_usual && after_s == 0)
+    expected.emplace_back("db.claim.answer.before/SIGKILL twice/api/api.fsync(db).before #3");
+  CHECK(ids_in(plan) == expected);
+  CHECK(run.false_claims().size() == expected.size());
+  CHECK(plan.not_planned.size() == (is_usual ? 0U : 1U));
+  planned.state.version = 6;
+  CHECK(ids_in(run.follow_ups()) == Sentences{id});
+}
+
+TEST_CASE("an operation's sync does not stand for a repeat that only some starts make") {
+  Service service;
+  service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(db).before";
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  for (const std::int64_t rule : {0, 1}) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    run.file_call(101 + 100 * rule, "api", "fsync", "/db");
+    run.file_call(rule == 0 ? 103 : 201, "api", "fsync", "/db", "", "restart-call", 1);
+  }
+  CHECK(ids_in(run.follow_ups()) ==
+        Sentences{"node.pay.answer.before/SIGKILL twice/api/api.fsync(db).before",
+                  "db.claim.answer.before/SIGKILL twice/api/api.fsync(db).before #2"});
+}
+
+TEST_CASE("only the first passes of a recovery's loop get kills, and the rest are named") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  for (const std::int64_t rule : {0, 1}) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    for (const int repeats : {0, 1, 1, 1, 1, 1, 1, 1, 1})
+      run.file_call(101 + 100 * rule, "api", "fsync", "/db", "", "restart-call", repeats);
+  }
+  const CellPlan plan = run.follow_ups();
+  CHECK(plan.cells.size() == 8);
+  Search(planned.state, planned.service.workload).add(plan);
+  CHECK(run.untried_recoveries() == Sentences{"api"});
+}
+
+TEST_CASE("a run that could not record a recovery's calls cannot hold a cell") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const auto injection = [&] {
+    RunOutcome outcome;
+    outcome.cells.emplace_back().injection = InjectionStatus::Proven;
+    REQUIRE(reject_unwatched_cells(planned.scope, planned.service.workload, planned.state,
+                                   run.folder / "runs/2", outcome)
+                .ok());
+    return outcome.cells.front().injection;
+  };
+  run.write("state/parts.ndjson", {{"record", "not-intercepted"}, {"t_us", 1}, {"part", "store"}});
+  CHECK(injection() == InjectionStatus::Proven);  // its recovery gets no kills
+  run.write("state/parts.ndjson", {{"record", "not-intercepted"}, {"t_us", 1}, {"part", "api"}});
+  CHECK(injection() == InjectionStatus::NotReached);
+  CHECK(run.false_claims() == kNoSentences);
+  CHECK(run.untried_recoveries() == kNoSentences);
+  auto& result = planned.state.cells.at(cells_named(planned.state, {kKillAtPayment}).at(0)).result;
+  result.status = chaos::record::CellStatus::Exercised;
+  result.run_folder = "runs/2";
+  CHECK(run.false_claims().size() == 1);
+  planned.state.version = 6;
+  CHECK(run.false_claims() == kNoSentences);
+  CHECK(run.untried_recoveries() == Sentences{"api"});
+}
+
 TEST_CASE("files of the same name in two lasting folders are different points of a recovery") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
@@ -802,17 +887,19 @@ TEST_CASE("a pass must name the parts whose recovery has untried system calls") 
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment});
   run.restart(0, "api", 101);
-  const std::string call = GENERATE("seldom", "repeated", "repeated when ready", "unseen");
+  const std::string call = GENERATE("seldom", "repeated", "repeated when ready", "repeated later");
   CAPTURE(call);
-  const bool is_named = call != "repeated when ready";  // an operation may have made that one
+  const bool is_named = call != "repeated later";  // after the recovery
+  const std::int64_t at_s = call == "repeated" ? 101 : is_named ? 103 : 104;
   if (call == "seldom")
     run.file_call(101, "api", "fsync", "/data/log");
-  else if (call == "unseen")
-    run.write("state/parts.ndjson", {{"record", "not-intercepted"}, {"t_us", 1}, {"part", "api"}});
   else
-    run.file_call(is_named ? 101 : 103, "api", "rename", "/data/log", "", "restart-call", 1);
+    run.file_call(at_s, "api", "rename", "/data/log", "", "restart-call", 1);
   CHECK(run.follow_ups().not_planned.size() == (is_named ? 1U : 0U));
   CHECK(run.untried_recoveries() == (is_named ? Sentences{"api"} : kNoSentences));
+  planned.state.version = 6;
+  const bool was_named = call == "seldom" || call == "repeated";
+  CHECK(run.untried_recoveries() == (was_named ? Sentences{"api"} : kNoSentences));
   planned.state.version = 5;
   CHECK(run.untried_recoveries() == kNoSentences);
 }

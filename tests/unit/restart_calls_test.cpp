@@ -25,14 +25,15 @@ TEST_CASE("each restarted process has its first call on each kind of file kept")
         "4 fsync /d/order-17;6 rename /d/order-17;7 fsync /d/order-17;9 rename /d/order-17;");
 }
 
-TEST_CASE("the calls before the first on a new kind of file are all counted") {
+TEST_CASE("the first calls on a kind of file have an entry each, and later ones are counted") {
   RestartCalls calls;
   calls.note_start();
   calls.note_start();
-  for (const char name : std::string("ababaacaa")) calls.note({"fsync", {{name}}}, ::getpid(), 0);
+  for (const char name : std::string("abaaaaaaaaaabaac"))
+    calls.note({"fsync", {{name}}}, ::getpid(), 0);
   std::string kept;
   for (const RestartCall& one : calls.take()) kept += one.path + std::to_string(one.repeats) + " ";
-  CHECK(kept == "a0 b0 a3 b1 c0 a2 ");
+  CHECK(kept == "a0 b0 a1 a1 a1 a1 a1 a1 a1 a3 b1 a2 c0 ");
 }
 
 TEST_CASE("a rename of a missing file is marked, and does not hide a later one") {
@@ -45,6 +46,17 @@ TEST_CASE("a rename of a missing file is marked, and does not hide a later one")
   REQUIRE(kept.size() == 2);
   CHECK(kept.front().fails);
   CHECK_FALSE(kept.back().fails);
+}
+
+TEST_CASE("repeats do not use up the entries for first calls") {
+  RestartCalls calls;
+  calls.note_start();
+  calls.note_start();
+  for (std::size_t i = 1; i <= kMostRestartCalls / 4; ++i) {
+    for (int pass = 0; pass < 8; ++pass)
+      calls.note({"fsync", {std::string(i, 'a')}}, ::getpid(), 0);
+  }
+  CHECK_FALSE(calls.take().back().is_beyond_limit);
 }
 
 TEST_CASE("a process with too many kinds of file says so once") {

@@ -329,7 +329,8 @@ Sentences Claims::check_lessons(const explore::RunEntry& entry,
   }
   Sentences out;
   take_lacking(lessons ? required_.lacking_after(*lessons)
-                       : Sentences{"what follows from " + entry.folder + " cannot be read"},
+                       : Sentences{"what follows from " + entry.folder +
+                                   " is unknown: " + lessons.error().message},
                out);
   return out;
 }

@@ -22,6 +22,14 @@ namespace roulette::chaos::explore {
 inline constexpr std::uint64_t kFoldedVersion = 3;
 // The first that loses a statement in the middle of a transaction.
 inline constexpr std::uint64_t kBrokenTransactionsVersion = 4;
+// The first whose runs record the system calls of a recovery (recovery_calls.h).
+inline constexpr std::uint64_t kRecoveryCallsVersion = 5;
+// The first that also kills at a recovery's calls on the files of operations, and whose pass names
+// the parts with untried calls.
+inline constexpr std::uint64_t kAllRecoveryCallsVersion = 6;
+// The first that also kills at a recovery's later calls on one file, and in which a run that could
+// not record them holds no cell.
+inline constexpr std::uint64_t kLaterPassesVersion = 7;
 
 enum class StepKind : std::uint8_t { Request, Answer, BeforeCall, AfterCall };
 

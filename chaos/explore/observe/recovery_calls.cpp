@@ -29,11 +29,6 @@ struct RestartedCall {
   std::uint64_t repeats = 0;  // see record::PartLine
 };
 
-struct RecordedCalls {
-  std::vector<RestartedCall> calls;
-  bool is_intercepted = true;
-};
-
 // Of the process that followed a fault.
 struct ProcessCalls {
   const record::FaultLine& restart;
@@ -41,6 +36,9 @@ struct ProcessCalls {
 
   [[nodiscard]] bool recovers_at(std::int64_t at_us) const {
     return at_us <= std::max(restart.ready_us.value_or(0), restart.passed_us.value_or(0));
+  }
+  [[nodiscard]] bool is_early(std::int64_t at_us) const {
+    return at_us <= restart.ready_us.value_or(0);
   }
 };
 
@@ -50,25 +48,33 @@ struct Sightings {
   std::set<std::size_t> early_rules;  // those of `provoked` whose part was not ready yet
   std::size_t before_ready = 0;
   bool after_recovery = false, is_usual = false;
+  bool only_repeats = true;        // no recovery used a file for the first time at this pass
+  bool only_of_operations = true;  // each was such a repeat, once ready, at an operation's point
 };
 
-Result<RecordedCalls> read_restarted_calls(const std::string& path, const std::string& part) {
-  RecordedCalls out;
-  const Status read = for_each_line(path, [&](record::FieldReader& line) {
+template <class Take>
+Status for_each_exploration_line(const std::string& run_dir, const Take& take) {
+  const std::string path = run_dir + "/" + record::kPartsRecord.path;
+  if (!files::record_exists(path)) return {};
+  return for_each_line(path, [&](record::FieldReader& line) {
     record::PartLine seen{.kind = line.read<record::StateLineHead>().kind};
     if (!seen.is_for_explorations()) return;
     seen.fields(line);
-    if (seen.part != part) return;
-    if (seen.kind == record::PartLine::kNotIntercepted) {
-      out.is_intercepted = false;
-      return;
-    }
+    take(seen);
+  });
+}
+
+Result<std::vector<RestartedCall>> read_restarted_calls(const std::string& run_dir,
+                                                        const std::string& part) {
+  std::vector<RestartedCall> out;
+  const Status read = for_each_exploration_line(run_dir, [&](const record::PartLine& seen) {
+    if (seen.part != part || seen.kind == record::PartLine::kNotIntercepted) return;
     power::NamedCall call{std::string(seen.point), {}};
     for (const std::string_view name : {seen.from, seen.subject}) {
       if (!name.empty()) call.paths.emplace_back(name);
     }
-    out.calls.push_back({std::move(call), seen.at_us, seen.kind == record::PartLine::kRestartLimit,
-                         seen.fails, seen.repeats});
+    out.push_back({std::move(call), seen.at_us, seen.kind == record::PartLine::kRestartLimit,
+                   seen.fails, seen.repeats});
   });
   if (!read) return read.error();
   return out;
@@ -232,12 +238,13 @@ Step step_of_last(const std::string& part, std::span<const RestartedCall> calls,
 
 // No cell could reach the call of a timer, or one on a file whose name changes, and that would
 // prevent every pass. Timers are rare before a part is ready, and they sync more than they rename.
+// A repeat may belong to a loop whose length varies.
 bool belongs_to_recovery(const Sightings& seen, std::size_t crashes) {
   const std::size_t recoveries = seen.provoked.rules.size();
   const bool syncs = is_sync(seen.provoked.step);
   const std::string& point = seen.provoked.step.point;
   const bool may_change = point.find_first_of("0123456789", point.find('(')) != std::string::npos;
-  if (seen.before_ready >= (syncs || may_change ? 2U : 1U)) return true;
+  if (seen.before_ready >= (syncs || may_change || seen.only_repeats ? 2U : 1U)) return true;
   return !seen.after_recovery && recoveries >= 2 && (!syncs || 2 * recoveries > crashes);
 }
 
@@ -250,20 +257,6 @@ void add_sides(ProvokedStep one, std::vector<ProvokedStep>& out) {
   out.push_back(std::move(one));
 }
 
-// Once a part is ready, its repeated calls cannot be told from those of new operations.
-void add_repeats(const std::string& part, const std::vector<ProcessCalls>& processes,
-                 const Filters& filters, std::vector<UntriedCall>& out) {
-  std::map<std::string, Step> steps;  // by point
-  for (const auto& [restart, calls] : processes) {
-    for (const RestartedCall& one : calls) {
-      if (one.repeats == 0 || one.fails || one.at_us > restart.ready_us.value_or(0)) continue;
-      const Step step = step_of_last(part, std::span(&one, 1), filters.of(one.call));
-      steps.emplace(step.point, step);
-    }
-  }
-  for (const auto& [point, step] : steps) out.push_back({UntriedCall::Reason::Repeated, step});
-}
-
 void add_sighted(const Sightings& seen, std::size_t crashes, RecoveryCalls& out) {
   const Step& step = seen.provoked.step;
   if (seen.is_usual && seen.before_ready > 0) {
@@ -273,16 +266,96 @@ void add_sighted(const Sightings& seen, std::size_t crashes, RecoveryCalls& out)
       out.untried.push_back({UntriedCall::Reason::LikeOperation, side.step});
   } else if (belongs_to_recovery(seen, crashes)) {
     add_sides(seen.provoked, out.steps);
-  } else if (!seen.provoked.rules.empty()) {
+  } else if (!seen.provoked.rules.empty() && !seen.only_of_operations) {
     out.untried.push_back({UntriedCall::Reason::Seldom, step});
   }
 }
 
+// Collects the calls of all recoveries of one part, by point and occurrence.
+class PartSightings {
+ public:
+  PartSightings(const std::string& part, const std::vector<ProcessCalls>& processes,
+                const Observation& observation, std::uint64_t version)
+      : part_(part),
+        observation_(observation),
+        version_(version),
+        filters_(processes, version >= kAllRecoveryCallsVersion) {}
+
+  void add(const ProcessCalls& process) {
+    std::map<std::pair<std::string, bool>, std::uint64_t> passes;  // by point, and if it is usual
+    for (std::size_t i = 0; i < process.calls.size(); ++i) {
+      const RestartedCall& one = process.calls[i];
+      if (one.fails) continue;
+      const bool is_early = process.is_early(one.at_us);
+      const bool is_repeat = one.repeats > 0;
+      if (is_repeat && version_ < kLaterPassesVersion) {
+        if (is_early) leave_out(one, filters_.of(one.call));
+        continue;
+      }
+      const std::optional<std::string> usual = usual_filter(observation_, part_, one.call);
+      if (usual && version_ < kAllRecoveryCallsVersion) continue;
+      const bool may_be_random = usual && !filters_.is_lasting(one.call);
+      const std::string filter = may_be_random ? *usual : filters_.of(one.call);
+      const Step step = step_of_last(part_, std::span(process.calls).first(i + 1), filter);
+      // Each operation may have a file of its own, so those files count like repeats.
+      const bool is_limited = is_repeat || (usual && !is_early);
+      const std::uint64_t pass = ++passes[{step.point, usual.has_value()}];
+      const bool is_listed = !is_limited || pass <= listed_passes();
+      const bool may_be_of_operation = is_repeat && !is_early && usual == filter;
+      if (is_listed) {
+        Sightings& seen = sight(process, one, step);
+        seen.is_usual = seen.is_usual || usual;
+        seen.only_of_operations = seen.only_of_operations && may_be_of_operation;
+      }
+      if (version_ >= kLaterPassesVersion && (!is_listed || one.repeats > 1) &&
+          process.recovers_at(one.at_us) && !may_be_of_operation)
+        leave_out(one, filter);
+    }
+  }
+
+  void add_to(RecoveryCalls& out, std::size_t crashes) const {
+    for (const auto& [trigger, seen] : all_) add_sighted(seen, crashes, out);
+    for (const auto& [point, step] : left_out_)
+      out.untried.push_back({UntriedCall::Reason::Repeated, step});
+  }
+
+ private:
+  [[nodiscard]] std::uint64_t listed_passes() const {
+    return version_ < kLaterPassesVersion ? 1 : record::PartLine::kListedCalls;
+  }
+
+  Sightings& sight(const ProcessCalls& process, const RestartedCall& one, const Step& step) {
+    Sightings& seen = all_[{step.point, step.occurrence}];
+    seen.provoked.step = step;
+    seen.only_repeats = seen.only_repeats && one.repeats > 0;
+    if (process.recovers_at(one.at_us))
+      seen.provoked.rules.insert(process.restart.rule);
+    else
+      seen.after_recovery = true;
+    if (process.is_early(one.at_us)) {
+      seen.early_rules.insert(process.restart.rule);
+      ++seen.before_ready;
+    }
+    return seen;
+  }
+
+  void leave_out(const RestartedCall& one, const std::string& filter) {
+    const Step step = step_of_last(part_, std::span(&one, 1), filter);
+    left_out_.emplace(step.point, step);
+  }
+
+  const std::string& part_;
+  const Observation& observation_;
+  const std::uint64_t version_;
+  const Filters filters_;
+  std::map<std::pair<std::string, std::uint32_t>, Sightings> all_;
+  std::map<std::string, Step> left_out_;  // by point: those with passes that are not in `all_`
+};
+
 Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& recorded,
-                    const RunFaults& faults, const Observation& observation, bool is_version_5,
+                    const RunFaults& faults, const Observation& observation, std::uint64_t version,
                     RecoveryCalls& out) {
   const RunFaults restarts = restarts_of(faults, part);
-  std::map<std::pair<std::string, std::uint32_t>, Sightings> all;
   std::vector<ProcessCalls> processes;
   for (const record::FaultLine& restart : restarts) {
     processes.push_back({restart, calls_after(restart, faults, recorded)});
@@ -290,39 +363,21 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
     if (next != nullptr && next->sent_us <= restart.ready_us.value_or(next->sent_us))
       out.early_rules.insert(next->rule);
   }
-  const Filters filters(processes, !is_version_5);
+  PartSightings sightings(part, processes, observation, version);
   for (const ProcessCalls& process : processes) {
-    const auto& [restart, calls] = process;
-    std::set<std::string> passed;  // usual points
-    for (std::size_t i = 0; i < calls.size(); ++i) {
-      const bool recovers = process.recovers_at(calls[i].at_us);
-      if (recovers && calls[i].is_beyond_limit)
-        return Error{ErrorKind::Preflight,
-                     "a recovery of " + part + " synced or renamed more files than a run records " +
-                         "(docs/reference/limits.md), so later ones are untested"};
-      if (calls[i].fails || calls[i].repeats > 0) continue;
-      const std::optional<std::string> usual = usual_filter(observation, part, calls[i].call);
-      if (usual && is_version_5) continue;
-      const bool may_be_random = usual && !filters.is_lasting(calls[i].call);
-      const Step step = step_of_last(part, std::span(calls).first(i + 1),
-                                     may_be_random ? *usual : filters.of(calls[i].call));
-      const bool is_early = calls[i].at_us <= restart.ready_us.value_or(0);
-      // Each operation may have a file of its own.
-      if (usual && !passed.insert(step.point).second && !is_early) continue;
-      Sightings& seen = all[{step.point, step.occurrence}];
-      seen.provoked.step = step;
-      seen.is_usual = seen.is_usual || usual;
-      seen.after_recovery = seen.after_recovery || !recovers;
-      if (recovers) seen.provoked.rules.insert(restart.rule);
-      if (is_early) seen.early_rules.insert(restart.rule);
-      seen.before_ready += is_early ? 1U : 0U;
-    }
+    const auto is_cut_off = [&process](const RestartedCall& one) {
+      return one.is_beyond_limit && process.recovers_at(one.at_us);
+    };
+    if (std::ranges::any_of(process.calls, is_cut_off))
+      return Error{ErrorKind::Preflight,
+                   "a recovery of " + part + " synced or renamed more files than a run records " +
+                       "(docs/reference/limits.md), so later ones are untested"};
+    sightings.add(process);
   }
   const auto crashes = std::ranges::count_if(restarts, [](const record::FaultLine& one) {
     return fault::find_fault(one.signal)->effect == fault::FaultEffect::Kills;
   });
-  for (const auto& [trigger, seen] : all) add_sighted(seen, static_cast<std::size_t>(crashes), out);
-  add_repeats(part, processes, filters, out.untried);
+  sightings.add_to(out, static_cast<std::size_t>(crashes));
   return {};
 }
 
@@ -339,24 +394,39 @@ bool has_own_work(const Observation& observation, const std::string& part) {
          });
 }
 
+// Every result names the parts that the observing run could not intercept.
+Result<std::vector<std::string>> read_not_intercepted(const std::string& run_dir,
+                                                      const Observation& observation,
+                                                      const std::vector<std::string>& parts) {
+  std::set<std::string> named;
+  const Status read = for_each_exploration_line(run_dir, [&named](const record::PartLine& seen) {
+    if (seen.kind == record::PartLine::kNotIntercepted) named.emplace(seen.part);
+  });
+  if (!read) return read.error();
+  std::vector<std::string> out = parts;
+  std::erase_if(out, [&](const std::string& part) {
+    return !named.contains(part) || std::ranges::count(observation.not_intercepted, part) > 0;
+  });
+  return out;
+}
+
 Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
                                           const Observation& observation,
                                           const std::vector<std::string>& parts,
-                                          bool is_version_5) {
+                                          std::uint64_t version) {
   RecoveryCalls out;
-  const std::string path = run_dir + "/" + record::kPartsRecord.path;
-  if (!files::record_exists(path)) return out;
+  if (!files::record_exists(run_dir + "/" + record::kPartsRecord.path)) return out;
   const Result<RunFaults> faults = read_injected_faults(run_dir);
   if (!faults) return faults.error();
+  const auto unseen = read_not_intercepted(run_dir, observation, parts);
+  if (!unseen) return unseen.error();
   for (const std::string& part : parts) {
-    const Result<RecordedCalls> recorded = read_restarted_calls(path, part);
+    const Result<std::vector<RestartedCall>> recorded = read_restarted_calls(run_dir, part);
     if (!recorded) return recorded.error();
-    if (const Status added =
-            add_calls_of(part, recorded->calls, *faults, observation, is_version_5, out);
+    if (const Status added = add_calls_of(part, *recorded, *faults, observation, version, out);
         !added)
       return added.error();
-    // Every result names the parts that the observing run could not intercept.
-    if (!recorded->is_intercepted && std::ranges::count(observation.not_intercepted, part) == 0) {
+    if (version < kLaterPassesVersion && std::ranges::count(*unseen, part) > 0) {
       UntriedCall& all = out.untried.emplace_back();
       all.reason = UntriedCall::Reason::NotIntercepted;
       all.step.via = part;

@@ -1,8 +1,8 @@
 // The syncs and renames that a part made while it recovered: from its restart until an operation
 // had succeeded again. A crash there can damage what the first crash left intact.
 //
-// Invariant: the first call on each kind of file is a step or is listed as untried, and so is each
-// repeat before the part was ready. Files with random names that operations use are one kind.
+// Invariant: each call is a step or is listed as untried. The only exception is a repeat that came
+// after the part was ready, at a point that the observation has too.
 // `verify` reads them again, so this is part of the format.
 #pragma once
 
@@ -18,12 +18,10 @@ namespace roulette::chaos::explore {
 // Whether the part has work of its own, unlike a database, a broker or an idle standby.
 [[nodiscard]] bool has_own_work(const Observation& observation, const std::string& part);
 
-// The first version of explore.json whose runs record these calls.
-inline constexpr std::uint64_t kRecoveryCallsVersion = 5;
-
 struct UntriedCall {
   // LikeOperation: it came before the part was ready, and operations make it too. A kill may hit
   // one of theirs instead, so it counts as tried only by one of `early_rules`.
+  // NotIntercepted: only before kLaterPassesVersion.
   enum class Reason : std::uint8_t { Seldom, Repeated, NotIntercepted, LikeOperation };
   Reason reason = Reason::Seldom;
   Step step;  // its `via` is the part; with NotIntercepted it has nothing else
@@ -35,11 +33,16 @@ struct RecoveryCalls {
   std::set<std::size_t> early_rules;  // whose faults hit a restarted part before it was ready
 };
 
-// Of these parts. Version 5 of explore.json leaves out the calls that the observation has too, and
-// does not tell folders apart. An error if a recovery made more calls than the run has recorded.
+// Those of `parts` whose calls the observing run intercepted, and this run did not.
+[[nodiscard]] Result<std::vector<std::string>> read_not_intercepted(
+    const std::string& run_dir, const Observation& observation,
+    const std::vector<std::string>& parts);
+
+// Of these parts, as this version of explore.json reads them. An error if a recovery made more
+// calls than the run has recorded.
 [[nodiscard]] Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
                                                         const Observation& observation,
                                                         const std::vector<std::string>& parts,
-                                                        bool is_version_5);
+                                                        std::uint64_t version);
 
 }  // namespace roulette::chaos::explore

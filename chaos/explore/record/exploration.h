@@ -21,7 +21,7 @@
 namespace roulette::chaos::explore {
 
 inline constexpr char kExplorationFile[] = "explore.json";
-inline constexpr std::uint64_t kExplorationVersion = 6;      // 1 had no network faults
+inline constexpr std::uint64_t kExplorationVersion = 7;      // 1 had no network faults
 inline constexpr std::uint64_t kSkippedKindsVersion = 3;     // the first with `skipped`, `untested`
 inline constexpr std::uint64_t kAccountedErrorsVersion = 3;  // see Search::record_error()
 // The first with a closing run, measured times, and findings that are grouped and have a rate.
@@ -30,9 +30,6 @@ inline constexpr std::uint64_t kMeasuredVersion = 3;
 inline constexpr std::uint64_t kSurveyVersion = 4;
 // The first whose result counts every repetition, and names all that was left out.
 inline constexpr std::uint64_t kFullResultVersion = 5;
-// The first that also kills at a recovery's calls on the files of operations, and whose pass names
-// the parts with untried calls.
-inline constexpr std::uint64_t kAllRecoveryCallsVersion = 6;
 inline constexpr std::uint32_t kRepetitions = 3;  // of a finding's cells, for its rate
 inline constexpr std::size_t kMostCells = 5000;
 inline constexpr std::size_t kMostRuns = 10000;

@@ -24,6 +24,7 @@
 #include "chaos/explore/programs.h"
 #include "chaos/explore/record/stored_strength.h"
 #include "chaos/explore/run_costs.h"
+#include "chaos/explore/run_lessons.h"
 #include "chaos/explore/search.h"
 #include "chaos/explore/strategy/explore_copies.h"
 #include "chaos/explore/strategy/explore_dry_run.h"
@@ -306,6 +307,10 @@ Result<RunOutcome> ExploreStrategy::outcome_of(const std::string& run_dir,
   if (!outcome) return outcome;
   outcome->folder = "runs" / fs::path(run_dir).filename();
   check_remedy(state_.observation, *outcome);
+  if (verdict.verdict == judge::VerdictKind::Pass && !cells.empty()) {
+    const Status read = reject_unwatched_cells(scope_, workload_, state_, run_dir, *outcome);
+    if (!read) return read.error();
+  }
   Result<CellList> earlier = earlier_causes(workload_, state_, folder_.path, verdict);
   if (earlier)
     outcome->earlier_suspects = std::move(earlier).value();

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "chaos/base/text/words.h"
+#include "chaos/record/system_files.h"
 
 namespace roulette::chaos::targets {
 namespace {
@@ -54,8 +55,9 @@ void RestartCalls::note(const power::NamedCall& call, pid_t thread, std::int64_t
   if (starts_ < 2 || entries_ > kMostRestartCalls) return;
   const std::string old_name = without_ids(from) + " ";
   const std::string kind = call.name + " " + (fails ? old_name : "") + without_ids(path);
-  const bool is_first = seen_.insert(kind).second;
-  if (is_first) {
+  const std::uint64_t earlier = seen_[kind]++;
+  // Half of the entries are kept for first calls.
+  if (earlier < (entries_ < kMostRestartCalls / 2 ? record::PartLine::kListedCalls : 1)) {
     repeated_.clear();
   } else if (const auto [entry, is_new] = repeated_.emplace(old_name + kind, calls_.size());
              !is_new) {
@@ -64,7 +66,7 @@ void RestartCalls::note(const power::NamedCall& call, pid_t thread, std::int64_t
   }
   ++entries_;
   calls_.push_back(
-      {call.name, from, path, at_us, entries_ > kMostRestartCalls, fails, is_first ? 0U : 1U});
+      {call.name, from, path, at_us, entries_ > kMostRestartCalls, fails, earlier == 0 ? 0U : 1U});
 }
 
 std::vector<RestartCall> RestartCalls::take() {

@@ -1,16 +1,15 @@
 // The syncs and renames that a part makes after a restart, from which an exploration learns the
 // system calls of its recovery (chaos/explore/observe/recovery_calls.h).
 //
-// Invariants: of each process it keeps the first call on each kind of file, and before it the
-// number of all earlier calls. The entries are bounded, and a process that reached the bound says
-// so. Thread-safe.
+// Invariants: of each process it keeps the first few calls on each kind of file, and before each
+// the number of all earlier calls. The entries are bounded, and a process that reached the bound
+// says so. Thread-safe.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <mutex>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -18,7 +17,7 @@
 
 namespace roulette::chaos::targets {
 
-inline constexpr std::size_t kMostRestartCalls = 1000;  // of one process
+inline constexpr std::size_t kMostRestartCalls = 2000;  // entries of one process
 
 struct RestartCall {
   std::string call, from, path;  // a rename has its old name in `from`
@@ -39,9 +38,9 @@ class RestartCalls {
  private:
   std::mutex mutex_;  // of everything below
   std::size_t starts_ = 0;
-  std::size_t entries_ = 0;     // since the last start
-  std::set<std::string> seen_;  // likewise
-  // Indexes into `calls_`, of the repeats since the last call on a new kind of file.
+  std::size_t entries_ = 0;                    // since the last start
+  std::map<std::string, std::uint64_t> seen_;  // likewise: the calls on each kind of file
+  // Indexes into `calls_`, of the repeats since the last call that has an entry of its own.
   std::map<std::string, std::size_t> repeated_;
   std::vector<RestartCall> calls_;
 };
