@@ -22,8 +22,9 @@ enum class KeyRule : std::uint8_t {
   Switch,   // turning it on
   Fixed,    // adding it
   Present,  // adding it. Removing it is milder, and other edits are as for Unclear
-  InBoth,   // adding or removing it, which not_kept() weighs. Other edits are as for Unclear
+  InBoth,   // adding or removing it (see not_kept()). Other edits are as for Unclear
   KeepsId,  // any that keeps the placeholder without which an order is not retried
+  Target,   // as for Unclear. It chooses a process, so other software shows no new build
   Unclear,  // none is known to. A map is compared key by key
   Free,     // any, also of the keys inside it
 };

@@ -47,25 +47,29 @@ constexpr KeysOfRule kPinnedRules[] = {
      "signing.real_messages.cosigner_keys procedures.* procedures.*.check parts.*.ready "
      "parts.*.ready.http parts.*.ready.command parts.*.ready.body parts.*.ready.contains "
      "parts.*.data parts.*.upgrade kubernetes.agent leader leader.probes.*"},
-    {KeyRule::InBoth, "parts.* taps.*"},
+    {KeyRule::InBoth, "parts.* taps.* hosts.* parts.*.ready.tcp"},
     {KeyRule::KeepsId, "*.request.url *.request.headers *.request.body"},
+    {KeyRule::Target,
+     "parts.*.pid_file parts.*.systemd parts.*.container parts.*.engine parts.*.host "
+     "parts.*.service parts.*.service.name parts.*.service.replica parts.*.pods.namespace "
+     "parts.*.pods.workload parts.*.pods.selector parts.*.pods.pod parts.*.pods.container"},
+    {KeyRule::Target,
+     "compose.file compose.project compose.engine kubernetes.context kubernetes.kubeconfig "
+     "kubernetes.namespace kubernetes.release hosts.*.ssh hosts.*.port hosts.*.config taps.*.to"},
     {KeyRule::Unclear,
-     "payment.status.paid parts.*.host parts.*.data.dir parts.*.data.disposable "
-     "parts.*.ready.status parts.*.service parts.*.service.name parts.*.service.replica "
-     "parts.*.pods parts.*.pods.container parts.*.pods.replaceable parts.*.pods.own_grace_period"},
+     "payment.status.paid parts.*.data.dir parts.*.data.disposable parts.*.ready.status "
+     "parts.*.pods parts.*.pods.replaceable parts.*.pods.own_grace_period leader.url leader.urls "
+     "leader.headers leader.probes.*.http"},
     {KeyRule::Unclear,
      "compose.profiles compose.restart_clients kubernetes.replaceable "
-     "kubernetes.agent.runtime_socket hosts.* leader.command leader.field leader.names "
+     "kubernetes.agent.runtime_socket leader.command leader.field leader.names "
      "leader.probes leader.probes.*.status leader.probes.*.body leader.probes.*.contains "
      "payment.status.timeout_ms cluster.keys cluster.snapshot_interval cluster.sites "
      "cluster.sites.* cluster.token_patience_ms"},
     {KeyRule::Free,
-     "compose.file compose.project compose.engine compose.publish compose.up_within_s "
-     "compose.agent_image kubernetes.context kubernetes.kubeconfig kubernetes.namespace "
-     "kubernetes.release kubernetes.disposable_nodes kubernetes.agent.image "
-     "kubernetes.agent.namespace hosts.*.ssh hosts.*.port hosts.*.config hosts.*.identity "
-     "hosts.*.known_hosts hosts.*.sudo leader.url leader.urls leader.headers leader.tls "
-     "leader.probes.*.http leader.probes.*.tls"},
+     "compose.publish compose.up_within_s compose.agent_image kubernetes.disposable_nodes "
+     "kubernetes.agent.image kubernetes.agent.namespace hosts.*.identity hosts.*.known_hosts "
+     "hosts.*.sudo leader.tls leader.probes.*.tls"},
     {KeyRule::Free,
      "cluster.scheme cluster.vault cluster.client_signatures cluster.signers cluster.threshold "
      "cluster.coordinators cluster.ledgers cluster.etcd cluster.log cluster.nodes cluster.chain "
@@ -82,18 +86,15 @@ constexpr KeysOfRule kPinnedRules[] = {
      "signing.quorum.threshold"},
     {KeyRule::Free,
      "parts.*.command parts.*.executable parts.*.start parts.*.before_start parts.*.after_start "
-     "parts.*.after parts.*.disposable parts.*.version parts.*.returns_within_ms parts.*.pid_file "
-     "parts.*.systemd parts.*.container parts.*.engine parts.*.upgrade.command "
-     "parts.*.upgrade.image parts.*.service.replicas parts.*.pods.namespace parts.*.pods.workload "
-     "parts.*.pods.selector parts.*.pods.pod parts.*.pods.victims parts.*.pods.at_most "
-     "parts.*.pods.read_credentials"},
+     "parts.*.after parts.*.disposable parts.*.version parts.*.returns_within_ms "
+     "parts.*.upgrade.command parts.*.upgrade.image parts.*.service.replicas "
+     "parts.*.pods.victims parts.*.pods.at_most parts.*.pods.read_credentials"},
     {KeyRule::Free,
-     "via taps.*.listen taps.*.to chain.rpc chain.cookie "
+     "via taps.*.listen chain.rpc chain.cookie "
      "chain.tls chain.fund *.request.method *.request.tls *.request.http2 "
      "*.request.unix_socket *.request.redirects *.driver.start_within_s "
      "payment.wallet.range payment.customers.ids payment.customers.create.request "
-     "payment.customers.balance.request signing.test_key signing.first_slot parts.*.ready.tcp "
-     "parts.*.ready.tls"}};
+     "payment.customers.balance.request signing.test_key signing.first_slot parts.*.ready.tls"}};
 
 // Each frees what the other restricts, so either order of registration is tested.
 const experiment::PlugIn kRivalPlugIns([](experiment::Registry& entries) {
@@ -200,7 +201,7 @@ TEST_CASE("no wildcard frees a key that is added to a section later") {
   }
 }
 
-TEST_CASE("a retest may ask for the leader elsewhere, but may not drop it or name another") {
+TEST_CASE("a retest may not drop the leader, and another source or name of it is unclear") {
   const auto edits_to = [](const std::string& leader) {
     EvidenceRun found, retest;
     found.setup = R"({"leader": {"url": "http://a/", "names": {"1": "api-1"}}})";
@@ -209,7 +210,7 @@ TEST_CASE("a retest may ask for the leader elsewhere, but may not drop it or nam
   };
   const SettingEdits moved = edits_to(R"({"url": "http://b/", "names": {"1": "api-1"}})");
   CHECK(moved.milder.empty());
-  CHECK(moved.unclear.empty());
+  CHECK(moved.unclear == KeyNames{"leader.url"});
   CHECK(edits_to("null").milder == KeyNames{"leader"});
   CHECK(edits_to(R"({"url": "http://a/", "names": {"1": "api-2"}})").unclear ==
         KeyNames{"leader.names.1"});
@@ -229,27 +230,53 @@ TEST_CASE("an edit of a part that can change what a fault does is unclear in bot
   const auto [one, other, key] = GENERATE(table<std::string, std::string, std::string>({
       {R"({"grace_s": 1})", R"({"grace_s": 60})", "grace_s"},
       {"{}", R"({"limits": {"files": 9}})", "limits.files"},
-      {R"({"host": "a"})", R"({"host": "b"})", "host"},
-      {R"({"service": {"name": "api"}})", R"({"service": {"name": "cache"}})", "service.name"},
-      {R"({"service": {"replica": 1}})", R"({"service": {"replica": 2}})", "service.replica"},
-      {R"({"pods": {"container": "api"}})", R"({"pods": {"container": "log"}})", "pods.container"},
+      {R"({"ready": {"tcp": "a:1"}})", R"({"ready": {"tcp": "a:2"}})", "ready.tcp"},
       {R"({"pods": {}})", R"({"pods": {"replaceable": true}})", "pods.replaceable"},
   }));
   CHECK(part_edits(one, other).unclear == KeyNames{"parts.api." + key});
   CHECK(part_edits(other, one).unclear == KeyNames{"parts.api." + key});
+  CHECK_FALSE(part_edits(one, other).has_other_target);
+}
+
+TEST_CASE("an edit of a part that can choose another process is unclear, and is marked as such") {
+  const auto [one, other, key] = GENERATE(table<std::string, std::string, std::string>({
+      {R"({"pid_file": "/a"})", R"({"pid_file": "/b"})", "pid_file"},
+      {R"({"pid_file": "/a"})", R"({"command": ["b"]})", "pid_file"},
+      {R"({"systemd": "api@1"})", R"({"systemd": "api@2"})", "systemd"},
+      {R"({"container": "0a1b"})", R"({"container": "2c3d"})", "container"},
+      {"{}", R"({"engine": "/run/podman.sock"})", "engine"},
+      {R"({"host": "a"})", R"({"host": "b"})", "host"},
+      {R"({"service": "api"})", R"({"service": "cache"})", "service"},
+      {R"({"service": {"name": "api"}})", R"({"service": {"name": "cache"}})", "service.name"},
+      {R"({"service": {"replica": 1}})", R"({"service": {"replica": 2}})", "service.replica"},
+      {R"({"pods": {"selector": "v=1"}})", R"({"pods": {"selector": "v=2"}})", "pods.selector"},
+      {R"({"pods": {"container": "api"}})", R"({"pods": {"container": "log"}})", "pods.container"},
+  }));
+  for (const SettingEdits& edits : {part_edits(one, other), part_edits(other, one)}) {
+    CHECK(edits.unclear == KeyNames{"parts.api." + key});
+    CHECK(edits.has_other_target);
+  }
+}
+
+TEST_CASE("a retest may add a host or log in with another key, but another machine is unclear") {
+  EvidenceRun found, retest;
+  found.settings = {{"hosts.a", R"({"ssh": "one", "identity": "old"})"}};
+  retest.settings = {{"hosts.a", R"({"ssh": "one", "identity": "new"})"},
+                     {"hosts.b", R"({"ssh": "two"})"}};
+  CHECK(setting_edits(found, retest).unclear.empty());
+  retest.settings["hosts.a"] = R"({"ssh": "two"})";
+  CHECK(setting_edits(found, retest).unclear == KeyNames{"hosts.a.ssh"});
+  CHECK(setting_edits(found, retest).has_other_target);
 }
 
 TEST_CASE("a retest may have another build, path or image of a part") {
   const auto [found, retest] = GENERATE(table<std::string, std::string>({
       {R"({"command": ["/v1/api"], "version": "1"})",
        R"({"command": ["/v2/api"], "version": {"command": ["/v2/api", "-V"]}})"},
-      {R"({"pid_file": "/v1/pid", "executable": "/v1/api", "start": ["/v1/go"]})",
-       R"({"pid_file": "/v2/pid", "executable": "/v2/api", "start": ["/v2/go"]})"},
-      {R"({"systemd": "api@1"})", R"({"systemd": "api@2"})"},
-      {R"({"container": "0a1b"})", R"({"container": "2c3d", "engine": "/run/podman.sock"})"},
+      {R"({"pid_file": "/pid", "executable": "/v1/api", "start": ["/v1/go"]})",
+       R"({"pid_file": "/pid", "executable": "/v2/api", "start": ["/v2/go"]})"},
       {R"({"upgrade": {"image": "api:2"}})", R"({"upgrade": {"image": "api:3"}})"},
-      {R"({"pods": {"namespace": "a", "selector": "v=1", "at_most": 3}})",
-       R"({"pods": {"namespace": "b", "selector": "v=2", "at_most": 4}})"},
+      {R"({"pods": {"at_most": 3}})", R"({"pods": {"at_most": 4}})"},
   }));
   const SettingEdits edits = part_edits(found, retest);
   CHECK(edits.milder.empty());

@@ -716,6 +716,19 @@ TEST_CASE(
   CHECK_THAT(year.made().limits, Catch::VectorContains(limit));
 }
 
+TEST_CASE("the software of what may be another process is not a new build") {
+  Year year;
+  year.spring.setup = R"({"parts": {"payout": {"pid_file": "/run/payout.pid"}}})";
+  year.autumn.setup = R"({"parts": {"payout": {"pid_file": "/run/cache.pid"}}})";
+  expect(year, Gravity::Finding, "autumn.tar changes parts.payout.pid_file, which can hide");
+  year.file += "    fix: a unique index\n";
+  CHECK(year.made().findings.front().state_text() == "retested, fix not shown");
+  const std::string limit = "the retest of F-1 may be milder because of parts.payout.pid_file";
+  CHECK_THAT(year.made().limits, Catch::VectorContains(limit));
+  year.autumn.setup = year.spring.setup;
+  CHECK(year.made().findings.front().state_text() == "retested");
+}
+
 TEST_CASE("a retest with fewer amounts or less time for faults leaves its finding open") {
   Year year;
   year.spring.plan.workload = R"({"duration_s": 30, "undisturbed_s": 5, "amounts": [10, 90]})";

@@ -84,18 +84,23 @@ constexpr experiment::KeysOfRule kCommonKeyRules[] = {
     // Without them, an exploration has no fault of the leader, or leaves out a part that can lead.
     {KeyRule::Present, "leader leader.probes.*"},
     {KeyRule::InBoth, "parts.* taps.*"},
+    // Another port can be open while the part is down.
+    {KeyRule::InBoth, "parts.*.ready.tcp"},
+    // It chooses the connection that a fault breaks, and the process that is its `receiver`.
+    {KeyRule::Target, "taps.*.to"},
+    // Another source can name a follower.
+    {KeyRule::Unclear, "leader.url leader.urls leader.headers leader.probes.*.http"},
     {KeyRule::KeepsId, "*.request.url *.request.headers *.request.body"},
     // These are compared as an objective, as the software, and as a change of the system.
     {KeyRule::Free,
      "parts.*.returns_within_ms parts.*.version parts.*.before_start parts.*.after_start"},
     // The order of the first start precedes every fault, and a kill without consent is refused.
     {KeyRule::Free, "parts.*.after parts.*.disposable"},
-    // These say where the system is.
+    // These say how to reach the system, and choose no victim.
     {KeyRule::Free,
-     "via taps.*.listen taps.*.to *.request.method *.request.tls *.request.http2 "
-     "*.request.unix_socket *.request.redirects *.driver.start_within_s parts.*.ready.tcp "
-     "parts.*.ready.tls leader.url leader.urls leader.headers leader.tls leader.probes.*.http "
-     "leader.probes.*.tls"}};
+     "via taps.*.listen *.request.method *.request.tls *.request.http2 "
+     "*.request.unix_socket *.request.redirects *.driver.start_within_s parts.*.ready.tls "
+     "leader.tls leader.probes.*.tls"}};
 
 bool row_matches(const experiment::KeysOfRule& row, const std::vector<std::string>& path) {
   const auto fits = [](const std::string& wanted, const std::string& name) {
@@ -161,6 +166,7 @@ std::optional<bool> is_milder_edit(KeyRule rule, const json& was, const json& no
     case KeyRule::KeepsId:
       if (has_id_placeholder(now) || !has_id_placeholder(was)) return false;
       break;
+    case KeyRule::Target:
     case KeyRule::Unclear:
       break;
     case KeyRule::Free:
@@ -184,7 +190,11 @@ void compare_setting(const std::vector<std::string>& path, const json& was, cons
     return;
   }
   const auto is_map = [](const json& value) { return value.is_object() || value.is_null(); };
-  if (!is_map(was) || !is_map(now)) return out.unclear.push_back(joined(path, "."));
+  if (!is_map(was) || !is_map(now)) {
+    out.unclear.push_back(joined(path, "."));
+    if (rule == KeyRule::Target) out.has_other_target = true;
+    return;
+  }
   std::set<std::string> names;
   for (const auto& [name, value] : was.items()) names.emplace(name);
   for (const auto& [name, value] : now.items()) names.emplace(name);

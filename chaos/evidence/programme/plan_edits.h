@@ -22,6 +22,7 @@ namespace roulette::chaos::evidence::programme {
 struct SettingEdits {
   std::vector<std::string> milder;   // it may demand less: "payment.wallet.destinations"
   std::vector<std::string> unclear;  // a fix may need it, or it may hide the failure
+  bool has_other_target = false;     // one of `unclear` can choose another process
 };
 [[nodiscard]] SettingEdits setting_edits(const EvidenceRun& found, const EvidenceRun& retest);
 // The names of the parts and taps that the retest lacks. Then the keys of what is under test that

@@ -38,6 +38,12 @@ bool identifies_software(const EvidenceRun& run) {
                              [](const auto& item) { return !item.value.empty(); });
 }
 
+// Another process has other files, even if nothing was rebuilt.
+bool shows_new_build(const EvidenceRun& found, const EvidenceRun& retest) {
+  if (setting_edits(found, retest).has_other_target) return false;
+  return compare_tested(system_software(found), system_software(retest)).new_build;
+}
+
 // The first claim that one run violated and the other did not show to hold; empty if none.
 std::string claim_not_retested(const judge::Verdict& found, const judge::Verdict& retest) {
   for (const judge::InvariantResult& violated : found.invariants) {
@@ -428,8 +434,7 @@ class Maker {
       out_.limits.push_back("the retest of " + entry.id + " may be milder because of " + keys);
     if (const std::string dropped = joined(not_kept(found, retest), ", "); !dropped.empty())
       out_.limits.push_back("the retest of " + entry.id + " did not keep " + dropped);
-    const auto software = compare_tested(system_software(found), system_software(retest));
-    if (found.verdict.verdict != judge::VerdictKind::Fail || software.new_build) return;
+    if (found.verdict.verdict != judge::VerdictKind::Fail || shows_new_build(found, retest)) return;
     if (!entry.fix.empty())
       out_.limits.push_back("no record shows the fix of " + entry.id + ": " + entry.fix);
     else if (found.verdict.rules < judge::kClaimRules && !identifies_software(found))

@@ -18,13 +18,13 @@ experiment::RetestKeys compose_retest_keys() {
   out.rules = {{KeyRule::Subset, "compose.ignore compose.without"},
                {KeyRule::Switch, "parts.*.service.health_check"},
                // These choose the containers that are hit, and a new build changes none of them.
-               {KeyRule::Unclear, "parts.*.service parts.*.service.name parts.*.service.replica"},
+               {KeyRule::Target, "parts.*.service parts.*.service.name parts.*.service.replica"},
+               // Another stack can have other programs under the same names.
+               {KeyRule::Target, "compose.file compose.project compose.engine"},
                // These change which services run, and the state in which the load finds them.
                {KeyRule::Unclear, "compose.profiles compose.restart_clients"},
-               // These say where the stack is, and how to start and reach it.
-               {KeyRule::Free,
-                "compose.file compose.project compose.engine compose.publish compose.up_within_s "
-                "compose.agent_image"}};
+               // These say how to start and reach the stack.
+               {KeyRule::Free, "compose.publish compose.up_within_s compose.agent_image"}};
   out.instance_counts = {"service.replicas"};
   return out;
 }

@@ -49,7 +49,7 @@ void register_container(experiment::Registry& registry) {
                                                  .on_hosts = true,
                                                  .named_in_terms = false});
   registry.add("container", PartRunner{container_control});
-  const experiment::KeysOfRule address{experiment::KeyRule::Free,
+  const experiment::KeysOfRule address{experiment::KeyRule::Target,
                                        "parts.*.container parts.*.engine"};
   registry.add("container", experiment::RetestKeys{.rules = {address}});
 }

@@ -12,10 +12,10 @@ experiment::RetestKeys hosts_retest_keys() {
   using experiment::KeyRule;
   experiment::RetestKeys out;
   // A part on another host can escape a fault of the host, or be on the other side of a partition.
-  out.rules = {{KeyRule::Unclear, "parts.*.host"},
-               {KeyRule::Free,
-                "hosts.*.ssh hosts.*.port hosts.*.config hosts.*.identity hosts.*.known_hosts "
-                "hosts.*.sudo"}};
+  out.rules = {{KeyRule::Target, "parts.*.host hosts.*.ssh hosts.*.port hosts.*.config"},
+               // A part that moves to a new entry has another `host`.
+               {KeyRule::InBoth, "hosts.*"},
+               {KeyRule::Free, "hosts.*.identity hosts.*.known_hosts hosts.*.sudo"}};
   return out;
 }
 

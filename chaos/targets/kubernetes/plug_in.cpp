@@ -22,15 +22,15 @@ experiment::RetestKeys kubernetes_retest_keys() {
                {KeyRule::Present, "kubernetes.agent"},
                // It decides which signal stops a container.
                {KeyRule::Unclear, "kubernetes.agent.runtime_socket"},
-               // A sidecar can get the signal, and a new pod lacks the files that a kill damaged.
+               // A new pod lacks the files that a kill damaged.
                {KeyRule::Unclear,
-                "parts.*.pods.container parts.*.pods.replaceable parts.*.pods.own_grace_period "
-                "kubernetes.replaceable"},
-               // These say where the pods are, which a rollout can change.
-               {KeyRule::Free,
+                "parts.*.pods.replaceable parts.*.pods.own_grace_period kubernetes.replaceable"},
+               // Other pods, or a sidecar, can get the fault.
+               {KeyRule::Target,
                 "parts.*.pods.namespace parts.*.pods.workload parts.*.pods.selector "
-                "parts.*.pods.pod kubernetes.context kubernetes.kubeconfig kubernetes.namespace "
-                "kubernetes.release kubernetes.agent.image kubernetes.agent.namespace"},
+                "parts.*.pods.pod parts.*.pods.container kubernetes.context kubernetes.kubeconfig "
+                "kubernetes.namespace kubernetes.release"},
+               {KeyRule::Free, "kubernetes.agent.image kubernetes.agent.namespace"},
                // What these do not allow is refused.
                {KeyRule::Free,
                 "parts.*.pods.at_most parts.*.pods.read_credentials kubernetes.disposable_nodes"}};

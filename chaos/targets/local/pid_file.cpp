@@ -90,7 +90,7 @@ void register_pid_file(experiment::Registry& registry) {
                                                 .on_hosts = true,
                                                 .named_in_terms = false});
   registry.add("pid_file", PartRunner{make_control<PidFileControl>});
-  const experiment::KeysOfRule address{experiment::KeyRule::Free, "parts.*.pid_file"};
+  const experiment::KeysOfRule address{experiment::KeyRule::Target, "parts.*.pid_file"};
   registry.add("pid_file",
                experiment::RetestKeys{.rules = {address}, .program_keys = {"executable", "start"}});
 }

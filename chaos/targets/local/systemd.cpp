@@ -68,7 +68,7 @@ void register_systemd(experiment::Registry& registry) {
                                                .on_hosts = true,
                                                .named_in_terms = false});
   registry.add("systemd", PartRunner{unit_control});
-  const experiment::KeysOfRule address{experiment::KeyRule::Free, "parts.*.systemd"};
+  const experiment::KeysOfRule address{experiment::KeyRule::Target, "parts.*.systemd"};
   registry.add("systemd", experiment::RetestKeys{.rules = {address}});
 }
 

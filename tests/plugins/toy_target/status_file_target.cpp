@@ -66,8 +66,8 @@ void register_status_file(experiment::Registry& registry) {
   registry.add("status_file", experiment::PartKind{.schema = embedded::kStatusFileSchema,
                                                    .read = read_status_file});
   registry.add("status_file", PartRunner{make_control<StatusFileControl>});
-  // A retest may have the file at another path.
-  const experiment::KeysOfRule address{experiment::KeyRule::Free, "parts.*.status_file"};
+  // In a retest, another file can name another process.
+  const experiment::KeysOfRule address{experiment::KeyRule::Target, "parts.*.status_file"};
   registry.add("status_file", experiment::RetestKeys{.rules = {address}});
 }
 
