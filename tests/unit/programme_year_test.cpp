@@ -729,6 +729,37 @@ TEST_CASE("the software of what may be another process is not a new build") {
   CHECK(year.made().findings.front().state_text() == "retested");
 }
 
+TEST_CASE("a version shows a new build only if the same probe has read it") {
+  const auto with_probe = [](const std::string& keys) {
+    return R"({"parts": {"payout": {"version": {)" + keys + "}}}}";
+  };
+  Year year;
+  year.spring.tested = year.autumn.tested;
+  year.spring.tested.push_back({"payout", "version", "a probe", "1"});
+  year.autumn.tested.push_back({"payout", "version", "a probe", "2"});
+  year.spring.setup = with_probe(R"("http": "http://a/v")");
+  year.autumn.setup = with_probe(R"("http": "http://a/v", "timeout_ms": 9000)");
+  CHECK(year.made().findings.front().state_text() == "retested");
+  SECTION("its name is resolved elsewhere") {
+    year.autumn.settings["via"] = R"(["cache"])";
+    CHECK(year.made().findings.front().state == FindingState::Overdue);
+  }
+  SECTION("it was edited") {
+    for (const char* keys : {R"("http": "http://b/v")", R"("command": ["echo", "2"])",
+                             R"("http": "http://a/v", "field": "/api")"}) {
+      INFO(keys);
+      year.autumn.setup = with_probe(keys);
+      expect(year, Gravity::Finding, "shows no change");
+    }
+    CHECK(year.made().findings.front().state == FindingState::Overdue);
+  }
+  const std::string limit =
+      "the retest of F-1 has another `version` probe, whose answer shows no new build: payout";
+  CHECK_THAT(year.made().limits, Catch::VectorContains(limit));
+  year.autumn.tested.front().value = "sha256:rebuilt";
+  CHECK(year.made().findings.front().state_text() == "retested");
+}
+
 TEST_CASE("a retest with fewer amounts or less time for faults leaves its finding open") {
   Year year;
   year.spring.plan.workload = R"({"duration_s": 30, "undisturbed_s": 5, "amounts": [10, 90]})";

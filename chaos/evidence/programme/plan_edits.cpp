@@ -305,4 +305,22 @@ std::vector<std::string> reconfigured_keys(const EvidenceRun& found, const Evide
   return out;
 }
 
+std::vector<std::string> parts_with_edited_probe(const EvidenceRun& found,
+                                                 const EvidenceRun& retest) {
+  // The parts under `via` resolve the name in a URL.
+  const bool has_other_route =
+      plan_value(settings_tree(found), "/via") != plan_value(settings_tree(retest), "/via");
+  std::vector<std::string> out;
+  for (const PartInBoth& part : parts_in_both(found, retest)) {
+    const auto differs = [&part](const char* pointer) {
+      return plan_value(part.found, pointer) != plan_value(part.retest, pointer);
+    };
+    const bool has_url = !plan_value(part.retest, "/version/http").is_null();
+    if (differs("/version/http") || differs("/version/command") || differs("/version/field") ||
+        (has_url && has_other_route))
+      out.push_back(part.name);
+  }
+  return out;
+}
+
 }  // namespace roulette::chaos::evidence::programme

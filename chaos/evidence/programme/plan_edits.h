@@ -32,5 +32,8 @@ struct SettingEdits {
 // The keys that make the cluster, or a part of both runs, run differently: "parts.api.command".
 [[nodiscard]] std::vector<std::string> reconfigured_keys(const EvidenceRun& found,
                                                          const EvidenceRun& retest);
+// The parts of both runs whose `version` probe asks something else, or asks it elsewhere.
+[[nodiscard]] std::vector<std::string> parts_with_edited_probe(const EvidenceRun& found,
+                                                               const EvidenceRun& retest);
 
 }  // namespace roulette::chaos::evidence::programme

@@ -38,10 +38,16 @@ bool identifies_software(const EvidenceRun& run) {
                              [](const auto& item) { return !item.value.empty(); });
 }
 
-// Another process has other files, even if nothing was rebuilt.
+// Another process has other files, and another probe gets another answer, without any new build.
 bool shows_new_build(const EvidenceRun& found, const EvidenceRun& retest) {
   if (setting_edits(found, retest).has_other_target) return false;
-  return compare_tested(system_software(found), system_software(retest)).new_build;
+  Tested comparable = system_software(retest);
+  for (const std::string& part : parts_with_edited_probe(found, retest)) {
+    std::erase_if(comparable, [&part](const TestedItem& item) {
+      return item.part == part && item.kind == "version";
+    });
+  }
+  return compare_tested(system_software(found), comparable).new_build;
 }
 
 // The first claim that one run violated and the other did not show to hold; empty if none.
@@ -434,6 +440,11 @@ class Maker {
       out_.limits.push_back("the retest of " + entry.id + " may be milder because of " + keys);
     if (const std::string dropped = joined(not_kept(found, retest), ", "); !dropped.empty())
       out_.limits.push_back("the retest of " + entry.id + " did not keep " + dropped);
+    if (const std::string parts = joined(parts_with_edited_probe(found, retest), ", ");
+        !parts.empty())
+      out_.limits.push_back(
+          "the retest of " + entry.id +
+          " has another `version` probe, whose answer shows no new build: " + parts);
     if (found.verdict.verdict != judge::VerdictKind::Fail || shows_new_build(found, retest)) return;
     if (!entry.fix.empty())
       out_.limits.push_back("no record shows the fix of " + entry.id + ": " + entry.fix);
