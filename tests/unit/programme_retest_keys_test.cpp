@@ -76,9 +76,13 @@ constexpr KeysOfRule kPinnedRules[] = {
      "cluster.block_interval_ms"},
     {KeyRule::Free,
      "chain.node.folder chain.node.port chain.node.user chain.node.password chain.node.wallet "
+     "payment.status.tls payment.status.http2 payment.status.redirects "
+     "payment.customers.*.request.tls payment.customers.*.request.http2 "
+     "payment.customers.*.request.redirects"},
+    {KeyRule::Unclear,
      "payment.status.url payment.status.urls payment.status.method payment.status.headers "
-     "payment.status.body payment.status.tls payment.status.unix_socket payment.status.http2 "
-     "payment.status.redirects"},
+     "payment.status.body payment.status.unix_socket payment.customers.create.request "
+     "payment.customers.balance.request"},
     {KeyRule::Free,
      "payment.paid_within_s payment.wait_for_open_s payment.max_fee payment.max_fee_sat "
      "payment.fee_from_amount payment.fee_from_amount_sat chain.confirmations chain.hold_blocks_s "
@@ -93,8 +97,8 @@ constexpr KeysOfRule kPinnedRules[] = {
      "via taps.*.listen chain.rpc chain.cookie "
      "chain.tls chain.fund *.request.method *.request.tls *.request.http2 "
      "*.request.unix_socket *.request.redirects *.driver.start_within_s "
-     "payment.wallet.range payment.customers.ids payment.customers.create.request "
-     "payment.customers.balance.request signing.test_key signing.first_slot parts.*.ready.tls"}};
+     "payment.wallet.range payment.customers.ids signing.test_key signing.first_slot "
+     "parts.*.ready.tls"}};
 
 // Each frees what the other restricts, so either order of registration is tested.
 const experiment::PlugIn kRivalPlugIns([](experiment::Registry& entries) {
@@ -267,6 +271,23 @@ TEST_CASE("a retest may add a host or log in with another key, but another machi
   retest.settings["hosts.a"] = R"({"ssh": "two"})";
   CHECK(setting_edits(found, retest).unclear == KeyNames{"hosts.a.ssh"});
   CHECK(setting_edits(found, retest).has_other_target);
+}
+
+TEST_CASE("a request about customers may use other certificates, but any other edit is unclear") {
+  const std::string name = GENERATE("create", "balance");
+  const auto with_request = [&name](const std::string& keys) {
+    EvidenceRun out;
+    out.settings["payment.customers"] = R"({")" + name + R"(": {"request": {)" + keys + "}}}";
+    return out;
+  };
+  const auto unclear_after = [&with_request](const std::string& keys) {
+    return setting_edits(with_request(R"("url": "/a")"), with_request(keys)).unclear;
+  };
+  const std::string request = "payment.customers." + name + ".request.";
+  CHECK(unclear_after(R"("url": "/a", "tls": {"ca": "new.pem"})").empty());
+  CHECK(unclear_after(R"("url": "/b")") == KeyNames{request + "url"});
+  CHECK(unclear_after(R"("url": "/a", "body": {"sat": 9})") == KeyNames{request + "body.sat"});
+  CHECK(unclear_after(R"("url": "/a", "then": [{"url": "/b"}])") == KeyNames{request + "then"});
 }
 
 TEST_CASE("a retest may have another build, path or image of a part") {

@@ -59,12 +59,13 @@ experiment::RetestKeys payment_retest_keys() {
                // These say where the system is, and which of its test data to use.
                {KeyRule::Free,
                 "chain.rpc chain.cookie chain.tls chain.fund chain.node.folder chain.node.port "
-                "chain.node.user chain.node.password chain.node.wallet payment.status.url "
-                "payment.status.urls payment.status.method payment.status.headers "
-                "payment.status.body payment.status.tls payment.status.unix_socket "
-                "payment.status.http2 payment.status.redirects "
-                "payment.wallet.range payment.customers.ids payment.customers.create.request "
-                "payment.customers.balance.request"}};
+                "chain.node.user chain.node.password chain.node.wallet payment.wallet.range "
+                "payment.customers.ids"},
+               // Their other keys are unclear: they can read other data, or fund in another way.
+               {KeyRule::Free,
+                "payment.status.tls payment.status.http2 payment.status.redirects "
+                "payment.customers.*.request.tls payment.customers.*.request.http2 "
+                "payment.customers.*.request.redirects"}};
   return out;
 }
 
