@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "chaos/base/process/software.h"
 #include "chaos/evidence/control_claims.h"
 #include "chaos/evidence/programme/audit_logs.h"
 #include "chaos/evidence/programme/plan_edits.h"
@@ -47,6 +48,9 @@ bool shows_new_build(const EvidenceRun& found, const EvidenceRun& retest) {
       return item.part == part && item.kind == "version";
     });
   }
+  // A run records that image even if it never starts it.
+  if (!found.verdict.strength.faults.contains("upgrade"))
+    std::erase_if(comparable, [](const TestedItem& item) { return item.kind == kUpgradeImage; });
   return compare_tested(system_software(found), comparable).new_build;
 }
 
