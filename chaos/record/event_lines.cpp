@@ -30,9 +30,11 @@ void UpDownEvent::fields(FieldVisitor& field) {
   field("why", &why);
 }
 
-// The record has no field for this, so `why` is interpreted here and nowhere else.
+// The released record has no field for this. Three values of `why` are therefore part of its
+// format: a signal's POSIX name, kExited and kHeldAtPoint.
 bool UpDownEvent::halted() const {
-  return why.starts_with("SIG") || why == kExited || why.starts_with(kHeldAtPoint);
+  constexpr std::string_view kSignalNamePrefix = "SIG";
+  return why.starts_with(kSignalNamePrefix) || why == kExited || why.starts_with(kHeldAtPoint);
 }
 
 void ExitedEvent::fields(FieldVisitor& field) {

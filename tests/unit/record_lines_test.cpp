@@ -157,6 +157,13 @@ TEST_CASE("an error's text says that nothing was sent only in a record without t
   CHECK(NoAnswerLine{"refused", true}.nothing_was_sent());
 }
 
+TEST_CASE("a process is halted if its stored `why` is a signal, an exit or a hold at a point") {
+  for (const char* why : {"SIGKILL", "SIGTERM", "SIGSTOP", "exited", "stands still at a.point"})
+    CHECK(UpDownEvent{"n", why}.halted());
+  for (const char* why : {"", "its peer exited", "its peer stands still", "no SIGHUP yet"})
+    CHECK_FALSE(UpDownEvent{"n", why}.halted());
+}
+
 FaultLine fault_that_did_not_fire() {
   FaultLine line;
   line.fault_id = 1;
