@@ -325,6 +325,21 @@ TEST_CASE("the lever needs no key and no log") {
   CHECK(lever_says(folder.path));
 }
 
+TEST_CASE("a lever file without a reason does not hide the reason in the latch") {
+  const GovernedFolder folder;
+  REQUIRE(engage_lever({folder.path, nullptr}, "fire").ok());
+  fs::remove(folder.path / kLeverFile);
+  REQUIRE(engage_lever({folder.path, nullptr}, "").ok());
+  CHECK(lever_says(folder.path) == "fire");
+  // As `touch` and released versions leave the file.
+  for (const char* stored : {"", "no reason given\n"}) {
+    std::ofstream(folder.path / kLeverFile) << stored;
+    CHECK(lever_says(folder.path) == "fire");
+  }
+  std::ofstream(folder.path / kLeverFile) << "flood\n";
+  CHECK(lever_says(folder.path) == "flood");
+}
+
 TEST_CASE("a second configuration directory cannot switch the machine's requirement off") {
   const GovernedFolder machine, other;
   for (const fs::path& folder : {machine.path, other.path})

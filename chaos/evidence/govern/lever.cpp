@@ -24,6 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kMostLeverBytes = 4096;
+// Part of the stop files' format: engage_lever() stores it, and it means the same as an empty file.
 constexpr char kNoReason[] = "no reason given";
 constexpr mode_t kLeverMode = 0664;
 
