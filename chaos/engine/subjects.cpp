@@ -27,7 +27,7 @@ targets::Checked check_plan_client(runtime::EventLoop& /*loop*/,
 }
 
 std::vector<targets::StartCheck> client_checks(const experiment::SystemPlan& plan) {
-  return {{"request",
+  return {{{targets::CheckedKind::Other, "request"},
            [plan] { return workload::check_client_variables(plan.workload->client_plan()); }}};
 }
 

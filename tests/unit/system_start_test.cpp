@@ -9,6 +9,7 @@
 
 #include "chaos/experiment/start_plan.h"
 #include "chaos/targets/system/part.h"
+#include "chaos/targets/system/system_check.h"
 #include "tests/unit/runtime_fixture.h"
 
 namespace roulette::chaos::targets {
@@ -130,6 +131,27 @@ TEST_CASE("`after` names parts, has no cycle, and is reversed at the end") {
   CHECK(refused_at(R"({"a": {"command": ["a"], "after": ["a"]}})") == "/parts/a/after");
   CHECK(refused_at(R"({"a": {"systemd": "a", "before_start": [{"command": ["b"]}]}})") ==
         "/parts/a/before_start");
+}
+
+TEST_CASE("a dry run describes an item unless its own check failed, whatever others are called") {
+  experiment::SystemPlan plan;
+  plan.parts = start_plans(R"({"a": {"command": ["true"]}})");
+  plan.taps.push_back({.name = "a", .listen = "", .to = "127.0.0.1:1", .beside = "a"});
+  plan.leader.emplace().command = {"true"};
+  const CheckedItem item =
+      GENERATE(CheckedItem{CheckedKind::Part, "a"}, CheckedItem{CheckedKind::Tap, "a"},
+               CheckedItem{CheckedKind::Leader});
+  const auto lines_about_item = [&](const CheckedItem& failing) {
+    const StartCheck check{failing, [] { return Status(Error{ErrorKind::Preflight, "broken"}); }};
+    std::vector<std::string> lines;
+    const Say say = [&](const std::string& line) {
+      if (line.starts_with(item.label() + ": ")) lines.push_back(line);
+    };
+    CHECK_FALSE(check_system(plan, {check}, {}, say).ok());
+    return lines;
+  };
+  CHECK(lines_about_item(item) == std::vector<std::string>{item.label() + ": broken"});
+  CHECK(lines_about_item({CheckedKind::Other, item.label()}).size() == 2);
 }
 
 }  // namespace roulette::chaos::targets

@@ -33,13 +33,13 @@ bool may_write_missing_files(const SystemPlan& plan) {
 }
 
 // Of a command that runs only once the parts have started.
-StartCheck later_command_check(const StartCheckContext& context, const std::string& name,
+StartCheck later_command_check(const StartCheckContext& context, const CheckedItem& item,
                                const std::vector<std::string>& command) {
   const bool may_be_built = may_write_missing_files(context.places.plan());
-  return {name, [name, command, may_be_built, warn = context.warn]() -> Status {
+  return {item, [item, command, may_be_built, warn = context.warn]() -> Status {
             Status found = check_command_line(command);
             if (found || !may_be_built) return found;
-            warn("warning: " + name + ": " + found.error().message +
+            warn("warning: " + item.label() + ": " + found.error().message +
                  ". The run will fail unless a part or a step supplies that first");
             return {};
           }};
@@ -96,66 +96,84 @@ Status check_name(const std::string& host) {
 
 void add_part_checks(const StartCheckContext& context, Part& part, std::vector<StartCheck>& out) {
   const SystemPlan& plan = context.places.plan();
-  const std::string name = "part " + part.plan().name;
+  const CheckedItem item{CheckedKind::Part, part.plan().name};
   const bool may_execute = !context.places.is_dry_run();
   if (part.plan().needs.changes_data()) {
-    out.push_back({name, [&plan, &part, run_dir = context.run_dir] {
+    out.push_back({item, [&plan, &part, run_dir = context.run_dir] {
                      return check_data_directory(plan, part.plan(), run_dir);
                    }});
   }
-  out.push_back({name, [&part, may_execute] { return part.check_start(may_execute); }});
+  out.push_back({item, [&part, may_execute] { return part.check_start(may_execute); }});
   for (const experiment::ProbePlan* probe : {&part.plan().probe, &part.plan().version.probe}) {
     if (!probe->command.empty() && !part.plan().target.runs_probes)
-      out.push_back(later_command_check(context, name, probe->command));
+      out.push_back(later_command_check(context, item, probe->command));
   }
-  out.push_back({name, [&plan, &part] { return check_probe_files(plan, part.plan()); }});
-  out.push_back({name, [&plan, &part] { return check_probe_is_not_a_tap(plan, part.plan()); }});
+  out.push_back({item, [&plan, &part] { return check_probe_files(plan, part.plan()); }});
+  out.push_back({item, [&plan, &part] { return check_probe_is_not_a_tap(plan, part.plan()); }});
   out.push_back(
-      {name, [&places = context.places, &part] { return check_network_rights(places, part); }});
+      {item, [&places = context.places, &part] { return check_network_rights(places, part); }});
 }
 
 }  // namespace
 
+std::string CheckedItem::label() const {
+  switch (kind) {
+    case CheckedKind::Part:
+      return "part " + name;
+    case CheckedKind::Tap:
+      return "tap " + name;
+    case CheckedKind::Leader:
+      return "leader";
+    case CheckedKind::Other:
+      break;
+  }
+  return name;
+}
+
 std::vector<StartCheck> start_checks(const StartCheckContext& context) {
   const SystemPlan& plan = context.places.plan();
   std::vector<StartCheck> out;
-  out.push_back({"hosts", [&places = context.places, warn = context.warn] {
+  out.push_back({{CheckedKind::Other, "hosts"}, [&places = context.places, warn = context.warn] {
                    return check_hosts_are_apart(places, warn);
                  }});
   for (Part* part : context.parts) add_part_checks(context, *part, out);
-  for (const TapPlan& tap : plan.taps)
-    out.push_back({"tap " + tap.name, [&plan, &tap] { return check_tap_place(plan, tap); }});
+  for (const TapPlan& tap : plan.taps) {
+    out.push_back(
+        {{CheckedKind::Tap, tap.name}, [&plan, &tap] { return check_tap_place(plan, tap); }});
+  }
   if (plan.workload) {
     for (const std::string& host : experiment::called_hosts(plan))
-      out.push_back({host, [host] { return check_name(host); }});
+      out.push_back({{CheckedKind::Other, host}, [host] { return check_name(host); }});
     if (const auto& driver = plan.workload->client_plan().driver)
-      out.push_back(later_command_check(context, "driver", driver->command));
+      out.push_back(later_command_check(context, {CheckedKind::Other, "driver"}, driver->command));
   }
   if (plan.leader && !plan.leader->command.empty())
-    out.push_back(later_command_check(context, "leader", plan.leader->command));
+    out.push_back(later_command_check(context, {CheckedKind::Leader}, plan.leader->command));
   for (const auto& section : plan.sections) {
     for (const experiment::SectionCommand& command : section->commands())
-      out.push_back(later_command_check(context, command.owner, command.words));
+      out.push_back(
+          later_command_check(context, {CheckedKind::Other, command.owner}, command.words));
   }
   out.insert(out.end(), context.of_workload.begin(), context.of_workload.end());
   return out;
 }
 
-std::string check_line(const std::string& name, const std::string& what) {
-  return what.starts_with(name + ": ") ? what : name + ": " + what;
+std::string check_line(const CheckedItem& item, const std::string& what) {
+  const std::string prefix = item.label() + ": ";
+  return what.starts_with(prefix) ? what : prefix + what;
 }
 
 Status make_start_checks(
     const std::vector<StartCheck>& checks,
-    const std::function<void(const std::string& name, const std::string& line)>& failed) {
+    const std::function<void(const CheckedItem& item, const std::string& line)>& failed) {
   Status all;
   std::set<std::string> said;  // two checks can miss the same program
   for (const StartCheck& check : checks) {
     const Status found = check.make();
     if (found) continue;
-    const std::string line = check_line(check.name, found.error().message);
+    const std::string line = check_line(check.item, found.error().message);
     if (!said.insert(line).second) continue;
-    if (failed) failed(check.name, line);
+    if (failed) failed(check.item, line);
     all = both(all, Error{found.error().kind, line});
   }
   return all;

@@ -4,6 +4,8 @@
 // foreseen belongs here, and not into the start of a run or into the dry run alone.
 #pragma once
 
+#include <compare>
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
@@ -13,8 +15,18 @@
 
 namespace roulette::chaos::targets {
 
+enum class CheckedKind : std::uint8_t { Part, Tap, Leader, Other };
+
+struct CheckedItem {
+  CheckedKind kind = CheckedKind::Other;
+  std::string name = {};  // empty for the leader
+  // For people: "part db", "tap node-rpc", "leader", or the name alone.
+  [[nodiscard]] std::string label() const;
+  auto operator<=>(const CheckedItem&) const = default;
+};
+
 struct StartCheck {
-  std::string name;  // "part db", "tap node-rpc"; several checks may have one name
+  CheckedItem item;  // several checks may have the same
   std::function<Status()> make;
 };
 
@@ -29,13 +41,13 @@ struct StartCheckContext {
 // What `context` refers to must outlive the result.
 [[nodiscard]] std::vector<StartCheck> start_checks(const StartCheckContext& context);
 
-// Makes all of them, although one fails. `failed` gets the name and the line of each that does, and
+// Makes all of them, although one fails. `failed` gets the item and the line of each that does, and
 // the error has all those lines.
 [[nodiscard]] Status make_start_checks(
     const std::vector<StartCheck>& checks,
-    const std::function<void(const std::string& name, const std::string& line)>& failed = nullptr);
+    const std::function<void(const CheckedItem& item, const std::string& line)>& failed = nullptr);
 
-// "part db: ...", with the name only once.
-[[nodiscard]] std::string check_line(const std::string& name, const std::string& what);
+// "part db: ...", with the label only once.
+[[nodiscard]] std::string check_line(const CheckedItem& item, const std::string& what);
 
 }  // namespace roulette::chaos::targets

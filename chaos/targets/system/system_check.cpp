@@ -95,21 +95,21 @@ Status check_system(const experiment::SystemPlan& plan, const std::vector<StartC
                     const std::vector<WorkloadCheck>& workload, const Say& say) {
   runtime::EventLoop loop;
   std::string missing;
-  std::set<std::string> failed;
-  const auto refuse = [&](const std::string& name, const std::string& line) {
+  std::set<CheckedItem> failed;
+  const auto refuse = [&](const CheckedItem& item, const std::string& line) {
     say(line);
-    failed.insert(name);
+    failed.insert(item);
     missing += (missing.empty() ? "" : "; ") + line;
   };
-  const auto report = [&](const std::string& name, const Checked& finding) {
-    finding ? say(check_line(name, *finding))
-            : refuse(name, check_line(name, finding.error().message));
+  const auto report = [&](const CheckedItem& item, const Checked& finding) {
+    finding ? say(check_line(item, *finding))
+            : refuse(item, check_line(item, finding.error().message));
   };
   std::optional<CarriedRoute::InUse> closed_route;
   if (!plan.via.empty()) closed_route.emplace(CarriedRoute{});
   Places places(loop, plan, say);
   const Status reached = places.open(say, true);
-  if (!reached) report("hosts and cluster", reached.error());
+  if (!reached) report({CheckedKind::Other, "hosts and cluster"}, reached.error());
   std::list<Part> parts;
   StartCheckContext context{places, {}, "", say, at_start};
   for (const experiment::PartPlan& part : plan.parts) {
@@ -118,16 +118,19 @@ Status check_system(const experiment::SystemPlan& plan, const std::vector<StartC
   }
   static_cast<void>(make_start_checks(start_checks(context), refuse));  // `missing` has it all
   for (const Part& part : parts) {
-    const std::string name = "part " + part.plan().name;
-    if (!failed.contains(name) || (!part.belongs_to_run() && !part.find()))
-      report(name, check_part(plan, part));
+    const CheckedItem item{CheckedKind::Part, part.plan().name};
+    if (!failed.contains(item) || (!part.belongs_to_run() && !part.find()))
+      report(item, check_part(plan, part));
   }
   for (const std::string& sentence : experiment::start_sentences(plan.parts)) say(sentence);
   for (const experiment::TapPlan& tap : plan.taps) {
-    if (!failed.contains("tap " + tap.name)) report("tap " + tap.name, describe_planned_tap(tap));
+    const CheckedItem item{CheckedKind::Tap, tap.name};
+    if (!failed.contains(item)) report(item, describe_planned_tap(tap));
   }
-  if (plan.leader && !failed.contains("leader")) report("leader", check_leader(plan));
-  for (const WorkloadCheck& one : workload) report(one.name, one.check(loop, plan));
+  const CheckedItem leader{CheckedKind::Leader};
+  if (plan.leader && !failed.contains(leader)) report(leader, check_leader(plan));
+  for (const WorkloadCheck& one : workload)
+    report({CheckedKind::Other, one.name}, one.check(loop, plan));
   if (missing.empty()) return {};
   return Error{ErrorKind::Preflight, "the system is not ready for a run: " + missing};
 }
