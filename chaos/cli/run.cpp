@@ -40,6 +40,7 @@ const Registration kRunCommand(Task::Run, "run", [](Command& c) {
   add_runs_folder(c, o.runs_dir);
   c.text("--series FOLDER", o.series_dir,
          "Compare payments, nonces and slots with those of earlier runs that named this folder");
+  c.text("--id-file FILE", o.id_file, "").hidden();  // `roulette serve` finds its runs by it
   add_actor_flags(c, o.govern, o.key);
   add_subject_flags(c, o.subject_flags, engine::FlagLevel::Implementations);
 });

@@ -11,6 +11,7 @@
 #include "chaos/record/interruption.h"
 #include "chaos/workload/series_files.h"
 #include "common/base/strings.h"
+#include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::engine {
 namespace {
@@ -91,6 +92,12 @@ Status Run::set_up(const MakeUnderTest& make) {
   if (!settings_.series_dir.empty())
     if (const Status joined = workload_->join_series(settings_.series_dir); !joined)
       return joined.error();
+  if (!settings_.id_file.empty()) {
+    const std::string id = std::filesystem::path(folder_->path()).filename().string();
+    if (const Status written = runtime::write_file_durably(settings_.id_file, as_bytes(id));
+        !written)
+      return written.error();
+  }
   watcher_.began(e_, folder_->path());
   if (governed_) watch_rules();
   if (const Status started = start(); !started) return not_started(started.error());

@@ -55,6 +55,7 @@ struct RunSettings {
   std::string runs_dir = "runs";
   std::string series_dir;               // see Workload::join_series(); empty: the run stands alone
   std::string label;                    // in the run folder's name; empty: the file's name
+  std::string id_file;                  // gets the run folder's name; empty: none
   bool keep = false;                    // keeps work/
   std::optional<std::uint32_t> heal_s;  // for operations to complete; nothing: the usual
   // The load goes on for at most this much longer while a fault has not fired or not recovered.

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 
 namespace roulette::chaos::record {
 
@@ -17,9 +16,6 @@ struct RecordFile {
 inline constexpr RecordFile kHistoryRecord{"history.ndjson", "roulette-history", 2};
 inline constexpr RecordFile kFaultsRecord{"faults.ndjson", "roulette-faults"};
 inline constexpr RecordFile kEventsRecord{"events.ndjson", "roulette-events"};
-
-// A run prints this on stderr, followed by its folder. `roulette serve` finds its runs by it.
-inline constexpr std::string_view kRunFolderLine = "run folder: ";
 
 // Without a line end.
 [[nodiscard]] inline std::string header_line(const RecordFile& file) {

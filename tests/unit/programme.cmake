@@ -3,7 +3,7 @@ roulette_test(NAME test_programme TIER unit
   SOURCES govern_test.cpp programme_escalation_test.cpp programme_postmortem_test.cpp
     programme_regression_test.cpp programme_year_test.cpp serve_health_test.cpp
     bundle_limits_test.cpp serve_records_test.cpp serve_picture_test.cpp serve_access_test.cpp
-    shown_text_test.cpp programme_retest_keys_test.cpp
+    shown_text_test.cpp programme_retest_keys_test.cpp serve_work_test.cpp
   LINK roulette_test_runs)
 
 # python_test() and small_bundle: see evidence.cmake.

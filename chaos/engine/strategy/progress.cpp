@@ -8,7 +8,6 @@
 
 #include "chaos/base/text/wrapped_text.h"
 #include "chaos/engine/strategy/verdict_text.h"
-#include "chaos/record/run_files.h"
 #include "common/base/strings.h"
 #include "common/runtime/clock.h"
 
@@ -59,7 +58,7 @@ void StatusLine::progress(const std::string& text) {
 void Progress::began(const experiment::Experiment& experiment, const std::string& run_dir) {
   duration_s_ = experiment.workload.duration_s;
   say("roulette " ROULETTE_VERSION);
-  say(std::string(record::kRunFolderLine) + run_dir);
+  say("run folder: " + run_dir);
 }
 
 void Progress::phase(const std::string& name, const targets::Victims& victims) {

@@ -1,8 +1,7 @@
 // What a run shows while it works: a rewritten line on a terminal, one plain line every ten seconds
 // elsewhere; all on stderr.
 //
-// Invariant: `roulette serve` reads record::kRunFolderLine, and no program reads any other line. A
-// run ends with the lines of verdict_text.h.
+// Invariant: no program reads these lines. A run ends with the lines of verdict_text.h.
 #pragma once
 
 #include <cstdint>

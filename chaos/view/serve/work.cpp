@@ -3,8 +3,8 @@
 
 #include <algorithm>
 #include <array>
+#include <climits>
 
-#include "chaos/record/run_files.h"
 #include "common/runtime/durable_file.h"
 
 namespace roulette::chaos::view::serve {
@@ -17,6 +17,10 @@ constexpr std::size_t kMaxShortPrograms = 4;
 constexpr Duration kFolderLook = milliseconds(250);
 constexpr char kKeyEnding[] = ".pem";
 constexpr std::array kJobStates{"waiting", "running", "stopping", "ended", "withdrawn"};
+
+fs::path id_file_beside(fs::path output) {
+  return output.replace_extension(".id");
+}
 
 }  // namespace
 
@@ -111,7 +115,12 @@ void Work::begin_next() {
                                  [](const Job& one) { return one.state == JobState::Waiting; });
   if (next == jobs_.end()) return;
   const std::uint64_t number = next->number;
-  auto started = Program::start(loop_, spawner_, run_arguments(next->order), output_of(*next),
+  const fs::path id_file = id_file_beside(output_of(*next));
+  std::error_code unused;
+  fs::remove(id_file, unused);  // of an earlier server
+  std::vector<std::string> argv = run_arguments(next->order);
+  argv.insert(argv.begin() + 2, {"--id-file", id_file.string()});
+  auto started = Program::start(loop_, spawner_, argv, output_of(*next),
                                 [this, number](int code) { ended(number, code); });
   if (!started) {
     next->state = JobState::Ended;
@@ -126,17 +135,13 @@ void Work::begin_next() {
   folder_timer_.arm(loop_.now() + kFolderLook);
 }
 
-// The run says where it writes, once it does.
+// The run creates its id file, complete, once it has a folder.
 void Work::note_folder() {
   Job* one = job(running_);
   if (!run_ || one == nullptr || !one->run_id.empty()) return;
-  const std::string words = last_words(output_of(*one), kMaxOutputShown);
-  const std::size_t at = words.find(record::kRunFolderLine);
-  const std::size_t end = words.find('\n', at);
-  if (at == std::string::npos || end == std::string::npos)
-    return folder_timer_.arm(loop_.now() + kFolderLook);
-  const std::size_t from = at + record::kRunFolderLine.size();
-  one->run_id = fs::path(words.substr(from, end - from)).filename().string();
+  const Result<Bytes> id = runtime::read_whole_file(id_file_beside(output_of(*one)), NAME_MAX);
+  if (!id) return folder_timer_.arm(loop_.now() + kFolderLook);
+  one->run_id.assign(id->begin(), id->end());
 }
 
 void Work::ended(std::uint64_t number, int code) {
