@@ -1,10 +1,14 @@
 # Every test program is a Catch2 runner whose cases are single ctest tests, labelled by tier.
 include(Catch)
 
-# The interpreter itself: what stands in PATH may be a script that looks for it at each start.
-find_program(ROULETTE_PYTHON_COMMAND python3 REQUIRED)
-execute_process(COMMAND ${ROULETTE_PYTHON_COMMAND} -c "import sys; print(sys.executable)"
+# Debian's Python, which tools/setup installs. One from a version manager is often built without
+# optimisation, and its name in PATH is a script that looks for the interpreter at each start.
+find_program(ROULETTE_TEST_PYTHON python3 HINTS /usr/bin REQUIRED)
+execute_process(COMMAND ${ROULETTE_TEST_PYTHON} -c "import sys; print(sys.executable)"
   OUTPUT_VARIABLE ROULETTE_PYTHON OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+# tools/test puts this folder first in PATH, for the services that experiments start as `python3`.
+file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/python)
+file(CREATE_LINK ${ROULETTE_PYTHON} ${CMAKE_BINARY_DIR}/python/python3 SYMBOLIC)
 
 add_library(roulette_test_main STATIC catch_main.cpp)
 target_link_libraries(roulette_test_main PUBLIC roulette_flags Catch2::Catch2)
