@@ -106,6 +106,13 @@ class Linters(unittest.TestCase):
         self.assertEqual(code, 1, said)
         self.assertIn("annotation", said)
 
+    def test_types_of_two_programs_in_one_folder(self):
+        for name in ("tools/first", "tools/second-one"):
+            self.plant(name, "#!/usr/bin/env python3\n" + TYPES[1])
+        code, said = self.lint("python")
+        self.assertEqual(code, 1, said)
+        self.assertEqual(said.count("missing a type annotation"), 2, said)
+
     def test_types_in_a_package_with_an_older_module(self):
         self.older("tools/linters", "tools/package/old.py")
         self.plant("tools/package/__init__.py", "")
