@@ -3,9 +3,11 @@
   time_stamp_forms_test.py SMALL_BUNDLE ROULETTE
 """
 import base64
+import functools
 import hashlib
 import os
 import pathlib
+import subprocess
 import sys
 import tarfile
 import tempfile
@@ -34,6 +36,14 @@ REJECTED = der(0x30, der(0x30, der(2, b"\2"), der(0x30, der(12, b"quota used up\
                          der(3, b"\7\x80")))
 
 
+@functools.cache
+def rsa_key(folder_name):
+    """Making one takes a third of a second. Authorities of the same test differ in their folder's
+    name, and so in their key."""
+    return subprocess.run(["openssl", "genrsa", "2048"], check=True, capture_output=True,
+                          timeout=60).stdout
+
+
 class CmsAuthority(TimeStampAuthority):
     """Has an RSA key under a root, and signs with `openssl cms`, which has more forms than `ts`."""
 
@@ -44,10 +54,11 @@ class CmsAuthority(TimeStampAuthority):
         self.openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
                      "-nodes", "-subj", "/CN=root", "-keyout", folder / "root.key",
                      "-out", self.root)
-        self.openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=tsa",
+        (folder / "key.pem").write_bytes(rsa_key(folder.name))
+        self.openssl("req", "-x509", "-key", folder / "key.pem", "-subj", "/CN=tsa",
                      "-CA", self.root, "-CAkey", folder / "root.key",
                      "-addext", "basicConstraints=CA:false", "-addext", f"extendedKeyUsage={usage}",
-                     "-keyout", folder / "key.pem", "-out", self.certificate)
+                     "-out", self.certificate)
 
     def token(self, digest, algorithm="sha256"):
         name = der(6, bytes.fromhex("6086480165030402"), bytes([HASH_NUMBERS[algorithm]]))
