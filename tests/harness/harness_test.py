@@ -169,15 +169,16 @@ class Weights(InFolder):
 
     def test_a_run_updates_the_rows_of_the_tests_that_passed(self):
         table = self.folder / "weights.txt"
-        table.write_text(weights.HEADER + " 7  70 failed\n 7  70 now short\n 7  70 waits\n")
+        table.write_text(weights.HEADER +
+                         " 7  70 failed\n 7  70 now short\n 7  70 waits\n 3  70 by hand\n")
         with mock.patch.object(weights, "TABLE", table):
             weights.main(self.result(("waits", "run", 20.2, "used: 5.2 s of CPU in 20.0 s\n"),
                                      ("idles", "run", 20, "used: 4.8 s of CPU in 20.0 s\n"),
                                      ("computes", "run", 5, ""), ("now short", "run", 0.1, ""),
-                                     ("failed", "fail", 1, "")))
+                                     ("failed", "fail", 1, ""), ("by hand", "run", 4, "")))
             self.assertEqual(weights.read_table(),
                              {"waits": (3, 20), "idles": (2, 20), "computes": (10, 5),
-                              "failed": (7, 70)})
+                              "failed": (7, 70), "by hand": (3, 4)})
 
 
 if __name__ == "__main__":

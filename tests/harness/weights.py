@@ -3,7 +3,9 @@
   weights.py RESULT.xml      for example build/release/ctest.xml, after tools/test --all
 
 A test's weight is the CPU that it used, in tenths of a core. Rows of tests that did not pass in
-that run stay as they are. Delete the row of a test that no longer exists.
+that run stay as they are. A Catch2 case without the launcher does not report its CPU: it gets a
+whole core, and keeps a weight that was lowered by hand. Delete the row of a test that no longer
+exists.
 """
 import re
 import sys
@@ -29,25 +31,25 @@ def read_table():
 
 
 def measured(result):
-    """(name, weight, seconds) of each test that passed."""
+    """(name, weight or None, seconds) of each test that passed."""
     for case in ElementTree.parse(result).getroot().iter("testcase"):
         if case.get("status") != "run":
             continue
-        seconds, weight = float(case.get("time")), ONE_CORE
+        seconds, weight = float(case.get("time")), None
         if used := USED.findall(case.findtext("system-out") or ""):
             cpu_s, wall_s = map(float, used[-1])
             weight = max(LEAST_WEIGHT, round(ONE_CORE * cpu_s / max(wall_s, 0.1)))
         if case.get("name").startswith(WHOLE_CORE):
-            weight = max(weight, machine.SLOTS_PER_CORE)
+            weight = max(weight or 0, machine.SLOTS_PER_CORE)
         yield case.get("name"), weight, seconds
 
 
 def main(result):
     rows = read_table()
     for name, weight, seconds in measured(result):
-        rows.pop(name, None)
+        earlier_weight, _ = rows.pop(name, (ONE_CORE, 0))
         if seconds >= LEAST_LISTED_S:
-            rows[name] = weight, round(seconds)
+            rows[name] = weight or earlier_weight, round(seconds)
     TABLE.write_text(HEADER + "".join(f"{weight:2} {seconds:3} {name}\n"
                                       for name, (weight, seconds) in sorted(rows.items())))
 
