@@ -4,7 +4,7 @@ roulette_test(NAME test_sim TIER sim TIMEOUT 300
     sim_plants_test.cpp sim_liars_test.cpp sim_provision_test.cpp sim_quarantine_test.cpp
     sim_rules_test.cpp sim_schedule_test.cpp sim_scheme_test.cpp sim_shrink_test.cpp
     sim_rounds_test.cpp sim_trims_test.cpp source_rules.cpp
-  LINK roulette_chaos)
+  LINK roulette_chaos ${ROULETTE_ALLOCATOR})
 target_compile_definitions(test_sim PRIVATE ROULETTE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 roulette_test(NAME test_fan_out TIER sim TIMEOUT 60 SOURCES fan_out_test.cpp LINK roulette_chaos)
 

@@ -1,7 +1,7 @@
 roulette_test(NAME test_evidence TIER unit TIMEOUT 300
   SOURCES evidence_archive_test.cpp evidence_bundle_test.cpp evidence_damage_test.cpp
           evidence_controls_test.cpp evidence_long_run_test.cpp evidence_tested_test.cpp
-  LINK roulette_test_runs)
+  LINK roulette_test_runs ${ROULETTE_ALLOCATOR})
 
 # An auditor's own program on a small bundle. small_bundle makes it from the run made by hand.
 add_executable(small_bundle small_bundle.cpp)
