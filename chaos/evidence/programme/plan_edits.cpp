@@ -283,6 +283,13 @@ std::vector<std::string> not_kept(const EvidenceRun& found, const EvidenceRun& r
   return names;
 }
 
+std::vector<std::string> used_fault_program_keys(const EvidenceRun& run) {
+  std::vector<std::string> out = registered_part_keys(&RetestKeys::fault_program_keys);
+  std::erase_if(
+      out, [&run](const std::string& key) { return !run.verdict.strength.faults.contains(key); });
+  return out;
+}
+
 std::vector<std::string> reconfigured_keys(const EvidenceRun& found, const EvidenceRun& retest) {
   std::vector<std::string> out;
   const json was = plan_object(found.setup), now = plan_object(retest.setup);
@@ -291,10 +298,7 @@ std::vector<std::string> reconfigured_keys(const EvidenceRun& found, const Evide
   }
   std::vector<std::string> keys = registered_part_keys(&RetestKeys::program_keys);
   for (const char* key : {"before_start", "after_start"}) keys.emplace_back(key);
-  for (const std::string& key : registered_part_keys(&RetestKeys::fault_program_keys)) {
-    // Without the fault, that program had no share in the failure.
-    if (found.verdict.strength.faults.contains(key)) keys.push_back(key);
-  }
+  for (const std::string& key : used_fault_program_keys(found)) keys.push_back(key);
   for (const PartInBoth& part : parts_in_both(found, retest)) {
     for (const std::string& key : keys) {
       const std::string pointer = part_key_pointer(key);

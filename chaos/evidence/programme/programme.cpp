@@ -49,7 +49,7 @@ bool shows_new_build(const EvidenceRun& found, const EvidenceRun& retest) {
     });
   }
   // A run records that image even if it never starts it.
-  if (!found.verdict.strength.faults.contains("upgrade"))
+  if (used_fault_program_keys(found).empty())
     std::erase_if(comparable, [](const TestedItem& item) { return item.kind == kUpgradeImage; });
   return compare_tested(system_software(found), comparable).new_build;
 }
