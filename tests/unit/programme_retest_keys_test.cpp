@@ -47,7 +47,8 @@ constexpr KeysOfRule kPinnedRules[] = {
      "signing.real_messages.cosigner_keys procedures.* procedures.*.check parts.*.ready "
      "parts.*.ready.http parts.*.ready.command parts.*.ready.body parts.*.ready.contains "
      "parts.*.data parts.*.upgrade kubernetes.agent leader leader.probes.*"},
-    {KeyRule::InBoth, "parts.* taps.* hosts.* parts.*.ready.tcp"},
+    {KeyRule::InBoth, "parts.* taps.* hosts.*"},
+    {KeyRule::Unclear, "parts.*.ready.tcp"},
     {KeyRule::KeepsId, "*.request.url *.request.headers *.request.body"},
     {KeyRule::Target,
      "parts.*.pid_file parts.*.systemd parts.*.container parts.*.engine parts.*.host "
@@ -235,6 +236,7 @@ TEST_CASE("an edit of a part that can change what a fault does is unclear in bot
       {R"({"grace_s": 1})", R"({"grace_s": 60})", "grace_s"},
       {"{}", R"({"limits": {"files": 9}})", "limits.files"},
       {R"({"ready": {"tcp": "a:1"}})", R"({"ready": {"tcp": "a:2"}})", "ready.tcp"},
+      {R"({"ready": {"tcp": "a:1"}})", R"({"ready": {"command": ["true"]}})", "ready.tcp"},
       {R"({"pods": {}})", R"({"pods": {"replaceable": true}})", "pods.replaceable"},
   }));
   CHECK(part_edits(one, other).unclear == KeyNames{"parts.api." + key});

@@ -760,14 +760,14 @@ TEST_CASE("a version shows a new build only if the same probe has read it") {
   CHECK(year.made().findings.front().state_text() == "retested");
 }
 
-TEST_CASE("another image for an upgrade is a new build only if the run that failed upgraded") {
+TEST_CASE("another image for an upgrade is not a new build, since the run may not have used it") {
   Year year;
   year.spring.tested = year.autumn.tested;
   year.spring.tested.push_back({"payout", "upgrade-image", "payout:2", "sha256:2"});
   year.autumn.tested.push_back({"payout", "upgrade-image", "payout:3", "sha256:3"});
   expect(year, Gravity::Finding, "shows no change");
-  year.spring.verdict.strength.faults["upgrade"] = 1;
-  CHECK(year.made().findings.front().state_text() == "retested");
+  year.spring.verdict.strength.faults["upgrade"] = 1;  // perhaps of another part
+  expect(year, Gravity::Finding, "shows no change");
 }
 
 TEST_CASE("a retest with fewer amounts or less time for faults leaves its finding open") {

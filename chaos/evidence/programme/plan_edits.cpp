@@ -85,7 +85,7 @@ constexpr experiment::KeysOfRule kCommonKeyRules[] = {
     {KeyRule::Present, "leader leader.probes.*"},
     {KeyRule::InBoth, "parts.* taps.*"},
     // Another port can be open while the part is down.
-    {KeyRule::InBoth, "parts.*.ready.tcp"},
+    {KeyRule::Unclear, "parts.*.ready.tcp"},
     // It chooses the connection that a fault breaks, and the process that is its `receiver`.
     {KeyRule::Target, "taps.*.to"},
     // Another source can name a follower.
@@ -190,19 +190,20 @@ void compare_setting(const std::vector<std::string>& path, const json& was, cons
     return;
   }
   const auto is_map = [](const json& value) { return value.is_object() || value.is_null(); };
-  if (!is_map(was) || !is_map(now)) {
-    out.unclear.push_back(joined(path, "."));
-    if (rule == KeyRule::Target) out.has_other_target = true;
-    return;
-  }
+  const std::size_t known = out.unclear.size();
   std::set<std::string> names;
-  for (const auto& [name, value] : was.items()) names.emplace(name);
-  for (const auto& [name, value] : now.items()) names.emplace(name);
+  if (is_map(was) && is_map(now)) {
+    for (const auto& [name, value] : was.items()) names.emplace(name);
+    for (const auto& [name, value] : now.items()) names.emplace(name);
+  } else {
+    out.unclear.push_back(joined(path, "."));
+  }
   for (const std::string& name : names) {
     std::vector<std::string> inner = path;
     inner.push_back(name);
     compare_setting(inner, setting_in(was, name), setting_in(now, name), out);
   }
+  if (rule == KeyRule::Target && out.unclear.size() > known) out.has_other_target = true;
 }
 
 json settings_tree(const EvidenceRun& run) {
@@ -283,13 +284,6 @@ std::vector<std::string> not_kept(const EvidenceRun& found, const EvidenceRun& r
   return names;
 }
 
-std::vector<std::string> used_fault_program_keys(const EvidenceRun& run) {
-  std::vector<std::string> out = registered_part_keys(&RetestKeys::fault_program_keys);
-  std::erase_if(
-      out, [&run](const std::string& key) { return !run.verdict.strength.faults.contains(key); });
-  return out;
-}
-
 std::vector<std::string> reconfigured_keys(const EvidenceRun& found, const EvidenceRun& retest) {
   std::vector<std::string> out;
   const json was = plan_object(found.setup), now = plan_object(retest.setup);
@@ -298,7 +292,10 @@ std::vector<std::string> reconfigured_keys(const EvidenceRun& found, const Evide
   }
   std::vector<std::string> keys = registered_part_keys(&RetestKeys::program_keys);
   for (const char* key : {"before_start", "after_start"}) keys.emplace_back(key);
-  for (const std::string& key : used_fault_program_keys(found)) keys.push_back(key);
+  for (const std::string& key : registered_part_keys(&RetestKeys::fault_program_keys)) {
+    // Without the fault, that program had no share in the failure.
+    if (found.verdict.strength.faults.contains(key)) keys.push_back(key);
+  }
   for (const PartInBoth& part : parts_in_both(found, retest)) {
     for (const std::string& key : keys) {
       const std::string pointer = part_key_pointer(key);

@@ -29,9 +29,6 @@ struct SettingEdits {
 // it has lowered or replaced, such as "threshold" or "scheme".
 [[nodiscard]] std::vector<std::string> not_kept(const EvidenceRun& found,
                                                 const EvidenceRun& retest);
-// The keys of a part that name a program which only a fault starts, if the run had that fault.
-// Without the fault, the program had no share in a failure.
-[[nodiscard]] std::vector<std::string> used_fault_program_keys(const EvidenceRun& run);
 // The keys that make the cluster, or a part of both runs, run differently: "parts.api.command".
 [[nodiscard]] std::vector<std::string> reconfigured_keys(const EvidenceRun& found,
                                                          const EvidenceRun& retest);

@@ -48,9 +48,8 @@ bool shows_new_build(const EvidenceRun& found, const EvidenceRun& retest) {
       return item.part == part && item.kind == "version";
     });
   }
-  // A run records that image even if it never starts it.
-  if (used_fault_program_keys(found).empty())
-    std::erase_if(comparable, [](const TestedItem& item) { return item.kind == kUpgradeImage; });
+  // A run records that image even if it never starts it. reconfigured_keys() weighs an edit of it.
+  std::erase_if(comparable, [](const TestedItem& item) { return item.kind == kUpgradeImage; });
   return compare_tested(system_software(found), comparable).new_build;
 }
 
