@@ -54,10 +54,10 @@ std::vector<std::string> parts_with_recovery_cells(std::vector<std::string> part
 }
 
 // Why the run lacks the calls of some recoveries; empty if it has them.
-Result<std::string> read_unseen_recoveries(const experiment::ExploreScope& scope,
-                                           const WorkloadCells& workload,
-                                           const Exploration& exploration,
-                                           const std::string& run_dir) {
+Result<std::string> why_not_intercepted(const experiment::ExploreScope& scope,
+                                        const WorkloadCells& workload,
+                                        const Exploration& exploration,
+                                        const std::string& run_dir) {
   if (exploration.version < kLaterPassesVersion) return std::string();
   const Observation& seen = exploration.observation;
   const Result<std::vector<std::string>> parts =
@@ -90,15 +90,14 @@ std::vector<std::string> parts_without_own_work(const Topology& topology,
   return out;
 }
 
-Status reject_unwatched_cells(const experiment::ExploreScope& scope, const WorkloadCells& workload,
-                              const Exploration& exploration, const std::string& run_dir,
-                              RunOutcome& outcome) {
-  const Result<std::string> unseen = read_unseen_recoveries(scope, workload, exploration, run_dir);
-  if (!unseen) return unseen.error();
+Status reject_if_not_intercepted(const experiment::ExploreScope& scope,
+                                 const WorkloadCells& workload, const Exploration& exploration,
+                                 const std::string& run_dir, RunOutcome& outcome) {
+  const Result<std::string> why = why_not_intercepted(scope, workload, exploration, run_dir);
+  if (!why) return why.error();
   for (CellOutcome& cell : outcome.cells) {
-    if (unseen->empty() || cell.injection != InjectionStatus::Proven) continue;
-    cell.injection = InjectionStatus::NotReached;
-    cell.reason = *unseen;
+    if (why->empty() || cell.injection != InjectionStatus::Proven) continue;
+    cell = {.injection = InjectionStatus::NotTried, .reason = *why, .victim_names = {}};
   }
   return {};
 }
@@ -108,10 +107,9 @@ Result<RunLessons> read_lessons(const experiment::Experiment& explored,
                                 const RunEntry& run, const std::string& run_dir) {
   const Result<experiment::ExploreScope> scope = experiment::explore_scope(explored);
   if (!scope) return scope.error();
-  const Result<std::string> unseen = read_unseen_recoveries(*scope, workload, exploration, run_dir);
-  if (!unseen) return unseen.error();
-  if (!unseen->empty() && holds_a_cell(exploration, run))
-    return Error{ErrorKind::Preflight, *unseen};
+  const Result<std::string> why = why_not_intercepted(*scope, workload, exploration, run_dir);
+  if (!why) return why.error();
+  if (!why->empty() && holds_a_cell(exploration, run)) return Error{ErrorKind::Preflight, *why};
   TapUses taps{{}, {scope->standby_taps.begin(), scope->standby_taps.end()}};
   for (const auto& [tap, key] : workload.own_taps) taps.own.insert(tap);
   Result<std::vector<ProvokedStep>> provoked =

@@ -33,13 +33,13 @@ struct RunLessons {
                                                               const Observation& observation);
 
 // For a run that passed. If it could not record the calls of a part's recovery, its cells count as
-// not reached, so that they are tried again.
-[[nodiscard]] Status reject_unwatched_cells(const experiment::ExploreScope& scope,
-                                            const WorkloadCells& workload,
-                                            const Exploration& exploration,
-                                            const std::string& run_dir, RunOutcome& outcome);
+// not tried, so that they are tried again.
+[[nodiscard]] Status reject_if_not_intercepted(const experiment::ExploreScope& scope,
+                                               const WorkloadCells& workload,
+                                               const Exploration& exploration,
+                                               const std::string& run_dir, RunOutcome& outcome);
 
-// An error too if the run holds a cell that reject_unwatched_cells() rejects.
+// An error too if the run holds a cell that reject_if_not_intercepted() rejects.
 [[nodiscard]] Result<RunLessons> read_lessons(const experiment::Experiment& explored,
                                               const WorkloadCells& workload,
                                               const Exploration& exploration, const RunEntry& run,

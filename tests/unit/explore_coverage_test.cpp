@@ -688,13 +688,13 @@ TEST_CASE("a recovery's call on a file that operations use too gets a second kil
   run.restart(0, "api", 101);
   run.file_call(101, "api", "rename", "/data/xqzw.json");
   const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(*.json).";
-  CHECK(run.follow_ups().not_planned == kNoSentences);
   run.file_call(103, "api", "rename", "/data/order.json");
-  CHECK(ids_in(run.follow_ups()) == Sentences{id + "before", id + "after"});
-  CHECK(run.follow_ups().not_planned.size() == 1);  // the second file
-  CHECK(run.false_claims().size() == 2);
-  planned.state.version = 6;
+  CHECK(ids_in(run.follow_ups()) ==
+        Sentences{id + "before", id + "after", id + "before #2", id + "after #2"});
   CHECK(run.follow_ups().not_planned == kNoSentences);
+  CHECK(run.false_claims().size() == 4);
+  planned.state.version = 6;
+  CHECK(ids_in(run.follow_ups()) == Sentences{id + "before", id + "after"});
   planned.state.version = 5;
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
   CHECK(run.false_claims() == kNoSentences);
@@ -797,9 +797,9 @@ TEST_CASE("a recovery's later calls on one file get kills, once two recoveries h
   run.file_call(201 + after_s, "api", "fsync", "/db", "", "restart-call", 1);
   const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.fsync(db).before";
   const CellPlan plan = run.follow_ups();
-  // Only one recovery made a third. Operations can bring it about, or else it is named.
+  // Only one recovery made a third. If operations cannot bring it about, it is only named.
   Sentences expected{id, id + " #2"};
-  if (is_usual && after_s == 0)
+  if (is_usual)
     expected.emplace_back("db.claim.answer.before/SIGKILL twice/api/api.fsync(db).before #3");
   CHECK(ids_in(plan) == expected);
   CHECK(run.false_claims().size() == expected.size());
@@ -843,15 +843,15 @@ TEST_CASE("a run that could not record a recovery's calls cannot hold a cell") {
   const auto injection = [&] {
     RunOutcome outcome;
     outcome.cells.emplace_back().injection = InjectionStatus::Proven;
-    REQUIRE(reject_unwatched_cells(planned.scope, planned.service.workload, planned.state,
-                                   run.folder / "runs/2", outcome)
+    REQUIRE(reject_if_not_intercepted(planned.scope, planned.service.workload, planned.state,
+                                      run.folder / "runs/2", outcome)
                 .ok());
     return outcome.cells.front().injection;
   };
   run.write("state/parts.ndjson", {{"record", "not-intercepted"}, {"t_us", 1}, {"part", "store"}});
   CHECK(injection() == InjectionStatus::Proven);  // its recovery gets no kills
   run.write("state/parts.ndjson", {{"record", "not-intercepted"}, {"t_us", 1}, {"part", "api"}});
-  CHECK(injection() == InjectionStatus::NotReached);
+  CHECK(injection() == InjectionStatus::NotTried);
   CHECK(run.false_claims() == kNoSentences);
   CHECK(run.untried_recoveries() == kNoSentences);
   auto& result = planned.state.cells.at(cells_named(planned.state, {kKillAtPayment}).at(0)).result;

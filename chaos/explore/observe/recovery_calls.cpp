@@ -2,6 +2,7 @@
 #include "chaos/explore/observe/recovery_calls.h"
 
 #include <algorithm>
+#include <initializer_list>
 #include <limits>
 #include <map>
 #include <optional>
@@ -48,8 +49,8 @@ struct Sightings {
   std::set<std::size_t> early_rules;  // those of `provoked` whose part was not ready yet
   std::size_t before_ready = 0;
   bool after_recovery = false, is_usual = false;
-  bool only_repeats = true;        // no recovery used a file for the first time at this pass
-  bool only_of_operations = true;  // each was such a repeat, once ready, at an operation's point
+  bool only_repeats = true;       // no recovery used a file for the first time at this pass
+  bool is_of_operations = false;  // they make this call too, so any pass of it can be reached
 };
 
 template <class Take>
@@ -118,13 +119,13 @@ std::vector<RestartedCall> calls_after(const record::FaultLine& restart, const R
   return calls;
 }
 
-// The narrowest under which the observation has such a call. Unlike a filter that is made from one
+// The narrowest under which these steps have such a call. Unlike a filter that is made from one
 // name, it is known to match again.
-std::optional<std::string> usual_filter(const Observation& observation, const std::string& part,
-                                        power::NamedCall call) {
+std::optional<std::string> usual_filter(std::initializer_list<const std::vector<Step>*> lists,
+                                        const std::string& part, power::NamedCall call) {
   if (call.paths.size() > 1) call.paths.erase(call.paths.begin());
   std::optional<std::string> out;
-  for (const std::vector<Step>* steps : {&observation.steps, &observation.background}) {
+  for (const std::vector<Step>* steps : lists) {
     for (const Step& step : *steps) {
       const auto point = experiment::parse_call_point(step.point);
       if (point && point->part == part && point->call == call.name &&
@@ -244,6 +245,7 @@ bool belongs_to_recovery(const Sightings& seen, std::size_t crashes) {
   const bool syncs = is_sync(seen.provoked.step);
   const std::string& point = seen.provoked.step.point;
   const bool may_change = point.find_first_of("0123456789", point.find('(')) != std::string::npos;
+  if (seen.is_of_operations && recoveries > 0) return true;
   if (seen.before_ready >= (syncs || may_change || seen.only_repeats ? 2U : 1U)) return true;
   return !seen.after_recovery && recoveries >= 2 && (!syncs || 2 * recoveries > crashes);
 }
@@ -266,7 +268,7 @@ void add_sighted(const Sightings& seen, std::size_t crashes, RecoveryCalls& out)
       out.untried.push_back({UntriedCall::Reason::LikeOperation, side.step});
   } else if (belongs_to_recovery(seen, crashes)) {
     add_sides(seen.provoked, out.steps);
-  } else if (!seen.provoked.rules.empty() && !seen.only_of_operations) {
+  } else if (!seen.provoked.rules.empty()) {
     out.untried.push_back({UntriedCall::Reason::Seldom, step});
   }
 }
@@ -292,7 +294,8 @@ class PartSightings {
         if (is_early) leave_out(one, filters_.of(one.call));
         continue;
       }
-      const std::optional<std::string> usual = usual_filter(observation_, part_, one.call);
+      const std::optional<std::string> usual =
+          usual_filter({&observation_.steps, &observation_.background}, part_, one.call);
       if (usual && version_ < kAllRecoveryCallsVersion) continue;
       const bool may_be_random = usual && !filters_.is_lasting(one.call);
       const std::string filter = may_be_random ? *usual : filters_.of(one.call);
@@ -301,14 +304,13 @@ class PartSightings {
       const bool is_limited = is_repeat || (usual && !is_early);
       const std::uint64_t pass = ++passes[{step.point, usual.has_value()}];
       const bool is_listed = !is_limited || pass <= listed_passes();
-      const bool may_be_of_operation = is_repeat && !is_early && usual == filter;
       if (is_listed) {
         Sightings& seen = sight(process, one, step);
         seen.is_usual = seen.is_usual || usual;
-        seen.only_of_operations = seen.only_of_operations && may_be_of_operation;
+        seen.is_of_operations = seen.is_of_operations || is_of_operations(one.call);
       }
       if (version_ >= kLaterPassesVersion && (!is_listed || one.repeats > 1) &&
-          process.recovers_at(one.at_us) && !may_be_of_operation)
+          process.recovers_at(one.at_us))
         leave_out(one, filter);
     }
   }
@@ -322,6 +324,10 @@ class PartSightings {
  private:
   [[nodiscard]] std::uint64_t listed_passes() const {
     return version_ < kLaterPassesVersion ? 1 : record::PartLine::kListedCalls;
+  }
+
+  [[nodiscard]] bool is_of_operations(const power::NamedCall& call) const {
+    return version_ >= kLaterPassesVersion && usual_filter({&observation_.steps}, part_, call);
   }
 
   Sightings& sight(const ProcessCalls& process, const RestartedCall& one, const Step& step) {
@@ -394,7 +400,7 @@ bool has_own_work(const Observation& observation, const std::string& part) {
          });
 }
 
-// Every result names the parts that the observing run could not intercept.
+// The exploration's result already names the parts that the observing run could not intercept.
 Result<std::vector<std::string>> read_not_intercepted(const std::string& run_dir,
                                                       const Observation& observation,
                                                       const std::vector<std::string>& parts) {
@@ -418,15 +424,15 @@ Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
   if (!files::record_exists(run_dir + "/" + record::kPartsRecord.path)) return out;
   const Result<RunFaults> faults = read_injected_faults(run_dir);
   if (!faults) return faults.error();
-  const auto unseen = read_not_intercepted(run_dir, observation, parts);
-  if (!unseen) return unseen.error();
+  const auto missed = read_not_intercepted(run_dir, observation, parts);
+  if (!missed) return missed.error();
   for (const std::string& part : parts) {
     const Result<std::vector<RestartedCall>> recorded = read_restarted_calls(run_dir, part);
     if (!recorded) return recorded.error();
     if (const Status added = add_calls_of(part, *recorded, *faults, observation, version, out);
         !added)
       return added.error();
-    if (version < kLaterPassesVersion && std::ranges::count(*unseen, part) > 0) {
+    if (version < kLaterPassesVersion && std::ranges::count(*missed, part) > 0) {
       UntriedCall& all = out.untried.emplace_back();
       all.reason = UntriedCall::Reason::NotIntercepted;
       all.step.via = part;

@@ -1,9 +1,8 @@
 // The syncs and renames that a part made while it recovered: from its restart until an operation
 // had succeeded again. A crash there can damage what the first crash left intact.
 //
-// Invariant: each call is a step or is listed as untried. The only exception is a repeat that came
-// after the part was ready, at a point that the observation has too.
-// `verify` reads them again, so this is part of the format.
+// Invariant: each call is a step or is listed as untried. `verify` reads them again, so this is
+// part of the format.
 #pragma once
 
 #include <cstdint>

@@ -308,7 +308,7 @@ Result<RunOutcome> ExploreStrategy::outcome_of(const std::string& run_dir,
   outcome->folder = "runs" / fs::path(run_dir).filename();
   check_remedy(state_.observation, *outcome);
   if (verdict.verdict == judge::VerdictKind::Pass && !cells.empty()) {
-    const Status read = reject_unwatched_cells(scope_, workload_, state_, run_dir, *outcome);
+    const Status read = reject_if_not_intercepted(scope_, workload_, state_, run_dir, *outcome);
     if (!read) return read.error();
   }
   Result<CellList> earlier = earlier_causes(workload_, state_, folder_.path, verdict);
