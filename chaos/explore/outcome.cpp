@@ -178,6 +178,9 @@ class Blame {
     if (!all.empty()) suspect_near(all.front());
     // A system that stops working ends the sequence, so the last fault is the default.
     for (std::size_t i = windows_.size(); i > 0; --i) suspect(i - 1);
+    // A fault that came after a wrong answer has not caused it, whichever later operations it met.
+    std::ranges::stable_partition(
+        out_.suspects, [this](std::size_t i) { return windows_[i].from_us <= wrong_answer_us_; });
     out_.held_its_message = !out_.suspects.empty() && !windows_[out_.suspects.front()].held.empty();
     return {};
   }
@@ -259,6 +262,8 @@ class Blame {
         const std::string name = "line " + std::to_string(line.at().line);
         activities_[name] = {at_us, at_us, at_us};
         lines_of_[request.op != 0 ? requested[request.op] : key] = name;
+        if (record::history_type(line) == record::AnswerLine::kType)
+          wrong_answer_us_ = std::min(wrong_answer_us_, at_us);
       }
       if (record::history_type(line) == record::KeyLine::kType) keys_[at_us] = key;
       const auto found = activities_.find(key);
@@ -341,6 +346,7 @@ class Blame {
   std::map<std::int64_t, std::string> keys_;     // of all operations, by when they were made
   std::map<std::string, std::string> lines_of_;  // by key: its activity, if that is a line
   std::set<std::uint32_t> lines_;                // of history.ndjson
+  std::int64_t wrong_answer_us_ = kNever;        // of the first of those that is an answer
 };
 
 void summarise(const WorkloadCells& workload, const judge::Verdict& verdict, RunOutcome& out) {

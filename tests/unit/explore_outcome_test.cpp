@@ -139,6 +139,16 @@ TEST_CASE("a fault that did the damage is suspected before the one that revealed
   CHECK(run.outcome(3).value().suspects == damage_first);
 }
 
+TEST_CASE("a fault just after the first wrong answer is suspected last") {
+  RecordedRun run({kill_by(0), kill_by(1), kill_by(2)});
+  const std::string type = GENERATE("answer", "invoke");
+  run.write("history.ndjson", {{{"type", type}, {"op", 1}, {"t_us", 19'900'000}}});
+  run.verdict.verdict = VerdictKind::Fail;
+  run.verdict.findings.fail.emplace_back("signature-high-s").records["at"] = {"history.ndjson", 1};
+  // A request can still meet that fault.
+  CHECK(run.outcome(3).value().suspects.at(0) == (type == "answer" ? 0U : 1U));
+}
+
 TEST_CASE("a payment for an earlier run's order is blamed on the fault that acted on it there") {
   std::vector<json> faults{kill_by(0), kill_by(1), kill_by(2)};
   faults[1]["proof"]["seen"]["txid"] = "aa";
