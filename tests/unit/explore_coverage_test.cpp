@@ -823,6 +823,22 @@ TEST_CASE("an operation's sync does not stand for a repeat that only some starts
                   "db.claim.answer.before/SIGKILL twice/api/api.fsync(db).before #2"});
 }
 
+TEST_CASE("a repeat that only half of the starts make is named, since a cell might not reach it") {
+  Planned planned{Service()};
+  const FollowedRun run(planned,
+                        {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender",
+                         "db.insert.answer.before/SIGKILL/sender", "(any time)/SIGKILL/api"});
+  for (std::int64_t rule = 0; rule < 4; ++rule) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    run.file_call(101 + 100 * rule, "api", "fsync", "/db");
+    if (rule % 2 == 1)
+      run.file_call(101 + 100 * rule, "api", "fsync", "/db", "", "restart-call", 1);
+  }
+  const CellPlan plan = run.follow_ups();
+  CHECK(plan.cells.size() == 1);
+  CHECK(plan.not_planned.size() == 1);
+}
+
 TEST_CASE("only the first passes of a recovery's loop get kills, and the rest are named") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});

@@ -239,14 +239,16 @@ Step step_of_last(const std::string& part, std::span<const RestartedCall> calls,
 
 // No cell could reach the call of a timer, or one on a file whose name changes, and that would
 // prevent every pass. Timers are rare before a part is ready, and they sync more than they rename.
-// A repeat may belong to a loop whose length varies.
+// A repeat that only a few starts make, as in a compaction, may not come again after the same
+// fault.
 bool belongs_to_recovery(const Sightings& seen, std::size_t crashes) {
   const std::size_t recoveries = seen.provoked.rules.size();
   const bool syncs = is_sync(seen.provoked.step);
   const std::string& point = seen.provoked.step.point;
   const bool may_change = point.find_first_of("0123456789", point.find('(')) != std::string::npos;
   if (seen.is_of_operations && recoveries > 0) return true;
-  if (seen.before_ready >= (syncs || may_change || seen.only_repeats ? 2U : 1U)) return true;
+  if (seen.only_repeats && (recoveries < 2 || 2 * recoveries <= crashes)) return false;
+  if (seen.before_ready >= (syncs || may_change ? 2U : 1U)) return true;
   return !seen.after_recovery && recoveries >= 2 && (!syncs || 2 * recoveries > crashes);
 }
 
