@@ -178,7 +178,7 @@ class Blame {
     if (!all.empty()) suspect_near(all.front());
     // A system that stops working ends the sequence, so the last fault is the default.
     for (std::size_t i = windows_.size(); i > 0; --i) suspect(i - 1);
-    // A fault that came after a wrong answer has not caused it, whichever later operations it met.
+    // A fault after the first wrong answer cannot have caused it, so earlier faults come first.
     std::ranges::stable_partition(
         out_.suspects, [this](std::size_t i) { return windows_[i].from_us <= wrong_answer_us_; });
     out_.held_its_message = !out_.suspects.empty() && !windows_[out_.suspects.front()].held.empty();

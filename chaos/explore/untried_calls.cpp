@@ -15,7 +15,7 @@ std::string kills_at(const CellTrigger& at) {
 }
 
 std::string seldom_call_sentence(const CellTrigger& at) {
-  return kills_at(at) + ": no run showed it often enough to tell it from a timer's call";
+  return kills_at(at) + ": too few recoveries of one run made it";
 }
 
 std::string untried_sentence(const UntriedCall& call) {

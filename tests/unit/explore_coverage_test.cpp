@@ -710,6 +710,7 @@ TEST_CASE("a recovery's own files are told from those of operations, whose filte
     for (const char* path : {"/data/index", "/data/log"})
       run.file_call(103 + 100 * rule, "api", "fsync", path);
   }
+  run.file_call(203, "api", "fsync", "/data/index", "", "restart-call", 1);  // out of their reach
   const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.fsync(";
   CHECK(ids_in(run.follow_ups()) == Sentences{id + "index).before", id + "log).before"});
 }

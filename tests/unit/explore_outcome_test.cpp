@@ -139,14 +139,15 @@ TEST_CASE("a fault that did the damage is suspected before the one that revealed
   CHECK(run.outcome(3).value().suspects == damage_first);
 }
 
-TEST_CASE("a fault just after the first wrong answer is suspected last") {
+TEST_CASE("a fault just after the first wrong answer is suspected after the earlier ones") {
   RecordedRun run({kill_by(0), kill_by(1), kill_by(2)});
   const std::string type = GENERATE("answer", "invoke");
   run.write("history.ndjson", {{{"type", type}, {"op", 1}, {"t_us", 19'900'000}}});
   run.verdict.verdict = VerdictKind::Fail;
   run.verdict.findings.fail.emplace_back("signature-high-s").records["at"] = {"history.ndjson", 1};
   // A request can still meet that fault.
-  CHECK(run.outcome(3).value().suspects.at(0) == (type == "answer" ? 0U : 1U));
+  const std::vector<std::size_t> earlier_first{0, 1, 2}, nearest_first{1, 0, 2};
+  CHECK(run.outcome(3).value().suspects == (type == "answer" ? earlier_first : nearest_first));
 }
 
 TEST_CASE("a payment for an earlier run's order is blamed on the fault that acted on it there") {

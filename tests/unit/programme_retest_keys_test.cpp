@@ -255,6 +255,7 @@ TEST_CASE("an edit of a part that can choose another process is unclear, and is 
       {R"({"service": "api"})", R"({"service": "cache"})", "service"},
       {R"({"service": {"name": "api"}})", R"({"service": {"name": "cache"}})", "service.name"},
       {R"({"service": {"replica": 1}})", R"({"service": {"replica": 2}})", "service.replica"},
+      {R"({"service": {"later": 1}})", R"({"service": {"later": 2}})", "service.later"},
       {R"({"pods": {"selector": "v=1"}})", R"({"pods": {"selector": "v=2"}})", "pods.selector"},
       {R"({"pods": {"container": "api"}})", R"({"pods": {"container": "log"}})", "pods.container"},
   }));

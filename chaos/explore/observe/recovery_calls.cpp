@@ -50,7 +50,7 @@ struct Sightings {
   std::size_t before_ready = 0;
   bool after_recovery = false, is_usual = false;
   bool only_repeats = true;       // no recovery used a file for the first time at this pass
-  bool is_of_operations = false;  // they make this call too, so any pass of it can be reached
+  bool is_of_operations = false;  // every operation passes this point, so any pass can be reached
 };
 
 template <class Take>
@@ -309,7 +309,7 @@ class PartSightings {
       if (is_listed) {
         Sightings& seen = sight(process, one, step);
         seen.is_usual = seen.is_usual || usual;
-        seen.is_of_operations = seen.is_of_operations || is_of_operations(one.call);
+        seen.is_of_operations = seen.is_of_operations || is_of_operations(one.call, filter);
       }
       if (version_ >= kLaterPassesVersion && (!is_listed || one.repeats > 1) &&
           process.recovers_at(one.at_us))
@@ -328,8 +328,10 @@ class PartSightings {
     return version_ < kLaterPassesVersion ? 1 : record::PartLine::kListedCalls;
   }
 
-  [[nodiscard]] bool is_of_operations(const power::NamedCall& call) const {
-    return version_ >= kLaterPassesVersion && usual_filter({&observation_.steps}, part_, call);
+  [[nodiscard]] bool is_of_operations(const power::NamedCall& call,
+                                      const std::string& filter) const {
+    return version_ >= kLaterPassesVersion &&
+           usual_filter({&observation_.steps}, part_, call) == filter;
   }
 
   Sightings& sight(const ProcessCalls& process, const RestartedCall& one, const Step& step) {
