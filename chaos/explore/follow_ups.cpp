@@ -59,6 +59,15 @@ void rank_provokers(std::vector<Cell>& provokers, const std::set<std::string>& m
   });
 }
 
+// Those of `steps` that are earlier passes of this system call. None for a message.
+std::vector<Step> earlier_passes(const Step& call, const std::vector<Step>& steps) {
+  std::vector<Step> out;
+  std::ranges::copy_if(steps, std::back_inserter(out), [&call](const Step& step) {
+    return !is_message(call) && step.point == call.point && step.occurrence < call.occurrence;
+  });
+  return out;
+}
+
 class FollowUps {
  public:
   FollowUps(const experiment::Experiment& explored, experiment::ExploreScope scope,
@@ -155,7 +164,8 @@ class FollowUps {
         if (!lists(exploration_.not_planned, what)) record::note_once(out_.not_planned, what);
       }
     }
-    for (const Step& step : steps) add_provoked(step, provokers.at(pass_of(step)));
+    for (const Step& step : steps)
+      add_provoked(step, earlier_passes(step, steps), provokers.at(pass_of(step)));
     return {};
   }
 
@@ -192,30 +202,52 @@ class FollowUps {
            std::ranges::count_if(out_.cells, test);
   }
 
-  // No cell tries its last fault, or only a few that did not reach it.
-  [[nodiscard]] bool is_needed(const Cell& cell) const {
-    const auto is_alike = [&](const Cell& other) {
-      return end_alike(cell, other, exploration_.version);
-    };
-    const auto stands_for_it = [&](const Cell& other) {
-      return other.result.id == cell.result.id ||
-             (is_alike(other) && other.result.status != CellStatus::Unreachable);
-    };
-    return count_planned(stands_for_it) == 0 && count_planned(is_alike) < kMostProvokers;
+  [[nodiscard]] std::ptrdiff_t count_alike(const Cell& cell) const {
+    return count_planned(
+        [&](const Cell& other) { return end_alike(cell, other, exploration_.version); });
   }
 
-  void add_provoked(const Step& step, std::vector<Cell> provokers) {
+  [[nodiscard]] bool is_planned(const Cell& cell) const {
+    return count_planned([&](const Cell& other) { return other.result.id == cell.result.id; }) > 0;
+  }
+
+  // No cell tries its last fault, or only a few that did not reach it.
+  [[nodiscard]] bool is_needed(const Cell& cell) const {
+    const auto stands_for_it = [&](const Cell& other) {
+      return end_alike(cell, other, exploration_.version) &&
+             other.result.status != CellStatus::Unreachable;
+    };
+    return !is_planned(cell) && count_planned(stands_for_it) == 0 &&
+           count_alike(cell) < kMostProvokers;
+  }
+
+  [[nodiscard]] std::vector<Cell> draft_after(const Cell& first, const Step& step) const {
+    return draft_provoked_faults(explored_, scope_, workload_, exploration_.observation, first,
+                                 step);
+  }
+
+  // A recovery that makes a call more often than others may repair something, in any of those
+  // passes. After another fault the same numbers can belong to other work.
+  void add_earlier_passes(const Cell& first, const std::vector<Step>& passes) {
+    for (const Step& step : passes) {
+      std::vector<Cell> cells = draft_after(first, step);
+      std::erase_if(cells, [this](const Cell& cell) { return is_planned(cell); });
+      add_checked(std::move(cells));
+    }
+  }
+
+  void add_provoked(const Step& step, const std::vector<Step>& earlier,
+                    std::vector<Cell> provokers) {
     rank_provokers(provokers, kinds_that_missed(step));
     for (const Cell& first : provokers) {
-      std::vector<Cell> cells = draft_provoked_faults(explored_, scope_, workload_,
-                                                      exploration_.observation, first, step);
+      std::vector<Cell> cells = draft_after(first, step);
       std::erase_if(cells, [this](const Cell& cell) { return !is_needed(cell); });
       if (cells.empty()) continue;
-      if (faults_in_a_row(first) <= kMostProvokingFaults) return add_checked(std::move(cells));
-      const auto is_alike = [&](const Cell& other) {
-        return end_alike(cells.front(), other, exploration_.version);
-      };
-      if (count_planned(is_alike) > 0) return;
+      if (faults_in_a_row(first) <= kMostProvokingFaults) {
+        add_earlier_passes(first, earlier);
+        return add_checked(std::move(cells));
+      }
+      if (count_alike(cells.front()) > 0) return;
       return out_.cells.push_back(
           gap_cell(step.point, "it was seen only after three faults in a row, as in the cell " +
                                    first.result.id + ". Test it with a `sequence` of your own"));

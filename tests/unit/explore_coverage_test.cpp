@@ -800,13 +800,32 @@ TEST_CASE("a recovery's later calls on one file get kills, once two recoveries h
   const CellPlan plan = run.follow_ups();
   // Only one recovery made a third. If operations cannot bring it about, it is only named.
   Sentences expected{id, id + " #2"};
-  if (is_usual)
-    expected.emplace_back("db.claim.answer.before/SIGKILL twice/api/api.fsync(db).before #3");
+  const std::string longer = "db.claim.answer.before/SIGKILL twice/api/api.fsync(db).before";
+  if (is_usual) expected.insert(expected.end(), {longer, longer + " #2", longer + " #3"});
   CHECK(ids_in(plan) == expected);
-  CHECK(run.false_claims().size() == expected.size());
+  CHECK(run.false_claims().size() == (is_usual ? 3U : 2U));
   CHECK(plan.not_planned.size() == (is_usual ? 0U : 1U));
   planned.state.version = 6;
   CHECK(ids_in(run.follow_ups()) == Sentences{id});
+}
+
+TEST_CASE("a later recovery with one more pass gets a kill at each, since any may be a repair") {
+  Service service;
+  service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(db).before";
+  Planned planned{service};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  run.restart(0, "api", 101);
+  run.file_call(103, "api", "fsync", "/db");
+  planned.add(run.follow_ups());
+  REQUIRE(ids_in(run.follow_ups()) == kNoSentences);
+  run.restart(1, "api", 201);
+  for (const int repeats : {0, 1})
+    run.file_call(203, "api", "fsync", "/db", "", "restart-call", repeats);
+  const std::string id = "db.claim.answer.before/SIGKILL twice/api/api.fsync(db).before";
+  const CellPlan plan = run.follow_ups();
+  CHECK(ids_in(plan) == Sentences{id, id + " #2"});
+  planned.add(plan);
+  CHECK(ids_in(run.follow_ups()) == kNoSentences);
 }
 
 TEST_CASE("an operation's sync does not stand for a repeat that only some starts make") {
@@ -821,6 +840,7 @@ TEST_CASE("an operation's sync does not stand for a repeat that only some starts
   }
   CHECK(ids_in(run.follow_ups()) ==
         Sentences{"node.pay.answer.before/SIGKILL twice/api/api.fsync(db).before",
+                  "db.claim.answer.before/SIGKILL twice/api/api.fsync(db).before",
                   "db.claim.answer.before/SIGKILL twice/api/api.fsync(db).before #2"});
 }
 
