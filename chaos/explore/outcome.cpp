@@ -181,6 +181,8 @@ class Blame {
     // A fault after the first wrong answer cannot have caused it, so earlier faults come first.
     std::ranges::stable_partition(
         out_.suspects, [this](std::size_t i) { return windows_[i].from_us <= wrong_answer_us_; });
+    const auto is_later = [this](const Window& one) { return one.from_us > wrong_answer_us_; };
+    out_.has_early_violation = !windows_.empty() && std::ranges::all_of(windows_, is_later);
     out_.held_its_message = !out_.suspects.empty() && !windows_[out_.suspects.front()].held.empty();
     return {};
   }

@@ -156,8 +156,11 @@ void Search::take_pass(const Trial& trial, const RunOutcome& outcome) {
     if (!is_open(cell)) continue;
     if (seen.injection == InjectionStatus::Proven) {
       decide(trial.cells[i], CellStatus::Exercised, "", outcome, seen);
-    } else if (seen.injection != InjectionStatus::NotTried || i == 0) {
-      decide(trial.cells[i], CellStatus::Unreachable, seen.reason, outcome, seen);
+    } else if (const bool was_tried = seen.injection != InjectionStatus::NotTried;
+               was_tried || i == 0) {
+      // Another cell can excuse only one that has waited for its point.
+      decide(trial.cells[i], was_tried ? CellStatus::Unreachable : CellStatus::Unproven,
+             seen.reason, outcome, seen);
       ++cell.attempts;
     }
   }

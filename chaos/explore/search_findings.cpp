@@ -94,9 +94,13 @@ bool add_earlier_suspects(const WorkloadCells& workload, const Exploration& expl
 
 // A failed run can leave damage that fails the next one, whatever its cells are. That violates no
 // invariant of the next run's own operations. Harm to earlier operations alone therefore counts
-// only in the second of two runs with the same cells. A smaller cause must show the same violation.
+// only in the second of two runs with the same cells. So does a wrong answer before the first
+// fault, if a fault followed. A smaller cause must show the same violation, after its first fault.
 bool repeats(const ExplorationFinding& finding, const RunOutcome& outcome, bool is_second_run) {
   if (outcome.only_harms_earlier && !is_second_run) return false;
+  if (outcome.failed_early() && (!is_second_run || !finding.repeated_run.empty() ||
+                                 std::ranges::none_of(outcome.cells, is_injected)))
+    return false;
   return outcome.verdict == judge::VerdictKind::Fail &&
          (outcome.finding.code == finding.code ||
           (finding.repeated_run.empty() &&
@@ -117,7 +121,7 @@ ExplorationFinding& Search::finding_of(const Investigation& investigation) const
 bool Search::lacks_rate(const ExplorationFinding& finding) const {
   if (exploration_.version < kMeasuredVersion || finding.repeated_run.empty()) return false;
   const RepetitionRate rate = rate_of(exploration_, finding);
-  return rate.runs + rate.inconclusive < kRepetitions;
+  return rate.runs + rate.inconclusive + rate.failed_early < kRepetitions;
 }
 
 Trial Search::next_repetition() const {

@@ -150,6 +150,22 @@ TEST_CASE("a fault just after the first wrong answer is suspected after the earl
   CHECK(run.outcome(3).value().suspects == (type == "answer" ? earlier_first : nearest_first));
 }
 
+TEST_CASE("a run has failed early only if a wrong answer came before all of its faults") {
+  const auto failed_early = [](const std::vector<json>& faults, int answer_us,
+                               std::size_t cells = 2) {
+    RecordedRun run(faults);
+    run.write("history.ndjson", {{{"type", "answer"}, {"op", 1}, {"t_us", answer_us}}});
+    run.verdict.verdict = VerdictKind::Fail;
+    run.verdict.findings.fail.emplace_back("signature-high-s").records["at"] = {"history.ndjson",
+                                                                                1};
+    return run.outcome(cells).value().failed_early();
+  };
+  CHECK(failed_early({kill_by(0), kill_by(1)}, 9'000'000));
+  CHECK_FALSE(failed_early({kill_by(0), kill_by(1)}, 11'000'000));
+  CHECK(failed_early({}, 9'000'000));  // the wrong answer has stopped the run
+  CHECK_FALSE(failed_early({}, 9'000'000, 0));
+}
+
 TEST_CASE("a payment for an earlier run's order is blamed on the fault that acted on it there") {
   std::vector<json> faults{kill_by(0), kill_by(1), kill_by(2)};
   faults[1]["proof"]["seen"]["txid"] = "aa";
@@ -348,6 +364,12 @@ TEST_CASE("an exploration whose runs never prove a fault ends, and does not pass
     CHECK(cells.statuses() == Statuses{status, status});
     CHECK(verdict_of(cells.state) == VerdictKind::Inconclusive);
   }
+}
+
+TEST_CASE("a first cell that a passing run did not try is not proven, so nothing can excuse it") {
+  TwoCells cells;
+  cells.run(VerdictKind::Pass, {InjectionStatus::NotTried, InjectionStatus::NotTried});
+  CHECK(cells.statuses() == Statuses{CellStatus::Unproven, CellStatus::NotRun});
 }
 
 TEST_CASE("a failure that repeats does not violate a cell that its run never injected") {

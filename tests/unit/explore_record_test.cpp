@@ -211,6 +211,19 @@ fail: Found 1 violation: 2 of 4 cells held, 1 violated, 1 not reached.
 )");
 }
 
+TEST_CASE("a run that failed before its first fault does not count for a finding's rate") {
+  Exploration exploration = with_a_finding();
+  exploration.runs.push_back(exploration.runs.back());
+  exploration.runs[4].folder = "runs/e";
+  exploration.runs[4].failed_early = true;
+  CHECK(cause_of(exploration, exploration.findings[0]) ==
+        "So far it has failed in 1 of 1 run of this cell alone (1 more run failed before any "
+        "fault):");
+  exploration.runs[3].failed_early = true;
+  CHECK_THAT(cause_of(exploration, exploration.findings[0]),
+             Contains("before any fault, in 2 runs") && !Contains("alone"));
+}
+
 TEST_CASE("a finding is caused by its cell alone only if each of three runs has failed") {
   Exploration exploration = with_a_finding();
   const auto cause = [&exploration] { return cause_of(exploration, exploration.findings[0]); };

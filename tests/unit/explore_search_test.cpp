@@ -525,6 +525,42 @@ TEST_CASE("harm to earlier orders is shrunk to its cause, and the search ends if
   if (!stays) CHECK(system.with(CellStatus::Failed) == causes);
 }
 
+TEST_CASE("a run that failed before its first fault does not shrink a finding") {
+  const Ids causes{kKill, "node.pay.request.before/lose"};
+  MadeUpSystem system;
+  system.verdict = when_all(causes, VerdictKind::Fail);
+  std::size_t early = 0;
+  while (system.state.findings.empty() || system.search.investigates()) {
+    const Trial trial = system.search.next(60).value();
+    RunOutcome outcome = system.run(trial);
+    if (trial.purpose == Purpose::Shrink && outcome.verdict == VerdictKind::Pass) {
+      outcome.verdict = VerdictKind::Fail;
+      outcome.has_early_violation = true;
+      ++early;
+    }
+    system.search.record(trial, outcome);
+  }
+  CHECK(early > 0);
+  CHECK(system.with(CellStatus::Failed) == causes);
+}
+
+TEST_CASE("damage that stops each repetition before its fault does not clear the suspect") {
+  MadeUpSystem system;
+  system.verdict = [](const Ids&) { return VerdictKind::Fail; };
+  const Trial first{Purpose::Cells, cells_named(system.state, {kKill})};
+  system.search.record(first, system.run(first));
+  system.unreachable = {kKill};
+  while (system.search.investigates()) {
+    REQUIRE(system.state.runs.size() < 10);
+    const Trial trial = system.search.next(60).value();
+    RunOutcome outcome = system.run(trial);
+    outcome.has_early_violation = true;
+    system.search.record(trial, outcome);
+  }
+  CHECK(system.state.findings.at(0).cells == std::vector<std::string>{kKill});
+  CHECK(system.with(CellStatus::Suspected) == Ids{kKill});
+}
+
 TEST_CASE("what the repetitions of a finding leave behind does not repeat that finding anew") {
   MadeUpSystem system;
   system.verdict = when_all({kKill}, VerdictKind::Fail);

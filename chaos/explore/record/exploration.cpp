@@ -114,6 +114,10 @@ RepetitionRate rate_of(const Exploration& exploration, const ExplorationFinding&
     // The run that repeated it may have had further cells, which it did not inject.
     const bool has_its_cells = run->cells == finding.cells || run->folder == finding.repeated_run;
     if (!is_repetition(run->purpose) || run->verdict == "error" || !has_its_cells) continue;
+    if (run->failed_early.value_or(false)) {
+      ++out.failed_early;
+      continue;
+    }
     ++(run->verdict == "inconclusive" ? out.inconclusive : out.runs);
     if (run->verdict == "fail") ++out.failed;
   }

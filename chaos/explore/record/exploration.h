@@ -100,6 +100,7 @@ struct RunEntry {
   double took_s = 0;
   TimeSpent spent = {};
   std::optional<std::uint32_t> copy = {};  // of the system; nothing: the original
+  std::optional<bool> failed_early = {};   // before its first fault; nothing: it did not
 };
 
 struct ExplorationFinding {
@@ -119,6 +120,7 @@ struct ExplorationFinding {
 struct RepetitionRate {
   std::uint32_t failed = 0, runs = 0;
   std::uint32_t inconclusive = 0;  // not among `runs`: they were stopped, or missed their point
+  std::uint32_t failed_early = 0;  // not among `runs` either: their cells cannot be the cause
 };
 
 struct Exploration {

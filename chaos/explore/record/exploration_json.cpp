@@ -170,6 +170,7 @@ void members(MaybeConst<RunEntry> auto& run, std::uint64_t version, auto& member
   member("took_s", run.took_s);
   if (version >= kMeasuredVersion) member("spent", run.spent);
   if (version >= kMeasuredVersion) member("copy", run.copy);
+  if (version >= kLaterPassesVersion) member("failed_early", run.failed_early);
 }
 
 void members(MaybeConst<ExplorationFinding> auto& finding, std::uint64_t version, auto& member) {

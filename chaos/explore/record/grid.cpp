@@ -80,9 +80,21 @@ std::string repeated_cells_words(const ExplorationFinding& finding) {
   return finding.cells.size() == 1 ? "this cell alone" : "these cells together";
 }
 
-std::string inconclusive_runs_words(const RepetitionRate& rate) {
-  if (rate.inconclusive == 0) return "";
-  return " (" + counted(rate.inconclusive, "more run") + " ended inconclusive)";
+std::string uncounted_runs_words(const RepetitionRate& rate) {
+  std::vector<std::string> out;
+  if (rate.inconclusive > 0)
+    out.push_back(counted(rate.inconclusive, "more run") + " ended inconclusive");
+  if (rate.failed_early > 0)
+    out.push_back(counted(rate.failed_early, "more run") + " failed before any fault");
+  return out.empty() ? "" : " (" + joined(out, ", and ") + ")";
+}
+
+// No repetition has shown what the cells do. Empty if one has, or if none failed early.
+std::string lasting_cause(RepetitionRate rate) {
+  if (rate.runs > 0 || rate.failed_early == 0) return "";
+  const std::string runs = counted(std::exchange(rate.failed_early, 0), "run");
+  return "It failed again before any fault, in " + runs + uncounted_runs_words(rate) +
+         ". So the damage may be lasting, or need no fault. Suspected:";
 }
 
 // "It failed in 2 of 3 runs of this cell alone..."
@@ -91,7 +103,7 @@ std::string measured_cause(const Exploration& exploration, const ExplorationFind
   const std::string cells = repeated_cells_words(finding);
   const std::string share = std::to_string(rate.failed) + " of " + counted(rate.runs, "run");
   const std::string more =
-      exploration.version >= kFullResultVersion ? inconclusive_runs_words(rate) : "";
+      exploration.version >= kFullResultVersion ? uncounted_runs_words(rate) : "";
   if (rate.failed < rate.runs)
     return "It failed in " + share + " of " + cells + more +
            ", so it also depends on timing or on earlier runs:";
@@ -112,7 +124,7 @@ std::string unrepeated_cause(const Exploration& exploration, const ExplorationFi
   const std::string failed =
       rate.failed == 0 ? "" : " " + counted(rate.failed, "run") + " failed for an unclear cause.";
   return "It was seen once, and was repeated in 0 of " + counted(rate.runs, "run") + " of " +
-         cells + inconclusive_runs_words(rate) + "." + failed + " Suspected:";
+         cells + uncounted_runs_words(rate) + "." + failed + " Suspected:";
 }
 
 }  // namespace
@@ -292,6 +304,8 @@ std::string cause_of(const Exploration& exploration, const ExplorationFinding& f
   if (finding.cells.empty() && first != exploration.runs.end() && first->purpose == Purpose::Close)
     return "It showed after the closing restart, so an earlier cell may have left the damage.";
   if (finding.cells.empty()) return "It happened without any fault.";
+  if (std::string cause = lasting_cause(rate_of(exploration, finding)); !cause.empty())
+    return cause;
   if (finding.repeated_run.empty()) return unrepeated_cause(exploration, finding);
   if (exploration.version >= kMeasuredVersion) return measured_cause(exploration, finding);
   return finding.cells.size() == 1 ? "Caused by this cell alone:"

@@ -372,6 +372,7 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
   Result<RunOutcome> outcome = outcome_of(end.run_dir, end.verdict);
   if (!outcome) return outcome.error();
   entry.spent = outcome->spent;
+  if (state_.version >= kLaterPassesVersion && outcome->failed_early()) entry.failed_early = true;
   const bool passed = end.verdict.verdict == judge::VerdictKind::Pass;
   const bool is_clean_survey = trial_.purpose == Purpose::Survey &&
                                end.verdict.verdict == judge::VerdictKind::Inconclusive &&
