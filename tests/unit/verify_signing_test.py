@@ -342,6 +342,10 @@ class Continuity(Judged):
         run = waiting((4500, "not-sent"))
         run.signing.update(conflicting_slots=True, first_slot=1)  # the tool may have kept it back
         self.is_open(run, doubt)
+        run.between(2500, 2600, key={"slot": 7})
+        run.ask(4600, result="not-sent", key={"slot": 7, "purpose": "conflict"})
+        self.judge(run)
+        self.assertNotIn(doubt, self.found("doubt"))
 
     def test_only_an_exploration_may_show_a_pod_s_failover_in_another_run(self):
         crash = {**fault("m1", 3000, 2000), "proof": {"seen": {"container_id": "containerd://1"}}}
