@@ -182,7 +182,8 @@ class Blame {
     std::ranges::stable_partition(
         out_.suspects, [this](std::size_t i) { return windows_[i].from_us <= wrong_answer_us_; });
     const auto is_later = [this](const Window& one) { return one.from_us > wrong_answer_us_; };
-    out_.has_early_violation = !windows_.empty() && std::ranges::all_of(windows_, is_later);
+    out_.has_early_violation = workload_.points_to_wrong_answers && !windows_.empty() &&
+                               std::ranges::all_of(windows_, is_later);
     out_.held_its_message = !out_.suspects.empty() && !windows_[out_.suspects.front()].held.empty();
     return {};
   }

@@ -90,6 +90,9 @@ struct WorkloadCells {
   bool declines_by_design = false;  // the observation then sends another operation instead
   double watch_s = 0;               // about how long a run goes on after its last cell
   bool has_long_holds = false;      // an exploration then begins with a survey (cell_order.h)
+  // An answer that a violation points to was wrong when it came, unlike that to a write which was
+  // lost later. A later fault then cannot be its cause.
+  bool points_to_wrong_answers = false;
   std::optional<WorkloadHold> hold;
   // Of a run that passed. Unset: no lease is learnt from a stalled operation.
   std::function<Result<EffectTimes>(const std::string& run_dir)> effect_times;

@@ -53,6 +53,7 @@ struct RecordedRun {
   [[nodiscard]] Result<RunOutcome> outcome(std::size_t cells) const {
     WorkloadCells workload;
     workload.operation_argument = "order";
+    workload.points_to_wrong_answers = true;
     return read_outcome(workload, folder.path(), verdict, std::vector<const Cell*>(cells, &cell));
   }
 

@@ -155,6 +155,7 @@ explore::WorkloadCells signing_cells(const experiment::Experiment& explored) {
   if (plan.quorum.threshold > 1) out.untested = threshold_untested({});
   out.untested_after = untested_after_probe;
   out.recognises_repeats = true;
+  out.points_to_wrong_answers = true;
   out.watch_s = kUsualWatchS;
   out.quorum = quorum_of(*explored.system);
   out.effect_words = "broadcast a payment or to make a signature";
