@@ -7928,16 +7928,6 @@ class Signer(OwnSystem):
         return len(tags) == 2 and tags[0].startswith("explore:") and \
             bool(tags[1].startswith("explore-run:"))
 
-    def signed_before_return(self, member: str, since: float, until: float) -> bool:
-        """Whether the member's own endpoint could still not be reached after a new signature.
-        With conflicting slots, the tool itself may keep back any request but a conflict."""
-        signed = self.next_signature(since)
-        own = (one for one in self.sent_in(since, until)
-               if self.endpoint_members.get(one.coordinator) == [member])
-        return any(one.invoked - 100_000 > signed and
-                   (one.is_conflict or not self.signing["conflicting_slots"])
-                   for one in itertools.takewhile(lambda one: one.not_sent, own))
-
     def waited_for_a_member(self) -> bool:
         """A quick restart ends an outage in time even in a group without failover."""
         least, able, shown, awaited = max(250_000, self.time_to_sign()), self.able_to_sign(), [], []
@@ -7946,12 +7936,7 @@ class Signer(OwnSystem):
             since, until = gone_at(fault), ready_at(fault) - 100_000  # readiness is seen late
             if self.part_of(fault) not in self.members:
                 continue
-            seen = fault["proof"].get("seen") or {}
-            if "container_id" in seen:  # its return is reported late
-                # A Kubernetes Service also refuses connections to a pod that works with its peers.
-                if self.rules >= CLAIM_RULES and "pod" not in seen and \
-                        self.signed_before_return(self.part_of(fault), since, until):
-                    continue
+            if "container_id" in (fault["proof"].get("seen") or {}):  # a pod: both times are late
                 if not self.has_other_runs() and any(
                         min(self.next_signature(one.sent), able_until(one.sent), until) - one.sent >
                         least for one in self.fresh(fault["proof"]["sent_us"], until)):

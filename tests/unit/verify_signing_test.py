@@ -313,40 +313,6 @@ class Continuity(Judged):
         run.between(3000, 3600, result="error")
         self.passes(run)
 
-    def test_a_signature_while_a_container_s_url_is_closed_did_not_wait_for_it(self):
-        def waiting(*own_requests, **seen):
-            """The others sign nothing for 770 ms after m1's crash."""
-            crash = {**fault("m1", 3000, 2000), "proof": {"seen": {"container_id": "1", **seen}}}
-            run = SigningRun([crash], supervised=True)
-            run.ports = [7000, 7001]
-            run.between(3000, 6000, endpoint=1)
-            run.between(8000, endpoint=1)
-            run.between(3000, 3600, result="error")
-            for at_ms, result in own_requests:
-                run.ask(at_ms, result=result)
-            return run
-        doubt = "signing-waited-for-member"
-        self.passes(waiting((4500, "not-sent")))
-        self.assertIn("nothing was signed without: m1, m2, m3.", self.screen)
-        (self.folder / "verdict.json").write_text(json.dumps({**self.verdict, "rules": 3}))
-        self.assertIn(doubt, self.tool("judge", self.folder, "--json").stdout)
-        self.assertRegex(" ".join(self.objections(self.verdict, rules=3)),
-                         "quorum-continuity is pass .* give inconclusive")
-        self.is_open(waiting((3900, "not-sent")), doubt)
-        self.catches_planted_bug("signed_before_return", " - 100_000", "")
-        self.is_open(waiting((3700, "error"), (4500, "not-sent")), doubt)
-        self.is_open(waiting((4500, "not-sent"), pod="m1-0"), doubt)
-        run = waiting((4500, "not-sent"))
-        run.ports[0] = 7002  # m3's
-        self.is_open(run, doubt)
-        run = waiting((4500, "not-sent"))
-        run.signing.update(conflicting_slots=True, first_slot=1)  # the tool may have kept it back
-        self.is_open(run, doubt)
-        run.between(2500, 2600, key={"slot": 7})
-        run.ask(4600, result="not-sent", key={"slot": 7, "purpose": "conflict"})
-        self.judge(run)
-        self.assertNotIn(doubt, self.found("doubt"))
-
     def test_only_an_exploration_may_show_a_pod_s_failover_in_another_run(self):
         crash = {**fault("m1", 3000, 2000), "proof": {"seen": {"container_id": "containerd://1"}}}
         run = SigningRun([crash], supervised=True)

@@ -163,22 +163,6 @@ bool signing_waited(const SigningHistory& history, const judge::Interval& time,
   });
 }
 
-// Whether a fresh digest was signed in this time, and the member's own endpoint could still not be
-// reached after that. This replaces a time of readiness, with the same margin.
-bool signed_before_return(const SigningHistory& history, const std::string& member,
-                          const judge::Interval& down) {
-  const std::int64_t signed_us = history.next_signature_us(down.from).value_or(judge::kForever);
-  for (const SignRequest& request : history.sent_in(down)) {
-    const auto own = history.endpoint_members.find(request.coordinator);
-    if (own == history.endpoint_members.end() || own->second != std::vector{member}) continue;
-    if (!request.not_sent) return false;
-    const bool may_be_kept_back =
-        history.plan().conflicting_slots && history.digests[request.digest].purpose != "conflict";
-    if (!may_be_kept_back && request.invoked_us - kReadyLagUs > signed_us) return true;
-  }
-  return false;
-}
-
 // A quick restart ends an outage in time even in a group that has no failover at all.
 void check_failover(const SigningJudgement& judged, const std::vector<judge::Interval>& able,
                     judge::Findings& findings) {
@@ -195,13 +179,9 @@ void check_failover(const SigningJudgement& judged, const std::vector<judge::Int
     if (!takes_part_down(fault) || !is_member(quorum, part)) continue;
     const std::int64_t from_us = fault.reaped_us.value_or(fault.sent_us);
     const std::int64_t to_us = fault.ready_us.value_or(judge::kForever) - kReadyLagUs;
-    // A container's return can be reported seconds late, so the member may have signed before it.
-    // An exploration shows failover with a pause, which may be in another of its runs.
+    // The kubelet reports an end and a return seconds late, so the member may have signed between
+    // them. An exploration shows failover with a pause, which may be in another of its runs.
     if (fault.seen.texts.contains("container_id")) {
-      // A Kubernetes Service also refuses connections to a pod that already works with its peers.
-      if (judged.has_claims() && !fault.seen.texts.contains("pod") &&
-          signed_before_return(history, part, {from_us, to_us}))
-        continue;
       const auto waited = [&](const judge::Interval& one) {
         return signing_waited(history, {std::max(one.from, fault.sent_us), std::min(one.to, to_us)},
                               least_us);
