@@ -21,13 +21,15 @@ UNSEEN = [sys.executable, "-c", f"import runpy; runpy.run_path({SERVICE!r}, run_
 # A relay that the tool does not know by name: HOST PORT TARGET_HOST TARGET_PORT.
 FORWARDER = """
 import asyncio, sys
+from contextlib import closing
 async def copy(reader, writer):
-    while data := await reader.read(65536):
-        writer.write(data)
-    writer.close()
+    with closing(writer):
+        while data := await reader.read(65536):
+            writer.write(data)
 async def serve(reader, writer):
-    answers, requests = await asyncio.open_connection(*sys.argv[3:])
-    await asyncio.gather(copy(reader, requests), copy(answers, writer))
+    with closing(writer):  # also if the target refuses, or its client would wait for a timeout
+        answers, requests = await asyncio.open_connection(*sys.argv[3:])
+        await asyncio.gather(copy(reader, requests), copy(answers, writer))
 async def main():
     await (await asyncio.start_server(serve, *sys.argv[1:3])).serve_forever()
 asyncio.run(main())
