@@ -152,11 +152,7 @@ class Exercised(InFolder):
 
 class Weights(InFolder):
     def test_ctest_has_the_table(self):
-        # From a folder of its own: ctest writes its log where it is started.
-        (self.folder / "CTestTestfile.cmake").write_text(f'subdirs("{os.environ["BUILD"]}")\n')
-        listed = subprocess.check_output([os.environ["CTEST"], "--show-only=json-v1"],
-                                         cwd=self.folder)
-        tests = json.loads(listed)["tests"]
+        tests = weights.listed_tests(os.environ["BUILD"])
         slots = {test["name"]: {one["name"]: one["value"] for one in test["properties"]}
                  .get("PROCESSORS", 1) for test in tests}
         table = {name: weight for name, (weight, _) in weights.read_table().items()}
@@ -171,14 +167,18 @@ class Weights(InFolder):
         table = self.folder / "weights.txt"
         table.write_text(weights.HEADER +
                          " 7  70 failed\n 7  70 now short\n 7  70 waits\n 3  70 by hand\n")
-        with mock.patch.object(weights, "TABLE", table):
+        with mock.patch.object(weights, "TABLE", table), \
+                mock.patch.object(weights, "slow_tests", return_value={"slow", "capped"}):
             weights.main(self.result(("waits", "run", 20.2, "used: 5.2 s of CPU in 20.0 s\n"),
                                      ("idles", "run", 20, "used: 4.8 s of CPU in 20.0 s\n"),
+                                     ("slow", "run", 20, "used: 4.8 s of CPU in 20.0 s\n"),
+                                     ("capped", "run", 20, "used: 16 s of CPU in 20.0 s\n"),
                                      ("computes", "run", 5, ""), ("now short", "run", 0.1, ""),
                                      ("failed", "fail", 1, ""), ("by hand", "run", 4, "")))
             self.assertEqual(weights.read_table(),
                              {"waits": (3, 20), "idles": (2, 20), "computes": (10, 5),
-                              "failed": (7, 70), "by hand": (3, 4)})
+                              "failed": (7, 70), "by hand": (3, 4), "slow": (3, 20),
+                              "capped": (10, 20)})
 
 
 if __name__ == "__main__":
