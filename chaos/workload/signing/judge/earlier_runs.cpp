@@ -100,7 +100,8 @@ judge::SeriesCheck signing_series() {
   };
 }
 
-void check_earlier_nonces(SigningJudgement& judged, judge::Findings& findings) {
+std::function<void(std::size_t)> earlier_nonces_check(SigningJudgement& judged,
+                                                      judge::Findings& findings) {
   const SigningHistory& history = judged.history;
   if (history.series.compared > 0)
     judged.out.state(judge::Claim::shown("earlier-runs-compared", history.series.compared));
@@ -110,9 +111,9 @@ void check_earlier_nonces(SigningJudgement& judged, judge::Findings& findings) {
                                                listed_hex(one.line.commitments)))
       used.emplace(nonce, &one);
   }
-  for (std::size_t number = 0; !used.empty() && number < history.requests.size(); ++number) {
+  return [&judged, &findings, &history, used = std::move(used)](std::size_t number) {
     const SignRequest& request = history.requests[number];
-    if (!request.valid) continue;
+    if (used.empty() || !request.valid) return;
     for (const std::string& nonce :
          all_nonces(history.plan(), request.signature, request.message, request.commitments)) {
       const auto first = used.find(nonce);
@@ -121,26 +122,26 @@ void check_earlier_nonces(SigningJudgement& judged, judge::Findings& findings) {
       report_repeat(judged, findings,
                     {"nonce-of-earlier-run", {{"nonce", nonce}, {"run", first->second->line.run}}},
                     number, *first->second);
-      break;
+      return;
     }
-  }
+  };
 }
 
-void check_earlier_slots(SigningJudgement& judged, judge::Findings& findings) {
+std::function<void(const Digest&)> earlier_slots_check(SigningJudgement& judged,
+                                                       judge::Findings& findings) {
   std::map<std::int64_t, const EarlierSignature*> used;
   for (const EarlierSignature& one : judged.history.earlier) {
     if (one.line.slot) used.emplace(*one.line.slot, &one);
   }
-  for (const Digest* digest : judged.history.wanted) {
-    if (!digest->slot || !digest->signed_by) continue;
-    const auto first = used.find(*digest->slot);
-    if (first == used.end() || first->second->digest == digest->hex) continue;
+  return [&judged, &findings, used = std::move(used)](const Digest& digest) {
+    const auto first = used.find(*digest.slot);
+    if (first == used.end() || first->second->digest == digest.hex) return;
     findings.checked();
     report_repeat(
         judged, findings,
-        {"slot-of-earlier-run", {{"slot", *digest->slot}, {"run", first->second->line.run}}},
-        *digest->signed_by, *first->second);
-  }
+        {"slot-of-earlier-run", {{"slot", *digest.slot}, {"run", first->second->line.run}}},
+        *digest.signed_by, *first->second);
+  };
 }
 
 }  // namespace roulette::chaos::workload::signing
