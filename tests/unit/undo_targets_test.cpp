@@ -11,6 +11,8 @@
 #include <vector>
 
 #include "chaos/cluster/target/relay.h"
+#include "chaos/experiment/registry.h"
+#include "chaos/targets/system/capabilities.h"
 #include "chaos/targets/system/tap_points.h"
 #include "common/json/json.h"
 #include "tests/unit/part_targets.h"
@@ -98,6 +100,27 @@ class OneCommand final : FaultObserver, VictimWatcher {
   void stays_away(const Victim& /*victim*/, const std::string& /*why*/) override { note("away"); }
   void note(const char* event) { events.emplace_back(event); }
 };
+
+// A part whose every good probe result has expired by the next question.
+class ExpiringProbes final : public PartControl, public ReportsReadiness {
+ public:
+  explicit ExpiringProbes(const PartContext& /*context*/) {}
+  Result<Incarnation> find() override { return Incarnation{"1", "its only process"}; }
+  Status check_signals() override { return {}; }
+  Result<Incarnation> signal(int /*number*/) override { return find(); }
+  std::string survivors() override { return ""; }
+  Status ready(const Incarnation& /*now*/) override {
+    has_passed_ = !has_passed_;
+    return has_passed_ ? Status{} : Error{ErrorKind::Preflight, "its probe has not finished"};
+  }
+
+ private:
+  bool has_passed_ = false;
+};
+
+const chaos::experiment::PlugIn kExpiringProbes([](chaos::experiment::Registry& registry) {
+  registry.add("expiring", PartRunner{make_control<ExpiringProbes>});
+});
 
 // What a tap has been sent, and how it answers.
 struct TapScript {
@@ -197,6 +220,24 @@ TEST_CASE("a part that is left paused stays so for the last questions, and is st
   CHECK(run.first->stopped());
   run.parts.end_all();
   CHECK(run.first->gone());
+  CHECK(run.state.troubles.empty());
+}
+
+TEST_CASE("a part that has passed its last probe is not reported when that result expires") {
+  runtime::test::TemporaryFolder folder;
+  runtime::EventLoop loop;
+  chaos::experiment::SystemPlan plan;
+  chaos::experiment::PartPlan& part = plan.parts.emplace_back();
+  part.name = kSleeper.name;
+  part.target.runner = "expiring";
+  part.target.supervised = true;
+  struct {
+    SystemState state;
+    PartVictims parts{state, taps};
+    TapPoints taps{state, parts};
+  } run{{loop, plan, folder.path().string()}};
+  REQUIRE(run.parts.start([](const std::string& /*line*/) {}, [] { return false; }).ok());
+  run.parts.check_all_serve();
   CHECK(run.state.troubles.empty());
 }
 

@@ -545,17 +545,25 @@ void PartVictims::restore_all() {
   }
 }
 
+// The first yes decides: a probe's result expires, so the next question may get a no.
+bool PartVictims::passes_last_probe(Member& member) {
+  runtime::EventLoop& loop = system_.loop;
+  const Instant until = loop.now() + kLastProbeLimit + member.part.probe_time();
+  while (member.up) {
+    if (member.part.serves()) return true;
+    if (member.part.has_exited() || loop.now() >= until) break;
+    static_cast<void>(loop.run_until([] { return false; }, kLastProbeInterval));
+  }
+  return false;
+}
+
 // After a loss no probe is asked, because the way to the part may be what was lost.
 void PartVictims::check_all_serve() {
-  runtime::EventLoop& loop = system_.loop;
   const bool probes = system_.health.loss.empty();
   for (auto& [name, member] : members_) {
     if (member.left_down) continue;
     Part& part = member.part;
-    const Instant until = loop.now() + kLastProbeLimit + part.probe_time();
-    while (probes && member.up && !part.serves() && !part.has_exited() && loop.now() < until)
-      static_cast<void>(loop.run_until([] { return false; }, kLastProbeInterval));
-    if (probes && member.up && part.serves()) continue;
+    if (probes && passes_last_probe(member)) continue;
     const Result<Incarnation> now = part.control().find();
     if (now && probes)
       system_.trouble(

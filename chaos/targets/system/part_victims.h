@@ -204,6 +204,7 @@ class PartVictims final : public Victims,
   void on_paused(const std::string& name, const Status& paused);
   void on_gone(const std::string& name, const Status& gone);
   Status wait_for(const std::string& name, bool start);
+  [[nodiscard]] bool passes_last_probe(Member& member);
   void on_back(const std::string& name, const Status& back);
 
   SystemState& system_;

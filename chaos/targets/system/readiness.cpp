@@ -143,12 +143,12 @@ bool Readiness::passes(const std::string& incarnation, Instant now) {
     probed_ = incarnation;
     passed_.reset();
     began_ = {};
-    failure_ = "its readiness probe has not finished";
+    failure_ = kUnfinished;
   }
   if (running_.valid() && is_done(running_)) {
     const Status result = running_.get();
     passed_ = result ? std::optional(now) : std::nullopt;
-    if (!result) failure_ = result.error().message;
+    failure_ = result ? kUnfinished : result.error().message;
   }
   if (passed_ && now - *passed_ <= kResultLifetime) return true;
   const Duration interval = part_.proves_readiness() ? kProbeInterval : kTcpProbeInterval;

@@ -33,17 +33,18 @@ class Readiness {
   // Whether a probe of this incarnation has just passed. Starts the next one when it is due and
   // returns at once: ask repeatedly. The destructor waits for running probes.
   [[nodiscard]] bool passes(const std::string& incarnation, Instant now);
-  // Why the latest probe failed.
+  // Why passes() has just said no.
   [[nodiscard]] const std::string& failure() const { return failure_; }
 
  private:
+  static constexpr char kUnfinished[] = "its readiness probe has not finished";
   experiment::PartPlan part_;
   std::string probed_;
   std::future<Status> running_;
   std::vector<std::future<Status>> abandoned_;  // of earlier processes, until their timeouts
   std::optional<Instant> passed_;
   Instant began_, asked_;
-  std::string failure_;
+  std::string failure_ = kUnfinished;
 };
 
 }  // namespace roulette::chaos::targets
