@@ -96,7 +96,12 @@ bool FaultKind::ended(Injection& run, const targets::End& end) const {
 }
 
 void FaultKind::serves(Injection& run) const {
-  if (run.facts.restarted_us) run.recovered(last_moment);
+  if (!run.facts.restarted_us) return;
+  if (const std::optional<std::int64_t> reaped_us = run.facts.reaped_us) {
+    if (const std::optional<Instant> until = run.victims.down_until(run.victim, {*reaped_us}))
+      run.facts.seen.numbers[record::kSeenDownUntilUs] = until->us;
+  }
+  run.recovered(last_moment);
 }
 
 std::vector<targets::RecoverHow> restarts() {

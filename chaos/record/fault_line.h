@@ -29,6 +29,8 @@ struct Seen {
 // In `seen` of a part that has ended: the kind of probe by which its orchestrator knows that it
 // serves again. A probe that only opens a connection is left out.
 inline constexpr char kSeenReadyBy[] = "ready_by";
+// In `seen` of a part that has come back: it had no process between `reaped_us` and this time.
+inline constexpr char kSeenDownUntilUs[] = "down_until_us";
 
 // What was done to one victim and what was seen of it. A fault's kind proves it from these.
 struct FaultFacts {

@@ -74,6 +74,10 @@ class Victims {
   // ---- bring back ----
   // Starts it again, or waits for its supervisor to do so. VictimWatcher::serves() follows.
   [[nodiscard]] virtual Status bring_back(const Victim& victim) = 0;
+  // Once it serves again: none of its processes existed from `since` until then, if that is known.
+  [[nodiscard]] virtual std::optional<Instant> down_until(const Victim&, Instant /*since*/) const {
+    return std::nullopt;
+  }
   [[nodiscard]] virtual Status resume(const Victim& victim) = 0;  // after SIGSTOP
   // A fault leaves it killed or paused for the rest of the run.
   virtual void leave_down(const Victim& /*victim*/) {}

@@ -1,7 +1,9 @@
 """Another image for the services of a project."""
 import json
+import os
 import signal
 import sys
+import time
 import unittest
 
 import stack
@@ -11,7 +13,8 @@ OLD, NEW = "localhost/base:1", "localhost/base:2"
 KEY = "024c3f6cb1580594fa9e2670afa5ac4795f33f79fed5fdedba14c647f5e96a74"
 MEMBERS = ["signer-1", "signer-2", "signer-3"]
 # Each build keeps its journal in a folder of its own.
-SIGNER = ("exec python3 -B /app/toy_signer.py --data /data/$$(cat /build || echo old) "
+SIGNER = ("cat /proc/1/stat >>/data/starts; "
+          "exec python3 -B /app/toy_signer.py --data /data/$$(cat /build || echo old) "
           "--hosts signer-1 signer-2 signer-3 --ports 7000 7000 7000 --member 1")
 IDLE = "trap 'exit 0' TERM; while :; do sleep 1 & wait; done"
 SERVICES = {"signer-1": {"entrypoint": ["sh", "-c", SIGNER], "volumes": ["/data"]},
@@ -19,6 +22,8 @@ SERVICES = {"signer-1": {"entrypoint": ["sh", "-c", SIGNER], "volumes": ["/data"
 LOAD = {"workload": {"rate_per_s": 4, "duration_s": 120, "undisturbed_s": 1}, "sequence": {}}
 UPGRADE = {"target": {"part": "signer-1"}, "do": "upgrade"}
 REJOINS = {"probe": "member-rejoins", "member": "signer-1"}
+# An upgrade may end within the 2 s that the others wait for a member, and then shows no failover.
+PAUSE = {"target": {"part": "signer-1"}, "signal": "SIGSTOP", "recover": {"after_ms": 4000}}
 
 
 def image_id(image):
@@ -31,6 +36,14 @@ def states():
 
 def idle_pids():
     return {one["State"]["Pid"] for name, one in stack.containers().items() if "idle" in name}
+
+
+def signer_starts_us():
+    """As the kernel has told each first process of signer-1: field 22 in proc_pid_stat(5)."""
+    lines = stack.output("podman", "exec", "group-signer-1-1", "cat", "/data/starts").splitlines()
+    suspended_s = time.clock_gettime(time.CLOCK_BOOTTIME) - time.monotonic()
+    return [(int(line.split()[21]) / os.sysconf("SC_CLK_TCK") - suspended_s) * 1e6
+            for line in lines]
 
 
 class WithNewImage(stack.StackTest):
@@ -50,7 +63,7 @@ class OwnProject(WithNewImage):
         (self.folder / "compose.override.yaml").write_text(json.dumps({
             "services": {"signer-1": SERVICES["signer-1"]},
             "x-roulette": {"parts": {"signer-1": {"upgrade": {"image": NEW}}}, **LOAD,
-                           "faults": [UPGRADE, REJOINS]}}))
+                           "faults": [UPGRADE, REJOINS, PAUSE]}}))
         verdict = self.call(0, "run", "compose.yaml", "--json")
         self.assertIn(f"ran build {image_id(NEW)[:19]} in place of {image_id(OLD)[:19]}", verdict)
         self.check_nothing_is_left()
@@ -78,6 +91,7 @@ class RunningProject(WithNewImage):
     def test_the_new_image_signs_and_the_old_one_comes_back(self):
         self.write_experiment(
             UPGRADE, REJOINS, UPGRADE | {"do": "downgrade"},
+            {"target": {"part": "signer-1"}, "signal": "SIGKILL"}, PAUSE,
             {"target": {"part": "idle"}, "do": "upgrade"})  # the end of the run takes this back
         verdict = json.loads(self.call(0, "run", "upgrade.yaml", "--json"))
         self.assertEqual(states(), self.before)
@@ -92,6 +106,16 @@ class RunningProject(WithNewImage):
         self.assertEqual([(one["proof"]["seen"]["images_before"],
                            one["proof"]["seen"]["images_after"]) for one in switches],
                          [([old], [new]), ([new], [old]), ([old], [new])])
+        (kill,) = (one for one in records(run / "faults.ndjson") if one["rule"] == 3)
+        # A stall of the agent leaves a fault without that time.
+        timed = [one["proof"] for one in (*switches[:2], kill)
+                 if "down_until_us" in one["proof"]["seen"]]
+        self.assertTrue(timed, "no fault of signer-1 says until when it was down")
+        for proof in timed:
+            start_us = min(at_us for at_us in signer_starts_us() if at_us > proof["sent_us"])
+            self.assertLess(proof["reaped_us"], proof["seen"]["down_until_us"])
+            self.assertLessEqual(proof["seen"]["down_until_us"], start_us)
+        self.assertNotIn("down_until_us", switches[2]["proof"]["seen"], "its other replica ran")
         since, until = switches[0]["ready_us"], switches[1]["proof"]["sent_us"]
         self.assertTrue([one for one in records(run / "state/taps.ndjson")
                          if one["record"] == "message" and since < one["t_us"] < until])

@@ -18,6 +18,7 @@
 #include "chaos/targets/compose/description.h"
 #include "chaos/targets/compose/engine_api.h"
 #include "chaos/targets/compose/inside/container_probes.h"
+#include "chaos/targets/compose/uptimes.h"
 #include "chaos/targets/system/carry/inside.h"
 #include "chaos/targets/system/destination.h"
 #include "tests/unit/runtime_fixture.h"
@@ -271,6 +272,29 @@ TEST_CASE("a kept connection is seen, also after its server has reset it") {
   CHECK(has_ever_connected(::getpid()));
   tap::abort_connection(client.get());
   CHECK(keeps_connection(::getpid(), {1}));
+}
+
+TEST_CASE("a container is known to have had no process only between two consecutive starts") {
+  Uptimes uptimes;
+  uptimes.note_start(1, Instant{10}, Instant{20});
+  uptimes.note_end(Instant{100});
+  CHECK(uptimes.first_start(Instant{99}) == Instant{});
+  CHECK_FALSE(uptimes.first_start(Instant{100}));
+  SECTION("a later start does not extend that time") {
+    uptimes.note_start(2, Instant{200}, Instant{210});
+    uptimes.note_end(Instant{300});
+    uptimes.note_start(3, Instant{400}, Instant{410});
+    CHECK(uptimes.first_start(Instant{100}) == Instant{200});
+    CHECK(uptimes.first_start(Instant{300}) == Instant{400});
+  }
+  SECTION("a start was missed") {
+    uptimes.note_start(3, Instant{200}, Instant{210});
+    CHECK(uptimes.first_start(Instant{100}) == Instant{});
+  }
+  SECTION("the agent's clock has run ahead") {
+    uptimes.note_start(2, Instant{220}, Instant{210});
+    CHECK(uptimes.first_start(Instant{100}) == Instant{});
+  }
 }
 
 }  // namespace

@@ -313,6 +313,24 @@ class Continuity(Judged):
         run.between(3000, 3600, result="error")
         self.passes(run)
 
+    def test_a_signature_before_the_next_container_exists_shows_failover(self):
+        def waiting(down_until_ms):
+            """Nothing is signed for 770 ms after m1's crash."""
+            seen = {"container_id": "1", "down_until_us": down_until_ms * 1000}
+            run = SigningRun([{**fault("m1", 3000, 2000), "proof": {"seen": seen}}],
+                             supervised=True)
+            run.between(3000, 3600, result="error")
+            return run
+        doubt = "signing-waited-for-member"
+        self.passes(waiting(4000))
+        self.assertIn("nothing was signed without: m2, m3.", self.screen)
+        (self.folder / "verdict.json").write_text(json.dumps({**self.verdict, "rules": 3}))
+        self.assertIn(doubt, self.tool("judge", self.folder, "--json").stdout)
+        self.assertRegex(" ".join(self.objections(self.verdict, rules=3)),
+                         "quorum-continuity is pass .* give inconclusive")
+        self.is_open(waiting(3700), doubt)
+        self.catches_planted_bug("waited_for_a_member", "min(down_until, until)", "until")
+
     def test_only_an_exploration_may_show_a_pod_s_failover_in_another_run(self):
         crash = {**fault("m1", 3000, 2000), "proof": {"seen": {"container_id": "containerd://1"}}}
         run = SigningRun([crash], supervised=True)

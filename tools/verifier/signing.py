@@ -767,7 +767,12 @@ class Signer(OwnSystem):
             since, until = gone_at(fault), ready_at(fault) - 100_000  # readiness is seen late
             if self.part_of(fault) not in self.members:
                 continue
-            if "container_id" in (fault["proof"].get("seen") or {}):  # a pod: both times are late
+            seen = fault["proof"].get("seen") or {}
+            if "container_id" in seen:  # both times may be late
+                down_until = seen.get("down_until_us")
+                if self.rules >= CLAIM_RULES and isinstance(down_until, int) and \
+                        self.next_signature(since) < min(down_until, until):
+                    shown.append(self.part_of(fault))
                 if not self.has_other_runs() and any(
                         min(self.next_signature(one.sent), able_until(one.sent), until) - one.sent >
                         least for one in self.fresh(fault["proof"]["sent_us"], until)):

@@ -118,6 +118,12 @@ void ProjectConnection::update(ProjectContainer& container, ContainerState state
     if (before.process.empty() && now.backed_off && before.sequence > 0)
       places_.stalls().add(record::OwnDelay::kBackOff, since, at);
   }
+  if (now.process != before.process) {
+    if (!before.process.empty()) container.uptimes.note_end(container.changed);
+    if (!now.process.empty())
+      container.uptimes.note_start(now.starts, earliest_local_time(now.started_us),
+                                   container.changed);
+  }
   if (now.addresses != before.addresses) list_names();
   if (now.credentials != before.credentials) set_found_cookie(now.credentials);
   if (now.unreplaced != before.unreplaced && !now.unreplaced.empty())
@@ -125,6 +131,12 @@ void ProjectConnection::update(ProjectContainer& container, ContainerState state
   if (now.untapped != before.untapped)
     places_.trouble("some messages of container " + container.facts.name +
                     " may have missed its taps: " + now.untapped);
+}
+
+Instant ProjectConnection::earliest_local_time(std::int64_t agent_us) const {
+  constexpr std::int64_t kMostDriftPpm = 100;  // of a quartz, for an engine in a virtual machine
+  const std::int64_t drift_us = (places_.loop().now() - made_).us * kMostDriftPpm / 1'000'000;
+  return link_->local_time(agent_us - link_->greeting().clock_error_us - drift_us);
 }
 
 // A service's own name goes before another one's SERVICE-N.

@@ -11,6 +11,7 @@
 
 #include "chaos/targets/compose/inside/container_supervisor.h"
 #include "chaos/targets/compose/project.h"
+#include "chaos/targets/compose/uptimes.h"
 #include "chaos/targets/system/places.h"
 
 namespace roulette::chaos::targets::compose {
@@ -21,6 +22,7 @@ struct ProjectContainer {
   bool is_watched = false;
   Instant changed = {};    // when it last ended, started or was released
   std::string image = {};  // that the run has last asked for; empty: its own
+  Uptimes uptimes = {};
 
   [[nodiscard]] bool runs() const { return !state.process.empty() && !state.held; }
 };
@@ -52,11 +54,13 @@ class ProjectConnection final : public PlaceConnection {
   [[nodiscard]] Status choose_containers();
   [[nodiscard]] Status watch(ProjectContainer& container, bool is_node);
   void update(ProjectContainer& container, ContainerState state);
+  [[nodiscard]] Instant earliest_local_time(std::int64_t agent_us) const;
   void list_names();
 
   Places& places_;
   const ComposePlan& plan_;
   const std::shared_ptr<Project> project_;
+  const Instant made_ = places_.loop().now();  // before the agent's clock is measured
   std::string engine_version_;
   std::list<ProjectContainer> containers_;
   std::shared_ptr<const KnownNames> names_;

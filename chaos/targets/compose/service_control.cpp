@@ -272,6 +272,15 @@ class ServiceControl final : public PartControl,
     return out;
   }
 
+  std::optional<Instant> down_until(Instant since) const override {
+    std::optional<Instant> out;
+    for (const ProjectContainer* one : replicas()) {
+      if (const std::optional<Instant> start = one->uptimes.first_start(since))
+        out = std::min(out.value_or(*start), *start);
+    }
+    return out > since ? out : std::nullopt;
+  }
+
   std::optional<Duration> grace_period() const override {
     const Replicas all = replicas();
     return all.empty() ? std::nullopt : all.front()->facts.stop_limit;

@@ -50,6 +50,10 @@ class PartControl {
   [[nodiscard]] virtual Duration death_limit() const { return seconds(30); }
   // Once survivors() is empty: see End::proof.
   [[nodiscard]] virtual std::map<std::string, std::string> proof() const { return {}; }
+  // See Victims::down_until().
+  [[nodiscard]] virtual std::optional<Instant> down_until(Instant /*since*/) const {
+    return std::nullopt;
+  }
 
   // Null unless its class also derives, publicly, from this capability.
   template <class Capability>

@@ -449,6 +449,10 @@ Status PartVictims::bring_back(const Victim& victim) {
   return {};
 }
 
+std::optional<Instant> PartVictims::down_until(const Victim& victim, Instant since) const {
+  return members_.at(victim.name).part.control().down_until(since);
+}
+
 Status PartVictims::wait_for(const std::string& name, bool start) {
   Member& member = members_.at(name);
   if (member.disk) member.disk->restarts();

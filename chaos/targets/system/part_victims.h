@@ -119,6 +119,8 @@ class PartVictims final : public Victims,
   [[nodiscard]] int signal(const Victim& victim, int number) override;
   [[nodiscard]] std::optional<Duration> grace_period(const Victim& victim) const override;
   [[nodiscard]] Status bring_back(const Victim& victim) override;
+  [[nodiscard]] std::optional<Instant> down_until(const Victim& victim,
+                                                  Instant since) const override;
   [[nodiscard]] Status resume(const Victim& victim) override;
   void leave_down(const Victim& victim) override;
   [[nodiscard]] int cut_power(const Victim& victim) override;

@@ -33,10 +33,7 @@ bool is_first_of_inner_namespace(pid_t pid) {
 // It may still have the mounts of its engine.
 bool is_young(pid_t pid) {
   const std::optional<ProcStat> stat = proc_stat(pid);
-  const std::int64_t tick_us = seconds(1).us / ::sysconf(_SC_CLK_TCK);
-  return stat && runtime::clock_us(CLOCK_BOOTTIME) -
-                         static_cast<std::int64_t>(stat->start_ticks) * tick_us <
-                     kLongestContainerSetup.us;
+  return stat && age_of(stat->start_ticks) < kLongestContainerSetup;
 }
 
 std::string container_in_mounts_of(pid_t pid) {
@@ -63,6 +60,11 @@ bool is_tcp_socket(const std::filesystem::path& descriptor) {
 
 }  // namespace
 
+Duration age_of(std::uint64_t start_ticks) {
+  const std::int64_t tick_us = seconds(1).us / ::sysconf(_SC_CLK_TCK);
+  return {runtime::clock_us(CLOCK_BOOTTIME) - static_cast<std::int64_t>(start_ticks) * tick_us};
+}
+
 std::optional<HeldProcess> StartWatch::find() {
   for (const pid_t pid : proc_pids()) {
     if (others_.contains(pid)) continue;
@@ -75,6 +77,10 @@ std::optional<HeldProcess> StartWatch::find() {
     if (held && container_in_mounts_of(pid) == id_ && !held->gone()) return std::move(held).value();
   }
   return std::nullopt;
+}
+
+bool StartWatch::can_find(pid_t pid) const {
+  return is_first_of_inner_namespace(pid) && container_in_mounts_of(pid) == id_;
 }
 
 // Two lines begin with "Tcp:", the names and the values (RFC 4022).

@@ -11,6 +11,7 @@
 
 #include "chaos/base/process/held_process.h"
 #include "chaos/cli/discover/running_here.h"
+#include "common/base/time.h"
 
 namespace roulette::chaos::targets::compose {
 
@@ -20,12 +21,16 @@ class StartWatch {
  public:
   explicit StartWatch(std::string id) : id_(std::move(id)) {}
   [[nodiscard]] std::optional<HeldProcess> find();
+  // Whether find() finds it. Such a process has pids of its own, so its end also ends all others.
+  [[nodiscard]] bool can_find(pid_t pid) const;
 
  private:
   std::string id_;
   std::set<pid_t> others_;
 };
 
+// Of a process. The kernel rounds its start down to a tick, so it is at most this old.
+[[nodiscard]] Duration age_of(std::uint64_t start_ticks);
 // Whether any connection was ever begun in the network of this process. In doubt, yes.
 [[nodiscard]] bool has_ever_connected(pid_t pid);
 // Whether this process or a descendant has a connection to one of these ports, or a broken one.

@@ -25,7 +25,9 @@ struct ContainerState {
   std::uint64_t sequence = 0;  // rises with every change
   std::string current, image;  // the ids of it or its replacement, and of the image of that
   std::string process;         // its first one, as namespace_of_process() names it; empty: none
-  std::string network;         // a Location::pod_uid; it changes only with the namespace
+  std::uint64_t starts = 0;  // rises by 1 with each `process`, and by 2 if one may have been missed
+  std::int64_t started_us = 0;  // on the agent's clock: `process` did not exist before then
+  std::string network;          // a Location::pod_uid; it changes only with the namespace
   std::vector<std::string> addresses;
   bool held = false;  // it has a new network, and is stopped until `release`
   bool paused = false;
@@ -38,9 +40,9 @@ struct ContainerState {
   std::string credentials;
   bool operator==(const ContainerState&) const = default;
 };
-ROULETTE_JSON_MEMBERS(ContainerState, sequence, current, image, process, network, addresses, held,
-                      paused, backed_off, left_down, terms, why_down, hazard, untapped, unreplaced,
-                      credentials)
+ROULETTE_JSON_MEMBERS(ContainerState, sequence, current, image, process, starts, started_us,
+                      network, addresses, held, paused, backed_off, left_down, terms, why_down,
+                      hazard, untapped, unreplaced, credentials)
 
 // Every operation has the container's `id`, which is also the topic of its ContainerState.
 //   find_node {id, engine}        replies {found, regtest, port, problem}, and needs no `watch`

@@ -29,6 +29,8 @@ constexpr Duration kAddressesSettle = seconds(15);  // an engine adds its networ
 // this lies between two of its steps, 1.6 s and 3.2 s.
 constexpr Duration kRestartOverdue = seconds(2);
 constexpr Duration kUsualRestartDelay = milliseconds(300);  // Docker waits 100 ms at first
+// Between two steps. No container is assumed to start, do its work and end within this time.
+constexpr Duration kLongestUnwatched = milliseconds(500);
 constexpr int kMostEngineLooks = 5;
 
 Instant instant_now() {
@@ -224,9 +226,7 @@ Duration KeptContainer::step(Instant now) {
     static_cast<void>(send(SIGKILL));  // if it stays, the run reports that it has not come back
   }
   follow_replacement(now);
-  if (std::optional<HeldProcess> next =
-          start_ && !is_being_replaced() ? start_->find() : std::nullopt)
-    adopt(std::move(*next), now);
+  watch_for_start(now);
   ask_engine(now);
   if (state_.held && now >= held_until_) {
     state_.untapped = "its taps were not ready within " +
@@ -276,6 +276,18 @@ void KeptContainer::follow_replacement(Instant now) {
                           watched_.id, id_, *std::exchange(next_image_, std::nullopt));
 }
 
+// During a replacement, its restart policy may start it before the engine has stopped it for good.
+void KeptContainer::watch_for_start(Instant now) {
+  std::optional<HeldProcess> next = start_ ? start_->find() : std::nullopt;
+  if (next && !is_being_replaced()) return adopt(std::move(*next), now);
+  if (!process_ && (next || is_watch_overdue())) may_have_missed_start_ = true;
+  watched_at_ = now;
+}
+
+bool KeptContainer::is_watch_overdue() const {
+  return instant_now() - watched_at_ > kLongestUnwatched;
+}
+
 // The engine also finds a container that shares its pids with others.
 void KeptContainer::ask_engine(Instant now) {
   if (asking_.valid()) {
@@ -287,7 +299,10 @@ void KeptContainer::ask_engine(Instant now) {
     if (!kept) state_.why_down = kept.error().message;
     if (kept && !kept->why_down.empty()) state_.why_down = kept->why_down;
     std::optional<HeldProcess> found = kept ? std::move(kept->process) : std::nullopt;
-    if (found && !found->gone()) adopt(std::move(*found), now);
+    if (found && found->gone())
+      may_have_missed_start_ = true;
+    else if (found)
+      adopt(std::move(*found), now);
   }
   if (process_ || is_being_replaced() || now < next_question_) return;
   const Start wanted = was_stopped_by_engine_ ? Start::AtOnce : Start::Yes;
@@ -324,12 +339,19 @@ void KeptContainer::adopt(HeldProcess process, Instant now) {
   const ProcessFacts facts = process.facts();
   Result<runtime::Descriptor> network = open_network_file(proc_folder(facts.pid) / "ns/net");
   if (!network) state_.why_down = network.error().message;
-  if (!network || process.gone()) return;
+  if (!network || process.gone()) {
+    may_have_missed_start_ = true;
+    return;
+  }
+  // If the watch cannot find it, the children of the last process may also have outlived that.
+  if (is_watch_overdue() || !start_->can_find(facts.pid)) may_have_missed_start_ = true;
+  state_.starts += std::exchange(may_have_missed_start_, false) ? 2U : 1U;
   process_ = std::move(process);
   start_.reset();
   is_wanted_ = was_stopped_by_engine_ = false;
   state_.backed_off = backed_off_.exchange(false);
   state_.process = namespace_of_process(facts);
+  state_.started_us = now.us - age_of(facts.start_ticks).us;
   if (is_same_namespace(network_, *network))
     return continue_namespace(state_.network, state_.process);
   network_ = std::move(network).value();

@@ -58,6 +58,8 @@ class KeptContainer {
   void follow_replacement(Instant now);
   [[nodiscard]] Duration step(Instant now);
   void on_end(Instant now);
+  void watch_for_start(Instant now);
+  [[nodiscard]] bool is_watch_overdue() const;
   void ask_engine(Instant now);
   void adopt(HeldProcess process, Instant now);
   void read_details(Instant now);
@@ -79,12 +81,13 @@ class KeptContainer {
   std::vector<HeldProcess> stopped_;
   std::unique_ptr<Standby> resumer_;
   std::optional<StartWatch> start_;  // while it is down
-  Instant down_since_, next_question_, next_details_, addresses_until_, held_until_;
+  Instant down_since_, next_question_, next_details_, addresses_until_, held_until_, watched_at_;
   std::optional<Instant> kill_at_;         // it is being restarted
   std::optional<std::string> next_image_;  // until `replacing_` is for it
   bool was_stopped_by_engine_ = false;     // so no policy starts it
   bool was_signalled_ = false, is_wanted_ = false, is_restoring_ = false, is_gone_ = false;
   bool holds_starts_ = false, had_taps_ = false, was_ended_by_run_ = false;
+  bool may_have_missed_start_ = false;  // since its last known process
   std::atomic<bool> backed_off_ = false, has_completed_ = false;
   std::future<Result<Kept>> asking_;
   std::future<Result<ContainerFacts>> replacing_;  // never valid together with `asking_`

@@ -179,9 +179,15 @@ void check_failover(const SigningJudgement& judged, const std::vector<judge::Int
     if (!takes_part_down(fault) || !is_member(quorum, part)) continue;
     const std::int64_t from_us = fault.reaped_us.value_or(fault.sent_us);
     const std::int64_t to_us = fault.ready_us.value_or(judge::kForever) - kReadyLagUs;
-    // The kubelet reports an end and a return seconds late, so the member may have signed between
-    // them. An exploration shows failover with a pause, which may be in another of its runs.
+    const std::int64_t signed_us = history.next_signature_us(from_us).value_or(judge::kForever);
+    // A container's end and return may be reported seconds late, so the member may have signed
+    // between them, unless its target has recorded until when it had no process. An exploration
+    // shows failover with a pause, which may be in another of its runs.
     if (fault.seen.texts.contains("container_id")) {
+      const auto down = fault.seen.numbers.find(record::kSeenDownUntilUs);
+      if (judged.has_claims() && down != fault.seen.numbers.end() &&
+          signed_us < std::min(down->second, to_us))
+        unshown.erase(part);
       const auto waited = [&](const judge::Interval& one) {
         return signing_waited(history, {std::max(one.from, fault.sent_us), std::min(one.to, to_us)},
                               least_us);
@@ -189,7 +195,7 @@ void check_failover(const SigningJudgement& judged, const std::vector<judge::Int
       if (!has_other_runs && std::ranges::any_of(able, waited)) awaited.insert(part);
       continue;
     }
-    if (history.next_signature_us(from_us).value_or(judge::kForever) < to_us) unshown.erase(part);
+    if (signed_us < to_us) unshown.erase(part);
     const auto first = std::ranges::lower_bound(history.wanted, from_us, {}, &Digest::sent_us);
     if (first != history.wanted.end() && to_us - (*first)->sent_us > least_us &&
         judge::one_contains(able, from_us, to_us))
