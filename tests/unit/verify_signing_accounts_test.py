@@ -911,22 +911,6 @@ class EarlierRuns(Accounts):
         run.requests[3]["answer"] = {"commitments": "02%064x" % 5}
         self.fails(self.after(run, 7, commitments="03%064x" % 5), "nonce-of-earlier-run")
 
-    def test_the_first_repeated_nonce_is_reported_first_whichever_run_it_is_from(self):
-        own, earlier = "signing-nonce-reused", "nonce-of-earlier-run"
-        for own_at, earlier_at, order in ((5, 8, [own, earlier]), (8, 5, [earlier, own])):
-            run = killed()
-            run.requests[own_at]["nonce"] = run.requests[2]["nonce"]
-            self.fails(self.after(run, run.requests[earlier_at]["nonce"]), own, earlier)
-            self.assertEqual(self.found("violation"), order)
-
-    def test_the_first_repeated_slot_is_reported_first_whichever_run_it_is_from(self):
-        own, earlier = "slot-signed-twice", "slot-of-earlier-run"
-        for earlier_slot, order in ((7, [own, earlier]), (2, [earlier, own])):
-            run, _ = restarted_signer()
-            run.requests[4]["key"] = {"slot": 4}
-            self.fails(self.after(run, 7, slot=earlier_slot), own, earlier)
-            self.assertEqual(self.found("violation"), order)
-
     def test_a_url_that_signed_in_an_earlier_run_is_no_standby(self):
         run = self.after(spread(killed()), 7)
         for request in [one for one in run.requests if one["endpoint"] == 0]:

@@ -100,8 +100,7 @@ judge::SeriesCheck signing_series() {
   };
 }
 
-std::function<void(std::size_t)> earlier_nonces_check(SigningJudgement& judged,
-                                                      judge::Findings& findings) {
+void check_earlier_nonces(SigningJudgement& judged, judge::Findings& findings) {
   const SigningHistory& history = judged.history;
   if (history.series.compared > 0)
     judged.out.state(judge::Claim::shown("earlier-runs-compared", history.series.compared));
@@ -111,9 +110,9 @@ std::function<void(std::size_t)> earlier_nonces_check(SigningJudgement& judged,
                                                listed_hex(one.line.commitments)))
       used.emplace(nonce, &one);
   }
-  return [&judged, &findings, &history, used = std::move(used)](std::size_t number) {
+  for (std::size_t number = 0; !used.empty() && number < history.requests.size(); ++number) {
     const SignRequest& request = history.requests[number];
-    if (used.empty() || !request.valid) return;
+    if (!request.valid) continue;
     for (const std::string& nonce :
          all_nonces(history.plan(), request.signature, request.message, request.commitments)) {
       const auto first = used.find(nonce);
@@ -122,26 +121,26 @@ std::function<void(std::size_t)> earlier_nonces_check(SigningJudgement& judged,
       report_repeat(judged, findings,
                     {"nonce-of-earlier-run", {{"nonce", nonce}, {"run", first->second->line.run}}},
                     number, *first->second);
-      return;
+      break;
     }
-  };
+  }
 }
 
-std::function<void(const Digest&)> earlier_slots_check(SigningJudgement& judged,
-                                                       judge::Findings& findings) {
+void check_earlier_slots(SigningJudgement& judged, judge::Findings& findings) {
   std::map<std::int64_t, const EarlierSignature*> used;
   for (const EarlierSignature& one : judged.history.earlier) {
     if (one.line.slot) used.emplace(*one.line.slot, &one);
   }
-  return [&judged, &findings, used = std::move(used)](const Digest& digest) {
-    const auto first = used.find(*digest.slot);
-    if (first == used.end() || first->second->digest == digest.hex) return;
+  for (const Digest* digest : judged.history.wanted) {
+    if (!digest->slot || !digest->signed_by) continue;
+    const auto first = used.find(*digest->slot);
+    if (first == used.end() || first->second->digest == digest->hex) continue;
     findings.checked();
     report_repeat(
         judged, findings,
-        {"slot-of-earlier-run", {{"slot", *digest.slot}, {"run", first->second->line.run}}},
-        *digest.signed_by, *first->second);
-  };
+        {"slot-of-earlier-run", {{"slot", *digest->slot}, {"run", first->second->line.run}}},
+        *digest->signed_by, *first->second);
+  }
 }
 
 }  // namespace roulette::chaos::workload::signing

@@ -171,7 +171,6 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
   bool all_committed = true;
   const SignRequest* shared = nullptr;  // the first that has one commitment twice
   std::optional<judge::Finding> cosigned;
-  const auto check_earlier_runs = earlier_nonces_check(judged, findings);
   for (std::size_t number = 0; number < history.requests.size(); ++number) {
     const SignRequest& request = history.requests[number];
     // An invalid signature reveals nothing, and an aborted round may offer its commitments again.
@@ -186,9 +185,9 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
       cosigned = nonce_shared_by_cosigners(history, request, in_signatures);
     for (const std::string& nonce : nonces_in(request.commitments))
       reused = reused || in_commitments.note(nonce, number, "commitment-reused");
-    check_earlier_runs(number);
     findings.checked();
   }
+  check_earlier_nonces(judged, findings);
   if (shared != nullptr && judged.has_claims() && !findings.failed())
     findings.inconclusive({"commitment-listed-twice", {{"at", history.ref(shared->answer_at)}}});
   if (cosigned && judged.has_claims() && !findings.failed()) findings.inconclusive(*cosigned);

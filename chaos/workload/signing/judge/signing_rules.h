@@ -103,13 +103,9 @@ void check_takeovers(const SigningHistory& history, judge::Findings& findings);
 [[nodiscard]] std::optional<judge::Finding> failback_doubt(const SigningHistory& history);
 
 // ---- earlier_runs.cpp ----
-// Violations for what this run shares with an earlier one of its exploration or canary. The results
-// check one request, by its number, or one signed slot. Call them along with the checks within the
-// run, because an exploration blames the fault before the first violation.
-[[nodiscard]] std::function<void(std::size_t)> earlier_nonces_check(SigningJudgement& judged,
-                                                                    judge::Findings& findings);
-[[nodiscard]] std::function<void(const Digest&)> earlier_slots_check(SigningJudgement& judged,
-                                                                     judge::Findings& findings);
+// Violations for what this run shares with an earlier one of its exploration or canary.
+void check_earlier_nonces(SigningJudgement& judged, judge::Findings& findings);
+void check_earlier_slots(SigningJudgement& judged, judge::Findings& findings);
 
 // ---- form_rule.cpp ----
 // The claim `signature-form`, for ECDSA.

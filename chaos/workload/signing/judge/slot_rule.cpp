@@ -58,7 +58,6 @@ void report_slot(SigningJudgement& judged, judge::Findings& findings, std::int64
 
 SignedSlots signed_slots(SigningJudgement& judged, judge::Findings& findings) {
   const SigningHistory& history = judged.history;
-  const auto check_earlier_runs = earlier_slots_check(judged, findings);
   SignedSlots out;
   for (const Digest* digest : history.wanted) {
     if (!digest->slot || !digest->signed_by) continue;
@@ -72,7 +71,6 @@ SignedSlots signed_slots(SigningJudgement& judged, judge::Findings& findings) {
     });
     if (other != digest->requests.end())
       report_slot(judged, findings, *digest->slot, *digest->signed_by, *other);
-    check_earlier_runs(*digest);
   }
   return out;
 }
@@ -293,6 +291,7 @@ bool follows_signed_slot(const SigningHistory& history) {
 void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings) {
   const SigningHistory& history = judged.history;
   const SignedSlots first_signed = signed_slots(judged, findings);
+  check_earlier_slots(judged, findings);
   if (!history.plan().conflicting_slots)
     return findings.not_exercised({"slots-not-contested"}, "system.signing.conflicting_slots");
   bool contested = false, across_kill = false;
