@@ -144,10 +144,9 @@ struct Activity {
 
 // A finding, or the first of its causes, that says which fault or operation it is about.
 const judge::Finding* located(const WorkloadCells& workload, const judge::Finding& finding) {
-  const auto at = finding.records.find("at");
   if (finding.arguments.contains(workload.operation_argument) ||
       finding.arguments.contains("fault") || finding.arguments.contains("part") ||
-      (at != finding.records.end() && at->second.line > 0))
+      finding.deciding_record() != nullptr)
     return &finding;
   for (const judge::Finding& cause : finding.causes) {
     if (const judge::Finding* found = located(workload, cause)) return found;
@@ -196,7 +195,7 @@ class Blame {
 
   void locate(const judge::Finding& finding) {
     const std::string operation = finding.text_argument(workload_.operation_argument);
-    const auto at = finding.records.find("at");
+    const judge::RecordRef* at = finding.deciding_record();
     const auto fault = finding.arguments.find("fault");
     const auto* id =
         fault == finding.arguments.end() ? nullptr : std::get_if<std::int64_t>(&fault->second);
@@ -211,8 +210,7 @@ class Blame {
       const std::string effect = cause.text_argument(workload_.effect_argument);
       if (!effect.empty() && !operation.empty()) effects_[effect].push_back(operation);
     }
-    if (operation.empty() && at != finding.records.end() && at->second.file == "history.ndjson")
-      lines_.insert(at->second.line);
+    if (operation.empty() && at != nullptr && at->file == "history.ndjson") lines_.insert(at->line);
   }
 
   [[nodiscard]] bool names(const Window& window, const std::string& operation) const {
@@ -418,9 +416,14 @@ Result<RunOutcome> read_outcome(const WorkloadCells& workload, const std::string
                                 const judge::Verdict& verdict,
                                 const std::vector<const Cell*>& cells) {
   const judge::Reasons& reasons = verdict.findings;
-  const auto* against = reasons.fail.empty() ? &reasons.inconclusive : &reasons.fail;
+  std::vector<judge::Finding> against = reasons.fail.empty() ? reasons.inconclusive : reasons.fail;
+  // The reasons have only each invariant's first violation, which need not be its earliest.
+  for (const judge::InvariantResult& invariant : verdict.invariants) {
+    if (workload.points_to_wrong_answers && invariant.earliest)
+      against.push_back(*invariant.earliest);
+  }
   Result<RunOutcome> out = read_cells(
-      workload, run_dir, verdict.verdict == judge::VerdictKind::Pass ? nullptr : against, cells);
+      workload, run_dir, verdict.verdict == judge::VerdictKind::Pass ? nullptr : &against, cells);
   if (out) summarise(workload, verdict, *out);
   return out;
 }

@@ -32,18 +32,19 @@ struct RunOutcome {
   std::optional<judge::VerdictKind> verdict;  // nothing: the run ended with an error
   bool interrupted = false;                   // by a signal, a stop rule or the emergency stop
   std::string summary;                        // the first reason against a pass
-  ExplorationFinding finding;                 // of a failure: its invariant, code, text and remedy
-  std::vector<CellOutcome> cells;             // in the run's order
-  std::vector<std::size_t> suspects;          // positions in `cells`, the likeliest first
-  CellList earlier_suspects;                  // of the exploration: see earlier_causes.h
-  bool only_harms_earlier = false;   // every violation is about an operation of an earlier run
-  bool has_early_violation = false;  // it had cells, and a wrong answer before their first fault
-  bool harm_without_fault = false;   // an operation went wrong that no fault was injected into
-  bool held_its_message = false;     // the first suspect held a message of a harmed operation
-  bool is_about_fault = false;       // `finding` names one of this run's faults
-  bool has_lasting_doubt = false;    // about the system, such as a stall (doubts.h)
-  bool stopped_by_rule = false;      // for what the system did, not by an operator
-  std::uint32_t held_ms = 0;         // see WorkloadHold
+  // Of a failure: invariant, code, text and remedy. Another violation may have chosen the suspects.
+  ExplorationFinding finding;
+  std::vector<CellOutcome> cells;     // in the run's order
+  std::vector<std::size_t> suspects;  // positions in `cells`, the likeliest first
+  CellList earlier_suspects;          // of the exploration: see earlier_causes.h
+  bool only_harms_earlier = false;    // every violation is about an operation of an earlier run
+  bool has_early_violation = false;   // it had cells, and a wrong answer before their first fault
+  bool harm_without_fault = false;    // an operation went wrong that no fault was injected into
+  bool held_its_message = false;      // the first suspect held a message of a harmed operation
+  bool is_about_fault = false;        // `finding` names one of this run's faults
+  bool has_lasting_doubt = false;     // about the system, such as a stall (doubts.h)
+  bool stopped_by_rule = false;       // for what the system did, not by an operator
+  std::uint32_t held_ms = 0;          // see WorkloadHold
   TimeSpent spent;
   judge::MissingWrite missing_write = judge::MissingWrite::None;  // that the remedy asks for
 

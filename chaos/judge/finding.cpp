@@ -24,6 +24,14 @@ Finding Finding::with_detail(std::string text) const {
   return out;
 }
 
+const RecordRef* Finding::deciding_record() const {
+  const auto at = records.find("at"), first = records.find("first");
+  if (at == records.end() || at->second.line == 0) return nullptr;
+  const bool is_first_later = first != records.end() && first->second.file == at->second.file &&
+                              first->second.line > at->second.line;
+  return is_first_later ? &first->second : &at->second;
+}
+
 std::string Finding::text_argument(const std::string& name) const {
   const auto found = arguments.find(name);
   const auto* text = found == arguments.end() ? nullptr : std::get_if<std::string>(&found->second);

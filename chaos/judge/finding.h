@@ -51,6 +51,9 @@ struct Finding {
   [[nodiscard]] Finding with_detail(std::string text) const;
   // A text argument; empty where there is none of that name.
   [[nodiscard]] std::string text_argument(const std::string& name) const;
+  // The record that completes its evidence: `at`, or `first` if that is later in the same file, as
+  // when the first of two requests was answered last. Null if `at` is missing or a whole file.
+  [[nodiscard]] const RecordRef* deciding_record() const;
 
   std::string code;  // lower case with hyphens; one of a table of wording.h
   std::map<std::string, ArgumentValue> arguments;

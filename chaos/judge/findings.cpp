@@ -34,6 +34,11 @@ void Findings::violation(const At& at, Finding what) {
 
 void Findings::violation(Finding what) {
   what.invariant = result_.id;
+  if (const RecordRef* at = what.deciding_record()) {
+    const RecordRef* known = result_.earliest ? result_.earliest->deciding_record() : nullptr;
+    if (known == nullptr || (known->file == at->file && known->line > at->line))
+      result_.earliest = what;
+  }
   if (++result_.violation_count <= kMaxViolationsKept) result_.findings.push_back(std::move(what));
 }
 

@@ -40,6 +40,9 @@ struct InvariantResult {
   std::vector<Finding> findings = {}, notes = {};
   std::uint64_t violation_count = 0;  // also those beyond the cap
   std::string waived_by = {};         // of NotExercised: the key of the file that allows that
+  // The violation whose deciding_record() has the lowest line, also beyond the cap. Lines are
+  // compared only within the file that was reported first. It is not stored.
+  std::optional<Finding> earliest = {};
 };
 
 // The violations and doubts of a verdict's claims, as it lists them for people.

@@ -109,6 +109,24 @@ TEST_CASE("older rules know no new claim, and print a former limit without weigh
   CHECK_FALSE(json::parse(verdict_json(verdict)).contains("claims"));
 }
 
+TEST_CASE("an invariant's earliest violation is known beyond those that are listed") {
+  const BareRecords none;
+  Findings found(none, "nonce-unique");
+  const auto violate_at = [&found](std::uint32_t line, std::uint32_t first = 1) {
+    Finding what = any_finding();
+    what.records["at"] = {"history.ndjson", line};
+    what.records["first"] = {"history.ndjson", first};
+    found.violation(what);
+  };
+  for (std::uint32_t line = 100; line < 130; ++line) violate_at(line);
+  violate_at(7);
+  violate_at(8);
+  violate_at(3, 200);
+  const InvariantResult result = found.result();
+  CHECK(result.findings.front().records.at("at").line == 100);
+  CHECK(result.earliest.value().records.at("at").line == 7);
+}
+
 TEST_CASE("an invariant that is undecided prevents a pass unless a key of the file waives it") {
   const auto result_if = [](const std::function<void(Findings&)>& find, RulesVersion rules) {
     const auto check = [&](Assessment& out) {

@@ -53,13 +53,14 @@ struct RecordedRun {
   [[nodiscard]] Result<RunOutcome> outcome(std::size_t cells) const {
     WorkloadCells workload;
     workload.operation_argument = "order";
-    workload.points_to_wrong_answers = true;
+    workload.points_to_wrong_answers = points_to_wrong_answers;
     return read_outcome(workload, folder.path(), verdict, std::vector<const Cell*>(cells, &cell));
   }
 
   runtime::test::TemporaryFolder folder;
   Cell cell;
   chaos::judge::Verdict verdict;
+  bool points_to_wrong_answers = true;
 };
 
 // The cells "a" and "b", which share their first run in this order.
@@ -149,6 +150,42 @@ TEST_CASE("a fault just after the first wrong answer is suspected after the earl
   // A request can still meet that fault.
   const std::vector<std::size_t> earlier_first{0, 1, 2}, nearest_first{1, 0, 2};
   CHECK(run.outcome(3).value().suspects == (type == "answer" ? earlier_first : nearest_first));
+}
+
+TEST_CASE("the fault before the first wrong answer is suspected, also if the verdict omits that") {
+  RecordedRun run({kill_by(0), kill_by(1), kill_by(2)});
+  run.write("history.ndjson", {{{"type", "answer"}, {"op", 1}, {"t_us", 11'000'000}},
+                               {{"type", "answer"}, {"op", 2}, {"t_us", 31'000'000}}});
+  const auto reuse_at = [](std::uint32_t line) {
+    chaos::judge::Finding out("signing-nonce-reused");
+    out.records["at"] = {"history.ndjson", line};
+    return out;
+  };
+  run.verdict.verdict = VerdictKind::Fail;
+  run.verdict.findings.fail = {reuse_at(2)};
+  CHECK(run.outcome(3).value().suspects.front() == 2);
+  run.verdict.invariants.emplace_back().earliest = reuse_at(1);
+  CHECK(run.outcome(3).value().suspects.front() == 0);
+  run.points_to_wrong_answers = false;
+  CHECK(run.outcome(3).value().suspects.front() == 2);
+}
+
+TEST_CASE("of two answers with one nonce the later is wrong, whichever request was sent first") {
+  RecordedRun run({kill_by(0)});
+  run.write("history.ndjson", {{{"type", "answer"}, {"op", 2}, {"t_us", 9'000'000}},
+                               {{"type", "answer"}, {"op", 1}, {"t_us", 11'000'000}}});
+  run.verdict.verdict = VerdictKind::Fail;
+  auto& records = run.verdict.findings.fail.emplace_back("signing-nonce-reused").records;
+  records["at"] = {"history.ndjson", 1};
+  records["first"] = {"state/earlier-signatures.ndjson", 2};
+  CHECK(run.outcome(1).value().failed_early());
+  run.points_to_wrong_answers = false;
+  CHECK_FALSE(run.outcome(1).value().failed_early());
+  run.points_to_wrong_answers = true;
+  records["first"] = {"history.ndjson", 2};
+  CHECK_FALSE(run.outcome(1).value().failed_early());
+  std::swap(records["at"], records["first"]);
+  CHECK_FALSE(run.outcome(1).value().failed_early());
 }
 
 TEST_CASE("a run has failed early only if a wrong answer came before all of its faults") {
