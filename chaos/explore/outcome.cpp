@@ -181,8 +181,7 @@ class Blame {
     std::ranges::stable_partition(
         out_.suspects, [this](std::size_t i) { return windows_[i].from_us <= wrong_answer_us_; });
     const auto is_later = [this](const Window& one) { return one.from_us > wrong_answer_us_; };
-    out_.has_early_violation = workload_.points_to_wrong_answers && !windows_.empty() &&
-                               std::ranges::all_of(windows_, is_later);
+    out_.has_early_violation = !windows_.empty() && std::ranges::all_of(windows_, is_later);
     out_.held_its_message = !out_.suspects.empty() && !windows_[out_.suspects.front()].held.empty();
     return {};
   }
@@ -263,7 +262,8 @@ class Blame {
         const std::string name = "line " + std::to_string(line.at().line);
         activities_[name] = {at_us, at_us, at_us};
         lines_of_[request.op != 0 ? requested[request.op] : key] = name;
-        if (record::history_type(line) == record::AnswerLine::kType)
+        if (workload_.points_to_wrong_answers &&
+            record::history_type(line) == record::AnswerLine::kType)
           wrong_answer_us_ = std::min(wrong_answer_us_, at_us);
       }
       if (record::history_type(line) == record::KeyLine::kType) keys_[at_us] = key;

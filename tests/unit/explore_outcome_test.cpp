@@ -147,9 +147,11 @@ TEST_CASE("a fault just after the first wrong answer is suspected after the earl
   run.write("history.ndjson", {{{"type", type}, {"op", 1}, {"t_us", 19'900'000}}});
   run.verdict.verdict = VerdictKind::Fail;
   run.verdict.findings.fail.emplace_back("signature-high-s").records["at"] = {"history.ndjson", 1};
-  // A request can still meet that fault.
+  // A request can still meet that fault, and so can a write that was rightly acknowledged.
+  run.points_to_wrong_answers = GENERATE(true, false);
+  const bool is_wrong = type == "answer" && run.points_to_wrong_answers;
   const std::vector<std::size_t> earlier_first{0, 1, 2}, nearest_first{1, 0, 2};
-  CHECK(run.outcome(3).value().suspects == (type == "answer" ? earlier_first : nearest_first));
+  CHECK(run.outcome(3).value().suspects == (is_wrong ? earlier_first : nearest_first));
 }
 
 TEST_CASE("the fault before the first wrong answer is suspected, also if the verdict omits that") {
