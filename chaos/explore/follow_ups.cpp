@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
+#include <optional>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -23,6 +24,7 @@ namespace {
 using record::CellStatus;
 
 constexpr std::ptrdiff_t kMostProvokers = 4;  // that are tried for one call
+constexpr std::size_t kMostCellsOfRepair = 3;
 
 // The cell up to this rule. A probe cannot have a second fault, so the fault before it stands for
 // it. Of a rolling restart, one stop is enough.
@@ -83,6 +85,7 @@ class FollowUps {
     add_sourced(run);
     Status read = add_second_faults(run);
     if (read && exploration_.version >= kFoldedVersion) read = add_lessons(run);
+    if (read && exploration_.version >= kLaterPassesVersion) read = add_repairs();
     if (!read)
       out_.cells.push_back(gap_cell("what follows from " + run.folder, read.error().message));
     if (!scope_.standby_taps.empty()) add_idle_taps();
@@ -252,6 +255,54 @@ class FollowUps {
           gap_cell(step.point, "it was seen only after three faults in a row, as in the cell " +
                                    first.result.id + ". Test it with a `sequence` of your own"));
     }
+  }
+
+  // A repair may have been seen in any earlier run, before its call had a cell.
+  Status add_repairs() {
+    std::map<Repair, std::pair<Step, std::vector<Cell>>> seen;  // its call, and the provokers
+    std::set<Repair> hit;
+    for (const RunEntry& run : exploration_.runs) {
+      if (!has_binding_lessons(run)) continue;
+      Result<RunRepairs> repairs =
+          read_repairs(scope_, workload_, exploration_, run, folder_ / run.folder);
+      if (!repairs) return repairs.error();
+      hit.merge(repairs->hit);
+      for (const auto& [repair, call] : repairs->seen) {
+        seen[repair].first = call.step;
+        std::ranges::move(provokers_of(call, run), std::back_inserter(seen[repair].second));
+      }
+    }
+    for (auto& [repair, call] : seen) {
+      if (!hit.contains(repair)) add_repair(call.first, std::move(call.second));
+    }
+    return {};
+  }
+
+  // One cell at a time, and only once the call's own cell has held: that one may hit the repair
+  // too, and it excuses a cell that misses the call.
+  void add_repair(const Step& step, std::vector<Cell> provokers) {
+    std::erase_if(provokers, [](const Cell& first) { return faults_in_a_row(first) > 1; });
+    rank_provokers(provokers, {});
+    std::set<std::string> tried;
+    std::optional<Cell> next;
+    for (const Cell& first : provokers) {
+      for (Cell& cell : draft_after(first, step)) {
+        if (is_planned(cell))
+          tried.insert(cell.result.id);
+        else if (!next)
+          next = std::move(cell);
+      }
+    }
+    if (!next || tried.size() >= kMostCellsOfRepair) return;
+    const Cell& cell = *next;
+    const auto has_held = [&](const Cell& other) {
+      return other.result.status == CellStatus::Exercised &&
+             end_alike(cell, other, exploration_.version);
+    };
+    const auto is_awaited = [&tried](const Cell& other) {
+      return other.result.status == CellStatus::NotRun && tried.contains(other.result.id);
+    };
+    if (count_planned(has_held) > 0 && count_planned(is_awaited) == 0) add_checked({cell});
   }
 
   void add_longer_pauses(std::uint32_t lease_ms) {

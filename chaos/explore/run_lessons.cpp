@@ -127,12 +127,23 @@ Result<RunLessons> read_lessons(const experiment::Experiment& explored,
     if (rule >= rules.size()) continue;
     if (const std::optional<CellTrigger>& at = rules[rule].trigger) out.early_hits.push_back(*at);
   }
+  out.repairs = repairs_of(*calls, rules);
   const std::set<std::size_t> kills = kills_of_senders(workload, exploration, run);
   if (run.verdict != "pass" || kills.empty()) return out;
   const Result<std::uint32_t> lease_ms = lease_of_run(workload, exploration, kills, run_dir);
   if (!lease_ms) return lease_ms.error();
   out.lease_ms = *lease_ms;
   return out;
+}
+
+Result<RunRepairs> read_repairs(const experiment::ExploreScope& scope,
+                                const WorkloadCells& workload, const Exploration& exploration,
+                                const RunEntry& run, const std::string& run_dir) {
+  const Observation& seen = exploration.observation;
+  const Result<RecoveryCalls> calls = read_recovery_calls(
+      run_dir, seen, parts_with_recovery_cells(scope.parts, workload, seen), exploration.version);
+  if (!calls) return calls.error();
+  return repairs_of(*calls, rules_of(exploration, cells_named(exploration, run.cells)));
 }
 
 }  // namespace roulette::chaos::explore

@@ -10,6 +10,7 @@
 #include "chaos/experiment/explore_scope.h"
 #include "chaos/explore/observe/recovery_calls.h"
 #include "chaos/explore/outcome.h"
+#include "chaos/explore/repairs.h"
 #include "chaos/explore/workload_cells.h"
 
 namespace roulette::chaos::explore {
@@ -19,6 +20,7 @@ struct RunLessons {
   std::uint32_t lease_ms = 0;  // see stalls.h; only a run that passed shows one
   std::vector<UntriedCall> untried = {};
   std::vector<CellTrigger> early_hits = {};  // of RecoveryCalls::early_rules
+  RunRepairs repairs = {};
 };
 
 // Whether a pass rests on the lessons of this run.
@@ -41,6 +43,11 @@ struct RunLessons {
 
 // An error too if the run holds a cell that reject_if_not_intercepted() rejects.
 [[nodiscard]] Result<RunLessons> read_lessons(const experiment::Experiment& explored,
+                                              const WorkloadCells& workload,
+                                              const Exploration& exploration, const RunEntry& run,
+                                              const std::string& run_dir);
+// Only the `repairs` of those lessons, which need none of the run's large records.
+[[nodiscard]] Result<RunRepairs> read_repairs(const experiment::ExploreScope& scope,
                                               const WorkloadCells& workload,
                                               const Exploration& exploration, const RunEntry& run,
                                               const std::string& run_dir);

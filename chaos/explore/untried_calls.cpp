@@ -2,6 +2,9 @@
 #include "chaos/explore/untried_calls.h"
 
 #include <algorithm>
+#include <array>
+#include <iterator>
+#include <utility>
 
 namespace roulette::chaos::explore {
 namespace {
@@ -35,6 +38,21 @@ std::string untried_sentence(const UntriedCall& call) {
          ": a run could not intercept them";
 }
 
+std::string missed_repair_sentence(const Repair& repair) {
+  constexpr std::array kVerbs{"removed", "emptied", "shortened", "overwritten"};
+  return kills_at({.point = repair.point, .occurrence = repair.occurrence}) + " that has " +
+         kVerbs.at(static_cast<std::size_t>(repair.change.kind)) + " " + repair.change.file +
+         ": no kill met that change";
+}
+
+std::vector<std::string> first_few(std::vector<std::string> sentences) {
+  constexpr std::size_t kMostSentences = 5;
+  if (sentences.size() <= kMostSentences) return sentences;
+  sentences.resize(kMostSentences);
+  sentences.emplace_back("kills at further system calls of recoveries");
+  return sentences;
+}
+
 // Those that one run and the plan show.
 std::vector<UntriedCall> left_out(const RunLessons& lessons, const std::vector<Cell>& cells) {
   std::vector<UntriedCall> out = lessons.untried;
@@ -52,13 +70,9 @@ std::vector<UntriedCall> left_out(const RunLessons& lessons, const std::vector<C
 
 std::vector<std::string> untried_call_sentences(const RunLessons& lessons,
                                                 const std::vector<Cell>& cells) {
-  constexpr std::size_t kMostSentences = 5;  // of one run
   std::vector<std::string> out;
   for (const UntriedCall& call : left_out(lessons, cells)) out.push_back(untried_sentence(call));
-  if (out.size() <= kMostSentences) return out;
-  out.resize(kMostSentences);
-  out.emplace_back("kills at further system calls of recoveries");
-  return out;
+  return first_few(std::move(out));
 }
 
 std::string sentence_outdated_by(const Cell& cell) {
@@ -75,6 +89,14 @@ void UntriedCalls::add(const RunLessons& lessons) {
       like_operations_.push_back(call.step);
   }
   early_hits_.insert(early_hits_.end(), lessons.early_hits.begin(), lessons.early_hits.end());
+  for (const auto& [repair, call] : lessons.repairs.seen) repairs_.insert(repair);
+  hit_repairs_.insert(lessons.repairs.hit.begin(), lessons.repairs.hit.end());
+}
+
+std::vector<Repair> UntriedCalls::missed_repairs() const {
+  std::vector<Repair> out;
+  std::ranges::set_difference(repairs_, hit_repairs_, std::back_inserter(out));
+  return out;
 }
 
 std::vector<Step> UntriedCalls::hit_only_when_ready() const {
@@ -88,11 +110,14 @@ std::vector<Step> UntriedCalls::hit_only_when_ready() const {
 std::vector<std::string> UntriedCalls::parts() const {
   std::set<std::string> out = parts_;
   for (const Step& step : hit_only_when_ready()) out.insert(step.via);
+  for (const Repair& repair : missed_repairs()) out.insert(repair.part);
   return {out.begin(), out.end()};
 }
 
 std::vector<std::string> UntriedCalls::sentences() const {
   std::vector<std::string> out;
+  for (const Repair& repair : missed_repairs()) out.push_back(missed_repair_sentence(repair));
+  out = first_few(std::move(out));
   for (const Step& step : hit_only_when_ready())
     out.push_back(untried_sentence({Reason::LikeOperation, step}));
   return out;

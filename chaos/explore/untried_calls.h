@@ -32,11 +32,13 @@ class UntriedCalls {
 
  private:
   [[nodiscard]] std::vector<Step> hit_only_when_ready() const;
+  [[nodiscard]] std::vector<Repair> missed_repairs() const;
 
   const std::vector<Cell>& cells_;
   std::set<std::string> parts_;
   std::vector<Step> like_operations_;
   std::vector<CellTrigger> early_hits_;
+  std::set<Repair> repairs_, hit_repairs_;
 };
 
 // For an exploration in this folder, whose last run has just made it a pass. Until then, a later

@@ -46,6 +46,10 @@ void PartLine::fields(FieldVisitor& field) {
     field("from", &from, kIfSet);
     field("fails", &fails, kIfSet);
     field("repeats", &repeats, kIfSet);
+    field("removed", &removed, kIfSet);
+    field("emptied", &emptied, kIfSet);
+    field("shortened", &shortened, kIfSet);
+    field("overwritten", &overwritten, kIfSet);
     return;
   }
   if (kind != kCopied) field("fault_id", &fault_id);

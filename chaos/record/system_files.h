@@ -85,6 +85,8 @@ struct PartLine {
   std::string_view from = {};  // the old name in a rename
   bool fails = false;          // no file has that name
   std::uint64_t repeats = 0;   // if set, it stands for so many calls like an earlier line's
+  // The files that have lost content of an earlier process since the line before it.
+  std::vector<std::string> removed = {}, emptied = {}, shortened = {}, overwritten = {};
 
   [[nodiscard]] bool is_for_explorations() const {
     return kind == kRestartCall || kind == kRestartLimit || kind == kNotIntercepted;

@@ -3,6 +3,10 @@ tool_test(NAME "explore finds a crash at a rename that only a start makes" TIMEO
   COMMAND explore_recovery_test.py Recovery.test_flawed)
 tool_test(NAME "explore finds a crash at a start's second sync of a file that operations sync"
   TIMEOUT 250 SLOW COMMAND explore_recovery_test.py Recovery.test_truncating)
+tool_test(NAME "explore finds a crash in a repair that makes the same calls as any start"
+  TIMEOUT 250 COMMAND explore_recovery_test.py Recovery.test_flawed_repair)
+tool_test(NAME "explore passes a signer whose repair survives a crash" TIMEOUT 250
+  SLOW COMMAND explore_recovery_test.py Recovery.test_sound_repair)
 tool_test(NAME "explore passes a signer whose start survives a crash at its rename" TIMEOUT 250
   SLOW COMMAND explore_recovery_test.py Recovery.test_sound)
 tool_test(NAME "a pass and its bundle name a part whose start has a long loop of syncs" TIMEOUT 250

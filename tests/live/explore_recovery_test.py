@@ -2,6 +2,7 @@
 
 The flawed signer moves the old file away first, so a second crash right then makes it repeat its
 nonces. The truncating one empties the file, which each operation syncs too, between two syncs.
+The repairing one makes the same sync at each start, but empties the file only after a torn record.
 """
 import json
 import sys
@@ -41,11 +42,34 @@ def sign(request):
 serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 """
 
+REPAIRING_SIGNER = """
+import hashlib, os, sys, threading
+sys.path.insert(0, sys.argv[1])
+from json_server import serve
+from toy_schemes import SCHEMES
+os.chdir(os.path.dirname(__file__))
+counter, lock = os.open("counter", os.O_RDWR | os.O_APPEND | os.O_CREAT), threading.Lock()
+used, log = os.read(counter, 1 << 20), os.open("log", os.O_WRONLY | os.O_CREAT)
+if used.endswith(b"("):
+    used = used[:-1]
+    os.ftruncate(counter, 0 if sys.argv[3] == "emptying" else len(used))
+os.fsync(counter)
+os.write(counter, used[os.fstat(counter).st_size:])
+def sign(request):
+    with lock:
+        os.write(counter, b"(")
+        os.fsync(log)
+        os.write(counter, b")")
+        nonce = int(hashlib.sha256(b"%d" % os.fstat(counter).st_size).hexdigest()[:62], 16)
+    return {"signature": SCHEMES["bip340"].sign(1, nonce, bytes.fromhex(request["digest"])).hex()}
+serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
+"""
+
 
 class Recovery(unittest.TestCase):
-    def explore(self, flaw, exit_code):
+    def explore(self, flaw, exit_code, signer=SIGNER):
         folder = self.folder = fresh_runs("explore-recovery-" + flaw)
-        (folder / "signer.py").write_text(SIGNER)
+        (folder / "signer.py").write_text(signer)
         port, = free_ports(1)
         file = experiment(port, flaw)
         file["extensions"][0]["system"]["parts"]["signer"]["command"] = [
@@ -65,6 +89,17 @@ class Recovery(unittest.TestCase):
         finding, = self.explore("truncating", 1)["findings"]
         cell, = finding["cells"]
         self.assertRegex(cell, r" twice/signer/signer\.fsync\(counter\)\.before #2$")
+
+    def test_flawed_repair(self):
+        finding, = self.explore("emptying", 1, REPAIRING_SIGNER)["findings"]
+        cell, = finding["cells"]
+        self.assertRegex(cell, r"^signer\.fsync\(log\).* twice/signer/signer\.fsync\(counter\)")
+
+    def test_sound_repair(self):
+        stated = self.explore("trimming", 0, REPAIRING_SIGNER)
+        self.assertEqual([what for what in stated["not_planned"] if "(counter)" in what], [])
+        records = "".join(path.read_text() for path in self.folder.glob("out/**/parts.ndjson"))
+        self.assertIn('"shortened"', records)
 
     def test_sound(self):
         stated = self.explore("sound", 0)

@@ -75,9 +75,9 @@ class Checkout(Copy):
         return self.run("e.yaml")
 
     def explore(self, file, **values):
-        done = self.call(TOOL, "explore", file, "--out", "out", "--minutes", "10",
+        done = self.call(TOOL, "explore", file, "--out", "out", "--minutes", "12",
                          *(f"--var={name}={value}" for name, value in values.items()),
-                         timeout=800)  # its budget, and the run that has begun by then
+                         timeout=880)  # its budget, and the run that has begun by then
         self.test.assertTrue((self.folder / "out/explore.json").exists(), done.stderr)
         self.output = done.stderr
         return json.loads((self.folder / "out/explore.json").read_text())

@@ -321,11 +321,12 @@ struct FollowedRun {
   }
   // The fault of this rule had the part down for a second, and an operation passed two later.
   void restart(std::int64_t rule, const char* part, std::int64_t at_s,
-               const char* signal = "SIGKILL") const {
+               const char* signal = "SIGKILL", const char* point = "") const {
     write("faults.ndjson", {{"rule", rule},
                             {"fired", true},
                             {"victim", part},
                             {"signal", signal},
+                            {"point", point},
                             {"proof", {{"sent_us", seconds(at_s - 1).us}}},
                             {"restarted_us", seconds(at_s).us},
                             {"ready_us", seconds(at_s + 1).us},
@@ -826,6 +827,76 @@ TEST_CASE("a later recovery with one more pass gets a kill at each, since any ma
   CHECK(ids_in(plan) == Sentences{id, id + " #2"});
   planned.add(plan);
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
+}
+
+TEST_CASE("a call gets another kill after the fault whose recovery had changed a stored file") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const std::string change = GENERATE("removed", "emptied", "shortened", "overwritten");
+  const auto recover = [&](std::int64_t rule, std::int64_t at_s, const Sentences& changed) {
+    run.restart(rule, "api", at_s, "SIGKILL", "api.fsync(db).before");
+    run.write("state/parts.ndjson", {{"record", "restart-call"},
+                                     {"t_us", 1},
+                                     {"at_us", seconds(at_s).us},
+                                     {"part", "api"},
+                                     {"point", "fsync"},
+                                     {"subject", "/db"},
+                                     {change, changed}});
+  };
+  const auto hold_next = [&](const std::string& first) {
+    const std::string id = first + "/SIGKILL twice/api/api.fsync(db).before";
+    const CellPlan plan = run.follow_ups();
+    REQUIRE(ids_in(plan) == Sentences{id});
+    planned.state.cells.push_back(plan.cells.front());
+    CHECK(ids_in(run.follow_ups()) == kNoSentences);
+    planned.state.cells.back().result.status = chaos::record::CellStatus::Exercised;
+    planned.state.runs.back().cells.push_back(id);
+  };
+  recover(0, 101, {});
+  recover(1, 201, {"/a/log-17"});
+  hold_next("node.pay.answer.before");
+  const bool first_hits = GENERATE(false, true), second_hits = GENERATE(false, true);
+  CAPTURE(change, first_hits, second_hits);
+  recover(2, 301, {first_hits ? "/a/log-18" : "/a-copy/log-18"});
+  recover(3, 303, {"/after-two-crashes"});
+  if (!first_hits) {
+    hold_next("db.claim.answer.before");
+    recover(4, 401, second_hits ? Sentences{"/a/log-19"} : kNoSentences);
+    recover(5, 403, {});
+  }
+  CHECK(ids_in(run.follow_ups()) == kNoSentences);
+  CHECK(run.untried_recoveries() == (first_hits || second_hits ? kNoSentences : Sentences{"api"}));
+}
+
+TEST_CASE("a change that no kill meets gets three cells on each side of a rename, and is named") {
+  Planned planned{Service()};
+  const FollowedRun run(planned,
+                        {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender",
+                         "db.insert.answer.before/SIGKILL/sender", "(any time)/SIGKILL/api"});
+  for (std::int64_t rule = 0; rule < 4; ++rule) {
+    run.restart(rule, "api", 101 + 100 * rule);
+    run.write("state/parts.ndjson", {{"record", "restart-call"},
+                                     {"t_us", 1},
+                                     {"at_us", seconds(101 + 100 * rule).us},
+                                     {"part", "api"},
+                                     {"point", "rename"},
+                                     {"subject", "/data/db"},
+                                     {"emptied", {"/data/log"}}});
+  }
+  for (const std::size_t expected : {2U, 2U, 2U, 0U}) {
+    const CellPlan plan = run.follow_ups();
+    CHECK(plan.cells.size() == expected);
+    for (const Cell& cell : plan.cells)
+      planned.state.cells.emplace_back(cell).result.status = chaos::record::CellStatus::Exercised;
+  }
+  Exploration state = planned.state;
+  state.runs = {state.runs.back()};
+  REQUIRE(
+      name_untried_calls(planned.service.file, planned.service.workload, run.folder.path(), state)
+          .ok());
+  CHECK(lists(state.not_planned,
+              "kills at api.rename(db).after in a recovery that has emptied data/log: no kill met "
+              "that change"));
 }
 
 TEST_CASE("an operation's sync does not stand for a repeat that only some starts make") {

@@ -1,11 +1,15 @@
 // What a run of an exploration keeps of a part's syncs and renames.
 #include "chaos/targets/system/restart_calls.h"
 
+#include <filesystem>
+#include <fstream>
 #include <string>
 
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
+
+#include "tests/unit/runtime_fixture.h"
 
 namespace roulette::chaos::targets {
 
@@ -69,6 +73,53 @@ TEST_CASE("a process with too many kinds of file says so once") {
   REQUIRE(kept.size() == kMostRestartCalls + 1);
   CHECK(kept.back().is_beyond_limit);
   CHECK_FALSE(kept.at(kMostRestartCalls - 1).is_beyond_limit);
+}
+
+TEST_CASE("a restarted process's call lists the stored files that have just lost content") {
+  const runtime::test::TemporaryFolder folder;
+  const std::string path = folder / "state";
+  RestartCalls calls;
+  const auto changes_after = [&](const std::string& content) {
+    std::ofstream(path) << content;
+    if (content == "(no file)") std::filesystem::remove(path);
+    calls.note({"rename", {folder / "missing", folder / "other"}}, ::getpid(), 0);
+    calls.note({"fsync", {folder / "other"}}, ::getpid(), 0);
+    return calls.take().at(1).changed;
+  };
+  const std::string middle(GENERATE(std::size_t{1}, 3 * kComparedBytes), '-');
+  calls.note_start();
+  std::ofstream(path) << "a" + middle + "b";
+  calls.note({"fsync", {path}}, ::getpid(), 0);
+  calls.note_start();
+  CHECK(changes_after("a" + middle + "b, appended") == ChangedFiles{});
+  const std::string other = GENERATE(false, true) ? "A" + middle + "b" : "a" + middle + "B";
+  CHECK(changes_after(other) == ChangedFiles{.overwritten = {path}});
+  CHECK(changes_after("(no file)") == ChangedFiles{.removed = {path}});
+  CHECK(changes_after("") == ChangedFiles{.emptied = {path}});
+  CHECK(changes_after("a-") == ChangedFiles{.shortened = {path}});
+  CHECK(changes_after("a") == ChangedFiles{.shortened = {path}});
+  CHECK(changes_after("a") == ChangedFiles{});
+  calls.note_start();
+  CHECK(changes_after("a") == ChangedFiles{});
+  CHECK(changes_after("b") == ChangedFiles{.overwritten = {path}});
+}
+
+TEST_CASE("temporary files and those of operations do not displace a part's other stored files") {
+  const runtime::test::TemporaryFolder folder;
+  StoredFiles files;
+  const auto store = [&](const std::string& kind, const std::string& name) {
+    std::ofstream(folder / name) << "content";
+    files.follow(kind, folder / name);
+  };
+  store("early", "early");
+  for (std::size_t i = 0; i < 2 * kMostStoredKinds; ++i) {
+    files.follow("temporary-" + std::to_string(i), folder / "gone");
+    store("order-*", "order-" + std::to_string(i));
+  }
+  store("late", "late");
+  files.note_start();
+  for (const char* name : {"early", "late", "order-0"}) std::filesystem::remove(folder / name);
+  CHECK(files.take_changes() == ChangedFiles{.removed = {folder / "early", folder / "late"}});
 }
 
 }  // namespace roulette::chaos::targets

@@ -28,6 +28,7 @@ struct RestartedCall {
   std::int64_t at_us = 0;
   bool is_beyond_limit = false, fails = false;
   std::uint64_t repeats = 0;  // see record::PartLine
+  std::set<FileChange> changes = {};
 };
 
 // Of the process that followed a fault.
@@ -51,6 +52,7 @@ struct Sightings {
   bool after_recovery = false, is_usual = false;
   bool only_repeats = true;       // no recovery used a file for the first time at this pass
   bool is_of_operations = false;  // every operation passes this point, so any pass can be reached
+  std::map<FileChange, std::set<std::size_t>> rules_by_change;  // among those of `provoked`
 };
 
 template <class Take>
@@ -65,6 +67,21 @@ Status for_each_exploration_line(const std::string& run_dir, const Take& take) {
   });
 }
 
+std::set<FileChange> changes_before(const record::PartLine& line) {
+  std::set<FileChange> out;
+  const auto add = [&out](FileChange::Kind kind, const std::vector<std::string>& paths) {
+    for (const std::string& path : paths) {
+      const std::string name = file_pattern(path, true);
+      out.insert({kind, name.find('/') == std::string::npos ? in_folder(path, name) : name});
+    }
+  };
+  add(FileChange::Kind::Removed, line.removed);
+  add(FileChange::Kind::Emptied, line.emptied);
+  add(FileChange::Kind::Shortened, line.shortened);
+  add(FileChange::Kind::Overwritten, line.overwritten);
+  return out;
+}
+
 Result<std::vector<RestartedCall>> read_restarted_calls(const std::string& run_dir,
                                                         const std::string& part) {
   std::vector<RestartedCall> out;
@@ -75,7 +92,7 @@ Result<std::vector<RestartedCall>> read_restarted_calls(const std::string& run_d
       if (!name.empty()) call.paths.emplace_back(name);
     }
     out.push_back({std::move(call), seen.at_us, seen.kind == record::PartLine::kRestartLimit,
-                   seen.fails, seen.repeats});
+                   seen.fails, seen.repeats, changes_before(seen)});
   });
   if (!read) return read.error();
   return out;
@@ -117,6 +134,18 @@ std::vector<RestartedCall> calls_after(const record::FaultLine& restart, const R
     return one.at_us < replaced_us(restart) || (next != nullptr && one.at_us >= next->sent_us);
   });
   return calls;
+}
+
+// Another thread's call can be recorded after the one that was held for the fault.
+std::set<FileChange> changes_met_by(const record::FaultLine& fault, const ProcessCalls& process) {
+  const auto point = experiment::parse_call_point(fault.point);
+  if (!point) return {};
+  for (auto one = process.calls.rbegin(); one != process.calls.rend(); ++one) {
+    if (one->at_us <= fault.reached_us.value_or(fault.sent_us) && one->call.name == point->call &&
+        one->call.matches(point->filter))
+      return one->changes;
+  }
+  return {};
 }
 
 // The narrowest under which these steps have such a call. Unlike a filter that is made from one
@@ -273,6 +302,11 @@ void add_sighted(const Sightings& seen, std::size_t crashes, RecoveryCalls& out)
   } else if (!seen.provoked.rules.empty()) {
     out.untried.push_back({UntriedCall::Reason::Seldom, step});
   }
+  for (const auto& [change, rules] : seen.rules_by_change) {
+    std::vector<ProvokedStep> sides;
+    add_sides({step, rules}, sides);
+    for (ProvokedStep& side : sides) out.after_changes.push_back({std::move(side), change});
+  }
 }
 
 // Collects the calls of all recoveries of one part, by point and occurrence.
@@ -338,10 +372,13 @@ class PartSightings {
     Sightings& seen = all_[{step.point, step.occurrence}];
     seen.provoked.step = step;
     seen.only_repeats = seen.only_repeats && one.repeats > 0;
-    if (process.recovers_at(one.at_us))
+    if (process.recovers_at(one.at_us)) {
       seen.provoked.rules.insert(process.restart.rule);
-    else
+      for (const FileChange& change : one.changes)
+        seen.rules_by_change[change].insert(process.restart.rule);
+    } else {
       seen.after_recovery = true;
+    }
     if (process.is_early(one.at_us)) {
       seen.early_rules.insert(process.restart.rule);
       ++seen.before_ready;
@@ -372,6 +409,8 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
     const record::FaultLine* next = next_fault(restart, faults);
     if (next != nullptr && next->sent_us <= restart.ready_us.value_or(next->sent_us))
       out.early_rules.insert(next->rule);
+    if (next != nullptr)
+      out.changes_at_faults[next->rule] = changes_met_by(*next, processes.back());
   }
   PartSightings sightings(part, processes, observation, version);
   for (const ProcessCalls& process : processes) {

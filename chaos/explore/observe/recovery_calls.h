@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -26,10 +27,29 @@ struct UntriedCall {
   Step step;  // its `via` is the part; with NotIntercepted it has nothing else
 };
 
+// How a recovery has changed what an earlier process had stored.
+struct FileChange {
+  enum class Kind : std::uint8_t { Removed, Emptied, Shortened, Overwritten };
+  Kind kind = Kind::Removed;
+  std::string file;  // see in_folder()
+
+  auto operator<=>(const FileChange&) const = default;
+};
+
+// The first call after a change. A crash there leaves other files than one at the same call of a
+// recovery without that change.
+struct CallAfterChange {
+  ProvokedStep call;
+  FileChange change;
+};
+
 struct RecoveryCalls {
   std::vector<ProvokedStep> steps;
   std::vector<UntriedCall> untried;
   std::set<std::size_t> early_rules;  // whose faults hit a restarted part before it was ready
+  std::vector<CallAfterChange> after_changes;
+  // By the rule of a fault: the changes just before the call at which it hit a restarted part.
+  std::map<std::size_t, std::set<FileChange>> changes_at_faults;
 };
 
 // Those of `parts` whose calls the observing run intercepted, and this run did not.

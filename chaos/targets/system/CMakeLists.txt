@@ -12,4 +12,4 @@ chaos_module(call_watch.cpp connect_redirect.cpp data_copy.cpp data_directory.cp
   network/network_namespace.cpp network/network_service.cpp network/network_side.cpp
   network/nft_table.cpp network/part_network.cpp network/part_sockets.cpp network/site_distances.cpp
   process/engine_container.cpp process/kill_hazard.cpp process/process_control.cpp
-  process/restarter.cpp process/systemd_unit.cpp)
+  process/restarter.cpp process/systemd_unit.cpp stored_files.cpp)

@@ -33,7 +33,11 @@ void record_restart_calls(SystemState& system, const std::string& part, CallWatc
                    .at_us = one.at_us,
                    .from = one.from,
                    .fails = one.fails,
-                   .repeats = one.repeats});
+                   .repeats = one.repeats,
+                   .removed = one.changed.removed,
+                   .emptied = one.changed.emptied,
+                   .shortened = one.changed.shortened,
+                   .overwritten = one.changed.overwritten});
   if (watch.lacks_restart_calls()) system.record({.kind = PartLine::kNotIntercepted, .part = part});
 }
 

@@ -43,6 +43,7 @@ void RestartCalls::note_start() {
   entries_ = 0;
   seen_.clear();
   repeated_.clear();
+  files_.note_start();
 }
 
 void RestartCalls::note(const power::NamedCall& call, pid_t thread, std::int64_t at_us) {
@@ -52,6 +53,7 @@ void RestartCalls::note(const power::NamedCall& call, pid_t thread, std::int64_t
   const bool fails = !from.empty() && is_missing(from) &&
                      is_missing("/proc/" + std::to_string(thread) + "/root" + from);
   const std::lock_guard lock(mutex_);
+  for (const std::string& name : call.paths) files_.follow(without_ids(name), name);
   if (starts_ < 2 || entries_ > kMostRestartCalls) return;
   const std::string old_name = without_ids(from) + " ";
   const std::string kind = call.name + " " + (fails ? old_name : "") + without_ids(path);
@@ -67,6 +69,7 @@ void RestartCalls::note(const power::NamedCall& call, pid_t thread, std::int64_t
   ++entries_;
   calls_.push_back(
       {call.name, from, path, at_us, entries_ > kMostRestartCalls, fails, earlier == 0 ? 0U : 1U});
+  if (!fails) calls_.back().changed = files_.take_changes();  // a failing call gets no kill
 }
 
 std::vector<RestartCall> RestartCalls::take() {

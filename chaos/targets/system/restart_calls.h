@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "chaos/base/power/named_call.h"
+#include "chaos/targets/system/stored_files.h"
 
 namespace roulette::chaos::targets {
 
@@ -25,6 +26,7 @@ struct RestartCall {
   bool is_beyond_limit = false;  // the later calls of its process are left out
   bool fails = false;            // it renames a file that does not exist
   std::uint64_t repeats = 0;     // if set, it is the first of so many calls like an earlier one
+  ChangedFiles changed = {};     // since the entry before it
 };
 
 class RestartCalls {
@@ -43,6 +45,7 @@ class RestartCalls {
   // Indexes into `calls_`, of the repeats since the last call that has an entry of its own.
   std::map<std::string, std::size_t> repeated_;
   std::vector<RestartCall> calls_;
+  StoredFiles files_;
 };
 
 }  // namespace roulette::chaos::targets

@@ -1,0 +1,29 @@
+// See repairs.h.
+#include "chaos/explore/repairs.h"
+
+#include "chaos/experiment/part_plan.h"
+
+namespace roulette::chaos::explore {
+
+RunRepairs repairs_of(const RecoveryCalls& calls, const CellRules& rules) {
+  RunRepairs out;
+  for (CallAfterChange one : calls.after_changes) {
+    std::erase_if(one.call.rules, [&rules](std::size_t rule) {
+      return rule >= rules.size() || rules[rule].during_recovery;
+    });
+    const Step& step = one.call.step;
+    if (!one.call.rules.empty())
+      out.seen.emplace(Repair{step.via, step.point, step.occurrence, one.change}, one.call);
+  }
+  for (const auto& [rule, changes] : calls.changes_at_faults) {
+    if (rule >= rules.size() || !rules[rule].during_recovery) continue;
+    const CellTrigger at = rules[rule].trigger.value_or(CellTrigger{});
+    const auto point = experiment::parse_call_point(at.point);
+    if (!point) continue;
+    for (const FileChange& change : changes)
+      out.hit.insert({point->part, at.point, at.occurrence, change});
+  }
+  return out;
+}
+
+}  // namespace roulette::chaos::explore
