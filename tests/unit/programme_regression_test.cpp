@@ -271,4 +271,11 @@ TEST_CASE("a payout run has an outage for each fault that took something down") 
   }
 }
 
+TEST_CASE("a run as evidence has the kind and the victim of its faults") {
+  const judge::test::Finished finished;
+  const auto run = read_run_folder(finished.folder);
+  REQUIRE(run.ok());
+  CHECK(run->fault_victims.contains({"SIGKILL", "signer-1"}));
+}
+
 }  // namespace roulette::chaos::evidence::programme

@@ -318,16 +318,33 @@ TEST_CASE("fewer pods hit make a retest lighter, and fewer replicas make its sys
 
 TEST_CASE("only the keys that say how a part or the cluster runs are a change of the system") {
   EvidenceRun found = run_with_part("{}");
-  const EvidenceRun retest = run_with_part(R"({"command": 1, "executable": 1, "start": 1,
+  EvidenceRun retest = run_with_part(R"({"command": 1, "executable": 1, "start": 1,
       "before_start": 1, "after_start": 1, "upgrade": 1, "pid_file": 1, "version": 1})");
   KeyNames changed{"parts.api.command", "parts.api.executable", "parts.api.start",
                    "parts.api.before_start", "parts.api.after_start"};
   CHECK(reconfigured_keys(found, retest) == changed);
-  found.verdict.strength.faults["upgrade"] = 1;
+  found.fault_victims.emplace("upgrade", "api");
+  retest.fault_victims = found.fault_victims;
   changed.emplace_back("parts.api.upgrade");
   CHECK(reconfigured_keys(found, retest) == changed);
   found.setup = R"({"cluster": {"signers": 3}, "parts": {}})";
   CHECK(reconfigured_keys(found, retest) == KeyNames{"cluster"});
+}
+
+TEST_CASE("an edited upgrade changes the system only if both runs upgraded that part") {
+  EvidenceRun found = run_with_part(R"({"upgrade": {"image": "api:2"}})");
+  EvidenceRun retest = run_with_part(R"({"upgrade": {"image": "api:3"}})");
+  for (EvidenceRun* run : {&found, &retest}) {
+    run->verdict.strength.faults["upgrade"] = 1;
+    run->fault_victims.emplace("upgrade", "worker");
+    run->fault_victims.emplace("SIGKILL", "api");
+  }
+  const bool in_found = GENERATE(false, true);
+  const bool in_retest = GENERATE(false, true);
+  if (in_found) found.fault_victims.emplace("upgrade", "api");
+  if (in_retest) retest.fault_victims.emplace("upgrade", "api");
+  CHECK(reconfigured_keys(found, retest) ==
+        (in_found && in_retest ? KeyNames{"parts.api.upgrade"} : KeyNames{}));
 }
 
 }  // namespace roulette::chaos::evidence::programme::retest_keys_test

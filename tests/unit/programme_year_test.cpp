@@ -509,7 +509,8 @@ TEST_CASE("an edit of the parts closes a finding only if it changes how one of t
   }
   year.autumn.setup = R"({"parts": {"payout": {"command": ["payout"], "upgrade": {}}}})";
   expect(year, Gravity::Finding, "shows no change");
-  year.spring.verdict.strength.faults["upgrade"] = 1;
+  year.spring.fault_victims.emplace("upgrade", "payout");
+  year.autumn.fault_victims = year.spring.fault_victims;
   CHECK(year.made().concerns.empty());
   year.spring.setup = R"({"cluster": {"signers": 3}})";
   year.autumn.setup = R"({"cluster": {"signers": 5}})";

@@ -160,6 +160,9 @@ EvidenceRun measured(const std::string& run_dir, const judge::JudgedRun& judged,
     if (!judge::takes_nothing_down(fault)) continue;  // nothing was down, so nothing recovered
     if (!taken_down.contains(fault.role)) out.outages.erase(fault.role);
   }
+  for (const judge::FaultRecord& fault : judged.records->faults) {
+    if (fault.tests_operation()) out.fault_victims.emplace(fault.signal, fault.victim);
+  }
   out.verdict = judged.verdict;
   return out;
 }
@@ -227,6 +230,7 @@ void add_explored_run(const EvidenceRun& run, EvidenceRun& all) {
     all.verdict.labels.components = run.verdict.labels.components;
   }
   all.marks.push_back(run.marks.front());
+  all.fault_victims.insert(run.fault_victims.begin(), run.fault_victims.end());
   for (const auto& [part, outages] : run.outages) {
     judge::Recoveries& sum = all.outages[part];
     std::ranges::copy(outages.ms, std::back_inserter(sum.ms));

@@ -12,6 +12,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "chaos/evidence/controls.h"
@@ -70,6 +71,8 @@ struct EvidenceRun {
   std::vector<ControlStatement> controls;
   // The positions in the file's `faults` that have a proven fault; none for an exploration.
   std::optional<std::set<std::uint64_t>> proven_rules;
+  // The kind and the victim of each fault that tests an operation: {"upgrade", "api"}.
+  std::set<std::pair<std::string, std::string>> fault_victims;
   bool expects_duplicate = false;  // it passes by paying twice
 };
 

@@ -290,13 +290,15 @@ std::vector<std::string> reconfigured_keys(const EvidenceRun& found, const Evide
   for (const auto& [key, kind] : experiment::registry().all<experiment::SubjectKind>()) {
     if (plan_value(was, "/" + key) != plan_value(now, "/" + key)) out.push_back(key);
   }
-  std::vector<std::string> keys = registered_part_keys(&RetestKeys::program_keys);
-  for (const char* key : {"before_start", "after_start"}) keys.emplace_back(key);
-  for (const std::string& key : registered_part_keys(&RetestKeys::fault_program_keys)) {
-    // Without the fault, that program had no share in the failure.
-    if (found.verdict.strength.faults.contains(key)) keys.push_back(key);
-  }
   for (const PartInBoth& part : parts_in_both(found, retest)) {
+    std::vector<std::string> keys = registered_part_keys(&RetestKeys::program_keys);
+    for (const char* key : {"before_start", "after_start"}) keys.emplace_back(key);
+    for (const std::string& key : registered_part_keys(&RetestKeys::fault_program_keys)) {
+      // A program that a run never started had no share in its failure, or in its pass.
+      if (found.fault_victims.contains({key, part.name}) &&
+          retest.fault_victims.contains({key, part.name}))
+        keys.push_back(key);
+    }
     for (const std::string& key : keys) {
       const std::string pointer = part_key_pointer(key);
       if (plan_value(part.found, pointer) != plan_value(part.retest, pointer))
