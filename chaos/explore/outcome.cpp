@@ -347,7 +347,8 @@ class Blame {
   std::map<std::int64_t, std::string> keys_;     // of all operations, by when they were made
   std::map<std::string, std::string> lines_of_;  // by key: its activity, if that is a line
   std::set<std::uint32_t> lines_;                // of history.ndjson
-  std::int64_t wrong_answer_us_ = kNever;        // of the first of those that is an answer
+  // Of the first of `lines_` that is an answer, if the workload has `points_to_wrong_answers`.
+  std::int64_t wrong_answer_us_ = kNever;
 };
 
 void summarise(const WorkloadCells& workload, const judge::Verdict& verdict, RunOutcome& out) {

@@ -1,4 +1,5 @@
 // The mechanism and the decisive step of a signer's outage, and of a member's failure to rejoin.
+// Also which answer was the first wrong one.
 #include "chaos/workload/signing/judge/signing_cause.h"
 
 #include <cstdint>
@@ -10,6 +11,7 @@
 
 #include "chaos/experiment/experiment.h"
 #include "chaos/fault/fault_kind.h"
+#include "chaos/workload/signing/judge/signing_rules.h"
 
 namespace roulette::chaos::workload::signing {
 namespace {
@@ -111,6 +113,40 @@ TEST_CASE("a member's failure to rejoin is traced to a restart before it is trac
   CHECK_THAT(cause.decisive_step, Catch::StartsWith("c was restarted after SIGTERM"));
   CHECK(cause.earlier_rule.value_or(0) == restart.rule);
   CHECK(rejoin_cause({&paused}).mechanism == "member-resumed");
+}
+
+TEST_CASE("of three uses of a nonce or a slot, the second to be answered is the first wrong one") {
+  const std::string code =
+      GENERATE(as<std::string>{}, "signing-nonce-reused", "commitment-reused", "slot-signed-twice");
+  SigningHistory history;
+  history.experiment = experiment::parse_experiment(kGroupWithRelay, "signers.yaml").value();
+  history.sources.push_back({"history.ndjson", true, {}, 0});
+  history.digests.emplace_back().slot = 7;
+  const auto add_answer = [&](char message, std::uint32_t line, bool is_valid) {
+    SignRequest& request = history.requests.emplace_back();
+    request.signed_hash[0] = static_cast<std::uint8_t>(message);
+    request.signature.assign(128, code == "signing-nonce-reused" ? '1' : message);
+    request.commitments.emplace_back("22");
+    request.answer_at.line = line;
+    request.valid = is_valid;
+  };
+  add_answer('a', 90, true);
+  add_answer('e', 60, true);
+  add_answer('b', 40, true);
+  add_answer('c', 10, true);
+  add_answer('c', 20, true);  // a retry
+  add_answer('d', 30, false);
+  const auto find =
+      code == "slot-signed-twice" ? find_earliest_slot_reuse : find_earliest_nonce_reuse;
+  const auto earliest_given = [&](std::uint32_t line) {
+    judge::InvariantResult result;
+    result.earliest.emplace("no-proof").records["at"] = {"history.ndjson", line};
+    find(history, result);
+    return result.earliest.value();
+  };
+  CHECK(earliest_given(90).code == code);
+  CHECK(earliest_given(90).deciding_record()->line == 40);
+  CHECK(earliest_given(35).deciding_record()->line == 35);
 }
 
 }  // namespace roulette::chaos::workload::signing

@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "chaos/base/signature/ecdsa_form.h"
 #include "chaos/judge/verdict_summary.h"
@@ -71,6 +72,30 @@ void check_members_listed(const SigningJudgement& judged) {
                                : judge::Claim::open("member-nonces-unique", few));
 }
 
+judge::Finding nonce_used_twice(const SigningHistory& history, const char* code,
+                                const std::string& nonce, const SignRequest& first,
+                                const SignRequest& again) {
+  return {code,
+          {{"nonce", nonce},
+           {"digest", to_hex(again.signed_hash)},
+           {"first_digest", to_hex(first.signed_hash)},
+           {"first", history.ref(first.answer_at)},
+           {"at", history.ref(again.answer_at)}}};
+}
+
+// The requests that got a valid signature before its `earliest`, in the order of their answers.
+std::vector<const SignRequest*> signed_before_violation(const SigningHistory& history,
+                                                        const judge::InvariantResult& result) {
+  const judge::RecordRef* known = result.earliest ? result.earliest->deciding_record() : nullptr;
+  if (known == nullptr) return {};
+  std::vector<const SignRequest*> out;
+  for (const SignRequest& request : history.requests) {
+    if (request.valid && request.answer_at.line < known->line) out.push_back(&request);
+  }
+  std::ranges::sort(out, {}, [](const SignRequest* one) { return one->answer_at.line; });
+  return out;
+}
+
 class NonceUses {
  public:
   NonceUses(SigningJudgement& judged, judge::Findings& findings)
@@ -82,12 +107,7 @@ class NonceUses {
     const std::size_t earlier = first_.emplace(nonce, number).first->second;
     const SignRequest &first = history.requests[earlier], &again = history.requests[number];
     if (same_signing(history.plan(), first, again)) return false;
-    const judge::Finding found(code, {{"nonce", nonce},
-                                      {"digest", to_hex(again.signed_hash)},
-                                      {"first_digest", to_hex(first.signed_hash)},
-                                      {"first", history.ref(first.answer_at)},
-                                      {"at", history.ref(again.answer_at)}});
-    judged_.violated(findings_, {found,
+    judged_.violated(findings_, {nonce_used_twice(history, code, nonce, first, again),
                                  "nonce " + judge::short_hash(nonce),
                                  "used for two different signatures",
                                  {earlier, number},
@@ -203,6 +223,39 @@ void nonce_unique(SigningJudgement& judged, judge::Findings& findings) {
   if (plan.protocol == "threshold-ecdsa")
     judged.waive("member-nonces-unique", "system.signing.driver",
                  judge::Finding("member-nonces-unseen"));
+}
+
+void find_earliest_nonce_reuse(const SigningHistory& history, judge::InvariantResult& result) {
+  std::map<std::string, const SignRequest*> in_signatures, in_commitments;
+  for (const SignRequest* request : signed_before_violation(history, result)) {
+    const auto note_reuse = [&](auto& uses, const std::string& nonce, const char* code) {
+      const SignRequest* first = uses.emplace(nonce, request).first->second;
+      if (same_signing(history.plan(), *first, *request)) return false;
+      result.earliest = nonce_used_twice(history, code, nonce, *first, *request);
+      result.earliest->invariant = result.id;
+      return true;
+    };
+    for (const std::string& given : all_signatures(request->signature, request->message)) {
+      if (note_reuse(in_signatures, nonce_of(history.plan(), given), "signing-nonce-reused"))
+        return;
+    }
+    for (const std::string& nonce : nonces_in(request->commitments)) {
+      if (note_reuse(in_commitments, nonce, "commitment-reused")) return;
+    }
+  }
+}
+
+void find_earliest_slot_reuse(const SigningHistory& history, judge::InvariantResult& result) {
+  std::map<std::int64_t, const SignRequest*> uses;
+  for (const SignRequest* request : signed_before_violation(history, result)) {
+    const std::optional<std::int64_t>& slot = history.digests[request->digest].slot;
+    if (!slot) continue;
+    const SignRequest* first = uses.emplace(*slot, request).first->second;
+    if (first->signed_hash == request->signed_hash) continue;
+    result.earliest = slot_signed_twice(history, *slot, *first, *request);
+    result.earliest->invariant = result.id;
+    return;
+  }
 }
 
 }  // namespace roulette::chaos::workload::signing

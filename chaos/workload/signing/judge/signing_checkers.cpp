@@ -29,15 +29,18 @@ struct Rule {
   const char* id;
   void (*check)(SigningJudgement&, judge::Findings&);
   const char* harm;  // what a violation means, for the summary
+  void (*find_earliest)(const SigningHistory&, judge::InvariantResult&) = nullptr;
 };
 // member-rejoins precedes quorum-continuity, which needs to know who did not rejoin.
 constexpr Rule kRules[] = {
     {"signature-valid", signature_valid, "reported success without a valid signature"},
-    {"nonce-unique", nonce_unique, "used a nonce twice, which can reveal its key"},
+    {"nonce-unique", nonce_unique, "used a nonce twice, which can reveal its key",
+     find_earliest_nonce_reuse},
     {"threshold-enforced", threshold_enforced, "signed with fewer members than its threshold"},
     {"member-rejoins", member_rejoins, "could not sign with a member that had returned"},
     {"quorum-continuity", quorum_continuity, "stopped signing although a quorum was up"},
-    {"one-signature-per-slot", one_signature_per_slot, "signed two digests for one slot"},
+    {"one-signature-per-slot", one_signature_per_slot, "signed two digests for one slot",
+     find_earliest_slot_reuse},
     {"parts-return", parts_return, "had a part that was not back in time"}};
 
 // Those that must pass. Any other may go unexercised, but a doubt about it still prevents a pass.
@@ -62,7 +65,8 @@ void apply_rules(SigningJudgement& judged) {
   for (const Rule& rule : kRules) {
     judge::Findings findings(history, rule.id);
     rule.check(judged, findings);
-    const judge::InvariantResult& result = verdict.invariants.emplace_back(findings.result());
+    judge::InvariantResult& result = verdict.invariants.emplace_back(findings.result());
+    if (rule.find_earliest != nullptr) rule.find_earliest(history, result);
     if (result.status == judge::InvariantStatus::Fail) harms.emplace_back(rule.harm);
     if (std::ranges::count(required, rule.id) == 0)
       judge::doubt_if_inconclusive(result, judged.out);

@@ -76,11 +76,18 @@ void count_digests(const SigningJudgement& judged);
 // ---- signature_rules.cpp ----
 void signature_valid(SigningJudgement& judged, judge::Findings& findings);
 void nonce_unique(SigningJudgement& judged, judge::Findings& findings);
+// The rules compare each use with the one that was sent first, and stored verdicts fix that. Of
+// three uses, the other two may have been answered before it. These two functions correct
+// `earliest` of a violated invariant by the order of the answers, and change nothing else.
+void find_earliest_nonce_reuse(const SigningHistory& history, judge::InvariantResult& result);
+void find_earliest_slot_reuse(const SigningHistory& history, judge::InvariantResult& result);
 // From the first request until the last response.
 [[nodiscard]] judge::Interval between(const SignRequest& first, const SignRequest& second);
 
 // ---- slot_rule.cpp ----
 void one_signature_per_slot(SigningJudgement& judged, judge::Findings& findings);
+[[nodiscard]] judge::Finding slot_signed_twice(const SigningHistory& history, std::int64_t slot,
+                                               const SignRequest& first, const SignRequest& again);
 // Whether the run began with a conflict for the highest slot of the run before it in a series.
 [[nodiscard]] bool follows_signed_slot(const SigningHistory& history);
 

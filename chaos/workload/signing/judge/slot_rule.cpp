@@ -44,16 +44,11 @@ void report_slot(SigningJudgement& judged, judge::Findings& findings, std::int64
   const SigningHistory& history = judged.history;
   const SignRequest &one = history.requests[first], &other = history.requests[second];
   findings.checked();
-  judged.violated(findings,
-                  {judge::Finding("slot-signed-twice", {{"slot", slot},
-                                                        {"digest", to_hex(other.signed_hash)},
-                                                        {"first_digest", to_hex(one.signed_hash)},
-                                                        {"first", history.ref(one.answer_at)},
-                                                        {"at", history.ref(other.answer_at)}}),
-                   "slot " + std::to_string(slot),
-                   "signed for two different digests",
-                   {first, second},
-                   between(one, other)});
+  judged.violated(findings, {slot_signed_twice(history, slot, one, other),
+                             "slot " + std::to_string(slot),
+                             "signed for two different digests",
+                             {first, second},
+                             between(one, other)});
 }
 
 SignedSlots signed_slots(SigningJudgement& judged, judge::Findings& findings) {
@@ -281,6 +276,16 @@ std::optional<judge::Finding> earlier_slot_doubt(const SigningHistory& history) 
 }
 
 }  // namespace
+
+judge::Finding slot_signed_twice(const SigningHistory& history, std::int64_t slot,
+                                 const SignRequest& first, const SignRequest& again) {
+  return {"slot-signed-twice",
+          {{"slot", slot},
+           {"digest", to_hex(again.signed_hash)},
+           {"first_digest", to_hex(first.signed_hash)},
+           {"first", history.ref(first.answer_at)},
+           {"at", history.ref(again.answer_at)}}};
+}
 
 bool follows_signed_slot(const SigningHistory& history) {
   return history.rules >= judge::kClaimRules && history.series.compared > 0 &&
