@@ -18,6 +18,7 @@
 #include "chaos/targets/compose/description.h"
 #include "chaos/targets/compose/engine_api.h"
 #include "chaos/targets/compose/inside/container_probes.h"
+#include "chaos/targets/compose/inside/start_counter.h"
 #include "chaos/targets/compose/uptimes.h"
 #include "chaos/targets/system/carry/inside.h"
 #include "chaos/targets/system/destination.h"
@@ -294,6 +295,48 @@ TEST_CASE("a container is known to have had no process only between two consecut
   SECTION("the agent's clock has run ahead") {
     uptimes.note_start(2, Instant{220}, Instant{210});
     CHECK(uptimes.first_start(Instant{100}) == Instant{});
+  }
+}
+
+TEST_CASE("the agent skips a start's number if it may have missed a process") {
+  const auto at = [](std::int64_t ms) { return Instant{ms * 1000}; };
+  StartCounter counter;
+  const auto find_nothing = [&](std::int64_t began_ms, std::int64_t ended_ms) {
+    CHECK_FALSE(counter.note_search({at(began_ms), at(ended_ms)}));
+  };
+  const auto find_start = [&](std::int64_t ms) {
+    CHECK(counter.note_search({.began = at(ms), .ended = at(ms), .has_found = true}));
+    return counter.note_start(at(ms), true);
+  };
+  REQUIRE(find_start(0) == 1);
+  SECTION("searches that are 500 ms apart miss nothing") {
+    find_nothing(500, 500);
+    CHECK(find_start(1000) == 2);
+  }
+  SECTION("a stall while the container runs misses nothing") {
+    CHECK_FALSE(counter.note_search({.began = at(900), .ended = at(900), .is_down = false}));
+    CHECK(find_start(920) == 2);
+  }
+  SECTION("a stall while it is down affects only the next start") {
+    find_nothing(400, 501);
+    CHECK(find_start(520) == 3);
+    CHECK(find_start(540) == 4);
+  }
+  SECTION("a stall just before the start") {
+    CHECK(find_start(501) == 3);
+  }
+  SECTION("the container shares its pids") {
+    CHECK(counter.note_start(at(20), false) == 3);
+  }
+  SECTION("a process ended before it could be followed") {
+    counter.note_missed_start();
+    CHECK(find_start(20) == 3);
+  }
+  SECTION("a replacement misses a process only if the old container restarts") {
+    const bool restarts = GENERATE(false, true);
+    CHECK_FALSE(counter.note_search(
+        {.began = at(20), .ended = at(20), .has_found = restarts, .is_being_replaced = true}));
+    CHECK(find_start(40) == (restarts ? 3U : 2U));
   }
 }
 

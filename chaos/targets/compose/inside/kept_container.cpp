@@ -29,8 +29,6 @@ constexpr Duration kAddressesSettle = seconds(15);  // an engine adds its networ
 // this lies between two of its steps, 1.6 s and 3.2 s.
 constexpr Duration kRestartOverdue = seconds(2);
 constexpr Duration kUsualRestartDelay = milliseconds(300);  // Docker waits 100 ms at first
-// Between two steps. No container is assumed to start, do its work and end within this time.
-constexpr Duration kLongestUnwatched = milliseconds(500);
 constexpr int kMostEngineLooks = 5;
 
 Instant instant_now() {
@@ -276,16 +274,14 @@ void KeptContainer::follow_replacement(Instant now) {
                           watched_.id, id_, *std::exchange(next_image_, std::nullopt));
 }
 
-// During a replacement, its restart policy may start it before the engine has stopped it for good.
 void KeptContainer::watch_for_start(Instant now) {
   std::optional<HeldProcess> next = start_ ? start_->find() : std::nullopt;
-  if (next && !is_being_replaced()) return adopt(std::move(*next), now);
-  if (!process_ && (next || is_watch_overdue())) may_have_missed_start_ = true;
-  watched_at_ = now;
-}
-
-bool KeptContainer::is_watch_overdue() const {
-  return instant_now() - watched_at_ > kLongestUnwatched;
+  const bool follows = starts_.note_search({.began = now,
+                                            .ended = instant_now(),
+                                            .is_down = !process_,
+                                            .has_found = next.has_value(),
+                                            .is_being_replaced = is_being_replaced()});
+  if (next && follows) adopt(std::move(*next), now);
 }
 
 // The engine also finds a container that shares its pids with others.
@@ -300,7 +296,7 @@ void KeptContainer::ask_engine(Instant now) {
     if (kept && !kept->why_down.empty()) state_.why_down = kept->why_down;
     std::optional<HeldProcess> found = kept ? std::move(kept->process) : std::nullopt;
     if (found && found->gone())
-      may_have_missed_start_ = true;
+      starts_.note_missed_start();
     else if (found)
       adopt(std::move(*found), now);
   }
@@ -339,13 +335,8 @@ void KeptContainer::adopt(HeldProcess process, Instant now) {
   const ProcessFacts facts = process.facts();
   Result<runtime::Descriptor> network = open_network_file(proc_folder(facts.pid) / "ns/net");
   if (!network) state_.why_down = network.error().message;
-  if (!network || process.gone()) {
-    may_have_missed_start_ = true;
-    return;
-  }
-  // If the watch cannot find it, the children of the last process may also have outlived that.
-  if (is_watch_overdue() || !start_->can_find(facts.pid)) may_have_missed_start_ = true;
-  state_.starts += std::exchange(may_have_missed_start_, false) ? 2U : 1U;
+  if (!network || process.gone()) return starts_.note_missed_start();
+  state_.starts = starts_.note_start(instant_now(), start_->can_find(facts.pid));
   process_ = std::move(process);
   start_.reset();
   is_wanted_ = was_stopped_by_engine_ = false;

@@ -19,6 +19,7 @@
 #include "chaos/targets/compose/container_facts.h"
 #include "chaos/targets/compose/inside/container_probes.h"
 #include "chaos/targets/compose/inside/container_supervisor.h"
+#include "chaos/targets/compose/inside/start_counter.h"
 #include "chaos/targets/system/process/restarter.h"
 
 namespace roulette::chaos::targets::compose {
@@ -59,7 +60,6 @@ class KeptContainer {
   [[nodiscard]] Duration step(Instant now);
   void on_end(Instant now);
   void watch_for_start(Instant now);
-  [[nodiscard]] bool is_watch_overdue() const;
   void ask_engine(Instant now);
   void adopt(HeldProcess process, Instant now);
   void read_details(Instant now);
@@ -81,13 +81,13 @@ class KeptContainer {
   std::vector<HeldProcess> stopped_;
   std::unique_ptr<Standby> resumer_;
   std::optional<StartWatch> start_;  // while it is down
-  Instant down_since_, next_question_, next_details_, addresses_until_, held_until_, watched_at_;
+  StartCounter starts_;
+  Instant down_since_, next_question_, next_details_, addresses_until_, held_until_;
   std::optional<Instant> kill_at_;         // it is being restarted
   std::optional<std::string> next_image_;  // until `replacing_` is for it
   bool was_stopped_by_engine_ = false;     // so no policy starts it
   bool was_signalled_ = false, is_wanted_ = false, is_restoring_ = false, is_gone_ = false;
   bool holds_starts_ = false, had_taps_ = false, was_ended_by_run_ = false;
-  bool may_have_missed_start_ = false;  // since its last known process
   std::atomic<bool> backed_off_ = false, has_completed_ = false;
   std::future<Result<Kept>> asking_;
   std::future<Result<ContainerFacts>> replacing_;  // never valid together with `asking_`
