@@ -6,6 +6,6 @@ chaos_module(client_plan.cpp desktop_files.cpp document_text.cpp experiment.cpp 
   part_network_rules.cpp part_plan.cpp request_checks.cpp request_defects.cpp run_rules.cpp
   schedule.cpp schema.cpp sequence_text.cpp short_form.cpp start_plan.cpp subject_plan.cpp
   system_faults.cpp system_kind.cpp system_plan.cpp system_sense.cpp tap_plan.cpp variables.cpp
-  workload_kind.cpp yaml_tree.cpp)
+  witness_kind.cpp workload_kind.cpp yaml_tree.cpp)
 set_source_files_properties(schema.cpp TARGET_DIRECTORY roulette_chaos
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # valijson is slow to compile

@@ -7,6 +7,7 @@
 
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 #include <catch2/catch.hpp>
 
@@ -338,6 +339,23 @@ TEST_CASE("the agent skips a start's number if it may have missed a process") {
         {.began = at(20), .ended = at(20), .has_found = restarts, .is_being_replaced = true}));
     CHECK(find_start(40) == (restarts ? 3U : 2U));
   }
+}
+
+TEST_CASE("an agent gets a node's port and credentials from the workload, and only on regtest") {
+  const bool is_regtest = GENERATE(true, false);
+  // A shell with the command line of a node.
+  const runtime::test::Child child([is_regtest] {
+    return ::execl("/bin/sh", "bitcoind", "-c", "kill -STOP $$", "sh", "-noconf", "-nosettings",
+                   is_regtest ? "-regtest" : "-signet", "-rpcport=7", "-rpcuser=u",
+                   "-rpcpassword=p", nullptr);
+  });
+  REQUIRE(::waitpid(child.pid(), nullptr, WUNTRACED) == child.pid());
+  const experiment::WitnessAccess access = node_below(child.pid()).value();
+  CHECK(access.is_on_test_network == is_regtest);
+  CHECK(access.port == (is_regtest ? 7 : 0));
+  CHECK(access.credentials == (is_regtest ? "u:p" : ""));
+  CHECK(access.problem.empty());
+  CHECK_FALSE(experiment::witness_in_process(::getpid()));
 }
 
 }  // namespace

@@ -184,8 +184,9 @@ Status Project::describe_node(const json& written, const experiment::WitnessKind
     return Error{ErrorKind::Preflight, node_name + ": " + problem + ": write `" + witness.key +
                                            ": {rpc: URL, cookie: FILE}`"};
   if (member_or_null(node->facts, "regtest") != true)
-    return Error{ErrorKind::Preflight,
-                 node_name + " is not on regtest: only a regtest node is ever used"};
+    return Error{ErrorKind::Preflight, node_name + " is not on " + witness.test_network +
+                                           ": only a " + witness.test_network +
+                                           " node is ever used"};
   const auto port = static_cast<std::uint16_t>(unsigned_member(node->facts, "port"));
   const std::optional<experiment::StackServer> part = server_of(*node->container, port, parts_);
   const std::string address =

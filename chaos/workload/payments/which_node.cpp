@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "chaos/base/process/proc_files.h"
+#include "chaos/cli/discover/running_here.h"
 
 namespace roulette::chaos::workload::payments {
 namespace {
@@ -28,6 +29,12 @@ std::uint64_t regtest_rpc_port_in(const experiment::DeclaredContainer& container
   return port;
 }
 
+std::optional<experiment::WitnessAccess> regtest_access_of(int pid) {
+  const std::optional<cli::BitcoinAccess> node = cli::bitcoin_access_of(pid);
+  if (!node) return std::nullopt;
+  return experiment::WitnessAccess{node->regtest, node->port, node->credentials, node->problem};
+}
+
 }  // namespace
 
 bool is_place_of(const ChainPlan& chain, const std::string& place) {
@@ -47,7 +54,10 @@ experiment::WitnessKind bitcoin_witness() {
           .program = "bitcoind",
           .usual_port = kUsualRegtestRpcPort,
           .port_in = regtest_rpc_port_in,
-          .keys_in_own_stack = R"({"fund": true})"};
+          .keys_in_own_stack = R"({"fund": true})",
+          .access_of = regtest_access_of,
+          .test_network = "regtest",
+          .why_no_credentials = "it has no cookie and no rpcpassword"};
 }
 
 }  // namespace roulette::chaos::workload::payments

@@ -114,9 +114,9 @@ bool keeps_connection(pid_t root, const std::set<std::uint16_t>& ports) {
   return false;
 }
 
-std::optional<cli::BitcoinAccess> node_below(pid_t root) {
+std::optional<experiment::WitnessAccess> node_below(pid_t root) {
   for (const pid_t pid : pids_of_tree(root)) {
-    if (auto node = cli::bitcoin_access_of(pid)) return node;
+    if (const auto node = experiment::witness_in_process(pid)) return node->access;
   }
   return std::nullopt;
 }

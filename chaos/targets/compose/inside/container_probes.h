@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "chaos/base/process/held_process.h"
-#include "chaos/cli/discover/running_here.h"
+#include "chaos/experiment/witness_kind.h"
 #include "common/base/time.h"
 
 namespace roulette::chaos::targets::compose {
@@ -35,7 +35,7 @@ class StartWatch {
 [[nodiscard]] bool has_ever_connected(pid_t pid);
 // Whether this process or a descendant has a connection to one of these ports, or a broken one.
 [[nodiscard]] bool keeps_connection(pid_t root, const std::set<std::uint16_t>& ports);
-// Of the first Bitcoin node among this process and its descendants.
-[[nodiscard]] std::optional<cli::BitcoinAccess> node_below(pid_t root);
+// Of the first witness among this process and its descendants.
+[[nodiscard]] std::optional<experiment::WitnessAccess> node_below(pid_t root);
 
 }  // namespace roulette::chaos::targets::compose

@@ -23,7 +23,7 @@ Result<json> node_of_container(const json& arguments) {
   const auto node = kept->process ? node_below(kept->process->facts().pid) : std::nullopt;
   if (!node) return json{{"found", false}};
   return json{{"found", true},
-              {"regtest", node->regtest},
+              {"regtest", node->is_on_test_network},  // the protocol's name for any test network
               {"port", node->port},
               {"problem", node->problem}};
 }

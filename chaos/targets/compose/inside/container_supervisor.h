@@ -17,7 +17,7 @@ namespace roulette::chaos::targets::compose {
 struct WatchedContainer {
   std::string id, engine;
   int stop_signal = 0;
-  bool is_node = false;  // its Bitcoin node's credentials are reported
+  bool is_node = false;  // its witness's credentials are reported
 };
 ROULETTE_JSON_MEMBERS(WatchedContainer, id, engine, stop_signal, is_node)
 

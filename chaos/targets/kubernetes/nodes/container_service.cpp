@@ -16,11 +16,13 @@
 #include <unistd.h>
 
 #include "chaos/base/process/standby.h"
-#include "chaos/cli/discover/running_here.h"
+#include "chaos/experiment/registry.h"
+#include "chaos/experiment/witness_kind.h"
 #include "chaos/targets/kubernetes/nodes/agent_manifest.h"
 #include "chaos/targets/kubernetes/nodes/container_processes.h"
 #include "chaos/targets/kubernetes/nodes/node_agents.h"
 #include "chaos/targets/kubernetes/nodes/stop_signal.h"
+#include "common/base/strings.h"
 #include "common/json/json.h"
 
 namespace roulette::chaos::targets::kubernetes {
@@ -158,15 +160,22 @@ class ContainerService final : public agent::Service {
       node_.reset();
       node_container_ = id;
       for (HeldProcess& one : *processes) {
-        if (!node_ && cli::bitcoin_access_of(one.facts().pid)) node_.emplace(std::move(one));
+        if (!node_ && experiment::witness_in_process(one.facts().pid))
+          node_.emplace(std::move(one));
       }
     }
-    const auto found = node_ ? cli::bitcoin_access_of(node_->facts().pid) : std::nullopt;
-    if (found && !found->credentials.empty()) return json{{"credentials", found->credentials}};
-    return Error{ErrorKind::Preflight, !found                    ? "the container runs no bitcoind"
-                                       : !found->problem.empty() ? found->problem
-                                       : !found->regtest         ? "it is not on regtest"
-                                                         : "it has no cookie and no rpcpassword"};
+    const auto found = node_ ? experiment::witness_in_process(node_->facts().pid) : std::nullopt;
+    if (!found) {
+      const auto kinds = experiment::registry().all<experiment::WitnessKind>();
+      const auto program = [](const auto& one) { return one.second->program; };
+      return Error{ErrorKind::Preflight, "the container runs no " + joined(kinds, " or ", program)};
+    }
+    const auto& [kind, access] = *found;
+    if (!access.problem.empty()) return Error{ErrorKind::Preflight, access.problem};
+    if (!access.is_on_test_network)
+      return Error{ErrorKind::Preflight, "it is not on " + kind->test_network};
+    if (access.credentials.empty()) return Error{ErrorKind::Preflight, kind->why_no_credentials};
+    return json{{"credentials", access.credentials}};
   }
 
   // A kill stops them all first, so that none sees another one die.
