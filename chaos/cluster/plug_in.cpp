@@ -17,6 +17,7 @@
 #include "chaos/engine/comparison/variant_kind.h"
 #include "chaos/engine/subjects.h"
 #include "chaos/experiment/retest_keys.h"
+#include "chaos/judge/process_roles.h"
 #include "chaos/judge/run_judge.h"
 
 namespace roulette::chaos::cluster {
@@ -87,6 +88,7 @@ void register_cluster(experiment::Registry& registry) {
   registry.add(kClusterKey, cluster_retest_keys());
   registry.add(kClusterKey, engine::SubjectRunner{find_cluster, dry_check_cluster, cluster_alarms});
   registry.add(kClusterKey, judge::RunJudge{cluster_checkers, cluster_wording()});
+  registry.add(kClusterKey, judge::ProcessRoles{role_in});
   registry.add(kClusterKey, engine::VariantKind{.operations = "withdrawals",
                                                 .completion = "signature",
                                                 .plan = plan_variants,

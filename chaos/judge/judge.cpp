@@ -12,6 +12,7 @@
 #include "chaos/experiment/registry.h"
 #include "chaos/experiment/subject_plan.h"
 #include "chaos/judge/checker.h"
+#include "chaos/judge/process_roles.h"
 #include "chaos/judge/record_reader.h"
 #include "chaos/judge/run_judge.h"
 #include "chaos/judge/sequence_rules.h"
@@ -99,7 +100,7 @@ void check_sources(const RunRecords& records, Assessment& out) {
 void check_nothing_unread(const RunRecords& records, Assessment& out) {
   const auto& memory_mb = out.facts.memory_mb;  // a matrix's cluster measures none
   for (const ProcessSpawned& e : records.log().spawned) {
-    const std::string role = e.name.substr(0, e.name.rfind('-'));
+    const std::string role = role_of_process(records.experiment, e.name);
     if (!memory_mb.empty() && !memory_mb.contains(role))
       return out.doubt(Topic::Records, {"memory-not-recorded", {{"role", role}}});
   }

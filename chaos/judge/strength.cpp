@@ -7,6 +7,7 @@
 
 #include "chaos/judge/checker.h"
 #include "chaos/judge/fault_proof.h"
+#include "chaos/judge/process_roles.h"
 #include "chaos/judge/record_reader.h"
 #include "chaos/judge/verdict_summary.h"
 #include "chaos/record/fault_line.h"
@@ -53,7 +54,7 @@ std::string component_hit_by(const FaultRecord& fault, const Labels& labels) {
 std::set<std::string> components_in_use(const RunRecords& records, const Labels& labels) {
   std::set<std::string> out;
   for (const ProcessSpawned& e : records.log().spawned) {
-    const std::string role = e.name.substr(0, e.name.rfind('-'));
+    const std::string role = role_of_process(records.experiment, e.name);
     if (std::ranges::count(labels.components, role, &Component::name) > 0) out.insert(role);
   }
   for (const FaultRecord& fault : records.faults) out.insert(component_hit_by(fault, labels));

@@ -210,4 +210,15 @@ TEST_CASE("no list of checkers passes a run that the judge's own checks doubt") 
   }
 }
 
+TEST_CASE("the judge takes the roles of a cluster's processes from the cluster") {
+  Run run;
+  run.facts.memory_mb.erase("signer");
+  CheckerList list = bare_list(run);
+  list.labels = labels_of(run.experiment);
+  const Verdict verdict = judged_by(std::move(list), run);
+  CHECK(verdict.strength.parts.contains("ledger"));
+  CHECK(verdict.findings.inconclusive.at(0).code == "memory-not-recorded");
+  CHECK(verdict.findings.inconclusive.at(0).text_argument("role") == "signer");
+}
+
 }  // namespace roulette::chaos::judge::test

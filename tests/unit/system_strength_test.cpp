@@ -10,6 +10,7 @@
 #include "chaos/judge/involved_parts.h"
 #include "chaos/judge/latency.h"
 #include "chaos/judge/own_system.h"
+#include "chaos/judge/process_roles.h"
 #include "chaos/record/ready_port.h"
 #include "chaos/workload/payments/answer_samples.h"
 #include "tests/unit/system_run.h"
@@ -290,6 +291,10 @@ TEST_CASE("the strength names the share that must succeed, and no floor") {
   strength.objectives.push_back({"system.payment.success_percent", 90, true});
   CHECK_THAT(strength_sentence(strength, "payment"),
              Catch::Contains("paid_within_s 5, system.payment.success_percent 90; build"));
+}
+
+TEST_CASE("a hyphen in the name of a user's process does not give it a role") {
+  CHECK(role_of_process(TimedKill().experiment, "payout-worker") == "payout-worker");
 }
 
 }  // namespace roulette::chaos::judge

@@ -74,6 +74,7 @@ struct Payment {
 // The built-in cluster's list: these invariants, its load, its objectives and its labels.
 [[nodiscard]] judge::CheckerList cluster_checkers(const experiment::Experiment& experiment);
 [[nodiscard]] judge::Labels cluster_labels(const ClusterPlan& plan);
+[[nodiscard]] std::string role_in(const std::string& process);  // "signer" of "signer-2"
 void describe_cluster(const History& history, judge::Details& details);
 
 [[nodiscard]] std::span<const judge::Wording> cluster_wording();

@@ -23,10 +23,6 @@ constexpr char kGeneralRemedy[] =
     "Read the records that the violation names, and replay the faults in the simulator "
     "(`roulette sim --from-run RUN`).";
 
-std::string role_in(const std::string& process) {
-  return process.substr(0, process.rfind('-'));
-}
-
 // `kind` counts in the order of the names in lanes_of().
 template <class Take>
 void each_step(const ClusterEvents& events, const Take& take) {
@@ -289,6 +285,10 @@ std::vector<judge::ViolationTimeline> cluster_stories(const History& history,
     }
   }
   return out;
+}
+
+std::string role_in(const std::string& process) {
+  return process.substr(0, process.rfind('-'));
 }
 
 judge::Labels cluster_labels(const ClusterPlan& plan) {
