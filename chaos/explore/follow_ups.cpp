@@ -16,6 +16,7 @@
 #include "chaos/explore/observe/folding.h"
 #include "chaos/explore/run_lessons.h"
 #include "chaos/explore/untried_calls.h"
+#include "chaos/record/system_files.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::explore {
@@ -68,6 +69,13 @@ std::vector<Step> earlier_passes(const Step& call, const std::vector<Step>& step
     return !is_message(call) && step.point == call.point && step.occurrence < call.occurrence;
   });
   return out;
+}
+
+// More requests wait after more faults, so a deeper recovery can reach a further pass of a system
+// call that every operation makes. The limit on its passes also bounds the faults in a row.
+bool is_pass_of_operations(const Step& step, const Observation& observation) {
+  return !is_message(step) && has_point(observation.steps, step.point) &&
+         step.occurrence <= record::PartLine::kListedCalls;
 }
 
 class FollowUps {
@@ -246,7 +254,8 @@ class FollowUps {
       std::vector<Cell> cells = draft_after(first, step);
       std::erase_if(cells, [this](const Cell& cell) { return !is_needed(cell); });
       if (cells.empty()) continue;
-      if (faults_in_a_row(first) <= kMostProvokingFaults) {
+      if (faults_in_a_row(first) <= kMostProvokingFaults ||
+          is_pass_of_operations(step, exploration_.observation)) {
         add_earlier_passes(first, earlier);
         return add_checked(std::move(cells));
       }

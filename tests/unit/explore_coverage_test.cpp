@@ -829,6 +829,29 @@ TEST_CASE("a later recovery with one more pass gets a kill at each, since any ma
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
 }
 
+TEST_CASE("a system call after three faults gets a fourth only if every operation makes it") {
+  Service service;
+  const bool is_usual = GENERATE(false, true), is_early = GENERATE(false, true);
+  CAPTURE(is_usual, is_early);
+  if (is_usual) service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(db).before";
+  Planned planned{service};
+  Cell& cell = planned.state.cells.at(cells_named(planned.state, {kKillAtPayment}).at(0));
+  CellRule again = cell.rules.front();
+  again.during_recovery = true;
+  cell.rules.insert(cell.rules.end(), {again, again});
+  const FollowedRun run(planned, {kKillAtPayment, kKillAtPayment});
+  for (const std::int64_t turn : {0, 1}) {
+    run.restart(3 * turn + 2, "api", 104 + 100 * turn);
+    run.file_call((is_early ? 104 : 106) + 100 * turn, "api", "fsync", "/db");
+  }
+  const CellPlan plan = run.follow_ups();
+  REQUIRE(plan.cells.size() == 1);
+  CHECK(plan.cells.front().rules.size() == (is_usual ? 4U : 0U));  // a gap has none
+  CHECK(run.false_claims().size() == 1);
+  planned.add(plan);
+  CHECK(run.false_claims() == kNoSentences);
+}
+
 TEST_CASE("a call gets another kill after the fault whose recovery had changed a stored file") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
