@@ -237,11 +237,25 @@ class FollowUps {
                                  step);
   }
 
+  // An id has only the points of a cell's first and last fault.
+  void note_if_id_is_taken(const Cell& cell) {
+    const auto has_its_id = [&cell](const Cell& other) {
+      return other.result.id == cell.result.id &&
+             !std::ranges::equal(other.rules, cell.rules, {}, &CellRule::trigger,
+                                 &CellRule::trigger);
+    };
+    const std::string what = "other points for the middle faults of " + cell.result.id +
+                             ": such cells share an id, so only one is planned";
+    if (count_planned(has_its_id) > 0 && !lists(exploration_.not_planned, what))
+      record::note_once(out_.not_planned, what);
+  }
+
   // A recovery that makes a call more often than others may repair something, in any of those
   // passes. After another fault the same numbers can belong to other work.
   void add_earlier_passes(const Cell& first, const std::vector<Step>& passes) {
     for (const Step& step : passes) {
       std::vector<Cell> cells = draft_after(first, step);
+      for (const Cell& cell : cells) note_if_id_is_taken(cell);
       std::erase_if(cells, [this](const Cell& cell) { return is_planned(cell); });
       add_checked(std::move(cells));
     }
@@ -261,7 +275,7 @@ class FollowUps {
       }
       if (count_alike(cells.front()) > 0) return;
       return out_.cells.push_back(
-          gap_cell(step.point, "it was seen only after three faults in a row, as in the cell " +
+          gap_cell(step.point, "it was seen only after three or more faults in a row, as in " +
                                    first.result.id + ". Test it with a `sequence` of your own"));
     }
   }

@@ -12,7 +12,8 @@
 
 namespace roulette::chaos::explore {
 
-inline constexpr std::ptrdiff_t kMostProvokingFaults = 2;  // before the last fault of a cell
+// Before the last fault of a cell, unless that is at a system call which every operation makes.
+inline constexpr std::ptrdiff_t kMostProvokingFaults = 2;
 
 // After each run that had cells and did not fail, once the exploration has its results. `folder` is
 // the exploration's. Search::add() takes the result.

@@ -64,6 +64,7 @@ def sign(request):
     return {"signature": SCHEMES["bip340"].sign(1, nonce, bytes.fromhex(request["digest"])).hex()}
 serve(int(sys.argv[2]), {"/sign": sign, "/health": lambda _: {}})
 """
+KILL_IN_REPAIR = r"signer\.fsync\(log\).* twice/signer/signer\.fsync\(counter\)"
 
 
 class Recovery(unittest.TestCase):
@@ -93,13 +94,15 @@ class Recovery(unittest.TestCase):
     def test_flawed_repair(self):
         finding, = self.explore("emptying", 1, REPAIRING_SIGNER)["findings"]
         cell, = finding["cells"]
-        self.assertRegex(cell, r"^signer\.fsync\(log\).* twice/signer/signer\.fsync\(counter\)")
+        self.assertRegex(cell, KILL_IN_REPAIR)
 
     def test_sound_repair(self):
         stated = self.explore("trimming", 0, REPAIRING_SIGNER)
         self.assertEqual([what for what in stated["not_planned"] if "(counter)" in what], [])
         records = "".join(path.read_text() for path in self.folder.glob("out/**/parts.ndjson"))
         self.assertIn('"shortened"', records)
+        held = [cell["id"] for cell in stated["cells"] if cell["status"] == "held"]
+        self.assertRegex("\n".join(held), KILL_IN_REPAIR)
 
     def test_sound(self):
         stated = self.explore("sound", 0)

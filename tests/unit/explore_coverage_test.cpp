@@ -852,6 +852,26 @@ TEST_CASE("a system call after three faults gets a fourth only if every operatio
   CHECK(run.false_claims() == kNoSentences);
 }
 
+TEST_CASE("an earlier pass that was tried only after another middle fault is named") {
+  Service service;
+  service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(db).before";
+  Planned planned{service};
+  CellRules& rules =
+      planned.state.cells.at(cells_named(planned.state, {kKillAtPayment}).at(0)).rules;
+  rules.emplace_back(rules.front()).during_recovery = true;
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(1, "api", 104);
+  run.file_call(106, "api", "fsync", "/db");
+  Cell tried = run.follow_ups().cells.at(0);
+  const bool differs = GENERATE(false, true);
+  if (differs) tried.rules.at(1).trigger = CellTrigger{"db.claim.answer.before"};
+  planned.state.cells.push_back(tried);
+  run.file_call(106, "api", "fsync", "/db", "", "restart-call", 1);
+  const CellPlan plan = run.follow_ups();
+  CHECK(ids_in(plan) == Sentences{tried.result.id + " #2"});
+  CHECK(plan.not_planned.size() == (differs ? 1U : 0U));
+}
+
 TEST_CASE("a call gets another kill after the fault whose recovery had changed a stored file") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
