@@ -44,6 +44,8 @@ struct RetestKeys {
   std::vector<std::string> instance_counts = {};
   // They say how the part runs, so an edit is a change of the system, and can close a finding.
   std::vector<std::string> program_keys = {};
+  // Likewise, but only if both runs have restarted that part.
+  std::vector<std::string> restart_program_keys = {};
   // Likewise, but only if the fault that has the key's name hit that part in both runs.
   std::vector<std::string> fault_program_keys = {};
 };

@@ -278,4 +278,16 @@ TEST_CASE("a run as evidence has the kind and the victim of its faults") {
   CHECK(run->fault_victims.contains({"SIGKILL", "signer-1"}));
 }
 
+TEST_CASE("a run as evidence has the parts that were started again after their end") {
+  const roulette::test::SystemRun run;
+  const auto restarts = [&run](const json& edit) {
+    run.edit("faults.ndjson", {{"fault_id", 1}}, edit);
+    run.close();
+    return read_run_folder(run.path()).value().restarted_parts.contains("payout");
+  };
+  CHECK(restarts({{"signal", "SIGKILL"}}));
+  CHECK_FALSE(restarts({{"signal", "SIGSTOP"}}));
+  CHECK_FALSE(restarts({{"signal", "SIGKILL"}, {"restarted_us", nullptr}}));
+}
+
 }  // namespace roulette::chaos::evidence::programme

@@ -320,8 +320,14 @@ TEST_CASE("only the keys that say how a part or the cluster runs are a change of
   EvidenceRun found = run_with_part("{}");
   EvidenceRun retest = run_with_part(R"({"command": 1, "executable": 1, "start": 1,
       "before_start": 1, "after_start": 1, "upgrade": 1, "pid_file": 1, "version": 1})");
-  KeyNames changed{"parts.api.command", "parts.api.executable", "parts.api.start",
-                   "parts.api.before_start", "parts.api.after_start"};
+  KeyNames changed{"parts.api.command", "parts.api.executable", "parts.api.before_start",
+                   "parts.api.after_start"};
+  found.restarted_parts = {"api"};
+  retest.restarted_parts = {"worker"};
+  CHECK(reconfigured_keys(found, retest) == changed);
+  CHECK(reconfigured_keys(retest, found) == changed);
+  retest.restarted_parts.emplace("api");
+  changed.emplace_back("parts.api.start");
   CHECK(reconfigured_keys(found, retest) == changed);
   found.fault_victims.emplace("upgrade", "api");
   retest.fault_victims = found.fault_victims;
@@ -345,6 +351,25 @@ TEST_CASE("an edited upgrade changes the system only if both runs upgraded that 
   if (in_retest) retest.fault_victims.emplace("upgrade", "api");
   CHECK(reconfigured_keys(found, retest) ==
         (in_found && in_retest ? KeyNames{"parts.api.upgrade"} : KeyNames{}));
+}
+
+TEST_CASE("of an exploration that failed, only the failed runs have started a program") {
+  EvidenceRun all;
+  const auto add = [&all](const std::string& part, judge::VerdictKind verdict) {
+    EvidenceRun run;
+    run.marks.emplace_back().verdict = verdict;
+    run.fault_victims.emplace("upgrade", part);
+    run.restarted_parts.insert(part);
+    add_started_programs(run, all);
+    all.marks.push_back(run.marks.front());
+    CHECK(all.fault_victims.size() == all.restarted_parts.size());
+    return KeyNames(all.restarted_parts.begin(), all.restarted_parts.end());
+  };
+  CHECK(add("a", judge::VerdictKind::Pass) == KeyNames{"a"});
+  CHECK(add("b", judge::VerdictKind::Pass) == KeyNames{"a", "b"});
+  CHECK(add("c", judge::VerdictKind::Fail) == KeyNames{"c"});
+  CHECK(add("d", judge::VerdictKind::Pass) == KeyNames{"c"});
+  CHECK(add("e", judge::VerdictKind::Fail) == KeyNames{"c", "e"});
 }
 
 }  // namespace roulette::chaos::evidence::programme::retest_keys_test

@@ -19,6 +19,7 @@
 #include "chaos/experiment/subject_plan.h"
 #include "chaos/experiment/yaml_tree.h"
 #include "chaos/explore/record/grid.h"
+#include "chaos/fault/fault_kind.h"
 #include "chaos/judge/fault_proof.h"
 #include "chaos/judge/own_delays.h"
 #include "chaos/judge/run_journal.h"
@@ -162,6 +163,9 @@ EvidenceRun measured(const std::string& run_dir, const judge::JudgedRun& judged,
   }
   for (const judge::FaultRecord& fault : judged.records->faults) {
     if (fault.tests_operation()) out.fault_victims.emplace(fault.signal, fault.victim);
+    const fault::FaultKind* kind = fault::find_fault(fault.signal);
+    if (fault.fired && fault.restarted_us && kind != nullptr && kind->ends_victim())
+      out.restarted_parts.insert(fault.victim);
   }
   out.verdict = judged.verdict;
   return out;
@@ -229,8 +233,8 @@ void add_explored_run(const EvidenceRun& run, EvidenceRun& all) {
     all.tested = run.tested;
     all.verdict.labels.components = run.verdict.labels.components;
   }
+  add_started_programs(run, all);
   all.marks.push_back(run.marks.front());
-  all.fault_victims.insert(run.fault_victims.begin(), run.fault_victims.end());
   for (const auto& [part, outages] : run.outages) {
     judge::Recoveries& sum = all.outages[part];
     std::ranges::copy(outages.ms, std::back_inserter(sum.ms));
@@ -289,6 +293,22 @@ Result<EvidenceRun> read_explored(const BundleFile& file, const OnAuditLog& on_l
 }
 
 }  // namespace
+
+// A program that only the passed runs of a failed exploration started had no share in the failure.
+void add_started_programs(const EvidenceRun& run, EvidenceRun& all) {
+  const auto has_failed = [](const RunMark& one) {
+    return one.verdict == judge::VerdictKind::Fail;
+  };
+  const bool fails = has_failed(run.marks.front());
+  const bool had_failed = std::ranges::any_of(all.marks, has_failed);
+  if (had_failed && !fails) return;
+  if (fails && !had_failed) {
+    all.fault_victims.clear();
+    all.restarted_parts.clear();
+  }
+  all.fault_victims.insert(run.fault_victims.begin(), run.fault_victims.end());
+  all.restarted_parts.insert(run.restarted_parts.begin(), run.restarted_parts.end());
+}
 
 // The faults as the file has them: the schedule's hash says less, for it changes with the seed.
 TestPlan plan_of(const experiment::Experiment& experiment) {

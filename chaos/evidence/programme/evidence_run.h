@@ -71,10 +71,16 @@ struct EvidenceRun {
   std::vector<ControlStatement> controls;
   // The positions in the file's `faults` that have a proven fault; none for an exploration.
   std::optional<std::set<std::uint64_t>> proven_rules;
-  // The kind and the victim of each fault that tests an operation: {"upgrade", "api"}.
+  // The kind and the victim of each fault that tests an operation: {"upgrade", "api"}. Of an
+  // exploration that failed, these two hold only what happened in the runs that failed.
   std::set<std::pair<std::string, std::string>> fault_victims;
+  std::set<std::string> restarted_parts;
   bool expects_duplicate = false;  // it passes by paying twice
 };
+
+// Adds the `fault_victims` and `restarted_parts` of a run to those of its exploration, which has
+// the marks of the earlier runs.
+void add_started_programs(const EvidenceRun& run, EvidenceRun& all);
 
 // `trusted`: a fingerprint whose bundle it must be, or empty. Corrupt with the first finding where
 // it is not authentic; Usage or Preflight where it cannot be read.

@@ -121,8 +121,9 @@ std::vector<std::string> registered_part_keys(std::vector<std::string> RetestKey
 
 // Whether a plug-in has it compared by lightened_key(), not_kept() or reconfigured_keys().
 bool is_compared_part_key(const std::vector<std::string>& path) {
-  for (const auto list : {&RetestKeys::victim_counts, &RetestKeys::instance_counts,
-                          &RetestKeys::program_keys, &RetestKeys::fault_program_keys}) {
+  for (const auto list :
+       {&RetestKeys::victim_counts, &RetestKeys::instance_counts, &RetestKeys::program_keys,
+        &RetestKeys::restart_program_keys, &RetestKeys::fault_program_keys}) {
     for (const std::string& key : registered_part_keys(list)) {
       const std::string pattern = "parts.*." + key;
       if (row_matches({KeyRule::Free, pattern.c_str()}, path)) return true;
@@ -293,8 +294,11 @@ std::vector<std::string> reconfigured_keys(const EvidenceRun& found, const Evide
   for (const PartInBoth& part : parts_in_both(found, retest)) {
     std::vector<std::string> keys = registered_part_keys(&RetestKeys::program_keys);
     for (const char* key : {"before_start", "after_start"}) keys.emplace_back(key);
+    // A program that a run never started had no share in its failure, or in its pass.
+    if (found.restarted_parts.contains(part.name) && retest.restarted_parts.contains(part.name))
+      std::ranges::move(registered_part_keys(&RetestKeys::restart_program_keys),
+                        std::back_inserter(keys));
     for (const std::string& key : registered_part_keys(&RetestKeys::fault_program_keys)) {
-      // A program that a run never started had no share in its failure, or in its pass.
       if (found.fault_victims.contains({key, part.name}) &&
           retest.fault_victims.contains({key, part.name}))
         keys.push_back(key);

@@ -91,8 +91,9 @@ void register_pid_file(experiment::Registry& registry) {
                                                 .named_in_terms = false});
   registry.add("pid_file", PartRunner{make_control<PidFileControl>});
   const experiment::KeysOfRule address{experiment::KeyRule::Target, "parts.*.pid_file"};
-  registry.add("pid_file",
-               experiment::RetestKeys{.rules = {address}, .program_keys = {"executable", "start"}});
+  registry.add("pid_file", experiment::RetestKeys{.rules = {address},
+                                                  .program_keys = {"executable"},
+                                                  .restart_program_keys = {"start"}});
 }
 
 }  // namespace roulette::chaos::targets::local
