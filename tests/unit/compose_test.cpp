@@ -323,6 +323,10 @@ TEST_CASE("the agent skips a start's number if it may have missed a process") {
     CHECK(find_start(520) == 3);
     CHECK(find_start(540) == 4);
   }
+  SECTION("a stall within a search, which may have outlasted the process") {
+    CHECK_FALSE(counter.note_search({.began = at(20), .ended = at(900), .is_down = false}));
+    CHECK(find_start(920) == 3);
+  }
   SECTION("a stall just before the start") {
     CHECK(find_start(501) == 3);
   }

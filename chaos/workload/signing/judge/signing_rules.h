@@ -76,8 +76,8 @@ void count_digests(const SigningJudgement& judged);
 // ---- signature_rules.cpp ----
 void signature_valid(SigningJudgement& judged, judge::Findings& findings);
 void nonce_unique(SigningJudgement& judged, judge::Findings& findings);
-// The rules compare each use with the one that was sent first, and stored verdicts fix that. Of
-// three uses, the other two may have been answered before it. These two functions correct
+// The rules compare each use with the one that was sent first; stored verdicts depend on that
+// order. Of three uses, the other two may have been answered before it. These two functions correct
 // `earliest` of a violated invariant by the order of the answers, and change nothing else.
 void find_earliest_nonce_reuse(const SigningHistory& history, judge::InvariantResult& result);
 void find_earliest_slot_reuse(const SigningHistory& history, judge::InvariantResult& result);
