@@ -72,7 +72,7 @@ std::vector<Step> earlier_passes(const Step& call, const std::vector<Step>& step
 }
 
 // More requests wait after more faults, so a deeper recovery can reach a further pass of a system
-// call that every operation makes. The limit on its passes also bounds the faults in a row.
+// call that every operation makes. Each such pass gets only a few cells, so the chain ends.
 bool is_pass_of_operations(const Step& step, const Observation& observation) {
   return !is_message(step) && has_point(observation.steps, step.point) &&
          step.occurrence <= record::PartLine::kListedCalls;
@@ -244,8 +244,8 @@ class FollowUps {
              !std::ranges::equal(other.rules, cell.rules, {}, &CellRule::trigger,
                                  &CellRule::trigger);
     };
-    const std::string what = "other points for the middle faults of " + cell.result.id +
-                             ": such cells share an id, so only one is planned";
+    const std::string what = "other points between the first and the last fault of " +
+                             cell.result.id + ": such cells share an id, so only one is planned";
     if (count_planned(has_its_id) > 0 && !lists(exploration_.not_planned, what))
       record::note_once(out_.not_planned, what);
   }
@@ -288,11 +288,11 @@ class FollowUps {
       if (!has_binding_lessons(run)) continue;
       Result<RunRepairs> repairs =
           read_repairs(scope_, workload_, exploration_, run, folder_ / run.folder);
-      if (!repairs) return repairs.error();
+      if (!repairs) return repairs.error().with_context(run.folder);
       hit.merge(repairs->hit);
-      for (const auto& [repair, call] : repairs->seen) {
-        seen[repair].first = call.step;
-        std::ranges::move(provokers_of(call, run), std::back_inserter(seen[repair].second));
+      for (const auto& [repair, one] : repairs->seen) {
+        seen[repair].first = one.call.step;
+        std::ranges::move(provokers_of(one.call, run), std::back_inserter(seen[repair].second));
       }
     }
     for (auto& [repair, call] : seen) {
@@ -304,7 +304,8 @@ class FollowUps {
   // One cell at a time, and only once the call's own cell has held: that one may hit the repair
   // too, and it excuses a cell that misses the call.
   void add_repair(const Step& step, std::vector<Cell> provokers) {
-    std::erase_if(provokers, [](const Cell& first) { return faults_in_a_row(first) > 1; });
+    std::erase_if(provokers,
+                  [](const Cell& first) { return faults_in_a_row(first) > kMostProvokingFaults; });
     rank_provokers(provokers, {});
     std::set<std::string> tried;
     std::optional<Cell> next;

@@ -7,13 +7,9 @@ namespace roulette::chaos::explore {
 
 RunRepairs repairs_of(const RecoveryCalls& calls, const CellRules& rules) {
   RunRepairs out;
-  for (CallAfterChange one : calls.after_changes) {
-    std::erase_if(one.call.rules, [&rules](std::size_t rule) {
-      return rule >= rules.size() || rules[rule].during_recovery;
-    });
+  for (const CallAfterChange& one : calls.after_changes) {
     const Step& step = one.call.step;
-    if (!one.call.rules.empty())
-      out.seen.emplace(Repair{step.via, step.point, step.occurrence, one.change}, one.call);
+    out.seen.emplace(Repair{step.via, step.point, step.occurrence, one.change}, one);
   }
   for (const auto& [rule, changes] : calls.changes_at_faults) {
     if (rule >= rules.size() || !rules[rule].during_recovery) continue;

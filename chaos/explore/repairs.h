@@ -24,7 +24,7 @@ struct Repair {
 };
 
 struct RunRepairs {
-  std::map<Repair, ProvokedStep> seen;  // only after a single fault
+  std::map<Repair, CallAfterChange> seen;
   std::set<Repair> hit;
 };
 

@@ -2,7 +2,6 @@
 #include "chaos/explore/untried_calls.h"
 
 #include <algorithm>
-#include <array>
 #include <iterator>
 #include <utility>
 
@@ -10,6 +9,8 @@ namespace roulette::chaos::explore {
 namespace {
 
 using Reason = UntriedCall::Reason;
+
+constexpr char kNeverKilled[] = "the part was never killed in that state";
 
 std::string kills_at(const CellTrigger& at) {
   return "kills at " + at.point +
@@ -31,6 +32,9 @@ std::string untried_sentence(const UntriedCall& call) {
     case Reason::LikeOperation:
       return kills_at(trigger_of(call.step)) +
              ", before the part is ready: its cell may have hit an operation's call instead";
+    case Reason::FilesLeftOut:
+      return "kills after a change to some files of " + call.step.via +
+             ": it stores more files than a run compares";
     case Reason::NotIntercepted:
       break;
   }
@@ -38,11 +42,13 @@ std::string untried_sentence(const UntriedCall& call) {
          ": a run could not intercept them";
 }
 
-std::string missed_repair_sentence(const Repair& repair) {
-  constexpr std::array kVerbs{"removed", "emptied", "shortened", "overwritten"};
-  return kills_at({.point = repair.point, .occurrence = repair.occurrence}) + " that has " +
-         kVerbs.at(static_cast<std::size_t>(repair.change.kind)) + " " + repair.change.file +
-         ": no kill met that change";
+std::string kills_after(const Repair& repair) {
+  const FileChange& change = repair.change;
+  const char* when = change.when == FileChange::When::Earlier  ? " that had earlier "
+                     : change.when == FileChange::When::ByCall ? " where that call has "
+                                                               : " that has ";
+  return kills_at({.point = repair.point, .occurrence = repair.occurrence}) + when +
+         std::string(loss_name(change.kind)) + " " + change.file;
 }
 
 std::vector<std::string> first_few(std::vector<std::string> sentences) {
@@ -53,15 +59,18 @@ std::vector<std::string> first_few(std::vector<std::string> sentences) {
   return sentences;
 }
 
+bool has_cell(const CellTrigger& at, const std::vector<Cell>& cells) {
+  return std::ranges::any_of(cells, [&at](const Cell& cell) {
+    return !cell.rules.empty() && cell.rules.back().trigger == at && ends_at_recovery_call(cell);
+  });
+}
+
 // Those that one run and the plan show.
 std::vector<UntriedCall> left_out(const RunLessons& lessons, const std::vector<Cell>& cells) {
   std::vector<UntriedCall> out = lessons.untried;
   std::erase_if(out, [&cells](const UntriedCall& call) {
     if (call.reason != Reason::Seldom) return call.reason == Reason::LikeOperation;
-    const CellTrigger at = trigger_of(call.step);
-    return std::ranges::any_of(cells, [&at](const Cell& cell) {
-      return !cell.rules.empty() && cell.rules.back().trigger == at && ends_at_recovery_call(cell);
-    });
+    return has_cell(trigger_of(call.step), cells);
   });
   return out;
 }
@@ -89,7 +98,10 @@ void UntriedCalls::add(const RunLessons& lessons) {
       like_operations_.push_back(call.step);
   }
   early_hits_.insert(early_hits_.end(), lessons.early_hits.begin(), lessons.early_hits.end());
-  for (const auto& [repair, call] : lessons.repairs.seen) repairs_.insert(repair);
+  for (const auto& [repair, call] : lessons.repairs.seen) {
+    repairs_.insert(repair);
+    if (call.needs_kill()) needed_repairs_.insert(repair);
+  }
   hit_repairs_.insert(lessons.repairs.hit.begin(), lessons.repairs.hit.end());
 }
 
@@ -116,24 +128,43 @@ std::vector<std::string> UntriedCalls::parts() const {
 
 std::vector<std::string> UntriedCalls::sentences() const {
   std::vector<std::string> out;
-  for (const Repair& repair : missed_repairs()) out.push_back(missed_repair_sentence(repair));
+  for (const Repair& repair : missed_repairs())
+    out.push_back(kills_after(repair) + ": " + kNeverKilled);
   out = first_few(std::move(out));
   for (const Step& step : hit_only_when_ready())
     out.push_back(untried_sentence({Reason::LikeOperation, step}));
   return out;
 }
 
-Status name_untried_calls(const experiment::Experiment& explored, const WorkloadCells& workload,
-                          const std::filesystem::path& folder, Exploration& exploration) {
+// A call without a cell may have a random name, or its kill may be skipped.
+std::vector<Cell> UntriedCalls::gaps(std::uint64_t version) const {
+  std::vector<Cell> out;
+  if (version < kLaterPassesVersion) return out;
+  for (const Repair& repair : missed_repairs()) {
+    const CellTrigger at{.point = repair.point, .occurrence = repair.occurrence};
+    if (needed_repairs_.contains(repair) && has_cell(at, cells_))
+      out.push_back(gap_cell(kills_after(repair),
+                             std::string(kNeverKilled) +
+                                 ", so this exploration cannot pass. Test that state with a "
+                                 "`sequence` of your own"));
+  }
+  return out;
+}
+
+std::vector<Cell> name_untried_calls(const experiment::Experiment& explored,
+                                     const WorkloadCells& workload,
+                                     const std::filesystem::path& folder,
+                                     Exploration& exploration) {
   if (exploration.version < kAllRecoveryCallsVersion) return {};
   UntriedCalls untried(exploration.cells);
   for (const RunEntry& run : exploration.runs) {
     if (!has_binding_lessons(run)) continue;
     const Result<RunLessons> lessons =
         read_lessons(explored, workload, exploration, run, folder / run.folder);
-    if (!lessons) return lessons.error();
+    if (!lessons) return {gap_cell("the records of earlier runs", lessons.error().message)};
     untried.add(*lessons);
   }
+  if (std::vector<Cell> gaps = untried.gaps(exploration.version); !gaps.empty()) return gaps;
   exploration.untried_recoveries = untried.parts();
   for (const std::string& what : untried.sentences())
     record::note_once(exploration.not_planned, what);

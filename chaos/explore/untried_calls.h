@@ -3,6 +3,7 @@
 // Invariant: a pass names each part that has one. The planner and `verify` read the same.
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 #include <set>
 #include <string>
@@ -29,6 +30,8 @@ class UntriedCalls {
   [[nodiscard]] std::vector<std::string> parts() const;
   // What untried_call_sentences() cannot know from one run.
   [[nodiscard]] std::vector<std::string> sentences() const;
+  // They prevent a pass: see CallAfterChange::needs_kill().
+  [[nodiscard]] std::vector<Cell> gaps(std::uint64_t version) const;
 
  private:
   [[nodiscard]] std::vector<Step> hit_only_when_ready() const;
@@ -38,14 +41,14 @@ class UntriedCalls {
   std::set<std::string> parts_;
   std::vector<Step> like_operations_;
   std::vector<CellTrigger> early_hits_;
-  std::set<Repair> repairs_, hit_repairs_;
+  std::set<Repair> repairs_, needed_repairs_, hit_repairs_;
 };
 
 // For an exploration in this folder, whose last run has just made it a pass. Until then, a later
-// run could give such a call its cell.
-[[nodiscard]] Status name_untried_calls(const experiment::Experiment& explored,
-                                        const WorkloadCells& workload,
-                                        const std::filesystem::path& folder,
-                                        Exploration& exploration);
+// run could give such a call its cell. If it returns gaps, it has named nothing.
+[[nodiscard]] std::vector<Cell> name_untried_calls(const experiment::Experiment& explored,
+                                                   const WorkloadCells& workload,
+                                                   const std::filesystem::path& folder,
+                                                   Exploration& exploration);
 
 }  // namespace roulette::chaos::explore

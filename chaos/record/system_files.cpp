@@ -50,6 +50,8 @@ void PartLine::fields(FieldVisitor& field) {
     field("emptied", &emptied, kIfSet);
     field("shortened", &shortened, kIfSet);
     field("overwritten", &overwritten, kIfSet);
+    field("leaves_subject", &leaves_subject, kIfSet);
+    field("files_left_out", &files_left_out, kIfSet);
     return;
   }
   if (kind != kCopied) field("fault_id", &fault_id);

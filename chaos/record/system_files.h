@@ -85,8 +85,11 @@ struct PartLine {
   std::string_view from = {};  // the old name in a rename
   bool fails = false;          // no file has that name
   std::uint64_t repeats = 0;   // if set, it stands for so many calls like an earlier line's
-  // The files that have lost content of an earlier process since the line before it.
+  // The files of an earlier process that have lost content since the line before it.
   std::vector<std::string> removed = {}, emptied = {}, shortened = {}, overwritten = {};
+  // What this rename will do to such a file, as the name of one of those lists; usually empty.
+  std::string_view leaves_subject = {};
+  bool files_left_out = false;  // the part has more files than are compared for those lists
 
   [[nodiscard]] bool is_for_explorations() const {
     return kind == kRestartCall || kind == kRestartLimit || kind == kNotIntercepted;

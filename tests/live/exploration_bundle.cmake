@@ -5,6 +5,8 @@ tool_test(NAME "explore finds a crash at a start's second sync of a file that op
   TIMEOUT 250 SLOW COMMAND explore_recovery_test.py Recovery.test_truncating)
 tool_test(NAME "explore finds a crash in a repair that makes the same calls as any start"
   TIMEOUT 250 COMMAND explore_recovery_test.py Recovery.test_flawed_repair)
+tool_test(NAME "explore finds a crash in a repair that renames an empty file over a stored one"
+  TIMEOUT 250 SLOW COMMAND explore_recovery_test.py Recovery.test_replacing_repair)
 tool_test(NAME "explore passes a signer whose repair survives a crash" TIMEOUT 250
   SLOW COMMAND explore_recovery_test.py Recovery.test_sound_repair)
 tool_test(NAME "explore passes a signer whose start survives a crash at its rename" TIMEOUT 250

@@ -3,6 +3,7 @@
 The flawed signer moves the old file away first, so a second crash right then makes it repeat its
 nonces. The truncating one empties the file, which each operation syncs too, between two syncs.
 The repairing one makes the same sync at each start, but empties the file only after a torn record.
+It truncates the file for that, or it renames an empty one over it.
 """
 import json
 import sys
@@ -50,10 +51,15 @@ from toy_schemes import SCHEMES
 os.chdir(os.path.dirname(__file__))
 counter, lock = os.open("counter", os.O_RDWR | os.O_APPEND | os.O_CREAT), threading.Lock()
 used, log = os.read(counter, 1 << 20), os.open("log", os.O_WRONLY | os.O_CREAT)
-if used.endswith(b"("):
-    used = used[:-1]
-    os.ftruncate(counter, 0 if sys.argv[3] == "emptying" else len(used))
-os.fsync(counter)
+is_torn, used = used.endswith(b"("), used.removesuffix(b"(")
+if sys.argv[3] == "replacing":
+    counter = os.open("new", os.O_RDWR | os.O_APPEND | os.O_CREAT | os.O_TRUNC)
+    os.write(counter, b"" if is_torn else used)
+    os.rename("new", "counter")
+else:
+    if is_torn:
+        os.ftruncate(counter, 0 if sys.argv[3] == "emptying" else len(used))
+    os.fsync(counter)
 os.write(counter, used[os.fstat(counter).st_size:])
 def sign(request):
     with lock:
@@ -95,6 +101,11 @@ class Recovery(unittest.TestCase):
         finding, = self.explore("emptying", 1, REPAIRING_SIGNER)["findings"]
         cell, = finding["cells"]
         self.assertRegex(cell, KILL_IN_REPAIR)
+
+    def test_replacing_repair(self):
+        finding, = self.explore("replacing", 1, REPAIRING_SIGNER)["findings"]
+        cell, = finding["cells"]
+        self.assertRegex(cell, r"signer\.fsync\(log\).* twice/.*\.rename\(counter\)\.after$")
 
     def test_sound_repair(self):
         stated = self.explore("trimming", 0, REPAIRING_SIGNER)

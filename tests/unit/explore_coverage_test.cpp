@@ -343,11 +343,28 @@ struct FollowedRun {
                                  {"from", from},
                                  {"repeats", repeats}});
   }
-  [[nodiscard]] Sentences untried_recoveries() const {
+  // A call of `api` that has these further keys.
+  void call_after(std::int64_t at_s, const char* call, const char* path, json keys) const {
+    keys.update({{"record", "restart-call"},
+                 {"t_us", 1},
+                 {"at_us", seconds(at_s).us},
+                 {"part", "api"},
+                 {"point", call},
+                 {"subject", path}});
+    write("state/parts.ndjson", keys);
+  }
+  // With the gaps and the untried calls that its end adds.
+  [[nodiscard]] Exploration finished() const {
     Exploration state = planned.state;
     state.runs = {state.runs.back()};  // the others have no records
-    REQUIRE(name_untried_calls(planned.service.file, planned.service.workload, folder.path(), state)
-                .ok());
+    for (const Cell& gap :
+         name_untried_calls(planned.service.file, planned.service.workload, folder.path(), state))
+      state.cells.push_back(gap);
+    return state;
+  }
+  [[nodiscard]] Sentences untried_recoveries() const {
+    const Exploration state = finished();
+    REQUIRE(state.cells.size() == planned.state.cells.size());
     return state.untried_recoveries;
   }
   [[nodiscard]] CellPlan follow_ups() const {
@@ -852,7 +869,7 @@ TEST_CASE("a system call after three faults gets a fourth only if every operatio
   CHECK(run.false_claims() == kNoSentences);
 }
 
-TEST_CASE("an earlier pass that was tried only after another middle fault is named") {
+TEST_CASE("an earlier pass that was tried only after another second fault is named") {
   Service service;
   service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(db).before";
   Planned planned{service};
@@ -878,13 +895,7 @@ TEST_CASE("a call gets another kill after the fault whose recovery had changed a
   const std::string change = GENERATE("removed", "emptied", "shortened", "overwritten");
   const auto recover = [&](std::int64_t rule, std::int64_t at_s, const Sentences& changed) {
     run.restart(rule, "api", at_s, "SIGKILL", "api.fsync(db).before");
-    run.write("state/parts.ndjson", {{"record", "restart-call"},
-                                     {"t_us", 1},
-                                     {"at_us", seconds(at_s).us},
-                                     {"part", "api"},
-                                     {"point", "fsync"},
-                                     {"subject", "/db"},
-                                     {change, changed}});
+    run.call_after(at_s, "fsync", "/db", {{change, changed}});
   };
   const auto hold_next = [&](const std::string& first) {
     const std::string id = first + "/SIGKILL twice/api/api.fsync(db).before";
@@ -901,14 +912,119 @@ TEST_CASE("a call gets another kill after the fault whose recovery had changed a
   const bool first_hits = GENERATE(false, true), second_hits = GENERATE(false, true);
   CAPTURE(change, first_hits, second_hits);
   recover(2, 301, {first_hits ? "/a/log-18" : "/a-copy/log-18"});
-  recover(3, 303, {"/after-two-crashes"});
+  recover(3, 303, {});
   if (!first_hits) {
     hold_next("db.claim.answer.before");
     recover(4, 401, second_hits ? Sentences{"/a/log-19"} : kNoSentences);
     recover(5, 403, {});
   }
   CHECK(ids_in(run.follow_ups()) == kNoSentences);
-  CHECK(run.untried_recoveries() == (first_hits || second_hits ? kNoSentences : Sentences{"api"}));
+  const bool is_met = first_hits || second_hits;
+  if (is_met || change != "emptied")
+    CHECK(run.untried_recoveries() == (is_met ? kNoSentences : Sentences{"api"}));
+  else
+    CHECK(prevents_a_pass(run.finished().cells.back()));
+}
+
+TEST_CASE("a change is tried again at a further change, and after two faults") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const auto recover = [&](std::int64_t rule, std::int64_t at_s, bool removes_backup) {
+    run.restart(rule, "api", at_s, "SIGKILL", "api.fsync(db).before");
+    run.call_after(at_s, "fsync", "/index",
+                   {{"removed", removes_backup ? Sentences{"/backup"} : kNoSentences}});
+    run.call_after(at_s, "fsync", "/db", {{"overwritten", {"/db"}}});
+  };
+  const bool needs_two = GENERATE(false, true);
+  recover(0, 101, false);
+  recover(1, 201, !needs_two);
+  const std::string kill_at_db = "/SIGKILL twice/api/api.fsync(db).before";
+  const Cell own = cell_of(run.follow_ups(), "node.pay.answer.before" + kill_at_db);
+  planned.state.cells.emplace_back(own).result.status = chaos::record::CellStatus::Exercised;
+  planned.state.runs.back().cells.push_back(own.result.id);
+  recover(2, 301, false);
+  recover(3, 303, needs_two);
+  std::vector<Cell> at_db = run.follow_ups().cells;
+  std::erase_if(at_db, [](const Cell& one) { return !one.result.id.ends_with("(db).before"); });
+  REQUIRE(at_db.size() == 1);
+  if (needs_two)
+    CHECK(at_db.front().rules.size() == 3);
+  else
+    CHECK(at_db.front().result.id == "db.claim.answer.before" + kill_at_db);
+}
+
+TEST_CASE(
+    "an emptied file prevents a pass only at a call that has a cell, and is named otherwise") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
+  run.call_after(101, "fsync", "/tmpqkzvxw", {{"emptied", {"/log"}}});
+  CHECK(ids_in(run.follow_ups()) == kNoSentences);
+  CHECK(run.untried_recoveries() == Sentences{"api"});
+
+  run.call_after(101, "rename", "/db", {{"leaves_subject", "emptied"}});
+  planned.add(run.follow_ups());
+  const Exploration state = run.finished();
+  REQUIRE(state.cells.size() == planned.state.cells.size() + 1);
+  CHECK(prevents_a_pass(state.cells.back()));
+  CHECK(state.cells.back().result.fault ==
+        "kills at api.rename(db).after in a recovery where that call has emptied db");
+}
+
+TEST_CASE("a change just before a call is not met by an earlier one, or by the call's own") {
+  const char* change = GENERATE("just", "earlier", "by the rename");
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const auto recover = [&](std::int64_t rule, std::int64_t at_s, const std::string& when) {
+    run.restart(rule, "api", at_s, "SIGKILL", "api.rename(log).after");
+    json first = json::object(), second{{"removed", {"/backup"}}};
+    if (when == "by the rename")
+      second["leaves_subject"] = "emptied";
+    else
+      (when == "just" ? second : first)["emptied"] = Sentences{"/log"};
+    run.call_after(at_s, "fsync", "/index", first);
+    run.call_after(at_s, "rename", "/log", second);
+  };
+  recover(0, 101, "just");
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.rename(log).after";
+  planned.state.cells.push_back(cell_of(run.follow_ups(), id));
+  planned.state.runs.back().cells.push_back(id);
+  recover(2, 301, change);
+  run.restart(3, "api", 303, "SIGKILL", "api.rename(log).after");
+  const auto is_its_gap = [](const Cell& one) {
+    return one.rules.empty() && one.result.id.find("(log).after") != std::string::npos;
+  };
+  CHECK(std::ranges::count_if(run.finished().cells, is_its_gap) ==
+        (change == std::string("just") ? 0 : 1));
+}
+
+TEST_CASE("a part with more files than a run compares is named") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  const bool has_more = GENERATE(false, true);
+  run.restart(0, "api", 101);
+  run.call_after(110, "fsync", "/db", {{"files_left_out", has_more}});
+  CHECK(run.untried_recoveries() == (has_more ? Sentences{"api"} : kNoSentences));
+}
+
+TEST_CASE("verify refuses a pass whose start had emptied a file and was never killed then") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const bool is_early = GENERATE(false, true);
+  run.restart(0, "api", 101);
+  run.restart(1, "api", 201);
+  run.call_after(is_early ? 101 : 103, "fsync", "/db", {{"emptied", {"/log"}}});
+  run.call_after(is_early ? 201 : 203, "fsync", "/db", json::object());
+  planned.add(run.follow_ups());
+  planned.state.untested = first_untested(planned.service.workload, planned.scope, kSurveyVersion);
+  planned.state.untried_recoveries = {"api"};
+  std::vector<RunEntry>& runs = planned.state.runs;
+  const RunEntry followed = runs.back();
+  std::swap(runs.back(), runs.at(runs.size() - 2));  // the closing run is the last again
+  REQUIRE(verdict_of(planned.state) == chaos::judge::VerdictKind::Pass);
+  auto claims = planned.claims(planned.state);
+  CHECK(claims.check_lessons(followed, run.folder / "runs/2") == kNoSentences);
+  CHECK(claims.check_untested().size() == (is_early ? 1U : 0U));
 }
 
 TEST_CASE("a change that no kill meets gets three cells on each side of a rename, and is named") {
@@ -918,13 +1034,7 @@ TEST_CASE("a change that no kill meets gets three cells on each side of a rename
                          "db.insert.answer.before/SIGKILL/sender", "(any time)/SIGKILL/api"});
   for (std::int64_t rule = 0; rule < 4; ++rule) {
     run.restart(rule, "api", 101 + 100 * rule);
-    run.write("state/parts.ndjson", {{"record", "restart-call"},
-                                     {"t_us", 1},
-                                     {"at_us", seconds(101 + 100 * rule).us},
-                                     {"part", "api"},
-                                     {"point", "rename"},
-                                     {"subject", "/data/db"},
-                                     {"emptied", {"/data/log"}}});
+    run.call_after(101 + 100 * rule, "rename", "/data/db", {{"shortened", {"/data/log"}}});
   }
   for (const std::size_t expected : {2U, 2U, 2U, 0U}) {
     const CellPlan plan = run.follow_ups();
@@ -932,14 +1042,9 @@ TEST_CASE("a change that no kill meets gets three cells on each side of a rename
     for (const Cell& cell : plan.cells)
       planned.state.cells.emplace_back(cell).result.status = chaos::record::CellStatus::Exercised;
   }
-  Exploration state = planned.state;
-  state.runs = {state.runs.back()};
-  REQUIRE(
-      name_untried_calls(planned.service.file, planned.service.workload, run.folder.path(), state)
-          .ok());
-  CHECK(lists(state.not_planned,
-              "kills at api.rename(db).after in a recovery that has emptied data/log: no kill met "
-              "that change"));
+  CHECK(lists(run.finished().not_planned,
+              "kills at api.rename(db).after in a recovery that has shortened data/log: the part "
+              "was never killed in that state"));
 }
 
 TEST_CASE("an operation's sync does not stand for a repeat that only some starts make") {

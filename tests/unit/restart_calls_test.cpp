@@ -92,9 +92,15 @@ TEST_CASE("a restarted process's call lists the stored files that have just lost
   calls.note({"fsync", {path}}, ::getpid(), 0);
   calls.note_start();
   CHECK(changes_after("a" + middle + "b, appended") == ChangedFiles{});
+  CHECK(changes_after("a" + middle + "b") == ChangedFiles{.shortened = {path}});
   const std::string other = GENERATE(false, true) ? "A" + middle + "b" : "a" + middle + "B";
   CHECK(changes_after(other) == ChangedFiles{.overwritten = {path}});
+  CHECK(changes_after("a" + middle + "b") == ChangedFiles{.overwritten = {path}});
   CHECK(changes_after("(no file)") == ChangedFiles{.removed = {path}});
+  CHECK(changes_after("") == ChangedFiles{.emptied = {path}});
+  CHECK(changes_after("a" + middle + "b") == ChangedFiles{});
+  CHECK(changes_after("") == ChangedFiles{.emptied = {path}});
+  CHECK(changes_after(other) == ChangedFiles{.overwritten = {path}});
   CHECK(changes_after("") == ChangedFiles{.emptied = {path}});
   CHECK(changes_after("a-") == ChangedFiles{.shortened = {path}});
   CHECK(changes_after("a") == ChangedFiles{.shortened = {path}});
@@ -102,6 +108,29 @@ TEST_CASE("a restarted process's call lists the stored files that have just lost
   calls.note_start();
   CHECK(changes_after("a") == ChangedFiles{});
   CHECK(changes_after("b") == ChangedFiles{.overwritten = {path}});
+}
+
+TEST_CASE("a rename lists what it will do to its target apart from earlier changes") {
+  const runtime::test::TemporaryFolder folder;
+  const std::string path = folder / "state", fresh = folder / "state.new";
+  RestartCalls calls;
+  calls.note_start();
+  std::ofstream(path) << "content";
+  calls.note({"fsync", {path}}, ::getpid(), 0);
+  calls.note_start();
+  const bool loses_target = GENERATE(false, true), is_empty = GENERATE(false, true);
+  ChangedFiles expected{.leaves_subject = is_empty ? "emptied" : ""};
+  if (loses_target) {
+    std::filesystem::remove(path);
+    expected.removed = {path};
+  }
+  std::ofstream(fresh) << (is_empty ? "" : "content");
+  calls.note({"rename", {fresh, path}}, ::getpid(), 0);
+  std::filesystem::rename(fresh, path);
+  calls.note({"fsync", {path}}, ::getpid(), 0);
+  const std::vector<RestartCall> kept = calls.take();
+  CHECK(kept.at(0).changed == expected);
+  CHECK(kept.at(1).changed == ChangedFiles{});
 }
 
 TEST_CASE("temporary files and those of operations do not displace a part's other stored files") {
@@ -112,14 +141,17 @@ TEST_CASE("temporary files and those of operations do not displace a part's othe
     files.follow(kind, folder / name);
   };
   store("early", "early");
-  for (std::size_t i = 0; i < 2 * kMostStoredKinds; ++i) {
+  for (std::size_t i = 0; i < 3 * kMostStoredFiles; ++i)
     files.follow("temporary-" + std::to_string(i), folder / "gone");
+  const bool fits = GENERATE(true, false);
+  for (std::size_t i = 0; i < kMostStoredFiles - (fits ? 2 : 1); ++i)
     store("order-*", "order-" + std::to_string(i));
-  }
   store("late", "late");
   files.note_start();
   for (const char* name : {"early", "late", "order-0"}) std::filesystem::remove(folder / name);
-  CHECK(files.take_changes() == ChangedFiles{.removed = {folder / "early", folder / "late"}});
+  ChangedFiles expected{.removed = {folder / "early", folder / "late"}, .files_left_out = !fits};
+  if (fits) expected.removed.push_back(folder / "order-0");
+  CHECK(files.take_changes() == expected);
 }
 
 }  // namespace roulette::chaos::targets

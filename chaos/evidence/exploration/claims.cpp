@@ -275,6 +275,8 @@ Sentences Claims::check_untested() {
   if (exploration_.version >= explore::kAllRecoveryCallsVersion &&
       exploration_.untried_recoveries != untried_calls_.parts())
     out.emplace_back("`untried_recoveries` is not what its runs leave out");
+  for (const explore::Cell& gap : untried_calls_.gaps(exploration_.version))
+    out.push_back("it passes without " + gap.result.fault);
   for (const std::string& what : untried_calls_.sentences())
     record::note_once(caveats_.not_covered, what);
   Sentences waivers = waivers_;

@@ -2,6 +2,7 @@
 #include "chaos/explore/observe/recovery_calls.h"
 
 #include <algorithm>
+#include <array>
 #include <initializer_list>
 #include <limits>
 #include <map>
@@ -29,6 +30,7 @@ struct RestartedCall {
   bool is_beyond_limit = false, fails = false;
   std::uint64_t repeats = 0;  // see record::PartLine
   std::set<FileChange> changes = {};
+  bool files_left_out = false;
 };
 
 // Of the process that followed a fault.
@@ -42,6 +44,10 @@ struct ProcessCalls {
   [[nodiscard]] bool is_early(std::int64_t at_us) const {
     return at_us <= restart.ready_us.value_or(0);
   }
+  // Unlike !is_early(), false if it never became ready.
+  [[nodiscard]] bool is_ready_at(std::int64_t at_us) const {
+    return at_us > restart.ready_us.value_or(at_us);
+  }
 };
 
 // Of one point and occurrence, in one run.
@@ -53,6 +59,7 @@ struct Sightings {
   bool only_repeats = true;       // no recovery used a file for the first time at this pass
   bool is_of_operations = false;  // every operation passes this point, so any pass can be reached
   std::map<FileChange, std::set<std::size_t>> rules_by_change;  // among those of `provoked`
+  std::set<FileChange> early_changes;
 };
 
 template <class Take>
@@ -67,18 +74,19 @@ Status for_each_exploration_line(const std::string& run_dir, const Take& take) {
   });
 }
 
-std::set<FileChange> changes_before(const record::PartLine& line) {
+std::set<FileChange> changes_of(const record::PartLine& line) {
   std::set<FileChange> out;
-  const auto add = [&out](FileChange::Kind kind, const std::vector<std::string>& paths) {
-    for (const std::string& path : paths) {
-      const std::string name = file_pattern(path, true);
-      out.insert({kind, name.find('/') == std::string::npos ? in_folder(path, name) : name});
-    }
+  const auto add = [&out](FileChange::Kind kind, const std::string& path, FileChange::When when) {
+    const std::string name = file_pattern(path, true);
+    out.insert({kind, name.find('/') == std::string::npos ? in_folder(path, name) : name, when});
   };
-  add(FileChange::Kind::Removed, line.removed);
-  add(FileChange::Kind::Emptied, line.emptied);
-  add(FileChange::Kind::Shortened, line.shortened);
-  add(FileChange::Kind::Overwritten, line.overwritten);
+  const std::array lists{&line.removed, &line.emptied, &line.shortened, &line.overwritten};
+  for (std::size_t i = 0; i < lists.size(); ++i) {
+    const auto kind = static_cast<FileChange::Kind>(i);
+    for (const std::string& path : *lists.at(i)) add(kind, path, FileChange::When::Just);
+    if (line.leaves_subject == loss_name(kind))
+      add(kind, std::string(line.subject), FileChange::When::ByCall);
+  }
   return out;
 }
 
@@ -92,7 +100,7 @@ Result<std::vector<RestartedCall>> read_restarted_calls(const std::string& run_d
       if (!name.empty()) call.paths.emplace_back(name);
     }
     out.push_back({std::move(call), seen.at_us, seen.kind == record::PartLine::kRestartLimit,
-                   seen.fails, seen.repeats, changes_before(seen)});
+                   seen.fails, seen.repeats, changes_of(seen), seen.files_left_out});
   });
   if (!read) return read.error();
   return out;
@@ -134,6 +142,19 @@ std::vector<RestartedCall> calls_after(const record::FaultLine& restart, const R
     return one.at_us < replaced_us(restart) || (next != nullptr && one.at_us >= next->sent_us);
   });
   return calls;
+}
+
+// A change that is harmless in other recoveries may not be so after an earlier one, such as the
+// removal of a backup. Once the part is ready, most changes are those of operations.
+void add_earlier_changes(ProcessCalls& process) {
+  std::set<FileChange> earlier;
+  for (RestartedCall& one : process.calls) {
+    if (one.changes.empty() || process.is_ready_at(one.at_us)) continue;
+    const std::set<FileChange> own = one.changes;
+    one.changes.insert(earlier.begin(), earlier.end());
+    for (const FileChange& change : own)
+      earlier.insert({change.kind, change.file, FileChange::When::Earlier});
+  }
 }
 
 // Another thread's call can be recorded after the one that was held for the fault.
@@ -305,7 +326,9 @@ void add_sighted(const Sightings& seen, std::size_t crashes, RecoveryCalls& out)
   for (const auto& [change, rules] : seen.rules_by_change) {
     std::vector<ProvokedStep> sides;
     add_sides({step, rules}, sides);
-    for (ProvokedStep& side : sides) out.after_changes.push_back({std::move(side), change});
+    if (change.when == FileChange::When::ByCall) sides.erase(sides.begin());
+    for (ProvokedStep& side : sides)
+      out.after_changes.push_back({std::move(side), change, seen.early_changes.contains(change)});
   }
 }
 
@@ -381,6 +404,7 @@ class PartSightings {
     }
     if (process.is_early(one.at_us)) {
       seen.early_rules.insert(process.restart.rule);
+      seen.early_changes.insert(one.changes.begin(), one.changes.end());
       ++seen.before_ready;
     }
     return seen;
@@ -406,6 +430,7 @@ Status add_calls_of(const std::string& part, const std::vector<RestartedCall>& r
   std::vector<ProcessCalls> processes;
   for (const record::FaultLine& restart : restarts) {
     processes.push_back({restart, calls_after(restart, faults, recorded)});
+    add_earlier_changes(processes.back());
     const record::FaultLine* next = next_fault(restart, faults);
     if (next != nullptr && next->sent_us <= restart.ready_us.value_or(next->sent_us))
       out.early_rules.insert(next->rule);
@@ -475,11 +500,14 @@ Result<RecoveryCalls> read_recovery_calls(const std::string& run_dir,
     if (const Status added = add_calls_of(part, *recorded, *faults, observation, version, out);
         !added)
       return added.error();
-    if (version < kLaterPassesVersion && std::ranges::count(*missed, part) > 0) {
-      UntriedCall& all = out.untried.emplace_back();
-      all.reason = UntriedCall::Reason::NotIntercepted;
-      all.step.via = part;
-    }
+    const auto name_part = [&](UntriedCall::Reason reason) {
+      out.untried.emplace_back().reason = reason;
+      out.untried.back().step.via = part;
+    };
+    if (version < kLaterPassesVersion && std::ranges::count(*missed, part) > 0)
+      name_part(UntriedCall::Reason::NotIntercepted);
+    if (std::ranges::any_of(*recorded, &RestartedCall::files_left_out))
+      name_part(UntriedCall::Reason::FilesLeftOut);
   }
   return out;
 }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "chaos/explore/observe/provoked.h"
+#include "chaos/record/content_loss.h"
 
 namespace roulette::chaos::explore {
 
@@ -22,25 +23,42 @@ struct UntriedCall {
   // LikeOperation: it came before the part was ready, and operations make it too. A kill may hit
   // one of theirs instead, so it counts as tried only by one of `early_rules`.
   // NotIntercepted: only before kLaterPassesVersion.
-  enum class Reason : std::uint8_t { Seldom, Repeated, NotIntercepted, LikeOperation };
+  // FilesLeftOut: a change to one of the part's files may have gone unseen.
+  enum class Reason : std::uint8_t {
+    Seldom,
+    Repeated,
+    NotIntercepted,
+    LikeOperation,
+    FilesLeftOut
+  };
   Reason reason = Reason::Seldom;
-  Step step;  // its `via` is the part; with NotIntercepted it has nothing else
+  Step step;  // its `via` is the part; with NotIntercepted and FilesLeftOut, that is all
 };
 
 // How a recovery has changed what an earlier process had stored.
 struct FileChange {
-  enum class Kind : std::uint8_t { Removed, Emptied, Shortened, Overwritten };
+  using Kind = record::ContentLoss;
   Kind kind = Kind::Removed;
   std::string file;  // see in_folder()
+  // Seen from a call: since the call before it, before that one, or by this call, a rename.
+  enum class When : std::uint8_t { Just, Earlier, ByCall };
+  When when = When::Just;
 
   auto operator<=>(const FileChange&) const = default;
 };
 
-// The first call after a change. A crash there leaves other files than one at the same call of a
-// recovery without that change.
+// The first call after a change, or after a further one before the part is ready. A crash there
+// leaves other files than one at the same call of a recovery without that change.
 struct CallAfterChange {
   ProvokedStep call;
   FileChange change;
+  bool is_early = false;  // in some recovery, the part was not ready yet
+
+  // A start leaves a stored file empty at this call. If the call has a cell, a kill must meet that.
+  [[nodiscard]] bool needs_kill() const {
+    return is_early && change.kind == FileChange::Kind::Emptied &&
+           change.when != FileChange::When::Earlier;
+  }
 };
 
 struct RecoveryCalls {
@@ -48,7 +66,7 @@ struct RecoveryCalls {
   std::vector<UntriedCall> untried;
   std::set<std::size_t> early_rules;  // whose faults hit a restarted part before it was ready
   std::vector<CallAfterChange> after_changes;
-  // By the rule of a fault: the changes just before the call at which it hit a restarted part.
+  // By the rule of a fault: the changes of the call at which it hit a restarted part.
   std::map<std::size_t, std::set<FileChange>> changes_at_faults;
 };
 

@@ -399,8 +399,7 @@ Status ExploreStrategy::take(const engine::RunEnd& end) {
     search_.add(plan_after_run(explored_, scope_, workload_, state_, folder_.path, entry));
   add_untapped_gaps(end.run_dir);
   if (verdict_of(state_) != judge::VerdictKind::Pass) return {};
-  if (const Status named = name_untried_calls(explored_, workload_, folder_.path, state_); !named)
-    search_.add({{gap_cell("the records of earlier runs", named.error().message)}, {}});
+  search_.add({name_untried_calls(explored_, workload_, folder_.path, state_), {}});
   return {};
 }
 

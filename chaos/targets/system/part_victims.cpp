@@ -37,7 +37,9 @@ void record_restart_calls(SystemState& system, const std::string& part, CallWatc
                    .removed = one.changed.removed,
                    .emptied = one.changed.emptied,
                    .shortened = one.changed.shortened,
-                   .overwritten = one.changed.overwritten});
+                   .overwritten = one.changed.overwritten,
+                   .leaves_subject = one.changed.leaves_subject,
+                   .files_left_out = one.changed.files_left_out});
   if (watch.lacks_restart_calls()) system.record({.kind = PartLine::kNotIntercepted, .part = part});
 }
 

@@ -69,7 +69,8 @@ void RestartCalls::note(const power::NamedCall& call, pid_t thread, std::int64_t
   ++entries_;
   calls_.push_back(
       {call.name, from, path, at_us, entries_ > kMostRestartCalls, fails, earlier == 0 ? 0U : 1U});
-  if (!fails) calls_.back().changed = files_.take_changes();  // a failing call gets no kill
+  // A call that fails gets no kill, so its changes count for the next one.
+  if (!fails) calls_.back().changed = files_.take_changes(from, path);
 }
 
 std::vector<RestartCall> RestartCalls::take() {

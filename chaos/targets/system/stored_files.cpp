@@ -15,6 +15,8 @@
 namespace roulette::chaos::targets {
 namespace {
 
+using record::ContentLoss;
+
 std::optional<std::uint64_t> regular_file_bytes(const std::string& path) {
   struct stat status {};
   if (::lstat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) return std::nullopt;
@@ -23,6 +25,7 @@ std::optional<std::uint64_t> regular_file_bytes(const std::string& path) {
 
 // Of both ends of the first `bytes`. A file that cannot be read is compared only by its size.
 std::size_t hash_of_ends(const std::string& path, std::uint64_t bytes) {
+  if (bytes == 0) return 0;  // it may not be a regular file
   const runtime::Descriptor file(
       ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
   const std::size_t length = std::min<std::uint64_t>(bytes, kComparedBytes);
@@ -36,45 +39,63 @@ std::size_t hash_of_ends(const std::string& path, std::uint64_t bytes) {
 }  // namespace
 
 void StoredFiles::follow(const std::string& kind, const std::string& path) {
-  if (!paths_.contains(kind) && paths_.size() == kMostStoredKinds) {
-    // Temporary files with random names would otherwise fill the table.
-    std::erase_if(paths_, [](const auto& one) { return !regular_file_bytes(one.second.back()); });
-    if (paths_.size() == kMostStoredKinds) return;
-  }
+  // Before this file is added, because the target of a rename does not exist yet.
+  if (count_ >= 2 * kMostStoredFiles) keep_within_limit();
   std::deque<std::string>& paths = paths_[kind];
-  std::erase(paths, path);
+  count_ -= std::erase(paths, path);
   paths.push_back(path);
-  if (paths.size() > kMostFilesOfKind) paths.pop_front();
+  ++count_;
+}
+
+// Temporary files go first, and then the oldest of the kind that has the most, since each operation
+// may have a file of its own.
+void StoredFiles::keep_within_limit() {
+  for (auto& [kind, paths] : paths_)
+    count_ -= std::erase_if(paths, [](const std::string& one) { return !regular_file_bytes(one); });
+  const auto size_of = [](const auto& kind) { return kind.second.size(); };
+  for (; count_ > kMostStoredFiles; --count_) {
+    std::ranges::max_element(paths_, {}, size_of)->second.pop_front();
+    has_left_out_ = true;
+  }
+  std::erase_if(paths_, [](const auto& kind) { return kind.second.empty(); });
 }
 
 void StoredFiles::note_start() {
-  at_start_.clear();
+  if (count_ > kMostStoredFiles) keep_within_limit();
+  compared_.clear();
   for (const auto& [kind, paths] : paths_) {
     for (const std::string& path : paths) {
-      if (const std::uint64_t bytes = regular_file_bytes(path).value_or(0); bytes > 0)
-        at_start_.push_back({path, bytes, hash_of_ends(path, bytes)});
+      const std::uint64_t bytes = regular_file_bytes(path).value_or(0);
+      const Content content{bytes, hash_of_ends(path, bytes)};
+      if (bytes > 0) compared_[path] = {content, content};
     }
   }
 }
 
-ChangedFiles StoredFiles::take_changes() {
-  ChangedFiles out;
-  for (FileAtStart& file : at_start_) {
-    const auto report = [&file](bool& was_reported, std::vector<std::string>& paths) {
-      if (!std::exchange(was_reported, true)) paths.push_back(file.path);
-    };
-    const std::optional<std::uint64_t> bytes = regular_file_bytes(file.path);
-    if (!bytes) {
-      report(file.was_removed, out.removed);
-    } else if (*bytes == 0) {
-      report(file.was_emptied, out.emptied);
-    } else if (*bytes < file.bytes) {
-      out.shortened.push_back(file.path);
-      file.bytes = *bytes;
-      file.hash = hash_of_ends(file.path, *bytes);
-    } else if (!file.was_overwritten && hash_of_ends(file.path, file.bytes) != file.hash) {
-      report(file.was_overwritten, out.overwritten);
-    }
+std::optional<ContentLoss> StoredFiles::File::update(const std::string& path) {
+  const std::optional<std::uint64_t> bytes = regular_file_bytes(path);
+  const std::uint64_t size = bytes.value_or(0);
+  const Content was = std::exchange(last, {bytes, hash_of_ends(path, size)});
+  if (bytes == was.bytes && last.hash == was.hash) return std::nullopt;
+  if (size == 0) return bytes ? ContentLoss::Emptied : ContentLoss::Removed;
+  // A file that is refilled should get back what it had at the start.
+  const Content& earlier = was.bytes.value_or(0) > 0 ? was : at_start;
+  const std::uint64_t earlier_size = earlier.bytes.value_or(0);
+  if (size < earlier_size) return ContentLoss::Shortened;
+  if (hash_of_ends(path, earlier_size) != earlier.hash) return ContentLoss::Overwritten;
+  return std::nullopt;
+}
+
+ChangedFiles StoredFiles::take_changes(const std::string& from, const std::string& to) {
+  ChangedFiles out{.files_left_out = has_left_out_};
+  for (auto& [path, file] : compared_) {
+    const std::optional<ContentLoss> loss = file.update(path);
+    if (loss == ContentLoss::Removed) out.removed.push_back(path);
+    if (loss == ContentLoss::Emptied) out.emptied.push_back(path);
+    if (loss == ContentLoss::Shortened) out.shortened.push_back(path);
+    if (loss == ContentLoss::Overwritten) out.overwritten.push_back(path);
+    if (path != to || from.empty()) continue;
+    if (const auto coming = file.update(from)) out.leaves_subject = record::loss_name(*coming);
   }
   return out;
 }

@@ -1,5 +1,5 @@
-// The files that a part has synced or renamed, and which of them have lost content since its last
-// start. Two recoveries can make the same system calls, although only one of them rewrites a file.
+// The files that a part had synced or renamed before its last start, and which of them lose
+// content. Two recoveries can make the same system calls, although only one rewrites a file.
 //
 // Invariant: of a file's content only a hash is kept, and only in memory. Appending is no change.
 #pragma once
@@ -8,17 +8,21 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "chaos/record/content_loss.h"
+
 namespace roulette::chaos::targets {
 
-inline constexpr std::size_t kMostStoredKinds = 128;
-inline constexpr std::size_t kMostFilesOfKind = 4;   // the last that were used
+inline constexpr std::size_t kMostStoredFiles = 512;
 inline constexpr std::size_t kComparedBytes = 4096;  // at each end of the earlier content
 
 struct ChangedFiles {
   std::vector<std::string> removed = {}, emptied = {}, shortened = {}, overwritten = {};
+  std::string leaves_subject = {};  // see record::PartLine
+  bool files_left_out = false;      // the part has stored more than kMostStoredFiles
 
   bool operator==(const ChangedFiles&) const = default;
 };
@@ -29,19 +33,27 @@ class StoredFiles {
   void follow(const std::string& kind, const std::string& path);
   // While the part has no process.
   void note_start();
-  // Returns each further shortening of a file, and its other changes once for each start.
-  [[nodiscard]] ChangedFiles take_changes();
+  // Since the last call or start. Pass both names if the part is about to rename a file.
+  [[nodiscard]] ChangedFiles take_changes(const std::string& from = "", const std::string& to = "");
 
  private:
-  struct FileAtStart {
-    std::string path;
-    std::uint64_t bytes = 0;
+  struct Content {
+    std::optional<std::uint64_t> bytes;  // nothing if the file is missing
     std::size_t hash = 0;
-    bool was_removed = false, was_emptied = false, was_overwritten = false;
+  };
+  struct File {
+    Content at_start, last;
+
+    // Reads it again at this path.
+    [[nodiscard]] std::optional<record::ContentLoss> update(const std::string& path);
   };
 
-  std::map<std::string, std::deque<std::string>> paths_;  // by kind
-  std::vector<FileAtStart> at_start_;                     // those that had content
+  void keep_within_limit();
+
+  std::map<std::string, std::deque<std::string>> paths_;  // by kind, the last used at the end
+  std::size_t count_ = 0;                                 // of `paths_`
+  bool has_left_out_ = false;
+  std::map<std::string, File> compared_;  // by path: those that had content at the start
 };
 
 }  // namespace roulette::chaos::targets
