@@ -14,6 +14,7 @@
 #include "chaos/explore/idle_taps.h"
 #include "chaos/explore/kind_table.h"
 #include "chaos/explore/observe/folding.h"
+#include "chaos/explore/record/cell_labels.h"
 #include "chaos/explore/run_lessons.h"
 #include "chaos/explore/untried_calls.h"
 #include "chaos/record/system_files.h"
@@ -233,21 +234,18 @@ class FollowUps {
   }
 
   [[nodiscard]] std::vector<Cell> draft_after(const Cell& first, const Step& step) const {
-    return draft_provoked_faults(explored_, scope_, workload_, exploration_.observation, first,
-                                 step);
-  }
-
-  // An id has only the points of a cell's first and last fault.
-  void note_if_id_is_taken(const Cell& cell) {
-    const auto has_its_id = [&cell](const Cell& other) {
-      return other.result.id == cell.result.id &&
-             !std::ranges::equal(other.rules, cell.rules, {}, &CellRule::trigger,
-                                 &CellRule::trigger);
-    };
-    const std::string what = "other points between the first and the last fault of " +
-                             cell.result.id + ": such cells share an id, so only one is planned";
-    if (count_planned(has_its_id) > 0 && !lists(exploration_.not_planned, what))
-      record::note_once(out_.not_planned, what);
+    std::vector<Cell> cells =
+        draft_provoked_faults(explored_, scope_, workload_, exploration_.observation, first, step);
+    for (Cell& cell : cells) {
+      const auto has_its_id = [&cell](const Cell& other) {
+        return other.result.id == cell.result.id &&
+               !std::ranges::equal(other.rules, cell.rules, {}, &CellRule::trigger,
+                                   &CellRule::trigger);
+      };
+      if (exploration_.version >= kLaterPassesVersion && count_planned(has_its_id) > 0)
+        add_inner_points_to_id(cell);
+    }
+    return cells;
   }
 
   // A recovery that makes a call more often than others may repair something, in any of those
@@ -255,7 +253,6 @@ class FollowUps {
   void add_earlier_passes(const Cell& first, const std::vector<Step>& passes) {
     for (const Step& step : passes) {
       std::vector<Cell> cells = draft_after(first, step);
-      for (const Cell& cell : cells) note_if_id_is_taken(cell);
       std::erase_if(cells, [this](const Cell& cell) { return is_planned(cell); });
       add_checked(std::move(cells));
     }

@@ -5,6 +5,9 @@
 #include <iterator>
 #include <utility>
 
+#include "chaos/explore/observe/point_names.h"
+#include "chaos/explore/plan.h"
+
 namespace roulette::chaos::explore {
 namespace {
 
@@ -63,6 +66,13 @@ bool has_cell(const CellTrigger& at, const std::vector<Cell>& cells) {
   return std::ranges::any_of(cells, [&at](const Cell& cell) {
     return !cell.rules.empty() && cell.rules.back().trigger == at && ends_at_recovery_call(cell);
   });
+}
+
+// A name such as wal.3 may count the starts, so a kill cannot meet each number.
+Repair without_numbers(Repair repair) {
+  std::filesystem::path file = repair.change.file;
+  repair.change.file = file.replace_filename(file_pattern(repair.change.file)).string();
+  return repair;
 }
 
 // Those that one run and the plan show.
@@ -140,9 +150,11 @@ std::vector<std::string> UntriedCalls::sentences() const {
 std::vector<Cell> UntriedCalls::gaps(std::uint64_t version) const {
   std::vector<Cell> out;
   if (version < kLaterPassesVersion) return out;
-  for (const Repair& repair : missed_repairs()) {
+  std::set<Repair> met;
+  for (const Repair& repair : hit_repairs_) met.insert(without_numbers(repair));
+  for (const Repair& repair : needed_repairs_) {
     const CellTrigger at{.point = repair.point, .occurrence = repair.occurrence};
-    if (needed_repairs_.contains(repair) && has_cell(at, cells_))
+    if (!met.contains(without_numbers(repair)) && has_cell(at, cells_))
       out.push_back(gap_cell(kills_after(repair),
                              std::string(kNeverKilled) +
                                  ", so this exploration cannot pass. Test that state with a "

@@ -869,7 +869,7 @@ TEST_CASE("a system call after three faults gets a fourth only if every operatio
   CHECK(run.false_claims() == kNoSentences);
 }
 
-TEST_CASE("an earlier pass that was tried only after another second fault is named") {
+TEST_CASE("an earlier pass that was tried only after another second fault gets its own cell") {
   Service service;
   service.seen.steps.emplace_back(sync_of("api")).point = "api.fsync(db).before";
   Planned planned{service};
@@ -885,8 +885,12 @@ TEST_CASE("an earlier pass that was tried only after another second fault is nam
   planned.state.cells.push_back(tried);
   run.file_call(106, "api", "fsync", "/db", "", "restart-call", 1);
   const CellPlan plan = run.follow_ups();
-  CHECK(ids_in(plan) == Sentences{tried.result.id + " #2"});
-  CHECK(plan.not_planned.size() == (differs ? 1U : 0U));
+  Sentences expected{tried.result.id + " #2"};
+  if (differs) expected.insert(expected.begin(), tried.result.id + " via node.pay.answer.before");
+  CHECK(ids_in(plan) == expected);
+  for (const Cell& cell : plan.cells) CHECK(label_defect(cell).empty());
+  planned.add(plan);
+  CHECK(ids_in(run.follow_ups()) == kNoSentences);
 }
 
 TEST_CASE("a call gets another kill after the fault whose recovery had changed a stored file") {
@@ -996,6 +1000,26 @@ TEST_CASE("a change just before a call is not met by an earlier one, or by the c
   };
   CHECK(std::ranges::count_if(run.finished().cells, is_its_gap) ==
         (change == std::string("just") ? 0 : 1));
+}
+
+TEST_CASE("a kill that met an emptied file stands for those with other numbers, which are named") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const std::string name = GENERATE("/wal.", "/shard");  // a digit in a word counts nothing
+  const auto recover = [&](std::int64_t rule, std::int64_t at_s) {
+    run.restart(rule, "api", at_s, "SIGKILL", "api.fsync(db).before");
+    run.call_after(at_s, "fsync", "/db", {{"emptied", {name + std::to_string(8 + rule)}}});
+  };
+  recover(0, 101);
+  recover(1, 201);
+  planned.add(run.follow_ups());
+  CHECK(prevents_a_pass(run.finished().cells.back()));
+  recover(2, 301);
+  recover(3, 303);
+  if (name == "/wal.")
+    CHECK(run.untried_recoveries() == Sentences{"api"});
+  else
+    CHECK(prevents_a_pass(run.finished().cells.back()));
 }
 
 TEST_CASE("a part with more files than a run compares is named") {

@@ -92,7 +92,7 @@ TEST_CASE("a restarted process's call lists the stored files that have just lost
   calls.note({"fsync", {path}}, ::getpid(), 0);
   calls.note_start();
   CHECK(changes_after("a" + middle + "b, appended") == ChangedFiles{});
-  CHECK(changes_after("a" + middle + "b") == ChangedFiles{.shortened = {path}});
+  CHECK(changes_after("a" + middle + "b") == ChangedFiles{});
   const std::string other = GENERATE(false, true) ? "A" + middle + "b" : "a" + middle + "B";
   CHECK(changes_after(other) == ChangedFiles{.overwritten = {path}});
   CHECK(changes_after("a" + middle + "b") == ChangedFiles{.overwritten = {path}});
@@ -107,7 +107,8 @@ TEST_CASE("a restarted process's call lists the stored files that have just lost
   CHECK(changes_after("a") == ChangedFiles{});
   calls.note_start();
   CHECK(changes_after("a") == ChangedFiles{});
-  CHECK(changes_after("b") == ChangedFiles{.overwritten = {path}});
+  CHECK(changes_after("bcd") == ChangedFiles{.overwritten = {path}});
+  CHECK(changes_after("bc") == ChangedFiles{.shortened = {path}});
 }
 
 TEST_CASE("a rename lists what it will do to its target apart from earlier changes") {
@@ -130,7 +131,7 @@ TEST_CASE("a rename lists what it will do to its target apart from earlier chang
   calls.note({"fsync", {path}}, ::getpid(), 0);
   const std::vector<RestartCall> kept = calls.take();
   CHECK(kept.at(0).changed == expected);
-  CHECK(kept.at(1).changed == ChangedFiles{});
+  CHECK(kept.at(1).changed == (is_empty ? ChangedFiles{.emptied = {path}} : ChangedFiles{}));
 }
 
 TEST_CASE("temporary files and those of operations do not displace a part's other stored files") {

@@ -28,6 +28,11 @@ std::string fault_label(const CellRules& rules) {
   return first == second ? first + " twice" : first + "+" + second;
 }
 
+std::string trigger_label(const CellTrigger& at) {
+  return at.point + (at.occurrence > 1 ? kRowNumber + std::to_string(at.occurrence) : "") +
+         (at.after.empty() ? "" : " after " + at.after);
+}
+
 // Of a cell that was not planned for a place.
 std::string row_of_rule(const CellRule& rule) {
   if (rule.trigger) return rule.trigger->point;
@@ -109,12 +114,8 @@ Cell labelled_cell(const std::string& row, const CellTarget& victim, CellRules r
   labels.victims = victim_label(victim);
   labels.id = labels.point + "/" + labels.fault;
   if (!labels.victims.empty()) labels.id += "/" + labels.victims;
-  if (const CellRule& last = rules.back(); last.during_recovery && last.trigger) {
-    labels.id += "/" + last.trigger->point;
-    if (last.trigger->occurrence > 1)
-      labels.id += kRowNumber + std::to_string(last.trigger->occurrence);
-    if (!last.trigger->after.empty()) labels.id += " after " + last.trigger->after;
-  }
+  if (const CellRule& last = rules.back(); last.during_recovery && last.trigger)
+    labels.id += "/" + trigger_label(*last.trigger);
   cell.victim = victim;
   cell.rules = std::move(rules);
   return cell;
@@ -130,6 +131,14 @@ Cell labelled_gap(const std::string& name) {
 
 void add_duration_to_id(Cell& cell) {
   cell.result.id += "/" + std::to_string(duration_ms(cell.rules.front())) + "ms";
+}
+
+void add_inner_points_to_id(Cell& cell) {
+  if (is_scenario(cell.rules)) return;  // its id has them
+  for (std::size_t i = 1; i + 1 < cell.rules.size(); ++i) {
+    if (const std::optional<CellTrigger>& at = cell.rules[i].trigger)
+      cell.result.id += " via " + trigger_label(*at);
+  }
 }
 
 std::string victim_label(const CellTarget& victim) {
@@ -175,6 +184,9 @@ std::string label_defect(const Cell& cell) {
   if (!is_victim_of(cell.victim, cell.rules)) return "its faults have another target";
   Cell due = labelled_cell(stated.point, cell.victim, cell.rules);
   if (stated.fault != due.result.fault) return "its faults are of another kind";
+  Cell longer = due;
+  add_inner_points_to_id(longer);
+  if (stated.id == longer.result.id) return "";
   if (stated.id != due.result.id) add_duration_to_id(due);
   return stated.id == due.result.id ? "" : "its id is that of other faults";
 }

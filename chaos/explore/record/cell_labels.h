@@ -22,6 +22,8 @@ inline constexpr char kRowNumber[] = " #";
 [[nodiscard]] Cell labelled_gap(const std::string& name);
 // For a cell that differs from another only in how long its one rule lasts.
 void add_duration_to_id(Cell& cell);
+// For cells that differ only in the points between their first and their last fault.
+void add_inner_points_to_id(Cell& cell);
 
 // "sender", a part's name, "host NAME", "(leader)"; empty for any other target.
 [[nodiscard]] std::string victim_label(const CellTarget& victim);

@@ -78,12 +78,13 @@ std::optional<ContentLoss> StoredFiles::File::update(const std::string& path) {
   const Content was = std::exchange(last, {bytes, hash_of_ends(path, size)});
   if (bytes == was.bytes && last.hash == was.hash) return std::nullopt;
   if (size == 0) return bytes ? ContentLoss::Emptied : ContentLoss::Removed;
-  // A file that is refilled should get back what it had at the start.
-  const Content& earlier = was.bytes.value_or(0) > 0 ? was : at_start;
+  // A file that is refilled, or cut back after an append, should have what it had at the start.
+  const std::uint64_t last_size = was.bytes.value_or(0);
+  const Content& earlier = last_size > 0 && size >= last_size ? was : at_start;
   const std::uint64_t earlier_size = earlier.bytes.value_or(0);
   if (size < earlier_size) return ContentLoss::Shortened;
-  if (hash_of_ends(path, earlier_size) != earlier.hash) return ContentLoss::Overwritten;
-  return std::nullopt;
+  if (hash_of_ends(path, earlier_size) == earlier.hash) return std::nullopt;
+  return size < last_size ? ContentLoss::Shortened : ContentLoss::Overwritten;
 }
 
 ChangedFiles StoredFiles::take_changes(const std::string& from, const std::string& to) {
@@ -95,7 +96,9 @@ ChangedFiles StoredFiles::take_changes(const std::string& from, const std::strin
     if (loss == ContentLoss::Shortened) out.shortened.push_back(path);
     if (loss == ContentLoss::Overwritten) out.overwritten.push_back(path);
     if (path != to || from.empty()) continue;
-    if (const auto coming = file.update(from)) out.leaves_subject = record::loss_name(*coming);
+    // On a copy: the rename may fail or get no kill, so the next call must list its effect too.
+    if (const auto coming = File(file).update(from))
+      out.leaves_subject = record::loss_name(*coming);
   }
   return out;
 }
