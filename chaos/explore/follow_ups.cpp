@@ -288,8 +288,13 @@ class FollowUps {
       if (!repairs) return repairs.error().with_context(run.folder);
       hit.merge(repairs->hit);
       for (const auto& [repair, one] : repairs->seen) {
+        // Each kill in a recovery leaves other temporary files for the next one to change. Cells
+        // for all of those would more than double the plan of a program with an embedded database.
+        const std::ptrdiff_t most_faults = one.needs_kill() ? kMostProvokingFaults : 1;
         seen[repair].first = one.call.step;
-        std::ranges::move(provokers_of(one.call, run), std::back_inserter(seen[repair].second));
+        std::ranges::copy_if(
+            provokers_of(one.call, run), std::back_inserter(seen[repair].second),
+            [&](const Cell& first) { return faults_in_a_row(first) <= most_faults; });
       }
     }
     for (auto& [repair, call] : seen) {
@@ -301,8 +306,6 @@ class FollowUps {
   // One cell at a time, and only once the call's own cell has held: that one may hit the repair
   // too, and it excuses a cell that misses the call.
   void add_repair(const Step& step, std::vector<Cell> provokers) {
-    std::erase_if(provokers,
-                  [](const Cell& first) { return faults_in_a_row(first) > kMostProvokingFaults; });
     rank_provokers(provokers, {});
     std::set<std::string> tried;
     std::optional<Cell> next;

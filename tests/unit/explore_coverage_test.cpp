@@ -930,13 +930,14 @@ TEST_CASE("a call gets another kill after the fault whose recovery had changed a
     CHECK(prevents_a_pass(run.finished().cells.back()));
 }
 
-TEST_CASE("a change is tried again at a further change, and after two faults") {
+TEST_CASE("a change is tried again at a further change, and an emptied file after two faults too") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
-  const auto recover = [&](std::int64_t rule, std::int64_t at_s, bool removes_backup) {
+  const std::string change = GENERATE("removed", "emptied");
+  const auto recover = [&](std::int64_t rule, std::int64_t at_s, bool loses_backup) {
     run.restart(rule, "api", at_s, "SIGKILL", "api.fsync(db).before");
     run.call_after(at_s, "fsync", "/index",
-                   {{"removed", removes_backup ? Sentences{"/backup"} : kNoSentences}});
+                   {{change, loses_backup ? Sentences{"/backup"} : kNoSentences}});
     run.call_after(at_s, "fsync", "/db", {{"overwritten", {"/db"}}});
   };
   const bool needs_two = GENERATE(false, true);
@@ -944,17 +945,23 @@ TEST_CASE("a change is tried again at a further change, and after two faults") {
   recover(1, 201, !needs_two);
   const std::string kill_at_db = "/SIGKILL twice/api/api.fsync(db).before";
   const Cell own = cell_of(run.follow_ups(), "node.pay.answer.before" + kill_at_db);
-  planned.state.cells.emplace_back(own).result.status = chaos::record::CellStatus::Exercised;
+  const Cell at_index =
+      cell_of(run.follow_ups(), "node.pay.answer.before/SIGKILL twice/api/api.fsync(index).before");
+  for (const Cell& cell : {own, at_index})
+    planned.state.cells.emplace_back(cell).result.status = chaos::record::CellStatus::Exercised;
   planned.state.runs.back().cells.push_back(own.result.id);
   recover(2, 301, false);
   recover(3, 303, needs_two);
-  std::vector<Cell> at_db = run.follow_ups().cells;
-  std::erase_if(at_db, [](const Cell& one) { return !one.result.id.ends_with("(db).before"); });
-  REQUIRE(at_db.size() == 1);
-  if (needs_two)
-    CHECK(at_db.front().rules.size() == 3);
-  else
-    CHECK(at_db.front().result.id == "db.claim.answer.before" + kill_at_db);
+  const Sentences added = ids_in(run.follow_ups());
+  if (!needs_two) {
+    CHECK(lists(added, "db.claim.answer.before" + kill_at_db));
+  } else if (change == "emptied") {
+    CHECK(added ==
+          Sentences{"node.pay.answer.before/SIGKILL+SIGKILL+SIGKILL/api/api.fsync(index).before"});
+  } else {
+    CHECK(added == kNoSentences);
+    CHECK(run.untried_recoveries() == Sentences{"api"});
+  }
 }
 
 TEST_CASE(
