@@ -92,6 +92,10 @@ TEST_CASE("a restarted process's call lists the stored files that have just lost
   calls.note({"fsync", {path}}, ::getpid(), 0);
   calls.note_start();
   CHECK(changes_after("a" + middle + "b, appended") == ChangedFiles{});
+  const std::string tail = ", appended" + middle;
+  CHECK(changes_after("a" + middle + "b" + tail) == ChangedFiles{});
+  CHECK(changes_after("a" + middle + "B" + tail) == ChangedFiles{.overwritten = {path}});
+  CHECK(changes_after("a" + middle + "b" + tail) == ChangedFiles{.overwritten = {path}});
   CHECK(changes_after("a" + middle + "b") == ChangedFiles{});
   const std::string other = GENERATE(false, true) ? "A" + middle + "b" : "a" + middle + "B";
   CHECK(changes_after(other) == ChangedFiles{.overwritten = {path}});

@@ -93,13 +93,19 @@ Cell labelled_scenario(const CellTarget& victim, CellRules rules) {
   return cell;
 }
 
+std::string id_with_inner_points(Cell cell) {
+  add_inner_points_to_id(cell);
+  return cell.result.id;
+}
+
 std::string scenario_defect(const Cell& cell) {
   const auto hits_it = [&cell](const CellRule& rule) { return hits(rule, cell.victim); };
   if (cell.victim.kind != TargetKind::None && std::ranges::none_of(cell.rules, hits_it))
     return "its faults have another target";
-  const record::CellResult due = labelled_scenario(cell.victim, cell.rules).result;
+  const Cell due = labelled_scenario(cell.victim, cell.rules);
   const record::CellResult& stated = cell.result;
-  const bool agree = stated.point == due.point && stated.fault == due.fault && stated.id == due.id;
+  const bool agree = stated.point == due.result.point && stated.fault == due.result.fault &&
+                     (stated.id == due.result.id || stated.id == id_with_inner_points(due));
   return agree ? "" : "its labels are those of other faults";
 }
 
@@ -134,7 +140,6 @@ void add_duration_to_id(Cell& cell) {
 }
 
 void add_inner_points_to_id(Cell& cell) {
-  if (is_scenario(cell.rules)) return;  // its id has them
   for (std::size_t i = 1; i + 1 < cell.rules.size(); ++i) {
     if (const std::optional<CellTrigger>& at = cell.rules[i].trigger)
       cell.result.id += " via " + trigger_label(*at);
@@ -184,9 +189,7 @@ std::string label_defect(const Cell& cell) {
   if (!is_victim_of(cell.victim, cell.rules)) return "its faults have another target";
   Cell due = labelled_cell(stated.point, cell.victim, cell.rules);
   if (stated.fault != due.result.fault) return "its faults are of another kind";
-  Cell longer = due;
-  add_inner_points_to_id(longer);
-  if (stated.id == longer.result.id) return "";
+  if (stated.id == id_with_inner_points(due)) return "";
   if (stated.id != due.result.id) add_duration_to_id(due);
   return stated.id == due.result.id ? "" : "its id is that of other faults";
 }

@@ -67,7 +67,7 @@ void StoredFiles::note_start() {
     for (const std::string& path : paths) {
       const std::uint64_t bytes = regular_file_bytes(path).value_or(0);
       const Content content{bytes, hash_of_ends(path, bytes)};
-      if (bytes > 0) compared_[path] = {content, content};
+      if (bytes > 0) compared_[path] = {content, content, content.hash};
     }
   }
 }
@@ -76,10 +76,15 @@ std::optional<ContentLoss> StoredFiles::File::update(const std::string& path) {
   const std::optional<std::uint64_t> bytes = regular_file_bytes(path);
   const std::uint64_t size = bytes.value_or(0);
   const Content was = std::exchange(last, {bytes, hash_of_ends(path, size)});
+  const std::uint64_t last_size = was.bytes.value_or(0), old_size = at_start.bytes.value_or(0);
+  const std::size_t was_old_part =
+      std::exchange(old_part_hash, hash_of_ends(path, std::min(size, old_size)));
+  // After an append, the compared end of the whole file no longer has the old end.
+  if (size >= last_size && last_size >= old_size && old_part_hash != was_old_part)
+    return ContentLoss::Overwritten;
   if (bytes == was.bytes && last.hash == was.hash) return std::nullopt;
   if (size == 0) return bytes ? ContentLoss::Emptied : ContentLoss::Removed;
   // A file that is refilled, or cut back after an append, should have what it had at the start.
-  const std::uint64_t last_size = was.bytes.value_or(0);
   const Content& earlier = last_size > 0 && size >= last_size ? was : at_start;
   const std::uint64_t earlier_size = earlier.bytes.value_or(0);
   if (size < earlier_size) return ContentLoss::Shortened;

@@ -43,6 +43,7 @@ class StoredFiles {
   };
   struct File {
     Content at_start, last;
+    std::size_t old_part_hash = 0;  // of as many bytes as it had at the start, when last read
 
     // Reads it again at this path.
     [[nodiscard]] std::optional<record::ContentLoss> update(const std::string& path);
