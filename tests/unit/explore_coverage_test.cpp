@@ -1029,6 +1029,21 @@ TEST_CASE("a kill that met an emptied file stands for those with other numbers, 
     CHECK(prevents_a_pass(run.finished().cells.back()));
 }
 
+TEST_CASE("cells of a procedure that differ only in an earlier call can get different ids") {
+  std::set<std::string> ids;
+  for (const char* after : {"db.insert.answer.before", "db.claim.answer.before"}) {
+    CellRule kill{.kind = "SIGKILL", .target = {TargetKind::Part, "api"}};
+    kill.trigger = CellTrigger{.point = "db.commit.answer.before", .after = after};
+    const CellRule run{.kind = "procedure", .target = {TargetKind::Procedure, "reshare"}};
+    Cell cell = labelled_cell("", kill.target, {run, kill});
+    REQUIRE(cell.result.id == "(reshare) db.commit.answer.before/procedure+SIGKILL/api");
+    add_inner_points_to_id(cell);
+    CHECK(label_defect(cell).empty());
+    ids.insert(cell.result.id);
+  }
+  CHECK(ids.size() == 2);
+}
+
 TEST_CASE("a part with more files than a run compares is named") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment});

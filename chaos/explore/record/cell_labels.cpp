@@ -144,6 +144,10 @@ void add_inner_points_to_id(Cell& cell) {
     if (const std::optional<CellTrigger>& at = cell.rules[i].trigger)
       cell.result.id += " via " + trigger_label(*at);
   }
+  // Only the id of a scenario lacks this.
+  const std::optional<CellTrigger>& last = cell.rules.back().trigger;
+  if (is_scenario(cell.rules) && last && !last->after.empty())
+    cell.result.id += " to " + trigger_label(*last);
 }
 
 std::string victim_label(const CellTarget& victim) {

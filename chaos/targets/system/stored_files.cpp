@@ -78,7 +78,7 @@ std::optional<ContentLoss> StoredFiles::File::update(const std::string& path) {
   const Content was = std::exchange(last, {bytes, hash_of_ends(path, size)});
   const std::uint64_t last_size = was.bytes.value_or(0), old_size = at_start.bytes.value_or(0);
   const std::size_t was_old_part =
-      std::exchange(old_part_hash, hash_of_ends(path, std::min(size, old_size)));
+      std::exchange(old_part_hash, size <= old_size ? last.hash : hash_of_ends(path, old_size));
   // After an append, the compared end of the whole file no longer has the old end.
   if (size >= last_size && last_size >= old_size && old_part_hash != was_old_part)
     return ContentLoss::Overwritten;
