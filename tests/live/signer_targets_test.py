@@ -5,6 +5,7 @@ Invariant: the signer is the correct toy group, so each run must pass, and both 
 accept its bundle.
 """
 import json
+import os
 import re
 import subprocess
 import sys
@@ -99,8 +100,10 @@ class Targets(unittest.TestCase):
         for member in members:
             with open(f"/proc/{member.pid}/stat") as stat:
                 self.assertIn(stat.read().rpartition(")")[2].split()[0], "RS")
-        guard = re.match(r"127\.0\.0\.1:(\d+) ", self.copy.log("pause_guard"))
-        self.assertFalse(connects(int(guard[1])), "the guard tap is still running")
+        # Another test may have the guard's port by now. A tap removes its control socket last.
+        guard = re.match(r"(127\.0\.0\.1:\d+) ", self.copy.log("pause_guard"))
+        sockets = f"{os.environ.get('XDG_RUNTIME_DIR', '/tmp')}/roulette-taps-{os.getuid()}"
+        self.assertNotIn(guard[1], os.listdir(sockets), "the guard tap is still running")
 
 
 if __name__ == "__main__":
