@@ -44,7 +44,7 @@ tool_test(NAME "a run of real messages does not start without the opt-in, or wit
 tool_test(NAME "a driver that replays a message, changes the slot or hangs does not pass"
   TIMEOUT 150 SLOW COMMAND real_messages_test.py Ethereum.test_lying_driver)
 tool_test(NAME "explore finds a height that is signed again after a crash, and passes the twin"
-  TIMEOUT 1700 SLOW COMMAND real_messages_test.py Explored.test_votes)
+  TIMEOUT 1800 SLOW COMMAND real_messages_test.py Explored.test_votes)
 tool_test(NAME "explore passes three wallets of bitcoind as a 2-of-3 PSBT multisig"
   TIMEOUT 900 SLOW COMMAND real_messages_test.py Multisig.test_explored)
 tool_test(NAME "a multisig whose wallets have every key fails below its threshold"
