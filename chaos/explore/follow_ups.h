@@ -12,7 +12,8 @@
 
 namespace roulette::chaos::explore {
 
-// Before the last fault of a cell, unless that is at a system call which every operation makes.
+// The most faults in a row before a cell's last one. There is no limit if that last fault is at a
+// system call which every operation makes.
 inline constexpr std::ptrdiff_t kMostProvokingFaults = 2;
 
 // After each run that had cells and did not fail, once the exploration has its results. `folder` is

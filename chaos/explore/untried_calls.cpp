@@ -37,7 +37,7 @@ std::string untried_sentence(const UntriedCall& call) {
              ", before the part is ready: its cell may have hit an operation's call instead";
     case Reason::FilesLeftOut:
       return "kills after a change to some files of " + call.step.via +
-             ": it stores more files than a run compares";
+             ": it stores more files than a run compares, or some on a mount of its own";
     case Reason::NotIntercepted:
       break;
   }
@@ -137,16 +137,18 @@ std::vector<std::string> UntriedCalls::parts() const {
 }
 
 std::vector<std::string> UntriedCalls::sentences() const {
+  std::vector<Repair> missed = missed_repairs();
+  std::ranges::stable_partition(missed, &FileChange::is_newly_empty, &Repair::change);
   std::vector<std::string> out;
-  for (const Repair& repair : missed_repairs())
-    out.push_back(kills_after(repair) + ": " + kNeverKilled);
+  out.reserve(missed.size());
+  for (const Repair& repair : missed) out.push_back(kills_after(repair) + ": " + kNeverKilled);
   out = first_few(std::move(out));
   for (const Step& step : hit_only_when_ready())
     out.push_back(untried_sentence({Reason::LikeOperation, step}));
   return out;
 }
 
-// A call without a cell may have a random name, or its kill may be skipped.
+// A call without a cell has a gap of its own, or `explore.skip` excludes its kill.
 std::vector<Cell> UntriedCalls::gaps(std::uint64_t version) const {
   std::vector<Cell> out;
   if (version < kLaterPassesVersion) return out;

@@ -89,7 +89,7 @@ struct PartLine {
   std::vector<std::string> removed = {}, emptied = {}, shortened = {}, overwritten = {};
   // What this rename will do to such a file, as the name of one of those lists; usually empty.
   std::string_view leaves_subject = {};
-  bool files_left_out = false;  // the part has more files than are compared for those lists
+  bool files_left_out = false;  // some of the part's files are not compared for those lists
 
   [[nodiscard]] bool is_for_explorations() const {
     return kind == kRestartCall || kind == kRestartLimit || kind == kNotIntercepted;

@@ -964,15 +964,60 @@ TEST_CASE("a change is tried again at a further change, and an emptied file afte
   }
 }
 
-TEST_CASE(
-    "an emptied file prevents a pass only at a call that has a cell, and is named otherwise") {
+TEST_CASE("a sync that only one start made gets a kill if it finds a stored file empty") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const std::string change = GENERATE("emptied", "shortened");
+  run.restart(0, "api", 101);
+  run.call_after(101, "fsync", "/tmpqkzvxw", {{change, {"/log"}}});
+  if (change == "shortened") {
+    CHECK(ids_in(run.follow_ups()) == kNoSentences);
+    CHECK(run.untried_recoveries() == Sentences{"api"});
+    return;
+  }
+  const Sentences one_kill{"node.pay.answer.before/SIGKILL twice/api/api.fsync.before"};
+  CHECK(ids_in(run.follow_ups()) == one_kill);
+  run.restart(1, "api", 201);  // another random name must not add another cell
+  run.call_after(201, "fsync", "/tmpwxhrtb", {{change, {"/log"}}});
+  CHECK(ids_in(run.follow_ups()) == one_kill);
+  planned.add(run.follow_ups());
+  const Exploration state = run.finished();
+  REQUIRE(state.cells.size() == planned.state.cells.size() + 1);
+  CHECK(prevents_a_pass(state.cells.back()));
+}
+
+TEST_CASE("a kill at a sync that is known by its number meets a change only during the start") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment, "db.claim.answer.before/SIGKILL/sender"});
+  const bool is_early = GENERATE(true, false);
+  run.restart(0, "api", 101);
+  run.call_after(101, "fsync", "/tmpqkzvxw", {{"emptied", {"/log"}}});
+  const std::string id = "node.pay.answer.before/SIGKILL twice/api/api.fsync.before";
+  planned.state.cells.push_back(cell_of(run.follow_ups(), id));
+  planned.state.runs.back().cells.push_back(id);
+  run.restart(2, "api", 301);
+  run.call_after(is_early ? 301 : 303, "fsync", "/tmpwxhrtb", {{"emptied", {"/log"}}});
+  run.restart(3, "api", 305, "SIGKILL", "api.fsync.before");
+  const auto is_gap = [](const Cell& one) { return one.rules.empty(); };
+  CHECK(std::ranges::count_if(run.finished().cells, is_gap) == (is_early ? 0 : 1));
+}
+
+TEST_CASE("of the changes that no kill met, an emptied file is named first") {
   Planned planned{Service()};
   const FollowedRun run(planned, {kKillAtPayment});
   run.restart(0, "api", 101);
-  run.call_after(101, "fsync", "/tmpqkzvxw", {{"emptied", {"/log"}}});
-  CHECK(ids_in(run.follow_ups()) == kNoSentences);
-  CHECK(run.untried_recoveries() == Sentences{"api"});
+  run.call_after(103, "fsync", "/db",
+                 {{"removed", {"/a", "/b", "/c", "/d", "/e"}}, {"emptied", {"/log"}}});
+  const Sentences named = run.finished().not_planned;
+  CHECK(std::ranges::count_if(named, [](const std::string& one) {
+          return one.find("has emptied log") != std::string::npos;
+        }) == 1);
+}
 
+TEST_CASE("a rename that leaves a stored file empty prevents a pass until a kill meets that") {
+  Planned planned{Service()};
+  const FollowedRun run(planned, {kKillAtPayment});
+  run.restart(0, "api", 101);
   run.call_after(101, "rename", "/db", {{"leaves_subject", "emptied"}});
   planned.add(run.follow_ups());
   const Exploration state = run.finished();

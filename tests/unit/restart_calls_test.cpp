@@ -138,6 +138,27 @@ TEST_CASE("a rename lists what it will do to its target apart from earlier chang
   CHECK(kept.at(1).changed == (is_empty ? ChangedFiles{.emptied = {path}} : ChangedFiles{}));
 }
 
+TEST_CASE("a file on a mount of the part's own is reported as left out") {
+  const runtime::test::TemporaryFolder folder;
+  const std::string root = folder / "root", shared = folder / "shared";
+  std::filesystem::create_directories(shared);
+  std::filesystem::create_directories(root + shared);
+  std::filesystem::create_directories(root + (folder / "private").string());
+  const auto is_left_out = [](const std::string& part_root, const std::string& path) {
+    StoredFiles files;
+    files.check_visible(part_root, path);
+    return files.take_changes().files_left_out;
+  };
+  CHECK(is_left_out(root, shared + "/state"));
+  CHECK(is_left_out(root, folder / "private/state"));
+  std::filesystem::create_directory_symlink(shared, root + shared + "-too");
+  std::filesystem::create_directory_symlink(shared, shared + "-too");
+  CHECK_FALSE(is_left_out(root, shared + "-too"));  // a sync of a folder that both see
+  CHECK_FALSE(is_left_out("/proc/self/root", shared + "/state"));
+  CHECK_FALSE(is_left_out("/proc/self/root", folder / "missing/state"));
+  CHECK_FALSE(is_left_out(folder / "ended-process", shared + "/state"));
+}
+
 TEST_CASE("temporary files and those of operations do not displace a part's other stored files") {
   const runtime::test::TemporaryFolder folder;
   StoredFiles files;

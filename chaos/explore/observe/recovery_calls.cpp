@@ -157,14 +157,16 @@ void add_earlier_changes(ProcessCalls& process) {
   }
 }
 
-// Another thread's call can be recorded after the one that was held for the fault.
+// Another thread's call can be recorded after the one that was held for the fault. A call that is
+// known only by its number may be an operation's once the part is ready.
 std::set<FileChange> changes_met_by(const record::FaultLine& fault, const ProcessCalls& process) {
   const auto point = experiment::parse_call_point(fault.point);
   if (!point) return {};
   for (auto one = process.calls.rbegin(); one != process.calls.rend(); ++one) {
     if (one->at_us <= fault.reached_us.value_or(fault.sent_us) && one->call.name == point->call &&
         one->call.matches(point->filter))
-      return one->changes;
+      return point->filter.empty() && process.is_ready_at(one->at_us) ? std::set<FileChange>{}
+                                                                      : one->changes;
   }
   return {};
 }
@@ -297,6 +299,8 @@ bool belongs_to_recovery(const Sightings& seen, std::size_t crashes) {
   const std::string& point = seen.provoked.step.point;
   const bool may_change = point.find_first_of("0123456789", point.find('(')) != std::string::npos;
   if (seen.is_of_operations && recoveries > 0) return true;
+  // A crash here can lose all that the file had, so even a rare call must not allow a pass.
+  if (std::ranges::any_of(seen.early_changes, &FileChange::is_newly_empty)) return true;
   if (seen.only_repeats && (recoveries < 2 || 2 * recoveries <= crashes)) return false;
   if (seen.before_ready >= (syncs || may_change ? 2U : 1U)) return true;
   return !seen.after_recovery && recoveries >= 2 && (!syncs || 2 * recoveries > crashes);
@@ -356,8 +360,7 @@ class PartSightings {
       const std::optional<std::string> usual =
           usual_filter({&observation_.steps, &observation_.background}, part_, one.call);
       if (usual && version_ < kAllRecoveryCallsVersion) continue;
-      const bool may_be_random = usual && !filters_.is_lasting(one.call);
-      const std::string filter = may_be_random ? *usual : filters_.of(one.call);
+      const std::string filter = filter_of(one, usual, is_early);
       const Step step = step_of_last(part_, std::span(process.calls).first(i + 1), filter);
       // Each operation may have a file of its own, so those files count like repeats.
       const bool is_limited = is_repeat || (usual && !is_early);
@@ -383,6 +386,19 @@ class PartSightings {
  private:
   [[nodiscard]] std::uint64_t listed_passes() const {
     return version_ < kLaterPassesVersion ? 1 : record::PartLine::kListedCalls;
+  }
+
+  // A name that only one recovery has used may be random. A sync that needs a kill all the same is
+  // then found by its number among the syncs of all files.
+  [[nodiscard]] std::string filter_of(const RestartedCall& one,
+                                      const std::optional<std::string>& usual,
+                                      bool is_early) const {
+    if (filters_.is_lasting(one.call)) return filters_.of(one.call);
+    if (usual) return *usual;
+    const bool finds_empty_file = std::ranges::any_of(one.changes, [](const FileChange& change) {
+      return change.kind == FileChange::Kind::Emptied && change.when == FileChange::When::Just;
+    });
+    return is_early && finds_empty_file && one.call.name == "fsync" ? "" : filters_.of(one.call);
   }
 
   [[nodiscard]] bool is_of_operations(const power::NamedCall& call,

@@ -40,10 +40,13 @@ struct FileChange {
   using Kind = record::ContentLoss;
   Kind kind = Kind::Removed;
   std::string file;  // see in_folder()
-  // Seen from a call: since the call before it, before that one, or by this call, a rename.
+  // Just: since the previous call. Earlier: before that call. ByCall: by this call, a rename.
   enum class When : std::uint8_t { Just, Earlier, ByCall };
   When when = When::Just;
 
+  [[nodiscard]] bool is_newly_empty() const {
+    return kind == Kind::Emptied && when != When::Earlier;
+  }
   auto operator<=>(const FileChange&) const = default;
 };
 
@@ -54,11 +57,8 @@ struct CallAfterChange {
   FileChange change;
   bool is_early = false;  // in some recovery, the part was not ready yet
 
-  // A start leaves a stored file empty at this call. If the call has a cell, a kill must meet that.
-  [[nodiscard]] bool needs_kill() const {
-    return is_early && change.kind == FileChange::Kind::Emptied &&
-           change.when != FileChange::When::Earlier;
-  }
+  // A start leaves a stored file empty at this call, so a pass needs a kill that meets that.
+  [[nodiscard]] bool needs_kill() const { return is_early && change.is_newly_empty(); }
 };
 
 struct RecoveryCalls {

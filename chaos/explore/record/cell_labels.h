@@ -22,7 +22,8 @@ inline constexpr char kRowNumber[] = " #";
 [[nodiscard]] Cell labelled_gap(const std::string& name);
 // For a cell that differs from another only in how long its one rule lasts.
 void add_duration_to_id(Cell& cell);
-// For cells that differ only in the points between their first and their last fault.
+// For cells that would share an id. Adds the trigger of each fault between the first and the last.
+// For a procedure or a rolling restart, also adds the last trigger if that has an `after`.
 void add_inner_points_to_id(Cell& cell);
 
 // "sender", a part's name, "host NAME", "(leader)"; empty for any other target.

@@ -49,10 +49,10 @@ void RestartCalls::note_start() {
 void RestartCalls::note(const power::NamedCall& call, pid_t thread, std::int64_t at_us) {
   const std::string path = call.paths.empty() ? "" : call.paths.back();
   const std::string from = call.paths.size() > 1 ? call.paths.front() : "";
-  // The part may have mounts of its own.
-  const bool fails = !from.empty() && is_missing(from) &&
-                     is_missing("/proc/" + std::to_string(thread) + "/root" + from);
+  const std::string root = "/proc/" + std::to_string(thread) + "/root";  // with the part's mounts
+  const bool fails = !from.empty() && is_missing(from) && is_missing(root + from);
   const std::lock_guard lock(mutex_);
+  files_.check_visible(root, path);
   for (const std::string& name : call.paths) files_.follow(without_ids(name), name);
   if (starts_ < 2 || entries_ > kMostRestartCalls) return;
   const std::string old_name = without_ids(from) + " ";

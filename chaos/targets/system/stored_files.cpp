@@ -2,6 +2,7 @@
 #include "chaos/targets/system/stored_files.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -58,6 +59,16 @@ void StoredFiles::keep_within_limit() {
     has_left_out_ = true;
   }
   std::erase_if(paths_, [](const auto& kind) { return kind.second.empty(); });
+}
+
+// The file alone cannot decide: it may not exist yet, or be replaced between two lookups.
+void StoredFiles::check_visible(const std::string& root, const std::string& path) {
+  namespace fs = std::filesystem;
+  const std::string folder = fs::path(path).parent_path();
+  std::error_code missing;
+  if (folder.empty() || fs::equivalent(root + path, path, missing)) return;
+  if (!fs::equivalent(root + folder, folder, missing) && fs::exists(root + folder, missing))
+    has_left_out_ = true;
 }
 
 void StoredFiles::note_start() {

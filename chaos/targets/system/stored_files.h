@@ -22,7 +22,7 @@ inline constexpr std::size_t kComparedBytes = 4096;  // at each end of the earli
 struct ChangedFiles {
   std::vector<std::string> removed = {}, emptied = {}, shortened = {}, overwritten = {};
   std::string leaves_subject = {};  // see record::PartLine
-  bool files_left_out = false;      // the part has stored more than kMostStoredFiles
+  bool files_left_out = false;      // beyond kMostStoredFiles, or on a mount of the part's own
 
   bool operator==(const ChangedFiles&) const = default;
 };
@@ -31,6 +31,9 @@ class StoredFiles {
  public:
   // From the next start on. Files whose names differ only in an id have the same `kind`.
   void follow(const std::string& kind, const std::string& path);
+  // Notes if the part, whose root is `root`, has this file in a different folder than the tool
+  // sees.
+  void check_visible(const std::string& root, const std::string& path);
   // While the part has no process.
   void note_start();
   // Since the last call or start. Pass both names if the part is about to rename a file.
