@@ -4,31 +4,44 @@
   chain_faults_test.py careful|careless <payout_service.py's flags>  the service
 
 Both services act when a transaction has left the node or has lost its confirmation. The careful
-one broadcasts it again. The careless one pays again from other coins.
+one broadcasts it again. The careless one pays again from other coins. The environment variable
+WHEN_MISSING changes that: it reports the order as `failed`, `waits`, or `replaces` the transaction.
 """
 import json
+import os
 import shutil
 import signal
 import subprocess
 import sys
 import threading
 import time
+from unittest import mock
 
 if sys.argv[1] in ("careful", "careless"):
     import payout_service
+
+    WHEN_MISSING = os.environ.get("WHEN_MISSING")
 
     class Watching(payout_service.Payouts):
         FINAL = 4  # confirmations
 
         def __init__(self, *given):
             super().__init__(*given)
-            self.watched = {}
+            self.watched, self.failed = {}, set()
             threading.Thread(target=self.watch, daemon=True).start()
 
         def pay(self, payout, address, btc):
             txid = super().pay(payout, address, btc)
             self.watched.setdefault(txid, (address, btc, 0))
             return txid
+
+        def replacement(self, raw):
+            """From the same coins, with another lock time."""
+            old = self.node.call("decoderawtransaction", raw)
+            coins = [{"txid": one["txid"], "vout": one["vout"]} for one in old["vin"]]
+            outputs = [{one["scriptPubKey"]["address"]: one["value"]} for one in old["vout"]]
+            new = self.node.call("createrawtransaction", coins, outputs, 1)
+            return self.node.call("signrawtransactionwithwallet", new)["hex"]
 
         def watch(self):
             while True:
@@ -46,15 +59,28 @@ if sys.argv[1] in ("careful", "careless"):
             now = found["confirmations"]
             self.watched[txid] = (address, btc, now)
             missing = now == 0 and (before > 0 or not in_mempool)
+            is_void = now < 0 and WHEN_MISSING == "replaces"  # its parent's replacement is mined
             if missing and self.careful:
                 self.send(found["hex"])
-            elif missing:
+            elif missing and WHEN_MISSING == "failed":
+                self.failed.add(txid)
+            elif missing and WHEN_MISSING == "replaces":
+                with self.lock:
+                    self.send(self.replacement(found["hex"]))
+            elif missing and not WHEN_MISSING or is_void:
                 with self.lock:
                     self.send(self.signed(address, btc))
-            if now >= self.FINAL or missing and not self.careful:
+            if now >= self.FINAL or is_void or missing and not self.careful:
                 del self.watched[txid]
 
-    payout_service.Payouts = Watching
+    class Reporting(payout_service.Handler):
+        def do_GET(self):
+            known = self.payouts.find(self.path.rsplit("/", 1)[-1])
+            if known and known[1] in self.payouts.failed:
+                return self.answer(200, {"state": "failed"})
+            return super().do_GET()
+
+    payout_service.Payouts, payout_service.Handler = Watching, Reporting
     sys.exit(payout_service.main())
 
 from hidden_bugs_test import NO_STATUS, Service  # noqa: E402
@@ -121,6 +147,35 @@ class ChainFaults(Service):
         done, verdict = self.verdict_of(self.prepare("careless", [*QUICK, SEQUENCE], faults))
         self.check_paid_twice(done, verdict)
         self.assertRegex(done.stderr, r"\(chain\) +ends the fault \(evict\)")
+
+    def after_orphan(self, when_missing, changes=QUICK):
+        self.split_coin(100)
+        self.enterContext(mock.patch.dict(os.environ, WHEN_MISSING=when_missing))
+        done, verdict = self.verdict_of(
+            self.prepare("careless", [*changes, SEQUENCE], [chain("orphan", depth=1)]))
+        self.assertEqual(verdict["faults"]["proven"], 1, done.stderr)
+        return done, verdict
+
+    def failed_invariants(self, *given):
+        done, verdict = self.after_orphan(*given)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        return [one["id"] for one in verdict["invariants"] if one["status"] == "fail"]
+
+    def test_orphan_paid_again(self):
+        self.check_paid_twice(*self.after_orphan(""))
+
+    def test_orphan_reported_as_failed(self):
+        self.assertEqual(self.failed_invariants("failed", QUICK[1:]), ["answers-match-payments"])
+
+    def test_orphan_waited_for(self):
+        self.assertIn("no-lost-withdrawal", self.failed_invariants("waits", [*QUICK[:2], QUICK[3]]))
+
+    def test_orphan_replaced(self):
+        done, _ = self.after_orphan("replaces")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        fault, = records(self.run_dir / "faults.ndjson")
+        for txid in fault["proof"]["seen"]["transactions"]:
+            self.assertLess(self.node.call("gettransaction", txid)["confirmations"], 0)
 
     def test_interrupted_lag(self):
         self.split_coin(50)

@@ -169,6 +169,18 @@ class Runs(Case):
             chain_fault("hold-blocks", for_ms=500), chain_fault("orphan", depth=1)])
         self.assertEqual(verdict["faults"]["proven"], 4)
 
+    def test_orphan_paid_again(self):
+        """Its second payment has a later nonce, so it waits for the one that was orphaned."""
+        source = ROOT / "tests/known_bugs/evm/service.mjs"
+        text, rebroadcast = source.read_text(), "if (order.raw) await broadcast(order);"
+        self.assertIn(rebroadcast, text)
+        (self.folder / "careless.mjs").write_text(
+            text.replace(rebroadcast, 'journal.store({ ...order, state: "new" });')
+            .replace('"../', f'"{source.parent.as_uri()}/../'))
+        self.system["parts"]["payout"]["command"][1] = "careless.mjs"
+        self.experiment["sequence"] = {}
+        paid_twice(self, self.judged(1, "none", [chain_fault("orphan", depth=1)]))
+
     def test_token_paid_twice(self):
         self.pay_in_token()
         twice, _ = paid_twice(self, self.judged(1, "new-nonce-after-lost-answer", [LOST_ANSWER]))

@@ -12,6 +12,7 @@ chain_driver_test(Lies.test_hangs "a chain driver that hangs is no pass" SLOW)
 chain_driver_test(Lies.test_skips_block "a chain driver that skips a block is no pass" SLOW)
 chain_driver_test(Lies.test_malformed "a chain driver with a malformed result is no pass" SLOW)
 chain_driver_test(Runs.test_token "payments in a token pass a kill and an orphaned block" SLOW)
+chain_driver_test(Runs.test_orphan_paid_again "an orphaned order that gets a new nonce fails" SLOW)
 chain_driver_test(Runs.test_token_paid_twice "a token that is paid with a new nonce fails" SLOW)
 chain_driver_test(Runs.test_nonce_gap "orders behind a nonce gap are lost" SLOW)
 chain_driver_test(Runs.test_a_later_run_pays_an_earlier_order

@@ -50,13 +50,17 @@ class ModelNode {
     const std::lock_guard lock(mutex_);
     blocks_.erase(hidden_);
   }
-  std::string add_payment() {
+  std::string add_payment(const std::vector<Order>& outputs = {}) {
     const std::lock_guard lock(mutex_);
-    return accept(to_hex(bitcoin::serialize(mined_.pay({}))));
+    return accept(to_hex(bitcoin::serialize(mined_.pay(outputs))));
   }
   void mine() {
     const std::lock_guard lock(mutex_);
     mine_mempool();
+  }
+  void drop_mempool() {
+    const std::lock_guard lock(mutex_);
+    mempool_.clear();
   }
   [[nodiscard]] std::string tip() const {
     const std::lock_guard lock(mutex_);
@@ -265,6 +269,44 @@ TEST_CASE_METHOD(FaultyChain, "no chain is exported from a node that still lags"
   CHECK(chain->finish(0, seconds(60)).ok());
   CHECK(chain->in_block(mined));
   CHECK(chain->in_block(waiting));
+}
+
+TEST_CASE_METHOD(FaultyChain, "a payment that the node kept refusing is tried again at the end") {
+  const std::shared_ptr<NodeFault> watching = chain->begin_fault({});
+  REQUIRE(watching->step().ok());
+  node.drop_mempool();
+  node.fail("sendrawtransaction");
+  for (int look = 0; look < 30; ++look) REQUIRE(watching->step().ok());
+  node.fail("");
+  REQUIRE(watching->step().ok());
+  REQUIRE(node.mempool().empty());
+
+  CHECK(chain->finish(0, seconds(60)).ok());
+  CHECK(chain->in_block(waiting));
+}
+
+TEST_CASE_METHOD(FaultyChain, "an orphaned payment and its predecessor are withheld while owed") {
+  const Order order{"order", test::test_address(1), 1000};
+  const std::string replaced = node.add_payment({order});
+  REQUIRE(chain->begin_fault({})->step().ok());  // the run has seen it
+  node.drop_mempool();
+  const std::string orphaned = node.add_payment({order});
+  node.mine();
+  fault = chain->begin_fault({ChainAction::Orphan, 1});
+  fault->add_order({order.id, chain->script_of(order.address), order.amount});
+  REQUIRE(fault->advance(Stage::Searching, Stage::Injecting));
+  REQUIRE(fault->step().ok());
+  CHECK(chain->orphans().withheld_orders() == Txids{"order"});
+
+  const std::string then = GENERATE("waits", "declines", "pays a part", "pays again");
+  if (then == "declines") chain->orphans().decline("order");
+  if (then.starts_with("pays"))
+    node.add_payment({{order.id, order.address, then == "pays again" ? 1000 : 999}});
+  REQUIRE(fault->advance(Stage::InEffect, Stage::Ending));
+  REQUIRE(fault->step().ok());
+  const bool is_owed = then == "waits" || then == "pays a part";
+  CHECK(node.mempool().contains(orphaned) == !is_owed);
+  CHECK(node.mempool().contains(replaced) == !is_owed);  // the model knows no conflicts
 }
 
 TEST_CASE("the blocks that a run keeps are limited for one look at the node, not in all") {

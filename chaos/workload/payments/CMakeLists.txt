@@ -7,7 +7,8 @@ chaos_module(answer_hold.cpp block_hold.cpp broadcast_log.cpp chain_fault_queue.
   customers/customer_client.cpp customers/customer_plan.cpp customers/customers.cpp
   customers/overdraw.cpp customers/series_customers.cpp customers/wording_customers.cpp
   funding.cpp kept_chain.cpp late_payments.cpp node_controls.cpp node_facts.cpp node_fault.cpp
-  node_rpc.cpp open_orders.cpp order_outcomes.cpp own_node_checks.cpp own_node_plan.cpp
+  node_rpc.cpp open_orders.cpp order_outcomes.cpp orphaned_payments.cpp own_node_checks.cpp
+  own_node_plan.cpp
   payment_answer.cpp payment_plan.cpp plug_in.cpp recorder.cpp mined_chain.cpp series_coins.cpp
   series_nonces.cpp series_orders.cpp service_payer.cpp sightings.cpp system_payments.cpp
   wallet_addresses.cpp which_node.cpp explore/broadcasts.cpp explore/payment_cells.cpp

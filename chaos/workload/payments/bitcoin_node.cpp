@@ -35,12 +35,14 @@ class BitcoinNode final : public ChainNode {
   Result<Answers> answers(std::size_t fork) override;
   std::size_t block_count() const override { return kept_->blocks().size(); }
   Txids mined_from(std::size_t fork) const override;
+  Txids unmined() const override { return kept_->unmined(); }
   const Sightings& sightings() const override { return kept_->sightings(); }
   Result<RecordedChain> recorded(const Txids& mempool) override;
 
   void give_back(Txids& mempool) override { kept_->give_back(mempool); }
   Status mark_dropped(const Txids& txids) override { return kept_->mark_dropped(txids); }
-  void forget(const Txids& txids) override { kept_->forget(txids); }
+  void withhold(const std::string& txid) override { kept_->withhold(txid); }
+  void retry_refused() override { kept_->retry_refused(); }
 
   Status mine(std::uint32_t count) override { return controls_.mine(count); }
   Status empty_mempool(Mempools& seen) override { return controls_.empty_mempool(seen); }

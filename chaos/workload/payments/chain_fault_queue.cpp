@@ -29,6 +29,7 @@ ChainFaultQueue::ChainFaultQueue(runtime::EventLoop& loop, MinedChain& chain,
     : loop_(loop),
       chain_(chain),
       view_(std::move(view)),
+      fee_from_amount_(plan.payment.fee_from_amount),
       search_limit_(std::max(
           least_search,
           std::clamp(seconds(plan.payment.paid_within_s.value_or(0)), kLeastSearch, kMostSearch))) {
@@ -59,7 +60,8 @@ void ChainFaultQueue::look() {
   }
   for (const std::vector<Order>& asked = view_.asked(); turn.orders < asked.size(); ++turn.orders) {
     const Order& order = asked[turn.orders];
-    turn.at_node->add_order(chain_.script_of(order.address), order.id);
+    turn.at_node->add_order(
+        {order.id, chain_.script_of(order.address), order.amount - fee_from_amount_});
   }
   switch (turn.at_node->stage()) {
     case Stage::Searching:

@@ -55,6 +55,7 @@ class ChainFaultQueue final : public ChainControl {
   runtime::EventLoop& loop_;
   MinedChain& chain_;
   View view_;
+  Amount fee_from_amount_;
   Duration search_limit_;
   std::deque<Turn> turns_;
   runtime::Timer timer_{loop_, [this] { look(); }};

@@ -303,7 +303,7 @@ void register_chain_faults(experiment::Registry& registry) {
                   {depth, length});
   add_chain_fault(
       registry, ChainAction::Orphan,
-      {kOrphan, "Replace the last blocks with empty ones, and forget their payments.",
+      {kOrphan, "Replace the last blocks with empty ones, and withhold their payments.",
        "As for `reorganise`, and the payment was not in the mempool.", "Orphan the last blocks of",
        "orphaned branch", "replaces blocks and forgets their payments"},
       {depth});

@@ -46,9 +46,13 @@ class ChainNode {
   [[nodiscard]] virtual Status follow(bool reorganised) = 0;
   // The transactions that can be mined. It keeps each new one, until `in_a_hurry` says to stop.
   [[nodiscard]] virtual Result<Txids> read_mempool(const std::function<bool()>& in_a_hurry) = 0;
+  // Whether the last read_mempool() saw one that must wait for a missing transaction.
+  [[nodiscard]] virtual bool has_blocked_payment(const Bytes& /*script*/) const { return false; }
   [[nodiscard]] virtual Result<Answers> answers(std::size_t fork) = 0;
   [[nodiscard]] virtual std::size_t block_count() const = 0;
   [[nodiscard]] virtual Txids mined_from(std::size_t fork) const = 0;
+  // The transactions that it has ever shown, and that are in no kept block.
+  [[nodiscard]] virtual Txids unmined() const = 0;
   [[nodiscard]] virtual const Sightings& sightings() const = 0;
   // The kept blocks, after the last follow(). `mempool` is from the last read_mempool().
   [[nodiscard]] virtual Result<RecordedChain> recorded(const Txids& mempool) = 0;
@@ -56,7 +60,8 @@ class ChainNode {
   // ---- standing in for the network: see kept_chain.h ----
   virtual void give_back(Txids& mempool) = 0;
   [[nodiscard]] virtual Status mark_dropped(const Txids& txids) = 0;
-  virtual void forget(const Txids& txids) = 0;
+  virtual void withhold(const std::string& txid) = 0;
+  virtual void retry_refused() = 0;
 
   // ---- changing the node: see node_controls.h ----
   [[nodiscard]] virtual Status mine(std::uint32_t count) = 0;

@@ -147,6 +147,9 @@ Result<Txids> KeptChain::read_mempool(const std::function<bool()>& in_a_hurry) {
   if (!pool) return pool.error();
   Txids now = texts_in(*pool);
   sightings_.listed(now, asked_us, runtime::monotonic_us());
+  std::erase_if(withheld_, [&](const std::string& txid) {
+    return now.contains(txid) || mined_.contains(txid);
+  });
   for (const std::string& txid : now) {
     if (in_a_hurry && in_a_hurry()) break;
     if (known_.contains(txid)) continue;
@@ -161,7 +164,7 @@ void KeptChain::give_back(Txids& mempool) {
   give_back_dropped(mempool);
   for (Payment& payment : payments_) {
     if (payment.dropped || payment.given >= kMaxGiven || mempool.contains(payment.txid) ||
-        mined_.contains(payment.txid))
+        mined_.contains(payment.txid) || withheld_.contains(payment.txid))
       continue;
     ++payment.given;
     if (node_.ask("sendrawtransaction", {payment.hex, 0})) mempool.insert(payment.txid);
@@ -223,16 +226,30 @@ Status KeptChain::mark_dropped(const Txids& txids) {
     if (!txids.contains(payment.txid)) continue;
     payment.dropped = true;
     payment.given = 0;
+    withheld_.erase(payment.txid);
   }
   dropped_given_at_.reset();
   return out;
 }
 
-void KeptChain::forget(const Txids& txids) {
-  std::erase_if(payments_, [&](const Payment& one) { return txids.contains(one.txid); });
-  for (const std::string& txid : txids) {
-    known_.erase(txid);
-    sightings_.forget(txid);
+void KeptChain::withhold(const std::string& txid) {
+  const auto payment = std::ranges::find(payments_, txid, &Payment::txid);
+  if (payment != payments_.end()) payment->dropped = false;
+  withheld_.insert(txid);
+  sightings_.forget(txid);
+}
+
+Txids KeptChain::unmined() const {
+  Txids out;
+  for (const Payment& payment : payments_) {
+    if (!mined_.contains(payment.txid)) out.insert(payment.txid);
+  }
+  return out;
+}
+
+void KeptChain::retry_refused() {
+  for (Payment& payment : payments_) {
+    if (!spends_any(known_.at(payment.txid), spent_in_blocks_)) payment.given = 0;
   }
 }
 

@@ -45,10 +45,13 @@ class KeptChain {
   // A fault may have taken these from the node. give_back() offers each once per block, unless a
   // transaction in the mempool conflicts with it. An error: there is no copy of one of them.
   [[nodiscard]] Status mark_dropped(const Txids& txids);
-  // These are not given back, unless the node shows them again.
-  void forget(const Txids& txids);
+  // It is not given back until the node shows it again, or mark_dropped() names it.
+  void withhold(const std::string& txid);
+  // give_back() tries again those that it had given up: a conflict may be gone, or a parent back.
+  void retry_refused();
 
   [[nodiscard]] const std::vector<KeptBlock>& blocks() const { return blocks_; }
+  [[nodiscard]] Txids unmined() const;
   [[nodiscard]] const Sightings& sightings() const { return sightings_; }
   // How far the chain's time was ahead of the clock at the last follow().
   [[nodiscard]] Duration lead() const { return lead_; }
@@ -88,6 +91,7 @@ class KeptChain {
   Sightings sightings_;
   std::vector<Payment> payments_;                      // in the order in which they were seen
   std::map<std::string, bitcoin::Transaction> known_;  // each of `payments_`
+  Txids withheld_;
   std::set<bitcoin::OutPoint> spent_in_blocks_;
   std::optional<std::int64_t> dropped_given_at_;  // a height
   std::atomic<bool> lost_blocks_ = false;

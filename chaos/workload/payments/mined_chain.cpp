@@ -32,6 +32,7 @@ struct MinedChain::State {
   runtime::EventLoop& loop = node->loop();  // run by the caller, then the thread, then the caller
   const Duration pace;
   Instant mine_at{};
+  OrphanedPayments orphans{*node};
 
   mutable std::mutex shared;
   std::string trouble;
@@ -101,7 +102,7 @@ struct MinedChain::State {
   // due, which brings them at once; one by one, a busy node takes new ones faster than it tells.
   Result<Txids> waiting(bool all) {
     Result<Txids> mempool = node->read_mempool([&] { return !all && block_is_due(); });
-    if (mempool) node->give_back(*mempool);
+    if (mempool) orphans.give_back(*mempool);
     return mempool;
   }
 
@@ -167,12 +168,18 @@ struct MinedChain::State {
     const Instant deadline = loop.now() + limit;
     Status last;
     Txids pool;
+    bool has_retried = false;
     for (std::uint32_t quiet = 0; quiet <= depth && loop.now() < deadline;) {
       if (const std::string failure = node->failure(); !failure.empty())
         return Error{ErrorKind::Corrupt, failure};
       last = end_fault();
       if (last) last = follow();
       Result<Txids> now = last ? waiting(true) : last.error();
+      // No conflict or chain limit remains in an empty mempool.
+      if (now && now->empty() && !std::exchange(has_retried, true)) {
+        node->retry_refused();
+        node->give_back(*now);
+      }
       if (now) {
         quiet = now->empty() && !node->has_marks() ? quiet + 1 : 0;
         pool = std::move(now).value();
@@ -240,10 +247,14 @@ bool MinedChain::await_transaction(const std::string& txid, Duration limit) {
 }
 
 std::shared_ptr<NodeFault> MinedChain::begin_fault(const ChainFault& fault) {
-  auto out = std::make_shared<NodeFault>(fault, *state_->node);
+  auto out = std::make_shared<NodeFault>(fault, *state_->node, state_->orphans);
   const std::lock_guard lock(state_->shared);
   state_->fault = out;
   return out;
+}
+
+OrphanedPayments& MinedChain::orphans() {
+  return state_->orphans;
 }
 
 void MinedChain::hold() {

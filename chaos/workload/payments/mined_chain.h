@@ -2,8 +2,9 @@
 // back to a node that forgot them. chain_node.h is all that it knows of the kind of chain.
 //
 // Invariant: what the node has lost and a network would give back is given back before another
-// block is mined. What is exported is one whole chain up to the node's tip, or an error. It works
-// on a thread of its own, since one question follows from the answer to the last.
+// block is mined, except for payments that `orphan` withholds. What is exported is one whole chain
+// up to the node's tip, or an error. It works on a thread of its own, since one question follows
+// from the answer to the last.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +25,7 @@
 namespace roulette::chaos::workload::payments {
 
 class NodeFault;
+class OrphanedPayments;
 class Sightings;
 
 class MinedChain {
@@ -59,6 +61,7 @@ class MinedChain {
   // Hands a chain fault to the chain's thread. The one before it must be over. finish() and the
   // destructor restore the node from one that is not.
   [[nodiscard]] std::shared_ptr<NodeFault> begin_fault(const ChainFault& fault);
+  [[nodiscard]] OrphanedPayments& orphans();
   // No further block is begun until resume().
   void hold();
   // Waits up to `limit` for a block that is being mined, calling `meanwhile` ten times a second.

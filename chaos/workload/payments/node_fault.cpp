@@ -25,18 +25,24 @@ std::vector<std::string> those_in(const std::vector<std::string>& txids, const T
 
 }  // namespace
 
-void NodeFault::add_order(const Bytes& script, const std::string& id) {
+void NodeFault::add_order(const ExpectedPayment& order) {
   const std::lock_guard lock(orders_mutex_);
-  orders_[script] = id;
+  orders_[order.script] = order;
+}
+
+std::vector<ExpectedPayment> NodeFault::expected_of(const std::string& txid) const {
+  const std::lock_guard lock(orders_mutex_);
+  std::vector<ExpectedPayment> out;
+  for (const Bytes& script : node_.scripts_of(txid)) {
+    if (orders_.contains(script)) out.push_back(orders_.at(script));
+  }
+  return out;
 }
 
 Txids NodeFault::orders_paid_by(const Txids& txids) const {
-  const std::lock_guard lock(orders_mutex_);
   Txids out;
   for (const std::string& txid : txids) {
-    for (const Bytes& script : node_.scripts_of(txid)) {
-      if (orders_.contains(script)) out.insert(orders_.at(script));
-    }
+    for (const ExpectedPayment& one : expected_of(txid)) out.insert(one.order);
   }
   return out;
 }
@@ -109,16 +115,28 @@ Status NodeFault::inject() {
   // Also after an error: whatever the node has lost must come back.
   Status marked = node_.mark_dropped(mempools.before);
   if (!changed) return changed;
-  if (fault_.action == ChainAction::Orphan)
-    node_.forget(payments_among(affected_));
-  else if (!marked)
-    return marked;
+  if (marked && fault_.action == ChainAction::Orphan) marked = withhold_payments();
+  if (!marked) return marked;
 
   if (Status asked = ask_node(during_); !asked) return asked;
   if (!drops) return {};
   // The answer within the same request: a service may broadcast again at once.
   during_->mempool = mempools.after;
   std::erase_if(hit_, [&](const std::string& txid) { return mempools.after.contains(txid); });
+  return {};
+}
+
+// Withholds every unmined transaction that pays an orphaned order: a replaced one is valid again.
+Status NodeFault::withhold_payments() {
+  const Txids orders = orders_paid_by(affected_);
+  Txids payments = node_.unmined();
+  std::erase_if(payments, [&](const std::string& txid) {
+    return std::ranges::none_of(expected_of(txid), [&orders](const ExpectedPayment& one) {
+      return orders.contains(one.order);
+    });
+  });
+  if (Status marked = node_.mark_dropped(payments); !marked) return marked;
+  for (const std::string& txid : payments) orphans_.withhold(txid, expected_of(txid));
   return {};
 }
 
@@ -167,7 +185,7 @@ Status NodeFault::watch() {
   if (!mempool) return mempool.error();
   if (in_effect && fault_.action == ChainAction::HoldBlocks) affected_.merge(Txids(*mempool));
   const bool withholds = fault_.action == ChainAction::Evict || fault_.action == ChainAction::Lag;
-  if (!in_effect || !withholds) node_.give_back(*mempool);
+  if (!in_effect || !withholds) orphans_.give_back(*mempool);
   return {};
 }
 
@@ -176,7 +194,7 @@ Status NodeFault::restore() {
   if (Status followed = node_.follow(replacing_); !followed) return followed;
   Result<Txids> mempool = node_.read_mempool({});
   if (!mempool) return mempool.error();
-  node_.give_back(*mempool);
+  orphans_.give_back(*mempool);
   return ask_node(after_);
 }
 

@@ -11,10 +11,12 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "chaos/fault/fault_facts.h"
 #include "chaos/workload/payments/chain_control.h"
 #include "chaos/workload/payments/chain_node.h"
+#include "chaos/workload/payments/orphaned_payments.h"
 
 namespace roulette::chaos::workload::payments {
 
@@ -28,14 +30,14 @@ class NodeFault {
     Ending,     // the thread, once the node is restored
     Over
   };
-  NodeFault(const ChainFault& fault, ChainNode& node)
-      : fault_(fault), node_(node), first_height_(node.height()) {}
+  NodeFault(const ChainFault& fault, ChainNode& node, OrphanedPayments& orphans)
+      : fault_(fault), node_(node), orphans_(orphans), first_height_(node.height()) {}
 
   // ---- any thread ----
   [[nodiscard]] Stage stage() const { return stage_; }
   // False, and no change, if the stage is not `from`.
   bool advance(Stage from, Stage to) { return stage_.compare_exchange_strong(from, to); }
-  void add_order(const Bytes& script, const std::string& id);
+  void add_order(const ExpectedPayment& order);
   // From now on, a block that was mined before this fault was due will do.
   void accept_old_blocks() { old_blocks_ = true; }
   [[nodiscard]] bool changes_blocks() const { return undone_blocks() > 0; }
@@ -56,10 +58,12 @@ class NodeFault {
   [[nodiscard]] std::uint32_t undone_blocks() const {
     return fault_.action == ChainAction::Confirm ? 0 : fault_.depth;
   }
+  [[nodiscard]] std::vector<ExpectedPayment> expected_of(const std::string& txid) const;
   [[nodiscard]] Txids orders_paid_by(const Txids& txids) const;
   [[nodiscard]] Txids payments_among(const Txids& txids) const;
   [[nodiscard]] Status ask_node(std::optional<Answers>& out);
   [[nodiscard]] Status inject();
+  [[nodiscard]] Status withhold_payments();
   [[nodiscard]] Status confirm();
   [[nodiscard]] Status change_node(ChainNode::Mempools& mempools);
   [[nodiscard]] Status replace_blocks();
@@ -68,11 +72,12 @@ class NodeFault {
 
   const ChainFault fault_;
   ChainNode& node_;
+  OrphanedPayments& orphans_;
   const std::int64_t first_height_;
   std::atomic<Stage> stage_ = Stage::Searching;
   std::atomic<bool> old_blocks_ = false;
   mutable std::mutex orders_mutex_;
-  std::map<Bytes, std::string> orders_;  // an output script -> the id of its order
+  std::map<Bytes, ExpectedPayment> orders_;  // by script
 
   std::size_t fork_ = 0;    // the number of kept blocks that the fault leaves alone
   bool replacing_ = false;  // the node may be on the new branch, which is not kept yet

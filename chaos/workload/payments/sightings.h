@@ -27,7 +27,7 @@ class Sightings {
                std::int64_t now_us);
   // Likewise, with what it pays to each script. A sum of 0 takes back what it seemed to pay.
   void fetched(const std::string& txid, const std::map<Bytes, Amount>& sums, std::int64_t now_us);
-  // The run took it from the node for good. It counts again from when the node next has it.
+  // The run took it from the node and withholds it. It counts again from when the node next has it.
   void forget(const std::string& txid);
 
   // When transactions that pay at least so much to the script had reached the node. One that was

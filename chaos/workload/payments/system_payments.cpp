@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <set>
@@ -27,6 +28,7 @@
 #include "chaos/workload/payments/node_facts.h"
 #include "chaos/workload/payments/open_orders.h"
 #include "chaos/workload/payments/order_outcomes.h"
+#include "chaos/workload/payments/orphaned_payments.h"
 #include "chaos/workload/payments/recorder.h"
 #include "chaos/workload/payments/series_coins.h"
 #include "chaos/workload/payments/series_nonces.h"
@@ -166,8 +168,10 @@ class SystemPayments final : public Workload,
   void watch_orders();
   void stop_mining();
   void look_for_payment();
+  std::vector<Order> orders_to_follow() const;
   void follow_recent_orders();
   bool ask_open(const std::vector<Order>& open);
+  void report_declined(const std::vector<Order>& orders);
   NodeFacts node_facts(const RecordedChain& chain, const targets::Say& say);
   Status leave_series(const RecordedChain& chain, NodeFacts& facts);
 
@@ -534,9 +538,20 @@ bool SystemPayments::pays_order(const std::vector<Bytes>& scripts) const {
   });
 }
 
+// An order whose payment is withheld may fail although it was reported as paid.
+std::vector<Order> SystemPayments::orders_to_follow() const {
+  std::vector<Order> out = orders_->recent();
+  std::set<std::string> withheld = chain_->orphans().withheld_orders();
+  for (const Order& order : out) withheld.erase(order.id);
+  if (withheld.empty()) return out;
+  std::ranges::copy_if(payer_->asked(), std::back_inserter(out),
+                       [&withheld](const Order& order) { return withheld.contains(order.id); });
+  return out;
+}
+
 // A service may report an order as failed for a while after a crash, and pay it all the same.
 void SystemPayments::follow_recent_orders() {
-  if (loop_.now() >= no_questions_until_) ask_open(orders_->recent());
+  if (loop_.now() >= no_questions_until_) ask_open(orders_to_follow());
   recent_.arm(loop_.now() + kOrderLook);
 }
 
@@ -572,11 +587,18 @@ bool SystemPayments::ask_open(const std::vector<Order>& open) {
       [this](const StatusAnswer& answer) {
         if (!recorded_ && orders_->heard(answer)) recorder_->status(answer);
       },
-      [this] {
+      [this, open] {
+        report_declined(open);
         asking_ = false;
         next_question_ = loop_.now() + kAskAgain;
       });
   return true;
+}
+
+void SystemPayments::report_declined(const std::vector<Order>& orders) {
+  for (const Order& order : orders) {
+    if (payer_->is_declined(order)) chain_->orphans().decline(order.id);
+  }
 }
 
 Status SystemPayments::last_questions(const targets::Say& say) {
@@ -599,6 +621,7 @@ Status SystemPayments::last_questions(const targets::Say& say) {
 Status SystemPayments::export_records(const targets::Say& say) {
   say("exporting the chain");
   std::vector<MiningHold> holds = hold_->finish();
+  report_declined(payer_->asked());
   Result<RecordedChain> chain = chain_->finish(
       plan_.chain.confirmations, system_.may_lack_witness() ? kSeenLimit : kChainLimit);
   recorded_ = true;

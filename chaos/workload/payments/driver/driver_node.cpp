@@ -264,6 +264,7 @@ DriverNode::Sums DriverNode::keep(const std::string& txid,
   const auto [place, is_new] = places_.emplace(txid, shown_.size());
   if (is_new) shown_.push_back({txid, "", kMostOffers});
   if (!raw.empty()) shown_[place->second].raw = std::move(raw);
+  shown_[place->second].is_withheld = false;
   Sums sums = sums_by_script(transfers);
   std::vector<Bytes>& scripts = scripts_[txid];
   for (const auto& [script, sum] : sums) {
@@ -321,6 +322,12 @@ Result<Txids> DriverNode::read_mempool(const std::function<bool()>& /*in_a_hurry
   return ready;
 }
 
+bool DriverNode::has_blocked_payment(const Bytes& script) const {
+  return std::ranges::any_of(blocked_, [&](const std::string& txid) {
+    return std::ranges::count(scripts_of(txid), script) > 0;
+  });
+}
+
 Result<ChainNode::Answers> DriverNode::answers(std::size_t fork) {
   if (const Status followed = follow(false); !followed) return followed.error();
   Result<Txids> mempool = read_mempool({});
@@ -333,6 +340,14 @@ Txids DriverNode::mined_from(std::size_t fork) const {
   Txids out;
   for (std::size_t i = fork; i < blocks_.size(); ++i) {
     for (const ListedTransaction& tx : blocks_[i].transactions) out.insert(tx.txid);
+  }
+  return out;
+}
+
+Txids DriverNode::unmined() const {
+  Txids out;
+  for (const Shown& one : shown_) {
+    if (!mined_.contains(one.txid)) out.insert(one.txid);
   }
   return out;
 }
@@ -363,7 +378,7 @@ Result<RecordedChain> DriverNode::recorded(const Txids& mempool) {
 // One that the node refuses was replaced, or has lost its turn to another transaction.
 void DriverNode::give_back(Txids& mempool) {
   for (Shown& one : shown_) {
-    if (one.offers_left == 0 || one.raw.empty() || mined_.contains(one.txid) ||
+    if (one.offers_left == 0 || one.is_withheld || one.raw.empty() || mined_.contains(one.txid) ||
         mempool.contains(one.txid) || blocked_.contains(one.txid))
       continue;
     const Status sent = driver_.ask("submit", {{"raw", one.raw}});
@@ -378,6 +393,7 @@ Status DriverNode::mark_dropped(const Txids& txids) {
   for (const std::string& txid : txids) {
     Shown& one = shown_[places_.at(txid)];
     one.offers_left = kMostOffers;
+    one.is_withheld = false;
     if (!one.raw.empty() || operations_.empty()) continue;
     out = Error{ErrorKind::Refused, "the chain driver gave no `raw` for transaction " + txid +
                                         ", so it cannot be given back"};
@@ -385,11 +401,13 @@ Status DriverNode::mark_dropped(const Txids& txids) {
   return out;
 }
 
-void DriverNode::forget(const Txids& txids) {
-  for (const std::string& txid : txids) {
-    shown_[places_.at(txid)].raw.clear();
-    sightings_.forget(txid);
-  }
+void DriverNode::withhold(const std::string& txid) {
+  shown_[places_.at(txid)].is_withheld = true;
+  sightings_.forget(txid);
+}
+
+void DriverNode::retry_refused() {
+  for (Shown& one : shown_) one.offers_left = kMostOffers;
 }
 
 // ---- changing the node ----

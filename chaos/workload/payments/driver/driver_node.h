@@ -42,15 +42,18 @@ class DriverNode final : public ChainNode {
   Status start_at(const ChainPoint& earlier) override;
   Status follow(bool reorganised) override;
   Result<Txids> read_mempool(const std::function<bool()>& in_a_hurry) override;
+  bool has_blocked_payment(const Bytes& script) const override;
   Result<Answers> answers(std::size_t fork) override;
   std::size_t block_count() const override { return blocks_.size(); }
   Txids mined_from(std::size_t fork) const override;
+  Txids unmined() const override;
   const Sightings& sightings() const override { return sightings_; }
   Result<RecordedChain> recorded(const Txids& mempool) override;
 
   void give_back(Txids& mempool) override;
   Status mark_dropped(const Txids& txids) override;
-  void forget(const Txids& txids) override;
+  void withhold(const std::string& txid) override;
+  void retry_refused() override;
 
   Status mine(std::uint32_t count) override;
   Status empty_mempool(Mempools& seen) override;
@@ -75,6 +78,7 @@ class DriverNode final : public ChainNode {
   struct Shown {
     std::string txid, raw;
     int offers_left = 0;  // times that it may still be given back
+    bool is_withheld = false;
   };
 
   explicit DriverNode(std::uint64_t seed) : seed_(seed) {}
