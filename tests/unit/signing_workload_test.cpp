@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "chaos/base/signature/test_digest.h"
 #include "chaos/engine/load/load.h"
 #include "chaos/engine/load/open_loop.h"
 #include "chaos/workload/signing/signer_client.h"
@@ -141,13 +142,18 @@ signing::SigningWorkloadSetup setup_with(const Options& options) {
           options.run_dir};
 }
 
-json series_totals(const std::string& run_dir) {
+std::vector<json> series_lines(const std::string& run_dir, const std::string& key) {
   std::ifstream file(run_dir + "/" + signing::kEarlierSignaturesRecord.path);
-  json out = json::object();
+  std::vector<json> out;
   for (std::string line; std::getline(file, line);) {
-    if (json::parse(line).contains("compared")) out = json::parse(line);
+    if (json::parse(line).contains(key)) out.push_back(json::parse(line));
   }
   return out;
+}
+
+json series_totals(const std::string& run_dir) {
+  const std::vector<json> totals = series_lines(run_dir, "compared");
+  return totals.empty() ? json::object() : totals.back();
 }
 
 class SigningRun final : public signing::SigningWorkload {
@@ -647,6 +653,39 @@ TEST_CASE("a series learns how a standby answers only from a URL that has never 
   const json totals = totals_after("run-2", 1, 500);
   CHECK(totals.at("served") == json::array({"service-1", "service-2"}));
   CHECK(totals.at("standby_statuses") == json::array({503}));
+}
+
+TEST_CASE("of too many repeats of earlier runs, a record keeps those that this run made first") {
+  const runtime::test::TemporaryFolder folder;
+  const signing::SigningWorkloadSetup setup = setup_with({.slots = true});
+  constexpr std::int64_t kInvalidInFirstRun = 5;
+  const auto repeated_slots = [&](const std::string& name, std::int64_t first, std::int64_t last) {
+    signing::SeriesMemory memory(setup.plan, valid_test_key(), folder / name);
+    REQUIRE(memory.open(folder / "series").ok());
+    const auto sign = [&](std::int64_t slot) {
+      const std::string preimage = name + ":" + std::to_string(slot);
+      const Hash32 digest = chaos::signature::test_digest(preimage);
+      const bool is_invalid = name == "run-1" && slot == kInvalidInFirstRun;
+      memory.note({preimage, digest, slot}, {signature_of(is_invalid ? Hash32{} : digest)});
+    };
+    const std::int64_t step = first < last ? 1 : -1;
+    for (std::int64_t slot = first; slot != last + step; slot += step) sign(slot);
+    if (name == "run-3") sign(first);  // its first repeat still counts
+    REQUIRE(memory.close(std::nullopt, [] {}).ok());
+    std::set<std::int64_t> out;
+    for (const json& line : series_lines(folder / name, "slot"))
+      out.insert(line.at("slot").get<std::int64_t>());
+    return out;
+  };
+  REQUIRE(repeated_slots("run-1", 1, kInvalidInFirstRun).empty());
+  REQUIRE(repeated_slots("run-2", kInvalidInFirstRun + 1, 130).empty());
+  const bool begins_with_oldest = GENERATE(true, false);
+  const std::set<std::int64_t> slots =
+      begins_with_oldest ? repeated_slots("run-3", 1, 130) : repeated_slots("run-3", 130, 1);
+  REQUIRE(slots.size() == signing::kMaxEarlierSignatures);
+  CHECK_FALSE(slots.contains(kInvalidInFirstRun));
+  CHECK(*slots.begin() == (begins_with_oldest ? 1 : 31));
+  CHECK(*slots.rbegin() == (begins_with_oldest ? 101 : 130));
 }
 
 TEST_CASE("a standby that takes over gets no fresh request before it has answered the conflict") {

@@ -2,6 +2,7 @@
 #include "chaos/workload/signing/nonces.h"
 
 #include "chaos/base/text/words.h"
+#include "chaos/workload/signing/answer_check.h"
 #include "common/base/strings.h"
 
 namespace roulette::chaos::workload::signing {
@@ -30,6 +31,15 @@ std::set<std::string> nonces_in(const std::vector<std::string>& commitments) {
     for (std::size_t at = 0; at < text.size(); at += kPointDigits)
       out.insert(text.substr(at + 2, kScalarDigits));
   }
+  return out;
+}
+
+std::set<std::string> all_nonces(const SigningPlan& plan, const std::string& signature,
+                                 const SignedMessage& message,
+                                 const std::vector<std::string>& commitments) {
+  std::set<std::string> out = nonces_in(commitments);
+  for (const std::string& one : all_signatures(signature, message))
+    out.insert("R=" + nonce_of(plan, one));
   return out;
 }
 

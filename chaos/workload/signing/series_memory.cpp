@@ -2,7 +2,8 @@
 #include "chaos/workload/signing/series_memory.h"
 
 #include <algorithm>
-#include <unordered_set>
+#include <iterator>
+#include <unordered_map>
 #include <utility>
 
 #include "chaos/base/signature/test_digest.h"
@@ -15,7 +16,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::uint32_t kLinesAtOnce = 1000;
+constexpr std::uint32_t kLinesAtOnce = 1000, kChecksAtOnce = 100;
 
 Status read_series_file(const fs::path& file, const std::function<void(SeriesSignature)>& take,
                         const std::function<void(const SeriesTotals&)>& take_totals = {}) {
@@ -103,15 +104,15 @@ void SeriesMemory::add_own_endpoints(SeriesTotals& totals) const {
   totals.standbys = std::min(standbys, totals.standbys.value_or(standbys));
 }
 
-// Hashes of its nonces and its slot. A false match only gives the judge one more signature.
+// Hashes of its nonces and its slot. They are the judge's nonces, because a match that the judge
+// does not count wastes a place in the record.
 std::vector<std::size_t> SeriesMemory::marks_of(const SeriesSignature& one) const {
   const std::hash<std::string> hash;
   std::vector<std::size_t> out;
-  for (const std::string& given : all_signatures(one.signature, one.message))
-    out.push_back(hash(nonce_of(plan_, given)));
-  for (const std::string& nonce : nonces_in(listed_hex(one.commitments)))
+  for (const std::string& nonce :
+       all_nonces(plan_, one.signature, one.message, listed_hex(one.commitments)))
     out.push_back(hash(nonce));
-  if (one.slot) out.push_back(hash(std::to_string(*one.slot)));
+  if (one.slot) out.push_back(hash("slot=" + std::to_string(*one.slot)));
   return out;
 }
 
@@ -122,11 +123,12 @@ bool SeriesMemory::is_valid(const SeriesSignature& one) const {
 
 Status SeriesMemory::close(std::optional<std::int64_t> next_slot,
                            const std::function<void()>& meanwhile) {
-  std::unordered_set<std::size_t> own_marks;
-  std::uint64_t lines = 0, copied = 0;
+  std::unordered_map<std::size_t, std::uint64_t> own_marks;  // this run's first line with each
+  std::multimap<std::uint64_t, SeriesSignature> repeated;    // by the first line that repeats it
+  std::uint64_t own_lines = 0, checks = 0;
   const auto take_own = [&](const SeriesSignature& one) {
-    for (const std::size_t mark : marks_of(one)) own_marks.insert(mark);
-    if (++lines % kLinesAtOnce == 0) meanwhile();
+    for (const std::size_t mark : marks_of(one)) own_marks.emplace(mark, own_lines);
+    if (++own_lines % kLinesAtOnce == 0) meanwhile();
   };
   record::RecordWriter matches;
   SeriesTotals totals{0, next_slot};
@@ -139,18 +141,26 @@ Status SeriesMemory::close(std::optional<std::int64_t> next_slot,
   };
   const auto take_earlier = [&](SeriesSignature one) {
     if (++totals.compared % kLinesAtOnce == 0) meanwhile();
-    const auto is_own = [&](std::size_t mark) { return own_marks.contains(mark); };
-    if (copied == kMaxEarlierSignatures || std::ranges::none_of(marks_of(one), is_own) ||
-        !is_valid(one))
-      return;
-    ++copied;
-    matches.write(SeriesSignature::kKind, 0, one);
+    const bool is_full = repeated.size() == kMaxEarlierSignatures;
+    const std::uint64_t too_late = is_full ? repeated.rbegin()->first : own_lines;
+    std::uint64_t first_repeat = too_late;
+    for (const std::size_t mark : marks_of(one)) {
+      if (const auto own = own_marks.find(mark); own != own_marks.end())
+        first_repeat = std::min(first_repeat, own->second);
+    }
+    // Not repeated, or repeated no earlier than all that are kept.
+    if (first_repeat == too_late) return;
+    if (++checks % kChecksAtOnce == 0) meanwhile();
+    if (!is_valid(one)) return;
+    if (is_full) repeated.erase(std::prev(repeated.end()));
+    repeated.emplace(first_repeat, std::move(one));
   };
   Status done = matches.create(run_dir_, kEarlierSignaturesRecord);
   if (done) done = read_series_file(own_path_, take_own);
   for (const fs::path& file : earlier_) {
     if (done) done = read_series_file(file, take_earlier, take_totals);
   }
+  for (auto& [line, one] : repeated) matches.write(SeriesSignature::kKind, 0, one);
   add_own_endpoints(totals);
   own_.write(SeriesTotals::kKind, 0, totals);
   matches.write(SeriesTotals::kKind, 0, totals);

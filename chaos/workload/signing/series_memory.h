@@ -21,7 +21,9 @@
 
 namespace roulette::chaos::workload::signing {
 
-inline constexpr std::size_t kMaxEarlierSignatures = 100;  // in a run's record
+// In a run's record. Those that the run repeated first are kept: the explorer blames a fault by the
+// time of the first repeat.
+inline constexpr std::size_t kMaxEarlierSignatures = 100;
 
 class SeriesMemory {
  public:

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -17,15 +16,6 @@
 
 namespace roulette::chaos::workload::signing {
 namespace {
-
-std::set<std::string> all_nonces(const SigningPlan& plan, const std::string& signature,
-                                 const SignedMessage& message,
-                                 const std::vector<std::string>& commitments) {
-  std::set<std::string> out = nonces_in(commitments);
-  for (const std::string& one : all_signatures(signature, message))
-    out.insert("R=" + nonce_of(plan, one));
-  return out;
-}
 
 void report_repeat(SigningJudgement& judged, judge::Findings& findings, judge::Finding found,
                    std::size_t number, const EarlierSignature& earlier) {
