@@ -29,7 +29,7 @@ IN_TOOLS_CHECK = {
 }
 # Each of these counts if its test passed, because some run in namespaces that keep no records.
 SHOWN_BY = {
-    "command setup": "installed without a checkout it runs an experiment, and leaves only the runs",
+    "command setup": "the package is installed and set up, and its removal leaves nothing",
     "the built-in cluster": "a short run under kills ends pass",
     "target command": "the shipped careless payout service fails by both its transactions",
     "target pid_file": "a payout service that records before it broadcasts passes",

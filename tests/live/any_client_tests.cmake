@@ -8,4 +8,4 @@ tool_test(NAME "an approval fails over to the other instance, with mutual TLS an
 tool_test(NAME "a driver that prints garbage ends the run, which neither passes nor has its secret"
   TIMEOUT 100 COMMAND any_client_test.py Payments.test_driver_prints_garbage)
 tool_test(NAME "signers answer through the gRPC and JWT drivers, and by polling over HTTP/2"
-  TIMEOUT 200 COMMAND any_client_test.py Signatures)
+  TIMEOUT 200 SLOW COMMAND any_client_test.py Signatures)

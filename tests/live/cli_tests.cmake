@@ -20,7 +20,7 @@ tool_test(NAME "the reference page of the commands is current" TIMEOUT 30
 tool_test(NAME "the reference page of the findings is current" TIMEOUT 30
   COMMAND manual_test.py Manual.test_findings_page)
 tool_test(NAME "every command has an example that it accepts" TIMEOUT 120
-  COMMAND manual_test.py Manual.test_examples)
+  SLOW COMMAND manual_test.py Manual.test_examples)
 tool_test(NAME "an example with a shipped file passes its own dry run" TIMEOUT 120
   COMMAND manual_test.py Manual.test_examples_pass_their_own_dry_run)
 tool_test(NAME "help begins with the first commands" TIMEOUT 30
@@ -59,7 +59,7 @@ tool_test(NAME "every fault of a run has the proof of its kind" TIMEOUT 30 NEEDS
 tool_test(NAME "unrelated libraries accept every transaction of a run" TIMEOUT 90 NEEDS short_run
   COMMAND run_short_test.py npm)
 tool_test(NAME "bitcoin-cli agrees with the records of a run" TIMEOUT 90 NEEDS short_run
-  COMMAND run_short_test.py node)
+  SLOW COMMAND run_short_test.py node)
 
 tool_test(NAME "the faults of a run are carried into the simulator" TIMEOUT 60 NEEDS short_run
   COMMAND run_short_test.py carried)
@@ -158,9 +158,9 @@ tool_test(NAME "one ledger with its log in a file pays under kills" TIMEOUT 240
 tool_test(NAME "processes killed from outside cost no payment" TIMEOUT 180
   SLOW COMMAND up_test.py Up.test_up)
 tool_test(NAME "the documents' example client pays once, whatever is lost" TIMEOUT 180
-  COMMAND pay_example_test.py Examples.test_client)
+  SLOW COMMAND pay_example_test.py Examples.test_client)
 tool_test(NAME "the documents' curl line pays" TIMEOUT 120
-  COMMAND pay_example_test.py Examples.test_curl)
+  SLOW COMMAND pay_example_test.py Examples.test_curl)
 tool_test(NAME "the payment that up ends with is made once, and a terminal shows it" TIMEOUT 180
   COMMAND up_test.py Up.test_first_payment)
 tool_test(NAME "pay asks with one key until it is answered" TIMEOUT 60
@@ -191,7 +191,7 @@ tool_test(NAME "a musig2 signer killed around its record is a refusal, and no pa
 tool_test(NAME "a matrix without a kind or without a point is refused" TIMEOUT 30
   COMMAND matrix_test.py Matrix.test_wrong_flags)
 tool_test(NAME "a node that lags or hangs is left for the other, and payments go on" TIMEOUT 180
-  COMMAND node_fallback_test.py NodeFallback.test_primary)
+  SLOW COMMAND node_fallback_test.py NodeFallback.test_primary)
 
 tool_test(NAME "hostile bytes, certificates, frames and requests cost no payment and no descriptor"
   TIMEOUT 180 SLOW COMMAND hostile_test.py Hostile.test_peers)

@@ -18,7 +18,7 @@ tool_test(NAME "a first key with substituted members gets nothing from a signer"
 tool_test(NAME "shares are dealt under a passphrase, and a renewal by hand keeps it" TIMEOUT 120
   SLOW COMMAND passphrase_test.py Passphrase.test_dealt)
 tool_test(NAME "signers make and restore shares under a passphrase" TIMEOUT 120
-  COMMAND passphrase_test.py Passphrase.test_made_by_signers)
+  SLOW COMMAND passphrase_test.py Passphrase.test_made_by_signers)
 tool_test(NAME "share and host key move between passphrase, token and key file" TIMEOUT 120
   SLOW COMMAND passphrase_test.py Passphrase.test_resealed)
 tool_test(NAME "renew and reprovision keep each signer's passphrase" TIMEOUT 200

@@ -3,7 +3,9 @@ verdict, its report, its bundle, and the bundle checked by the tool and by Pytho
 
 Runs where there is no checkout, so it takes nothing from the other tests.
 
-  package_steps.py PREFIX     in the working folder; the program is called as `roulette`, by PATH
+  package_steps.py PREFIX [--no-run]     in the working folder; `roulette` is found by PATH
+
+With --no-run it stops before the experiment.
 """
 import json
 import pathlib
@@ -37,13 +39,15 @@ def check_findings(prefix):
     return pathlib.Path(found["experiments"]["detail"])
 
 
-def main(prefix):
+def main(prefix, flags):
     assert pathlib.Path(shutil.which("roulette")).resolve() == \
         pathlib.Path(prefix, "lib/roulette/roulette"), shutil.which("roulette")
     experiments = check_findings(prefix)
     made = call("roulette", "init", "mine.yaml")
     next_words = re.search("next: (.*)", made).group(1)
     call("sh", "-c", next_words)
+    if "--no-run" in flags:
+        return
 
     # A slow machine may not reach the experiment's floor of payments: no pass, and a verdict.
     verdict = json.loads(call("roulette", "run", "--json", experiments / "journal-lost.yaml",
@@ -62,4 +66,4 @@ def main(prefix):
 
 
 if __name__ == "__main__":
-    main(sys.argv[1])
+    main(sys.argv[1], sys.argv[2:])

@@ -3,6 +3,7 @@ nothing but the user's runs.
 
 `Package.test_installed` packs the build that is tested. By hand, `Package.test_clone` packs a clone
 of the committed tree that it builds first: some minutes without a compiler cache.
+`Package.test_set_up` is `test_installed` without the experiment.
 """
 import os
 import pathlib
@@ -38,7 +39,7 @@ chmod 1777 root/tmp
 chroot root /usr/bin/roulette setup
 chown -R "$USER_ID:$USER_ID" root/home/user
 chroot --userspec="$USER_ID:$USER_ID" --groups= root /usr/bin/env -i HOME=/home/user \
-  PATH=/usr/bin:/bin LANG=C.UTF-8 sh -c 'cd && exec python3 -B steps.py /usr'
+  PATH=/usr/bin:/bin LANG=C.UTF-8 sh -c "cd && exec python3 -B steps.py /usr $STEPS_FLAGS"
 
 chroot root dpkg --no-triggers --force-unsafe-io --purge quorum-roulette
 umount root/home/user
@@ -57,12 +58,18 @@ class Package(unittest.TestCase):
         self.assertIn("libssl3", depends)
         self.assertNotIn("secp256k1", depends)  # Debian 12 has none that would do
 
+    def test_set_up(self):
+        self.install("--no-run")
+
     def test_installed(self):
+        self.install()
+
+    def install(self, *flags):
         runs, package = fresh_runs("package"), clean_root.packed()
         if clean_root.can_make_root():
-            self.in_clean_root(runs, package)
+            self.in_clean_root(runs, package, *flags)
         else:
-            self.in_a_folder(runs, package)
+            self.in_a_folder(runs, package, *flags)
             self.skipTest("it ran from a folder; installing and removing the package need root")
 
     def test_clone(self):
@@ -76,12 +83,13 @@ class Package(unittest.TestCase):
                               check=True)
         self.in_clean_root(runs, pathlib.Path(done.stdout.splitlines()[-1]))
 
-    def in_clean_root(self, runs, package):
+    def in_clean_root(self, runs, package, *flags):
         home, left = runs / "home", runs / "left"
         home.mkdir()
         environment = dict(os.environ, TOP=str(runs / "top"), PACKAGE=str(package),
                            HIDDEN=str(ROOT), HOME_FOLDER=str(home), DEPS=str(ROOT / ".deps"),
-                           STEPS=str(STEPS), USER_ID=str(USER), LEFT=str(left))
+                           STEPS=str(STEPS), STEPS_FLAGS=" ".join(flags), USER_ID=str(USER),
+                           LEFT=str(left))
         done = subprocess.run(["unshare", "--mount", "--propagation", "private", "--pid", "--fork",
                                "--kill-child", "sh", "-c", INSTALLED], env=environment, text=True,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
@@ -89,9 +97,10 @@ class Package(unittest.TestCase):
         print(done.stdout)
         self.assertEqual(done.returncode, 0)
         self.assertEqual(left.read_text(), "")
-        self.assertTrue(list((home / "runs").glob("*/verdict.json")))
+        verdicts = list(home.glob("runs/*/verdict.json"))
+        self.assertEqual(len(verdicts), 0 if "--no-run" in flags else 1)
 
-    def in_a_folder(self, runs, package):
+    def in_a_folder(self, runs, package, *flags):
         """Where this process may mount nothing: the same below a prefix of its own, from which the
         product takes all it needs; that the checkout is still there is not shown."""
         folder, home = runs / "unpacked", runs / "home"
@@ -101,8 +110,8 @@ class Package(unittest.TestCase):
         shutil.copytree(ROOT / ".deps", data / "deps", symlinks=True)
         environment = {"HOME": str(home), "XDG_DATA_HOME": str(data.parent), "LANG": "C.UTF-8",
                        "PATH": f"{folder}/usr/bin:{os.environ['PATH']}"}
-        done = subprocess.run(["python3", "-B", STEPS, folder / "usr"], env=environment, cwd=home,
-                              text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+        done = subprocess.run(["python3", "-B", STEPS, folder / "usr", *flags], env=environment,
+                              cwd=home, text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, timeout=LIMIT_S)
         print(done.stdout)
         self.assertEqual(done.returncode, 0)

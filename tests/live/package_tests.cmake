@@ -2,8 +2,10 @@
 # By hand: package_test.py Package.test_clone, which builds a clone first.
 tool_test(NAME "the programs pack as a Debian package" TIMEOUT 120 SETUP package
   COMMAND package_test.py Package.test_packed)
+tool_test(NAME "the package is installed and set up, and its removal leaves nothing" TIMEOUT 100
+  NEEDS package COMMAND package_test.py Package.test_set_up)
 tool_test(NAME "installed without a checkout it runs an experiment, and leaves only the runs"
-  TIMEOUT 200 NEEDS package COMMAND package_test.py Package.test_installed)
+  TIMEOUT 200 NEEDS package SLOW COMMAND package_test.py Package.test_installed)
 tool_test(NAME "under systemd a port in use is tried for ever, a wrong file once" TIMEOUT 150
   NEEDS package SLOW COMMAND units_test.py Units.test_systemd)
 tool_test(NAME "under systemd a signer that was killed comes back and signs" TIMEOUT 150

@@ -5,7 +5,6 @@ set_tests_properties(
   "unit:money, reservations and templates hold under 60 random command streams"
   "unit:ten times the settled withdrawals leave the same books and 30 bytes each"
   "sim:three hundred seeds of random faults all settle, with real FROST"
-  "sim:six hundred more seeds of random faults all settle, with the stand-in"
   # These test Python. Their input comes from test_check and small_bundle, which run anyway.
   "unit: Python alone says of every planted run what the checkers say"
   "unit: Python alone takes no damaged record for a clean run"

@@ -473,19 +473,27 @@ TEST_CASE("an attached file that is none is refused with its place and the remed
             .find("attached/compare.json: schemes[0].settled: not a number or null") == 0);
 }
 
-TEST_CASE("flipped bytes are found wherever they are") {
+namespace {
+
+// One bit at a time, at even distances.
+void expect_flips_found(std::size_t flips) {
   const Finished run;
   const std::string archive = bundle_of(run.folder);
-  constexpr std::size_t kFlips = 700 / roulette::test::kSampleStep;
-  const std::size_t step = archive.size() / kFlips;
+  const std::size_t step = archive.size() / flips;
   REQUIRE(step > 0);
   std::size_t tried = 0;
-  for (std::size_t at = step / 2; tried < kFlips; at += step, ++tried) {
+  for (std::size_t at = step / 2; tried < flips; at += step, ++tried) {
     std::string flipped = archive;
     flipped[at] = static_cast<char>(flipped[at] ^ (1 << (tried % 8)));
     if (verified(flipped).consistent()) FAIL("byte " << at << " of " << archive.size());
   }
 }
+
+}  // namespace
+
+TEST_CASE("a sample of flipped bytes is found") { expect_flips_found(64); }
+
+TEST_CASE("flipped bytes are found wherever they are") { expect_flips_found(700); }
 
 TEST_CASE("what was changed in a bundle is named") {
   const Finished run;
